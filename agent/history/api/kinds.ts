@@ -1,0 +1,135 @@
+/** What clients send to the group history.skein.local, and get. It imports nothing: a page in a browser may use it. */
+
+export const historyGroup = 'history.skein.local'
+export const historyApiVersion = `${historyGroup}/v1`
+export const historyPath = `/apis/${historyApiVersion}`
+
+/** A state of the past, as somebody names it. */
+export type Moment = { revision: number } | { timeMs: number }
+
+/** What is asked for; without any of it, the whole cluster. */
+export interface Scope {
+  /** As `deployment/web` or `deployments.apps/web`. */
+  objects?: string[]
+  namespace?: string
+  selector?: string
+}
+
+export interface ObjectName {
+  /** `deployments.apps`. */
+  resource: string
+  namespace: string
+  name: string
+}
+
+/** How an object differs between two moments. */
+export interface ObjectDiff extends ObjectName {
+  change: 'created' | 'changed' | 'deleted'
+  /** YAML; each line begins with `- `, `+ ` or two blanks. */
+  lines: string[]
+  /** Why there are none. */
+  note?: string
+}
+
+export interface ShownOperation {
+  revision: number
+  time: string
+  user: string
+  /** The node that took the request. */
+  node: string
+  /** What was done: `scale deployments/scale shop/web`, `undo 4711`. */
+  message: string
+  /** Why, in its author's words. */
+  reason?: string
+  /** What the client calls itself: `kubectl apply`, `helm`. */
+  tool?: string
+  /** The same for all operations of one command. */
+  session?: string
+  /** What Flux or Argo CD was applying. */
+  commit?: string
+  /** Absent when it is about several, or none. */
+  object?: ObjectName
+  /** The revision that made a loop do it. */
+  cause?: number
+}
+
+/** What somebody did, and how much of it loops did on that account. */
+export interface LoggedOperation extends ShownOperation {
+  /** Operations of loops that it led to, of those asked for. */
+  loops: number
+}
+
+/** Its name is its revision. Lists and watches count `loops`; a get gives `status`. */
+export interface Operation {
+  apiVersion: string
+  kind: 'Operation'
+  metadata: { name: string; uid: string; resourceVersion: string; creationTimestamp: string }
+  spec: ShownOperation & { loops?: number }
+  status?: { changes: ObjectDiff[] }
+}
+
+export interface ComparisonSpec extends Scope {
+  from: Moment
+  /** Default: now. */
+  to?: Moment
+  /** With the values of Secrets. */
+  secrets?: boolean
+}
+
+export interface ComparisonStatus {
+  changes: ObjectDiff[]
+}
+
+export interface ExplanationSpec {
+  /** As `pod/web-7f`. */
+  object: string
+  namespace?: string
+}
+
+export interface Sentence {
+  text: string
+  /** 0: what happened. 1: a step of what led to the last sentence of depth 0. */
+  depth: number
+  /** Of the operation that it tells of. */
+  revision?: number
+}
+
+export interface ExplanationStatus {
+  sentences: Sentence[]
+}
+
+/** One of `revision`, `last` and `to`. */
+export interface ReversalSpec {
+  /** Undo this operation. */
+  revision?: number
+  /** With `revision`: and all others of the same command. */
+  command?: boolean
+  /** Undo the last command of who asks, in `namespace` if there is one. */
+  last?: boolean
+  /** Restore `objects`, or else `namespace`, to this state. */
+  to?: Moment
+  namespace?: string
+  objects?: string[]
+  /** Claims and volumes may be deleted, and so their data. */
+  deleteData?: boolean
+  reason?: string
+  /** The `digest` of a dry run: nothing is done if the changes would be others by now. */
+  digest?: string
+}
+
+export interface Obstacle extends ObjectName {
+  message: string
+}
+
+export interface ReversalStatus {
+  /** As the log has it: `undo 4711`. */
+  message: string
+  changes: ObjectDiff[]
+  /** What cannot be merged, or is refused. With any, nothing was changed. */
+  obstacles: Obstacle[]
+  /** What does not come back as it was, or stays, a sentence each. */
+  notes: string[]
+  digest: string
+  /** Of the operation that did it; absent after a dry run, and with obstacles. */
+  revision?: number
+}
