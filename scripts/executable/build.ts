@@ -80,6 +80,8 @@ async function compile({ target, outfile }: BuildOrder, payload: PayloadFacts | 
       format: 'esm',
       minify: true,
       bytecode: true,
+      // What is imported late is not even read before: a command starts in half the time.
+      splitting: true,
       define: {
         SKEIN_COMMIT: JSON.stringify(readCommit()),
         // Else the bundler writes the paths of this machine into the executable.
