@@ -1,4 +1,4 @@
-import { createHash, createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
+import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
 import { decodeProtectedHeader, errors, exportJWK, type JWTPayload, jwtVerify, SignJWT } from 'jose'
 import type { Clock } from '../../mesh/clock/clock.ts'
 import type { UserInfo } from '../object/user.ts'
@@ -47,6 +47,8 @@ interface Verified {
   payload: JWTPayload & { 'kubernetes.io': PrivateClaims }
   audiences: Set<string>
   expiresMs: number
+  /** Whose it is in requests to this API. */
+  user: TokenUser
 }
 
 const maxCached = 10_000
@@ -114,7 +116,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   /** Undefined for a token that is not one of ours; throws 401 for one of ours that is no longer good. */
   async authenticate(token: string, audiences: readonly string[] = [this.#issuer]): Promise<TokenUser | undefined> {
     if (token.split('.').length !== 3) return undefined
-    const hash = createHash('sha256').update(token).digest('base64')
+    const hash = Bun.SHA256.hash(token, 'base64')
     let verified = this.#verified.get(hash)
     if (!verified) {
       verified = await this.#verify(token)
@@ -132,11 +134,12 @@ export class ServiceAccountTokens implements TokenAuthenticator {
       const listed = (names: Iterable<string>) => `[${Array.from(names, (name) => JSON.stringify(name)).join(' ')}]`
       throw unauthorized(`token audiences ${listed(own)} is invalid for the target audiences ${listed(audiences)}`)
     }
-    const user = this.#userOf(verified.payload)
+    this.#requireBound(verified.payload)
     this.#requireCopy(verified.payload, token)
     const { warnafter } = verified.payload['kubernetes.io']
     if (warnafter !== undefined) this.#uses[warnafter * 1000 < this.#clock.nowMs() ? 'stale' : 'valid']++
-    return { ...user, audiences: good }
+    const isForApi = good.length === 1 && good[0] === this.#issuer
+    return isForApi ? verified.user : { ...verified.user, audiences: good }
   }
 
   /** The public keys, for /openid/v1/jwks. */
@@ -159,9 +162,10 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     try {
       const currentDate = new Date(this.#clock.nowMs())
       const options = { issuer: this.#issuer, algorithms: ['ES256'], currentDate }
-      const { payload } = await jwtVerify(token, key.publicKey, options)
+      const { payload } = await jwtVerify<Verified['payload']>(token, key.publicKey, options)
       const audiences = new Set([payload.aud ?? this.#issuer].flat())
-      return { payload: payload as Verified['payload'], audiences, expiresMs: (payload.exp ?? 0) * 1000 }
+      const user = { ...this.#userOf(payload), audiences: [this.#issuer] }
+      return { payload, audiences, user, expiresMs: (payload.exp ?? 0) * 1000 }
     } catch (error) {
       if (error instanceof errors.JWTExpired) throw unauthorized('service account token has expired')
       if (error instanceof errors.JOSEError) throw unauthorized()
@@ -169,12 +173,16 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     }
   }
 
-  #userOf(payload: Verified['payload']): UserInfo {
+  #requireBound(payload: Verified['payload']): void {
     const { namespace, serviceaccount, pod, secret, node } = payload['kubernetes.io']
     this.#requireAlive('serviceaccounts', namespace, serviceaccount)
     if (pod) this.#requireAlive('pods', namespace, pod)
     if (secret) this.#requireAlive('secrets', namespace, secret)
     if (node && !pod) this.#requireAlive('nodes', '', node)
+  }
+
+  #userOf(payload: Verified['payload']): UserInfo {
+    const { namespace, serviceaccount, pod, node } = payload['kubernetes.io']
     const extra: Record<string, string[]> = { 'authentication.kubernetes.io/credential-id': [`JTI=${payload.jti}`] }
     if (pod) {
       extra['authentication.kubernetes.io/pod-name'] = [pod.name]

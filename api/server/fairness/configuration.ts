@@ -9,7 +9,7 @@ import type { Place as RequestPlace } from '../request/seat.ts'
 import { Counts, Durations } from './counts.ts'
 import { Flows } from './flow.ts'
 import { Levels } from './levels.ts'
-import { type Asked, isFor } from './match.ts'
+import { type Asked, isFor, isForUser } from './match.ts'
 import type { PriorityLevel } from './priority-level.ts'
 
 /** Where the requests of a FlowSchema belong. */
@@ -32,6 +32,8 @@ export class Configuration {
   readonly #levelObjects: ResourceCache
   #read = -1
   #places: Place[] = []
+  /** Those that name a user, who is the same object for all requests with one token or certificate. */
+  #placesByUser = new WeakMap<UserInfo, Place[]>()
   /** By schema and level: they go on when an object is changed. */
   #counts = new Map<string, Counts>()
 
@@ -52,11 +54,17 @@ export class Configuration {
     this.levels.configure(objectsOf<PriorityLevelConfiguration>(this.#levelObjects), nowMs)
     const schemas = new Map([...mandatory, ...objectsOf<FlowSchema>(this.#schemas)].map((one) => [nameOf(one), one]))
     this.#places = inOrder([...schemas.values()]).flatMap((schema) => this.#placeOf(schema) ?? [])
+    this.#placesByUser = new WeakMap()
   }
 
   placeFor(user: UserInfo, asked: Asked): Place {
-    const places = this.#places
-    return places.find(({ schema }) => isFor(schema, user, asked)) ?? places.find(({ name }) => name === 'catch-all')!
+    let places = this.#placesByUser.get(user)
+    if (!places) {
+      places = this.#places.filter(({ schema }) => isForUser(schema, user))
+      this.#placesByUser.set(user, places)
+    }
+    const place = places.find(({ schema }) => isFor(schema, user, asked))
+    return place ?? this.#places.find(({ name }) => name === 'catch-all')!
   }
 
   /** Undefined: its priority level is not there. */

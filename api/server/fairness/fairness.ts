@@ -79,7 +79,9 @@ export class Fairness {
     const claimant = isLong(objects) ? flow.long : flow.short
     const sit = () => {
       counts.seat(ticket.seats)
-      const seat = new LevelSeat(claimant, this.#turn, () => this.#leave(ticket))
+      const seat = new LevelSeat(claimant, claimant.isLong ? this.#pacedTurn(ticket) : this.#turn, () =>
+        this.#leave(ticket),
+      )
       // Probes and administrators get through whatever goes on; long answers take turns even so.
       const turn = level.isExempt && !isLong(objects) ? undefined : this.#turn(claimant, costOf(info, objects), false)
       return turn ? turn.then(() => seat) : seat
@@ -102,7 +104,9 @@ export class Fairness {
     const abort = () => resolve('cancelled')
     signal.addEventListener('abort', abort, { once: true })
     place.counts.wait(ticket.seats)
+    ticket.flow.pace.wait(this.#clock.monotonicMs())
     const why = await promise
+    ticket.flow.pace.endWait()
     place.counts.endWait(ticket.seats, why === undefined, (this.#clock.monotonicMs() - ticket.arrivedMs) / 1000)
     clearTimeout(timer)
     signal.removeEventListener('abort', abort)
@@ -138,6 +142,15 @@ export class Fairness {
   #countOf({ group, version, resource }: RequestInfo): number {
     const definition = this.#registry.find(group, version, resource)
     return definition ? this.#registry.cacheOf(definition).size : 0
+  }
+
+  #pacedTurn({ flow: { pace }, level }: FairTicket): TakeTurn {
+    return (claimant, costUs, goesOn) => {
+      // Where others wait for its seats, it is better done soon.
+      const delayMs = level.waiting > pace.waiting ? 0 : pace.delayMs(costUs, this.#clock.monotonicMs())
+      const turn = () => this.#turn(claimant, costUs, goesOn)
+      return delayMs > 0 ? Bun.sleep(delayMs).then(turn) : turn()
+    }
   }
 
   #turn: TakeTurn = (claimant, costUs, goesOn) => {

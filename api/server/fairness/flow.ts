@@ -1,6 +1,7 @@
 import type { UserInfo } from '../../object/user.ts'
 import type { FlowSchema } from '../../schema/generated/types/flowcontrol-v1.ts'
 import type { Asked } from './match.ts'
+import { Pace } from './pace.ts'
 import type { PriorityLevel } from './priority-level.ts'
 import { flowHash } from './shuffle.ts'
 import type { Claimant } from './turns.ts'
@@ -18,6 +19,7 @@ export interface Flow {
   /** Long answers are another claimant than short ones: who reads much can still ask for little. */
   short: Claimant
   long: Claimant
+  pace: Pace
 }
 
 export class Flows {
@@ -43,7 +45,13 @@ export class Flows {
       return { name: `${name}/${length}/${distinguisher}`, weight, isLong }
     }
     const hash = flowHash(name, distinguisher)
-    const flow = { distinguisher, hash, short: claimant('short', false), long: claimant('long', true) }
+    const flow = {
+      distinguisher,
+      hash,
+      short: claimant('short', false),
+      long: claimant('long', true),
+      pace: new Pace(),
+    }
     this.#flows.set(distinguisher, flow)
     return flow
   }

@@ -20,6 +20,11 @@ export function isFor({ spec }: FlowSchema, user: UserInfo, asked: Asked): boole
   )
 }
 
+/** Whether it is for any request of this user. */
+export function isForUser({ spec }: FlowSchema, user: UserInfo): boolean {
+  return (spec?.rules ?? []).some(({ subjects }) => subjects.some((one) => isSubject(one, user)))
+}
+
 function isRuled({ resourceRules = [], nonResourceRules = [] }: PolicyRulesWithSubjects, asked: Asked): boolean {
   if (asked.isResource) return resourceRules.some((rule) => isResourceRuled(rule, asked))
   return nonResourceRules.some(({ verbs, nonResourceURLs }) => {

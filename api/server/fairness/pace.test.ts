@@ -1,0 +1,28 @@
+import { expect, test } from 'bun:test'
+import { Pace } from './pace.ts'
+
+function withWaiting(count: number): Pace {
+  const pace = new Pace()
+  for (let n = 0; n < count; n++) pace.wait(0)
+  return pace
+}
+const delays = (pace: Pace, nowMs: number) => [0, 1, 2].map(() => pace.delayMs(1000, nowMs))
+
+test('a few dozen lists are never slowed, and a burst of hundreds not at first', () => {
+  expect(delays(withWaiting(63), 60_000)).toEqual([0, 0, 0])
+  expect(delays(withWaiting(500), 999)).toEqual([0, 0, 0])
+})
+
+test('a crowd that stays gets an eighth of the thread, and saves nothing up', () => {
+  const pace = withWaiting(64)
+  expect(delays(pace, 1000)).toEqual([0, 8, 16])
+  expect(delays(pace, 1020)).toEqual([4, 12, 20])
+  expect(delays(pace, 9000)).toEqual([0, 8, 16])
+})
+
+test('it ends with the crowd', () => {
+  const pace = withWaiting(64)
+  delays(pace, 1000)
+  pace.endWait()
+  expect(delays(pace, 1000)).toEqual([0, 0, 0])
+})
