@@ -58,12 +58,19 @@ export type WatchEvent<T> =
   | { type: 'ADDED' | 'MODIFIED' | 'DELETED'; object: T }
   | { type: 'BOOKMARK'; resourceVersion: string }
 
+/** An object that may be put away while nobody looks at it. */
+export interface Kept<T> {
+  readonly object: T
+}
+
 /** Subresources that take or give another kind of object are reached through `subresource`. */
 export interface ResourceClient<T extends KubernetesObject> {
   get(name: string, options?: ReadOptions): Promise<T>
   list(options?: Omit<ListOptions, 'namespace'>): Promise<ObjectList<T>>
   /** Throws ApiError with reason Expired when the resourceVersion is too old: list again. */
   watch(options?: Omit<WatchOptions, 'namespace'>): AsyncIterable<WatchEvent<T>>
+  /** What was just read, in a form that takes next to no memory; each look at it may cost its parsing. */
+  keep?(object: T): Kept<T>
   create(object: T, options?: WriteOptions): Promise<T>
   update(object: T, options?: WriteOptions): Promise<T>
   updateStatus(object: T, options?: WriteOptions): Promise<T>

@@ -160,3 +160,21 @@ test('failed keys come again; a delayed key comes once, at the earlier time', as
   expect(worked.filter((key) => key === 'late')).toHaveLength(1)
   await queue.stop()
 })
+
+test('a frugal informer holds no object, and knows each as it was', async () => {
+  const { handler, until } = recorder()
+  const informer = createInformer(client, configmaps, { log: silentLogger, isFrugal: true })
+  informer.addHandler(handler)
+  await informer.synced()
+  for (let n = 0; n < 100; n++) await maps.create({ metadata: { name: `map-${n}` }, data: { a: '1' } })
+  await until('+map-99')
+  const seen = informer.list().map((object) => new WeakRef(object))
+  // What a WeakRef names stays until the turn of the loop is over.
+  await new Promise((resolve) => setImmediate(resolve))
+  Bun.gc(true)
+  expect(seen.filter((object) => object.deref()).length).toBeLessThan(50)
+  await maps.patch('map-7', { data: { a: '2' } }, { type: 'merge' })
+  await until('~map-7 1>2')
+  expect(informer.get('default/map-8')?.data).toEqual({ a: '1' })
+  informer.stop()
+})

@@ -2,13 +2,15 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 import { isReason } from '../object/api-error.ts'
 import type { KubernetesObject } from '../object/object.ts'
 import type { ResourceRef } from '../object/resource-ref.ts'
-import type { Client } from './client.ts'
+import type { Client, Kept } from './client.ts'
 import type { Informer, InformerHandler, ObjectKey } from './informer.ts'
 
 interface InformerOptions {
   namespace?: string
   labelSelector?: string
   fieldSelector?: string
+  /** The objects are large or many, and seldom looked at after their event: they are parsed anew for that. */
+  isFrugal?: boolean
   log: Logger
   /** [0, 1), for the back-off's jitter. */
   random?: () => number
@@ -39,7 +41,7 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
   #client: Client
   #ref: ResourceRef<T>
   #options: InformerOptions
-  #objects = new Map<ObjectKey, T>()
+  #objects = new Map<ObjectKey, Kept<T>>()
   #namespaces = new Map<string, Set<ObjectKey>>()
   #indexes = new Map<string, ValueIndex<T>>()
   #handlers: InformerHandler<T>[] = []
@@ -66,29 +68,29 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
   }
 
   get(key: ObjectKey): T | undefined {
-    return this.#objects.get(key)
+    return this.#objects.get(key)?.object
   }
 
   list(namespace?: string): T[] {
-    if (namespace === undefined || namespace === '') return [...this.#objects.values()]
-    return [...(this.#namespaces.get(namespace) ?? [])].map((key) => this.#objects.get(key)!)
+    if (namespace === undefined || namespace === '') return Array.from(this.#objects.values(), ({ object }) => object)
+    return [...(this.#namespaces.get(namespace) ?? [])].map((key) => this.get(key)!)
   }
 
   byIndex(index: string, value: string): T[] {
     const known = this.#indexes.get(index)
     if (!known) throw new Error(`there is no index ${index} on the informer of ${this.#ref.resource}`)
-    return known.keys(value).map((key) => this.#objects.get(key)!)
+    return known.keys(value).map((key) => this.get(key)!)
   }
 
   addIndex(index: string, valuesOf: (object: T) => string[]): void {
     const made = new ValueIndex<T>(valuesOf)
-    for (const [key, object] of this.#objects) made.add(key, object)
+    for (const [key, { object }] of this.#objects) made.add(key, object)
     this.#indexes.set(index, made)
   }
 
   addHandler(handler: InformerHandler<T>): void {
     this.#handlers.push(handler)
-    for (const object of this.#objects.values()) this.#call(() => handler.added?.(object))
+    for (const { object } of this.#objects.values()) this.#call(() => handler.added?.(object))
   }
 
   synced(): Promise<void> {
@@ -162,7 +164,7 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
 
   #put(object: T): void {
     const key = keyOf(object)
-    const previous = this.#objects.get(key)
+    const previous = this.get(key)
     if (previous?.metadata?.resourceVersion === object.metadata?.resourceVersion && previous) return
     // Another object of the same name: the old one's end was missed.
     if (previous && previous.metadata?.uid !== object.metadata?.uid) {
@@ -170,7 +172,8 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
       this.#put(object)
       return
     }
-    this.#objects.set(key, object)
+    const kept = this.#options.isFrugal ? this.#client.resource(this.#ref).keep?.(object) : undefined
+    this.#objects.set(key, kept ?? { object })
     for (const index of this.#indexes.values()) {
       if (previous) index.delete(key, previous)
       index.add(key, object)
@@ -182,10 +185,12 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
   }
 
   #remove(key: ObjectKey, last?: T): void {
-    const previous = this.#objects.get(key)
+    const previous = this.get(key)
     if (!previous) return
     this.#objects.delete(key)
-    this.#namespaceOf(previous).delete(key)
+    const neighbours = this.#namespaceOf(previous)
+    neighbours.delete(key)
+    if (neighbours.size === 0) this.#namespaces.delete(previous.metadata?.namespace ?? '')
     for (const index of this.#indexes.values()) index.delete(key, previous)
     for (const handler of this.#handlers) this.#call(() => handler.deleted?.(last ?? previous))
   }

@@ -1,6 +1,7 @@
 import type {
   Client,
   DeleteOptions,
+  Kept,
   ListOptions,
   ObjectList,
   PatchOptions,
@@ -144,6 +145,15 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
       watch.close()
       options.signal?.removeEventListener('abort', close)
     }
+  }
+
+  /** The cache's own item, whose bytes the store holds anyway. */
+  keep(object: T): Kept<T> {
+    const { registry } = this.#client
+    const { namespace = '', name = '', resourceVersion } = object.metadata ?? {}
+    const definition = registry.find(this.#ref.group, this.#ref.version, this.#ref.resource)
+    const item = definition && registry.peek(definition, namespace, name)
+    return item?.revision === Number(resourceVersion) ? (item as unknown as Kept<T>) : { object }
   }
 
   create(object: T, options: WriteOptions = {}): Promise<T> {

@@ -1,8 +1,14 @@
 import type { Client } from '../../../api/client/client.ts'
 import type { Informer } from '../../../api/client/informer.ts'
 import { createInformer } from '../../../api/client/reflector.ts'
+import { resourcesServed } from '../../../api/schema/resource.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { KubernetesObject, ResourceRef } from '../object/types.ts'
+
+/** What people keep their data in, Helm its releases and operators their objects: of these, loops want little but the owners. */
+function isBulky({ group, kind }: ResourceRef): boolean {
+  return kind === 'ConfigMap' || kind === 'Secret' || !resourcesServed().some((one) => one.group === group)
+}
 
 /** One informer a resource, shared by all loops of this leader. */
 export class Informers {
@@ -23,7 +29,7 @@ export class Informers {
     const name = `${ref.group}/${ref.version}/${ref.resource}`
     const known = this.#informers.get(name)
     if (known) return known as unknown as Informer<T>
-    const made = createInformer(this.#client, ref, { log: this.#log, random: this.#random })
+    const made = createInformer(this.#client, ref, { log: this.#log, random: this.#random, isFrugal: isBulky(ref) })
     this.#informers.set(name, made as unknown as Informer<KubernetesObject>)
     return made
   }

@@ -10,6 +10,7 @@ import { SortedKeys } from './sorted-keys.ts'
 import { type IndexedValues, ValueIndex } from './value-index.ts'
 
 const defaultLimits: RingLimits = { maxEvents: 8192, maxBytes: 32 * 1024 * 1024 }
+const namespacesPrefix = resourcePrefix({ group: '', resource: 'namespaces' })
 /** How long a read waits for a revision that is not applied here yet. */
 const revisionWaitMs = 3000
 
@@ -284,8 +285,14 @@ export class Cache {
   }
 
   #note({ revision, timeMs }: StoreEvent): void {
+    const before = this.horizon
     this.#horizon.note(revision, timeMs)
     this.#newestMs = timeMs
+    if (this.horizon === before) return
+    for (const { prefix, ring } of this.#resources.values()) {
+      // Quiet watches read those of namespaces when they wake, however late (`SameNamespace`).
+      if (prefix !== namespacesPrefix) ring.forgetUntil(this.horizon)
+    }
   }
 
   #advance(revision: Revision): void {

@@ -18,6 +18,9 @@ export interface RingLimits {
   maxBytes: number
 }
 
+/** By them a watch of a quiet resource is known to have missed nothing, and goes on without a list. */
+const keptOldEvents = 64
+
 /** The newest events of a resource, numbered without gap; old ones fall off. A watch is a number into it. */
 export class EventRing {
   #events: ResourceEvent[] = []
@@ -41,7 +44,15 @@ export class EventRing {
     this.#events.push(event)
     this.#sizeBytes += event.item.value.byteLength
     const { maxEvents, maxBytes } = this.#limits
-    if (this.#events.length > maxEvents || (this.#sizeBytes > maxBytes && this.#events.length > 16)) this.#trim()
+    if (this.#events.length > maxEvents || (this.#sizeBytes > maxBytes && this.#events.length > 16)) {
+      this.#drop(Math.max(1, this.#events.length >> 2))
+    }
+  }
+
+  /** Gives back the memory of what no client may ask for any more. */
+  forgetUntil(revision: Revision): void {
+    const old = (this.sequenceAfter(revision) ?? this.#first) - this.#first
+    if (old > keptOldEvents) this.#drop(old - keptOldEvents)
   }
 
   /** The event of this number; undefined beyond the end, and when it fell off (see `has`). */
@@ -75,8 +86,8 @@ export class EventRing {
     this.completeAfter = completeAfter
   }
 
-  #trim(): void {
-    const dropped = this.#events.splice(0, Math.max(1, this.#events.length >> 2))
+  #drop(count: number): void {
+    const dropped = this.#events.splice(0, count)
     this.#first += dropped.length
     for (const event of dropped) this.#sizeBytes -= event.item.value.byteLength
     this.completeAfter = dropped.at(-1)!.revision

@@ -4,6 +4,8 @@ import type { ApiObject } from '../../object/object.ts'
 import { FieldsText } from '../../patch/created-fields.ts'
 
 const decoder = new TextDecoder()
+/** In place of `subarray`, which gives a value an ArrayBuffer for good: the collector looks at each in its longest pause. */
+const { copy } = Buffer.prototype as Buffer
 const metadataMark = Buffer.from('"metadata":{')
 /** `"resourceVersion":"",` and the digits of the largest safe integer. */
 const versionRoom = 40
@@ -38,6 +40,7 @@ export function storedBytes(object: ApiObject): Uint8Array {
 /** One object as the cache holds it: bytes, parsed only when somebody must look inside. Immutable. */
 export class Item {
   #object: WeakRef<ApiObject> | undefined
+  #knownMetadataAt = 0
 
   constructor(
     /** The store's key. */
@@ -95,11 +98,9 @@ export class Item {
   #splice(target: Buffer, at: number, start: number): number {
     const { value } = this
     const split = this.#metadataAt() + metadataMark.length
-    target.set(start === 0 ? value.subarray(0, split) : value.subarray(start, split), at)
-    let end = at + split - start
+    let end = at + copy.call(value, target, at, start, split)
     end += target.write(this.#versionText(split), end, 'latin1')
-    target.set(value.subarray(split), end)
-    return end + value.length - split
+    return end + copy.call(value, target, end, split)
   }
 
   #versionText(split = this.#metadataAt() + metadataMark.length): string {
@@ -108,6 +109,7 @@ export class Item {
 
   /** After `{"kind":"..","apiVersion":"..",`, whose names hold no quotes: looking for it costs more than counting. */
   #metadataAt(): number {
+    if (this.#knownMetadataAt > 0) return this.#knownMetadataAt
     const { value } = this
     let at = 0
     for (let quotes = 0; quotes < 8 && at < value.length; at++) if (value[at] === quote) quotes++
@@ -115,6 +117,7 @@ export class Item {
     for (let index = 0; index < metadataMark.length; index++) {
       if (value[at + index] !== metadataMark[index]) throw new Error(`${this.key} is not in stored form`)
     }
+    this.#knownMetadataAt = at
     return at
   }
 
