@@ -1,12 +1,7 @@
 /** Rejects with `late()` when the promise takes longer; what it was doing is not stopped. */
-export async function within<T>(timeoutMs: number, promise: Promise<T>, late: () => Error): Promise<T> {
-  let timer: ReturnType<typeof setTimeout> | undefined
-  const deadline = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(late()), timeoutMs)
+export function within<T>(timeoutMs: number, promise: Promise<T>, late: () => Error): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(late()), timeoutMs)
+    promise.then(resolve, reject).then(() => clearTimeout(timer))
   })
-  try {
-    return await Promise.race([promise, deadline])
-  } finally {
-    clearTimeout(timer)
-  }
 }

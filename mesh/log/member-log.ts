@@ -116,6 +116,7 @@ export class MemberLog implements CommittedLog {
   readonly #delivery: Delivery
   readonly #feed: LearnerFeed
   #failure: StoreError | undefined
+  #read: { asked: Promise<number>; inTime: Promise<number> } | undefined
 
   private constructor(options: MemberLogOptions, disk: Disk, operations: Operations, raftLog: RaftLog) {
     this.#options = options
@@ -254,7 +255,9 @@ export class MemberLog implements CommittedLog {
     this.#assertOpen()
     const late = () =>
       new StoreError('NoQuorum', 'no majority of the voters answers: a read of the newest state has to wait')
-    return within(readTimeoutMs, this.#driver.readIndex(), late)
+    const asked = this.#driver.readIndex()
+    if (this.#read?.asked !== asked) this.#read = { asked, inTime: within(readTimeoutMs, asked, late) }
+    return this.#read.inTime
   }
 
   get(index: number): Promise<CommittedBlock | undefined> {

@@ -54,7 +54,9 @@ const expiryDigits = 16
 
 /** The replicated state as a function of the operations: deterministic, no I/O, no clock. */
 export class State {
-  readonly #entries = new SortedMap<string, StateEntry>(undefined, compareKeys)
+  readonly #entries = new Map<string, StateEntry>()
+  /** For listings alone: keys have long beginnings in common, so that to find one in a tree costs more than the rest of a write. */
+  readonly #order = new SortedMap<string, undefined>(undefined, compareKeys)
   /** Time of expiry in fixed width, then the key: in order of expiry. */
   readonly #expiries = new SortedMap<string, string>()
   readonly #recent = new Map<string, Outcome>()
@@ -117,10 +119,10 @@ export class State {
     const limit = options.limit ?? Number.POSITIVE_INFINITY
     const start = options.from !== undefined && compareKeys(options.from, prefix) > 0 ? options.from : prefix
     const entries: Entry[] = []
-    for (const [key, entry] of this.#entries.entries(start)) {
+    for (const key of this.#order.keys(start)) {
       if (!key.startsWith(prefix)) break
       if (entries.length >= limit) return { entries, revision: this.#revision, next: key }
-      entries.push(entry)
+      entries.push(this.#entries.get(key)!)
     }
     return { entries, revision: this.#revision }
   }
@@ -163,8 +165,9 @@ export class State {
     if (previous === undefined && value === null) return
     const { revision } = batch
     const created = previous?.created ?? revision
-    if (previous !== undefined) this.#remove(previous)
-    if (value !== null) this.#put({ key, value, revision, created, expiresMs })
+    if (previous !== undefined) this.#discount(previous)
+    if (value === null) this.#remove(key)
+    else this.#put({ key, value, revision, created, expiresMs })
     batch.events.push({
       key,
       revision,
@@ -189,13 +192,19 @@ export class State {
   }
 
   #put(entry: StateEntry): void {
+    if (!this.#entries.has(entry.key)) this.#order.set(entry.key, undefined)
     this.#entries.set(entry.key, entry)
     this.#checksum.add(entry)
     if (entry.expiresMs > 0) this.#expiries.set(expiryMark(entry), entry.key)
   }
 
-  #remove(entry: StateEntry): void {
-    this.#entries.delete(entry.key)
+  #remove(key: string): void {
+    this.#entries.delete(key)
+    this.#order.delete(key)
+  }
+
+  /** Of an entry that is replaced or removed. */
+  #discount(entry: StateEntry): void {
     this.#checksum.remove(entry)
     if (entry.expiresMs > 0) this.#expiries.delete(expiryMark(entry))
   }

@@ -13,8 +13,9 @@ export const maxBodyBytes = 3 * 1024 * 1024
 export async function readBody(request: Request): Promise<Uint8Array> {
   const declared = Number(request.headers.get('content-length') ?? 0)
   if (declared > maxBodyBytes) throw tooLarge()
-  if (!request.body) return new Uint8Array()
+  // Before `body` is looked at, which makes a stream of it.
   if (declared > 0) return await request.bytes()
+  if (!request.body) return new Uint8Array()
   const chunks: Uint8Array[] = []
   let length = 0
   for await (const chunk of request.body as ReadableStream<Uint8Array> & AsyncIterable<Uint8Array>) {

@@ -67,6 +67,7 @@ export class RaftDriver {
   #applying: Promise<void> = Promise.resolve()
   readonly #proposals = new Map<Index, { term: number; settle: (fate: Fate) => void }>()
   #reads: { ticket: number; resolve: (index: Index) => void; reject: (error: Error) => void }[] = []
+  #unasked: PromiseWithResolvers<Index> | undefined
   #stopped: Error | undefined
 
   private constructor(options: RaftDriverOptions, entries: Entry[]) {
@@ -77,6 +78,8 @@ export class RaftDriver {
     this.#lastTickMs = clock.monotonicMs()
     this.#electionTicks = limits?.electionTicks ?? minElectionTicks
     this.#timer = setInterval(() => this.#tick(tickMs), tickMs)
+    // A sole voter elects itself at its first tick, which the start of its node waits for.
+    this.#tick(tickMs)
   }
 
   static async start(options: RaftDriverOptions): Promise<RaftDriver> {
@@ -107,12 +110,15 @@ export class RaftDriver {
     })
   }
 
-  /** The index a linearizable read has to wait for. Waits as long as there is no leader. */
+  /**
+   * The index a linearizable read has to wait for. Waits as long as there is no leader. All who ask in one turn of the loop get
+   * the same promise: the core is asked at its end, so after each of them.
+   */
   readIndex(): Promise<Index> {
-    return new Promise((resolve, reject) => {
-      if (this.#stopped !== undefined) return reject(this.#stopped)
-      this.#run(() => this.#reads.push({ ticket: this.#raft.readIndex(), resolve, reject }))
-    })
+    if (this.#stopped !== undefined) return Promise.reject(this.#stopped)
+    this.#unasked ??= Promise.withResolvers()
+    this.#schedule()
+    return this.#unasked.promise
   }
 
   transferLeadership(to: NodeId): Refusal | undefined {
@@ -154,6 +160,8 @@ export class RaftDriver {
       clearInterval(this.#timer)
       for (const { settle } of this.#proposals.values()) settle('unknown')
       for (const { reject } of this.#reads) reject(error)
+      this.#unasked?.reject(error)
+      this.#unasked = undefined
       this.#proposals.clear()
       this.#reads = []
     }
@@ -186,6 +194,8 @@ export class RaftDriver {
     setImmediate(() => {
       this.#isScheduled = false
       try {
+        if (this.#unasked) this.#reads.push({ ticket: this.#raft.readIndex(), ...this.#unasked })
+        this.#unasked = undefined
         while (this.#stopped === undefined) {
           const effects = this.#raft.takeEffects()
           if (effects === undefined) break
