@@ -19,7 +19,7 @@ import { PeerRelayTransport } from '../../mesh/link/peer-relay.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { ChecksumExchange } from '../../mesh/store/checksum-exchange.ts'
 import { LocalState } from '../../mesh/store/local-state.ts'
-import { isTransientBelow } from '../../mesh/store/operation.ts'
+import { isRoutineBelow } from '../../mesh/store/operation.ts'
 import { watchAddresses } from '../../mesh/swarm/address-watch.ts'
 import { chooseDht } from '../../mesh/swarm/dht-choice.ts'
 import { hostOf, isGlobal, parseEndpoint } from '../../mesh/swarm/endpoint.ts'
@@ -99,7 +99,7 @@ export class Mesh {
       ...logIdentity(nodeKey, keyring),
       directory: directory.operationsLog,
       ...{ links, tunnels: this.tunnels, clock: systemClock, logger: log.child('store') },
-      mayWait: (payload) => isTransientBelow(heartbeatPrefixes, payload),
+      mayWait: (payload) => isRoutineBelow(heartbeatPrefixes, payload),
       leadershipChanged: (changed) => this.leadership.change(changed),
       failed,
     })

@@ -43,9 +43,10 @@ export async function ensurePriorityClasses(client: Client): Promise<void> {
  * any node. Upstream: pkg/registry/rbac/rest.
  */
 export async function ensureBootstrapRoles(client: Client): Promise<void> {
-  for (const object of bootstrapRoles()) await ensure(client, clusterroles, object as ClusterRole)
-  for (const object of bootstrapBindings())
-    await ensure(client, clusterrolebindings, object as unknown as ClusterRoleBinding)
+  // Together, since each alone would wait for the disk.
+  await Promise.all(bootstrapRoles().map((object) => ensure(client, clusterroles, object as ClusterRole)))
+  const bindings = bootstrapBindings() as unknown as ClusterRoleBinding[]
+  await Promise.all(bindings.map((object) => ensure(client, clusterrolebindings, object)))
   const { role, binding } = authenticationReader()
   await ensure(client, roles, role)
   await ensure(client, rolebindings, binding)

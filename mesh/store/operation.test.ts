@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { encodeTransaction, isTransientBelow } from './operation.ts'
+import { encodeTransaction, isRoutineBelow } from './operation.ts'
 import type { Transaction } from './store.ts'
 
 const transaction = (over: Partial<Transaction>): Transaction => ({
@@ -11,7 +11,7 @@ const transaction = (over: Partial<Transaction>): Transaction => ({
   ...over,
 })
 const isLease = (over: Partial<Transaction>) =>
-  isTransientBelow(['nodes/', 'leases/'], encodeTransaction(transaction(over)))
+  isRoutineBelow(['nodes/', 'leases/'], encodeTransaction(transaction(over)))
 
 test('what is transient and below a prefix is known by its bytes, whatever the lengths before its class', () => {
   for (const length of [0, 1, 23, 24, 31, 32, 64, 255, 256, 300, 5000]) {
@@ -21,6 +21,10 @@ test('what is transient and below a prefix is known by its bytes, whatever the l
       expect([length, counter, isLease({ id, class: 'durable' })]).toEqual([length, counter, false])
     }
   }
+})
+
+test('what has a cause is news, and no routine', () => {
+  expect(isLease({ cause: 7 })).toBe(false)
 })
 
 test('a key elsewhere, and what is no transaction, is not', () => {
@@ -33,7 +37,7 @@ test('a key elsewhere, and what is no transaction, is not', () => {
       ],
     }),
   ).toBe(false)
-  expect(isTransientBelow([''], new Uint8Array())).toBe(false)
-  expect(isTransientBelow([''], new Uint8Array([1, 0xd9, 0xe0, 0, 0x8a]))).toBe(false)
-  expect(isTransientBelow([''], new Uint8Array([2, 0xd9, 0xe0, 0, 0x8a, 0x61, 0x61, 0, 1]))).toBe(false)
+  expect(isRoutineBelow([''], new Uint8Array())).toBe(false)
+  expect(isRoutineBelow([''], new Uint8Array([1, 0xd9, 0xe0, 0, 0x8a]))).toBe(false)
+  expect(isRoutineBelow([''], new Uint8Array([2, 0xd9, 0xe0, 0, 0x8a, 0x61, 0x61, 0, 1]))).toBe(false)
 })

@@ -83,12 +83,13 @@ function classOf(number: number): TransactionClass {
 }
 
 /**
- * Whether an encoded transaction is transient and changes nothing but keys below these prefixes; false for what is no transaction of this
+ * Whether an encoded transaction is transient, has no cause and changes nothing but keys below these prefixes; false for what is no transaction of this
  * build. Asked of each proposal at the leader: durable ones, which are most, are not decoded for it.
  */
-export function isTransientBelow(prefixes: readonly string[], bytes: Uint8Array): boolean {
+export function isRoutineBelow(prefixes: readonly string[], bytes: Uint8Array): boolean {
   if (classIn(bytes) !== 'transient') return false
-  return decodeTransaction(bytes).changes.every(({ key }) => prefixes.some((prefix) => key.startsWith(prefix)))
+  const { cause, changes } = decodeTransaction(bytes)
+  return cause === undefined && changes.every(({ key }) => prefixes.some((prefix) => key.startsWith(prefix)))
 }
 
 /** The third field, behind the origin and the counter. */

@@ -152,7 +152,9 @@ export class NodeRegistration {
     }
     // Addresses are merged by their type, so that several of one type need the whole list to be replaced.
     const addresses = [...facts.addresses, { $patch: 'replace' }]
-    await resource.patch(nodeName, { status: { ...status, addresses } }, { type: 'strategic' }, 'status')
+    // The leader holds a status back for a second, unless it has a cause: pods wait for this one.
+    const cause = this.#lastWritten === '' || !isTrue ? node.metadata?.resourceVersion : undefined
+    await resource.patch(nodeName, { status: { ...status, addresses } }, { type: 'strategic', cause }, 'status')
     this.#lastWritten = essence
     this.#lastWrittenMs = nowMs
   }
