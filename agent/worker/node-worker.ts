@@ -199,6 +199,7 @@ function companions({ options, parts, runtime, stateDirectory }: NodeWorkerParts
   return [
     leftCommands,
     events,
+    parts.plugins,
     new SourceWatch(client, volumeSourceChanged, log),
     new LogRotation(connection, podSet, log),
     new StorageLimits(connection, podSet, parts.volumes, log),

@@ -6,6 +6,7 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 import type { Room } from '../../mesh/room/room.ts'
 import type { Pressure } from './eviction/thresholds.ts'
 import type { Images } from './image/images.ts'
+import type { PluginRegistry } from './plugin/plugin-registry.ts'
 import type { ClusterDns, DnsConfiguration } from './pod/dns.ts'
 import type { HostPorts } from './pod/host-ports.ts'
 import type { PodLogs } from './pod/pod-logs.ts'
@@ -30,6 +31,8 @@ export interface WorkerParts {
   images: Images
   pullRecords: PullRecords
   volumes: PodVolumes
+  /** Drivers of storage and devices. */
+  plugins: PluginRegistry
   events: EventRecorder
   prober: Prober
   clock: Clock

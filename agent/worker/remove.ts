@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, realpathSync, rmdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { OwnDirectory } from '../../mesh/removal/own-directory.ts'
+import { leaveKubeletDirectory } from './plugin/kubelet-directory.ts'
 import { hostLogDirectory, PodLogs } from './pod/pod-logs.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
 import type { RuntimeConnection } from './runtime/connection.ts'
@@ -50,6 +51,7 @@ export async function removeWorker(options: RemoveWorkerOptions): Promise<void> 
   // Of what else is mounted in the data directory, such as a disk for volumes, nothing is ours.
   const mounting = [join(dataDirectory, 'pods'), join(dataDirectory, 'containerd', 'tmpmounts'), stateDirectory]
   unmountBelow(mounting.filter(existsSync).map((path) => realpathSync(path)))
+  leaveKubeletDirectory(dataDirectory)
   for (const uid of uids) await cgroups.remove(uid)
   await cgroups.removeRoot()
   await new PodLogs(join(dataDirectory, 'logs'), options.hostLogDirectory ?? hostLogDirectory, log).takeBack()

@@ -12,6 +12,8 @@ import { allocatableOf, nodeImages, type Readiness } from './node/node-object.ts
 import { NodeRegistration } from './node/registration.ts'
 import { NodeWorker } from './node-worker.ts'
 import type { WorkerParts } from './parts.ts'
+import { KubeletDirectory, kubeletPath } from './plugin/kubelet-directory.ts'
+import { PluginRegistry } from './plugin/plugin-registry.ts'
 import { parseResolvConf } from './pod/dns.ts'
 import { HostPorts } from './pod/host-ports.ts'
 import { hostLogDirectory, PodLogs } from './pod/pod-logs.ts'
@@ -99,8 +101,10 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
   const serviceInformer = createInformer(client, services, { log })
   const podInformer = createInformer(client, pods, { log, fieldSelector: `spec.nodeName=${nodeName}` })
   const images = new Images(connection, runtime.registry, clock, log)
+  const kubelet = new KubeletDirectory(dataDirectory, options.cgroupRoot ? undefined : kubeletPath)
+  const plugins = new PluginRegistry(kubelet, log)
   const parts: WorkerParts = {
-    ...{ client, connection, clock, log, nodeName, images },
+    ...{ client, connection, clock, log, nodeName, images, plugins },
     pullRecords: new PullRecords(join(dataDirectory, 'image-pulls.json'), connection, log),
     cgroups: new PodCgroups(facts, options.cgroupRoot ?? '', runtimeSocketOf(options, stateDirectory), log),
     cgroupVersion: facts.cgroupVersion,
@@ -111,6 +115,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     volumes: new PodVolumes({
       directory: join(dataDirectory, 'pods'),
       client,
+      kubelet,
       tokens: new ServiceAccountTokens(client, clock),
       images: runtime.containerd && new ImageMounts(connection, facts.snapshotter),
     }),

@@ -1,8 +1,9 @@
 /**
  * Makes agent/worker/runtime/generated from the CRI's and containerd's protocol definitions, which it takes from two
- * Debian packages. Commit what it makes: `bun scripts/runtime-protocol/main.ts [FOLDER]`.
+ * Debian packages, and from those of plugins in `plugin/`, which Debian lacks.
+ * Commit what it makes: `bun scripts/runtime-protocol/main.ts [FOLDER]`.
  */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { fetchDebianPackages } from '../debian/fetch.ts'
@@ -68,6 +69,7 @@ try {
     mkdirSync(dirname(join(protocols, to)), { recursive: true })
     writeFileSync(join(protocols, to), withoutGogoproto(readFileSync(source, 'utf8')))
   }
+  cpSync(join(import.meta.dir, 'plugin'), join(protocols, 'plugin'), { recursive: true })
   writeFileSync(join(protocols, 'buf.yaml'), 'version: v2\n')
   const plugin = {
     local: join(root, 'node_modules/.bin/protoc-gen-es'),

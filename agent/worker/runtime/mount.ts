@@ -24,6 +24,7 @@ export const mountFlags = {
   bind: 4096,
   recursive: 16384,
   private: 1 << 18,
+  shared: 1 << 20,
 } as const
 
 /** As libc's O_PATH: names a place, and neither reads nor blocks. */
@@ -120,12 +121,31 @@ function keepToItself(target: string): void {
 
 /** Mount points below any of these directories (resolved paths), the newest first: they may lie upon older ones. */
 export function mountsBelow(directories: readonly string[]): string[] {
-  const decoded = (path: string) => path.replace(/\\([0-7]{3})/g, (_, code) => String.fromCharCode(parseInt(code, 8)))
   return readFileSync('/proc/self/mounts', 'latin1')
     .split('\n')
-    .map((line) => Buffer.from(decoded(line.split(' ')[1] ?? ''), 'latin1').toString())
+    .map((line) => decoded(line.split(' ')[1]))
     .filter((target) => directories.some((directory) => target.startsWith(`${directory}/`)))
     .reverse()
+}
+
+/** A path of the kernel's lists of mounts, which were read as latin1. */
+function decoded(path = ''): string {
+  const bytes = path.replace(/\\([0-7]{3})/g, (_, code) => String.fromCharCode(parseInt(code, 8)))
+  return Buffer.from(bytes, 'latin1').toString()
+}
+
+/** Lets mounts below a directory (resolved path) pass between host and containers. With systemd they do already. */
+export function shareMounts(directory: string): void {
+  const holder = readFileSync('/proc/self/mountinfo', 'latin1')
+    .trim()
+    .split('\n')
+    .map((line) => ({ target: decoded(line.split(' ')[4]), isShared: line.includes(' shared:') }))
+    .filter(({ target }) => target === '/' || `${directory}/`.startsWith(`${target}/`))
+    .sort((one, other) => one.target.length - other.target.length)
+    .at(-1)
+  if (holder?.isShared) return
+  if (holder?.target !== directory) mount(directory, directory, '', mountFlags.bind | mountFlags.recursive)
+  mount('', directory, '', mountFlags.shared | mountFlags.recursive)
 }
 
 export function makeFifo(path: string): void {

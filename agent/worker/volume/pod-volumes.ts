@@ -14,6 +14,7 @@ import {
 import type { Pod, ProjectedVolumeSource, Volume } from '../../../api/schema/generated/types/core-v1.ts'
 import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
+import type { KubeletDirectory } from '../plugin/kubelet-directory.ts'
 import type { FieldContext } from '../pod/fields.ts'
 import { wholeUnits } from '../pod/resources.ts'
 import { mountsBelow, unmountBelow } from '../runtime/mount.ts'
@@ -30,6 +31,7 @@ export interface PodVolumesOptions {
   directory: string
   client: Client
   tokens: ServiceAccountTokens
+  kubelet?: KubeletDirectory
   /** Absent: the runtime's images cannot be mounted. */
   images?: ImageMounts
 }
@@ -119,8 +121,9 @@ export class PodVolumes {
   async #prepareVolume(pod: Pod, volume: Volume, fields: FieldContext): Promise<VolumePath> {
     const directory = this.directoryOfVolume(pod.metadata!.uid!, volume.name)
     if (volume.hostPath) {
-      prepareHostPath(volume.hostPath.path, volume.hostPath.type)
-      return { path: volume.hostPath.path, readOnly: false }
+      const path = this.#options.kubelet?.forPod(volume.hostPath.path) ?? volume.hostPath.path
+      prepareHostPath(path, volume.hostPath.type)
+      return { path, readOnly: false }
     }
     if (volume.persistentVolumeClaim) {
       const { claimName, readOnly = false } = volume.persistentVolumeClaim
