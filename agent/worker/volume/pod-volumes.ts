@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync } from 'node:fs'
-import { chmod, chown, mkdir, readdir } from 'node:fs/promises'
+import { mkdir, readdir } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import type { Client } from '../../../api/client/client.ts'
 import { isReason } from '../../../api/object/api-error.ts'
@@ -16,14 +16,14 @@ import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import type { KubeletDirectory } from '../plugin/kubelet-directory.ts'
 import type { FieldContext } from '../pod/fields.ts'
-import { wholeUnits } from '../pod/resources.ts'
 import { mountsBelow, unmountBelow } from '../runtime/mount.ts'
 import { type VolumeFile, writeAtomically } from './atomic-directory.ts'
 import { dataFiles, downwardFiles, VolumeContentError } from './content.ts'
+import { makeEmptyDirectory } from './empty-directory.ts'
 import { giveToGroup } from './group-ownership.ts'
 import { prepareHostPath } from './host-path.ts'
 import type { ImageMounts } from './image-mounts.ts'
-import { mountMemory, openMemoryFolder } from './memory-folder.ts'
+import { openMemoryFolder } from './memory-folder.ts'
 import type { ServiceAccountTokens } from './service-account-token.ts'
 
 export interface PodVolumesOptions {
@@ -279,15 +279,4 @@ function onlyUser({ spec }: Pod): number | undefined {
     (container) => container.securityContext?.runAsUser ?? securityContext?.runAsUser,
   )
   return users.every((user) => user === users[0]) ? users[0] : undefined
-}
-
-async function makeEmptyDirectory(directory: string, pod: Pod, medium = '', sizeLimit?: string): Promise<void> {
-  if (medium !== 'Memory' && medium !== '') throw new Error(`medium ${medium} is not supported yet`)
-  const isMade = (await mkdir(directory, { recursive: true })) !== undefined
-  const size = wholeUnits(sizeLimit)
-  const isMounted = medium === 'Memory' && mountMemory(directory, size ? `mode=0777,size=${size}` : 'mode=0777')
-  if (!isMade && !isMounted) return
-  const group = pod.spec!.securityContext?.fsGroup
-  if (group !== undefined) await chown(directory, 0, group)
-  await chmod(directory, group === undefined ? 0o777 : 0o2777)
 }
