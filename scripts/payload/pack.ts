@@ -4,10 +4,11 @@ import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { manifestPath, type PayloadManifest } from '../../agent/payload/manifest.ts'
+import { proxyArchive } from '../../agent/payload/proxy-program.ts'
 import { writeTar } from '../../agent/payload/tar.ts'
 import { type FetchedPackage, fetchDebianPackages, sha256 } from '../debian/fetch.ts'
 import { withOlderGlibc } from './older-glibc.ts'
-import { debianNames, packagePins, type Target } from './packages.ts'
+import { debianNames, type PackagePin, packagePins, proxyPins, runtimePins, type Target } from './packages.ts'
 
 interface PackedFile {
   path: string
@@ -15,30 +16,51 @@ interface PackedFile {
   content: Uint8Array
 }
 
-function extract(fetched: FetchedPackage, target: Target): PackedFile[] {
-  const { triplet, firstGlibc } = debianNames[target]
+/** A package's files as Debian has them, and its licence. */
+function extract(pin: PackagePin, packages: FetchedPackage[], target: Target) {
+  const { triplet, loader } = debianNames[target]
   const folder = mkdtempSync(join(tmpdir(), 'skein-deb-'))
   try {
-    const result = Bun.spawnSync(['dpkg-deb', '--extract', fetched.file, folder], { stderr: 'pipe' })
-    if (result.exitCode !== 0) throw new Error(`cannot unpack ${fetched.file}: ${result.stderr.toString().trim()}`)
-    const pin = packagePins.find(({ name }) => name === fetched.name)!
+    for (const { file } of packages.filter(({ name }) => name === pin.name || name === pin.licenceIn)) {
+      const result = Bun.spawnSync(['dpkg-deb', '--extract', file, folder], { stderr: 'pipe' })
+      if (result.exitCode !== 0) throw new Error(`cannot unpack ${file}: ${result.stderr.toString().trim()}`)
+    }
     const files = Object.entries(pin.files).map(([path, source]) => ({
       path,
       mode: /^(bin|cni)\//.test(path) ? 0o755 : 0o644,
-      content: withOlderGlibc(readFileSync(join(folder, source.replace('{triplet}', triplet))), firstGlibc),
+      content: readFileSync(join(folder, source.replace('{triplet}', triplet).replace('{loader}', loader))),
     }))
-    const licence = readFileSync(join(folder, 'usr/share/doc', fetched.name, 'copyright'))
-    return [...files, { path: `licences/${fetched.name}`, mode: 0o644, content: licence }]
+    const content = readFileSync(join(folder, 'usr/share/doc', pin.name, 'copyright'))
+    return { files, licence: { path: `licences/${pin.name}`, mode: 0o644, content } }
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
 }
 
+/** Every build packs the proxy to learn the checksum: a level that takes less than a second. */
+const proxyLevel = 10
+
+function payloadFiles(packages: FetchedPackage[], target: Target): PackedFile[] {
+  const runtime = runtimePins.map((pin) => extract(pin, packages, target))
+  const proxy = proxyPins.map((pin) => extract(pin, packages, target))
+  const { firstGlibc } = debianNames[target]
+  const proxyTar = writeTar(proxy.flatMap(({ files }) => files))
+  return [
+    ...runtime
+      .flatMap(({ files }) => files)
+      .map((file) => ({ ...file, content: withOlderGlibc(file.content, firstGlibc) })),
+    { path: proxyArchive, mode: 0o644, content: Bun.zstdCompressSync(proxyTar, { level: proxyLevel }) },
+    ...[...runtime, ...proxy].map(({ licence }) => licence),
+  ]
+}
+
 /** The payload's packages for a target, from the cache or Debian; `update` asks for Debian's newest revisions. */
 export function fetchPackages(target: Target, update: boolean): FetchedPackage[] {
   const { architecture } = debianNames[target]
-  const wishes = packagePins.map(({ name, suite, upstream, fixed }) => ({ name, suite, upstream, fixed }))
-  return fetchDebianPackages({ cache: 'payload', architecture, wishes, update })
+  return Object.entries({ payload: runtimePins, proxy: proxyPins }).flatMap(([cache, pins]) => {
+    const wishes = pins.map(({ name, suite, upstream, fixed }) => ({ name, suite, upstream, fixed }))
+    return fetchDebianPackages({ cache, architecture, wishes, update })
+  })
 }
 
 export interface PackedPayload {
@@ -52,7 +74,7 @@ export interface PackedPayload {
 
 /** Equal packages give an equal checksum: order, times and owners are fixed. */
 export function packPayload(target: Target, packages: FetchedPackage[], level: number): PackedPayload {
-  const files = packages.flatMap((fetched) => extract(fetched, target))
+  const files = payloadFiles(packages, target)
   files.sort((a, b) => (a.path < b.path ? -1 : 1))
   const manifest: PayloadManifest = {
     format: 1,

@@ -4,14 +4,26 @@ import type { PackageWish } from '../debian/fetch.ts'
 
 export interface PackagePin extends PackageWish {
   upstream: string
-  /** Path in the payload -> path in the package; `{triplet}` stands for the target's library folder. */
+  /** Path in the payload -> path in the package; `{triplet}` stands for the target's library folder, `{loader}` for its loader. */
   files: Record<string, string>
+  /** The package that has its copyright file, where that is another. */
+  licenceIn?: string
 }
 
 /** Debian's name of each target's architecture, and of its library folder; the first glibc that there was for it. */
 export const debianNames = {
-  'linux-x64': { architecture: 'amd64', triplet: 'x86_64-linux-gnu', firstGlibc: 'GLIBC_2.2.5' },
-  'linux-arm64': { architecture: 'arm64', triplet: 'aarch64-linux-gnu', firstGlibc: 'GLIBC_2.17' },
+  'linux-x64': {
+    architecture: 'amd64',
+    triplet: 'x86_64-linux-gnu',
+    firstGlibc: 'GLIBC_2.2.5',
+    loader: 'ld-linux-x86-64.so.2',
+  },
+  'linux-arm64': {
+    architecture: 'arm64',
+    triplet: 'aarch64-linux-gnu',
+    firstGlibc: 'GLIBC_2.17',
+    loader: 'ld-linux-aarch64.so.1',
+  },
 } as const
 
 export type Target = keyof typeof debianNames
@@ -22,7 +34,7 @@ export type Target = keyof typeof debianNames
  * machine's own C library, so they are of bookworm, the oldest Debian that we run on. catatonit is a static init
  * whose `-P` is a pause that reaps orphans.
  */
-export const packagePins: readonly PackagePin[] = [
+export const runtimePins: readonly PackagePin[] = [
   {
     name: 'containerd',
     suite: 'trixie',
@@ -73,6 +85,40 @@ export const packagePins: readonly PackagePin[] = [
   },
 ]
 
+/** HAProxy with all that it loads, of one release and unchanged. They go into an archive of their own. */
+export const proxyPins: readonly PackagePin[] = [
+  { name: 'haproxy', suite: 'trixie', upstream: '3.0.11', files: { 'bin/haproxy': 'usr/sbin/haproxy' } },
+  {
+    name: 'libc6',
+    suite: 'trixie',
+    upstream: '2.41',
+    // The loader's name is what ps and ss call the process.
+    files: { ...libraryFiles(['libc.so.6', 'libm.so.6']), 'bin/skein-proxy': 'usr/lib/{triplet}/{loader}' },
+  },
+  proxyLibrary('libcrypt1', '1:4.4.38', 'libcrypt.so.1'),
+  proxyLibrary('libssl3t64', '3.5.10', 'libssl.so.3', 'libcrypto.so.3'),
+  proxyLibrary('liblua5.4-0', '5.4.7', 'liblua5.4.so.0'),
+  proxyLibrary('libpcre2-8-0', '10.46', 'libpcre2-8.so.0'),
+  proxyLibrary('libjemalloc2', '5.3.0', 'libjemalloc.so.2'),
+  proxyLibrary('libopentracing-c-wrapper0t64', '1.1.3', 'libopentracing-c-wrapper.so.0'),
+  proxyLibrary('libopentracing1', '1.6.0', 'libopentracing.so.1'),
+  proxyLibrary('zlib1g', '1:1.3.dfsg+really1.3.1', 'libz.so.1'),
+  proxyLibrary('libzstd1', '1.5.7', 'libzstd.so.1'),
+  { ...proxyLibrary('libstdc++6', '14.2.0', 'libstdc++.so.6'), licenceIn: 'gcc-14-base' },
+  { ...proxyLibrary('libgcc-s1', '14.2.0', 'libgcc_s.so.1'), licenceIn: 'gcc-14-base' },
+  proxyLibrary('gcc-14-base', '14.2.0'),
+]
+
+export const packagePins: readonly PackagePin[] = [...runtimePins, ...proxyPins]
+
+function libraryFiles(sonames: string[]): Record<string, string> {
+  return Object.fromEntries(sonames.map((soname) => [`lib/${soname}`, `usr/lib/{triplet}/${soname}`]))
+}
+
+function proxyLibrary(name: string, upstream: string, ...sonames: string[]): PackagePin {
+  return { name, suite: 'trixie', upstream, files: libraryFiles(sonames) }
+}
+
 function library(name: string, upstream: string, soname: string): PackagePin {
-  return { name, suite: 'bookworm', upstream, files: { [`lib/${soname}`]: `usr/lib/{triplet}/${soname}` } }
+  return { name, suite: 'bookworm', upstream, files: libraryFiles([soname]) }
 }

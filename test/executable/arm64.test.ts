@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { unpackProxy } from '../../agent/payload/proxy-program.ts'
 import { dist, type Ended, makeScratch, mustRun, root, run } from './built.ts'
 
 /** Runs a program for arm64 on this machine; on arm64 itself, directly. */
@@ -43,5 +44,11 @@ describe('the executable for arm64', () => {
     expect(version('containerd', '--version').out).toContain('1.7.24')
     expect(version('runc', '--version').out).toContain('1.1.15')
     expect(version('pause', '-V').out).toContain('catatonit')
+  }, 300_000)
+
+  test('its proxy runs with its own libraries', async () => {
+    const payload = { path: (name: string) => join(data, 'payload/current', name) }
+    const command = await unpackProxy(payload, join(scratch.path, 'proxy'))
+    expect(arm64(...command, '-v').out).toContain('HAProxy version 3.0')
   }, 300_000)
 })
