@@ -1,6 +1,6 @@
-/** `scripts/test`: runs parts of the tests, each in a process of its own, and sums up in the last line. */
+/** `scripts/test`: runs parts of the tests, each in a process of its own and two at a time, and sums up in the last line. */
 
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -8,17 +8,20 @@ import type { Target } from '../payload/packages.ts'
 import { compareWithDebian } from '../payload/security.ts'
 import { type Count, countPart } from './count.ts'
 import { failuresOf } from './failures.ts'
-import { chosenParts, longParts, type Part, root } from './parts.ts'
+import { chosenParts, lanesOf, longParts, type Part, root } from './parts.ts'
 
 interface Outcome extends Count {
   /** The failed tests, each as a few lines. */
   failures: string[]
 }
 
-async function runPart(part: Part, reports: string): Promise<Outcome> {
+/** `isAlone`: what it prints is shown as it comes; else when it has ended. */
+async function runPart(part: Part, reports: string, isAlone: boolean): Promise<Outcome> {
   const report = join(reports, `${part.name.replaceAll('/', '-')}.xml`)
   const startedMs = performance.now()
-  console.log(`\n=== ${part.name}`)
+  const title = `\n=== ${part.name}`
+  if (isAlone) console.log(title)
+  const printed = isAlone ? 'inherit' : openSync(`${report}.log`, 'w')
   const child = Bun.spawn(
     [
       process.execPath,
@@ -31,18 +34,32 @@ async function runPart(part: Part, reports: string): Promise<Outcome> {
     ],
     {
       cwd: root,
+      env: process.env,
       stdin: 'ignore',
-      stdout: 'inherit',
-      stderr: 'inherit',
+      stdout: printed,
+      stderr: printed,
       timeout: part.limitMinutes * 60_000,
       killSignal: 'SIGKILL',
     },
   )
   const exitCode = await child.exited
   const seconds = Math.round((performance.now() - startedMs) / 1000)
+  if (printed !== 'inherit') {
+    closeSync(printed)
+    console.log(`${title}\n${readFileSync(`${report}.log`, 'utf8').trimEnd()}`)
+  }
   if (child.signalCode) console.log(`${part.name} was ended by ${child.signalCode} after ${seconds} s`)
   const xml = existsSync(report) ? readFileSync(report, 'utf8') : undefined
   return { ...countPart(xml, child.signalCode ? null : exitCode), failures: failuresOf(xml ?? '') }
+}
+
+async function runLanes(lanes: Part[][], reports: string): Promise<Map<Part, Outcome>> {
+  const outcomes = new Map<Part, Outcome>()
+  const runLane = async (lane: Part[]) => {
+    for (const part of lane) outcomes.set(part, await runPart(part, reports, lanes.length === 1))
+  }
+  await Promise.all(lanes.map(runLane))
+  return outcomes
 }
 
 async function packedParts(): Promise<string> {
@@ -54,13 +71,16 @@ async function main(): Promise<number> {
   const { values, positionals } = parseArgs({ allowPositionals: true, options: { long: { type: 'string' } } })
   const parts = values.long === undefined ? chosenParts(positionals) : longParts(values.long)
   if (parts.length === 0) throw new Error(`no long runs (*.long.ts) at ${values.long}`)
+  // For long runs that choose among tests of other programs.
+  if (values.long !== undefined && positionals[0]) process.env.SKEIN_PATTERN = positionals[0]
   const reports = mkdtempSync(join(tmpdir(), 'skein-reports-'))
   const total: Count = { passed: 0, failed: 0, skipped: 0 }
   const lines: string[] = []
   const failures: string[] = []
   try {
+    const outcomes = await runLanes(values.long === undefined ? lanesOf(parts) : [parts], reports)
     for (const part of parts) {
-      const count = await runPart(part, reports)
+      const count = outcomes.get(part)!
       for (const figure of ['passed', 'failed', 'skipped'] as const) total[figure] += count[figure]
       failures.push(...count.failures)
       const skipped = count.skipped > 0 ? `, ${count.skipped} skipped` : ''

@@ -47,6 +47,11 @@ export function allParts(): Part[] {
   return parts.filter(({ files }) => files.length > 0)
 }
 
+/** Rows of parts that run beside each other: whole clusters mostly wait, and the other tests compute on one core. */
+export function lanesOf(parts: readonly Part[]): Part[][] {
+  return [...Map.groupBy(parts, ({ name }) => /^(conformance|cluster|fault)\//.test(name)).values()]
+}
+
 /** The long runs (`*.long.ts`, in no full run) whose path has `name` in it. */
 export function longParts(name: string): Part[] {
   return find('{mesh,api,agent,test}/**/*.long.ts')

@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { cacheDirectory } from '../../scripts/debian/fetch.ts'
 import { unpackRegistry } from '../fixtures/registry/registry.ts'
 import type { Host } from '../lab/host.ts'
@@ -11,6 +12,11 @@ import { built } from './programs.ts'
 import { describeReport, readReport, type TestReport } from './report.ts'
 
 const registry = '51.10.0.9:5000'
+
+const rendezvousPort = 49737
+
+/** `nat`: each server is behind a router of its own, and they meet at a rendezvous. */
+export type Layout = 'network' | 'nat'
 
 /** Which tests run, and how. */
 export interface TestChoice {
@@ -23,7 +29,7 @@ export interface TestChoice {
   processes: number
 }
 
-/** Servers of one network on which Kubernetes' own tests run. They pull the images from a registry beside them. */
+/** Servers on which Kubernetes' own tests run. They pull the images from a registry beside them. */
 export class TestedCluster {
   readonly #lab: Lab
   readonly #servers: Server[] = []
@@ -33,10 +39,10 @@ export class TestedCluster {
     this.#lab = lab
   }
 
-  static async open(name: string, size: number): Promise<TestedCluster> {
+  static async open(name: string, size: number, layout: Layout = 'network'): Promise<TestedCluster> {
     const cluster = new TestedCluster(await Lab.forTest(name))
     try {
-      await cluster.#start(size)
+      await cluster.#start(size, layout)
       return cluster
     } catch (error) {
       await cluster.close()
@@ -44,10 +50,16 @@ export class TestedCluster {
     }
   }
 
-  async #start(size: number): Promise<void> {
+  async #start(size: number, layout: Layout): Promise<void> {
     const equipment = { flags: ['--dht', 'none'], images: ['busybox'], prepare: nameRegistry }
+    if (layout === 'nat') {
+      await this.#lab.rendezvous('meet', 10, rendezvousPort)
+      equipment.flags.push('--rendezvous', `51.10.0.10:${rendezvousPort}`)
+    }
     for (let number = 1; number <= size; number++) {
-      this.#servers.push(await this.#lab.publicServer(`s${number}`, number, equipment))
+      const name = `s${number}`
+      if (layout === 'network') this.#servers.push(await this.#lab.publicServer(name, number, equipment))
+      else this.#servers.push((await this.#lab.siteServer(name, number, 'plain', equipment)).server)
     }
     const { host } = await (await this.#lab.segment()).publicHost('registry', 9)
     this.#registry = await serveImages(host, join(this.#servers[0]!.directory, 'registry'))
@@ -85,6 +97,16 @@ export class TestedCluster {
     }
     console.log(`${describeReport(read, (performance.now() - begin) / 1000)}\nlog and junit.xml: ${results}`)
     return read
+  }
+
+  /** Kills the agent of one server after the other, and starts it again as systemd would, until the signal comes. */
+  async killInTurns(everyMs: number, signal: AbortSignal): Promise<void> {
+    for (let turn = 0; await setTimeout(everyMs, true, { signal }).catch(() => false); turn++) {
+      const server = this.#servers[turn % this.#servers.length]!
+      console.log(`${new Date().toISOString()}: ${server.name} is killed`)
+      await server.end('SIGKILL')
+      await server.start()
+    }
   }
 
   async close(): Promise<void> {

@@ -3,7 +3,9 @@ import { type TestChoice, TestedCluster } from './cluster.ts'
 import { build } from './programs.ts'
 
 /** Over the names of the tests. */
-const focus = process.env.SKEIN_CONFORMANCE ?? '\\[Conformance\\]'
+const focus = process.env.SKEIN_PATTERN ?? process.env.SKEIN_CONFORMANCE ?? '\\[Conformance\\]'
+const layout = process.env.SKEIN_BEHIND_NAT ? 'nat' : 'network'
+const killMinutes = Number(process.env.SKEIN_KILL_MINUTES ?? 0)
 const hours = 3600_000
 
 let cluster: TestedCluster
@@ -11,12 +13,15 @@ let ran = 0
 
 beforeAll(async () => {
   await build()
-  cluster = await TestedCluster.open('kubernetes', 3)
+  cluster = await TestedCluster.open('kubernetes', 3, layout)
 }, 4 * hours)
 afterAll(() => cluster?.close(), 600_000)
 
 async function run(choice: Omit<TestChoice, 'focus'>): Promise<void> {
-  const { passed, failures } = await cluster.run({ focus, ...choice })
+  const over = new AbortController()
+  const killing = killMinutes > 0 && cluster.killInTurns(killMinutes * 60_000, over.signal)
+  const { passed, failures } = await cluster.run({ focus, ...choice }).finally(() => over.abort())
+  await killing
   ran += passed + failures.length
   expect(failures).toEqual([])
 }

@@ -43,6 +43,14 @@ export async function build(): Promise<void> {
   renameSync(`${built.tests}.new`, built.tests)
 }
 
+/** kube-apiserver, which benches compare with: a quarter of an hour on two cores, once. Needs Go. */
+export async function apiServerProgram(): Promise<string> {
+  const program = join(folder, 'kube-apiserver')
+  if (!existsSync(program))
+    await go('build', '-ldflags', '-s -w', '-o', program, 'k8s.io/kubernetes/cmd/kube-apiserver')
+  return program
+}
+
 async function buildImages(): Promise<void> {
   const fresh = `${built.images}.new`
   const programs = join(folder, 'programs')
