@@ -1,7 +1,7 @@
 import { registryPrefix } from '../../api/resource/cache/key.ts'
 import type { Past, PastOperation } from '../../mesh/store/past.ts'
 import type { Revision } from '../../mesh/store/store.ts'
-import type { OperationPlace } from '../../mesh/store/view-operations.ts'
+import type { OperationPlace } from '../../mesh/store/view-rows.ts'
 
 /** What is asked of the past here. */
 export type PastReader = Pick<Past, 'read' | 'behind'>

@@ -1,6 +1,6 @@
 import type { Past } from '../../mesh/store/past.ts'
 import type { Revision } from '../../mesh/store/store.ts'
-import type { KeyRange } from '../../mesh/store/view-operations.ts'
+import type { KeyRange } from '../../mesh/store/view-rows.ts'
 import { AdminRefusal } from '../admin/admin-socket.ts'
 import { isOwned, type ObjectDiff, objectDiff } from './shown-object.ts'
 

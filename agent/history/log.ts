@@ -1,6 +1,7 @@
+import { parseMessage } from '../../api/object/trailers.ts'
 import type { Past, PastOperation } from '../../mesh/store/past.ts'
 import type { Revision } from '../../mesh/store/store.ts'
-import type { KeyRange } from '../../mesh/store/view-operations.ts'
+import type { KeyRange } from '../../mesh/store/view-rows.ts'
 import { Origins, type PastReader, subjectOf } from './behind.ts'
 
 export interface LogQuery {
@@ -96,6 +97,6 @@ function newestFirst(found: Iterable<Line>): LoggedOperation[] {
     .sort((a, b) => b.operation.revision - a.operation.revision)
     .map(({ operation: { revision, timeMs, author, message = '' }, loops }) => ({
       ...{ revision, time: new Date(timeMs).toISOString(), user: author.user, node: author.peer },
-      ...{ message, loops },
+      ...{ message: parseMessage(message).message, loops },
     }))
 }

@@ -1,7 +1,8 @@
 import { objectKey, registryPrefix, resourcePrefix } from '../../api/resource/cache/key.ts'
 import type { ServedResource } from '../../api/resource/definitions.ts'
 import type { Past } from '../../mesh/store/past.ts'
-import { type KeyRange, rangeBelow } from '../../mesh/store/view-operations.ts'
+import { rangeBelow } from '../../mesh/store/view-operations.ts'
+import type { KeyRange } from '../../mesh/store/view-rows.ts'
 import { AdminRefusal } from '../admin/admin-socket.ts'
 
 /** `deployment/web`, with any name that kubectl knows of a kind, as the range of its key; also of kinds that are served no more. */

@@ -1,3 +1,4 @@
+import { parseMessage } from '../../api/object/trailers.ts'
 import type { ReplicatedStore } from '../../mesh/store/replicated.ts'
 import type { Revision } from '../../mesh/store/store.ts'
 import { AdminRefusal } from '../admin/admin-socket.ts'
@@ -35,7 +36,14 @@ export async function* shownOperation(
     )
   }
   const { author, message = '', cause, timeMs, changes } = operation
-  yield { revision, time: timeText(timeMs), user: author.user, node: author.peer, message, cause }
+  yield {
+    revision,
+    time: timeText(timeMs),
+    user: author.user,
+    node: author.peer,
+    message: parseMessage(message).message,
+    cause,
+  }
   // Of several changes of one key the last one counts.
   for (const [key, value] of new Map(changes.map((change) => [change.key, change.value]))) {
     const before = await past.valueAt(key, revision - 1)

@@ -56,11 +56,13 @@ function isGathering(role: ApiObject): boolean {
 }
 
 function checkBinding(authorizer: EscalationAuthorizer, request: AdmissionRequest, object: ApiObject): void {
-  const { context, namespace } = request
+  const { context, namespace, view } = request
   const { kind, name } = object.roleRef as { kind: string; name: string }
   const resource = kind === 'ClusterRole' ? 'clusterroles' : 'roles'
   if (may(authorizer, context, 'bind', resource, namespace, name)) return
-  const rules = authorizer.rulesOfRole(kind, namespace, name)
+  // A role that comes in the same transaction is not known to the authorizer yet.
+  const staged = context.isStaged && kind === 'Role' && view.get({ group, resource }, namespace, name)
+  const rules = staged ? ((staged.object.rules ?? []) as PolicyRule[]) : authorizer.rulesOfRole(kind, namespace, name)
   if (!rules) throw notFound({ group, resource, kind }, name)
   refuseUncovered(authorizer, request, rules)
 }

@@ -68,6 +68,9 @@ system:aggregate-to-admin admin
   ${all} | rbac.authorization.k8s.io | rolebindings,roles
 system:aggregated-metrics-reader view
   ${read} | metrics.k8s.io | pods,nodes
+skein:history -
+  ${read} | history.skein.local | operations
+  create | history.skein.local | comparisons,explanations,reversals
 system:auth-delegator -
   create | authentication.k8s.io | tokenreviews
   create | authorization.k8s.io | subjectaccessreviews
@@ -182,6 +185,8 @@ const bindings: [name: string, role: string, subjects: string[]][] = [
     'system:public-info-viewer',
     ['Group system:authenticated', 'Group system:unauthenticated'],
   ],
+  // It gives nothing by itself: each object is shown and changed by the rights of who asks.
+  ['skein:history', 'skein:history', ['Group system:authenticated']],
   ['system:node-proxier', 'system:node-proxier', ['User system:kube-proxy']],
   ['system:kube-scheduler', 'system:kube-scheduler', ['User system:kube-scheduler']],
   ['system:volume-scheduler', 'system:volume-scheduler', ['User system:kube-scheduler']],

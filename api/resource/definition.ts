@@ -18,6 +18,10 @@ export interface WriteContext {
   fieldManager?: string
   /** The revision whose event made the caller act. */
   cause?: Revision
+  /** What the client says of its change, as `trailersText` gives it. */
+  trailers?: string
+  /** One of several writes that are committed as one: admission's view shows those before it. */
+  isStaged?: boolean
   /** Raft term of a leader-only loop. */
   term?: number
   /** Adds a line to the response's Warning headers. */

@@ -20,6 +20,8 @@ export function compareVersions(a: string, b: string): number {
 
 /** Those that come while the server runs are told in the same order by every node. */
 function compareCustom(a: ServedResource, b: ServedResource): number {
+  // kubectl takes the first that has a name: what somebody installed goes before what Skein makes up.
+  if (!a.storage !== !b.storage) return a.storage ? -1 : 1
   if (a.group !== b.group) return a.group < b.group ? -1 : 1
   return compareVersions(a.version, b.version) || (a.resource < b.resource ? -1 : 1)
 }

@@ -172,7 +172,7 @@ export class Registry {
         id: { origin: this.#origin, counter: ++this.#counter },
         class: draft.class,
         author: { user: context.user.name, peer: this.peer },
-        message,
+        message: context.trailers && draft.class === 'durable' ? message + context.trailers : message,
         cause: context.cause,
         term: context.term,
         preconditions: draft.preconditions,

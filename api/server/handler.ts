@@ -214,7 +214,7 @@ export class Handler {
     if (definition.deprecation !== undefined) call.warn(definition.deprecation)
     if (!definition.storage) {
       const { made } = definition
-      return await (made ? madeVerb(call, definition, made) : virtualResource(this.serving, call, definition))
+      return await (made ? madeVerb(call, definition, made) : virtualResource(this.serving, call, definition, leave))
     }
     if (info.subresource !== '') return await subresourceVerb(this.serving, call, definition, leave)
     switch (info.verb) {

@@ -1,8 +1,10 @@
 import type { CommittedLog } from '../log/committed-log.ts'
+import { newestOf } from './newest-changes.ts'
 import { decodeTransaction } from './operation.ts'
 import type { Revision, Transaction } from './store.ts'
 import type { View } from './view.ts'
-import type { KeyRange, OperationPlace } from './view-operations.ts'
+import type { Version } from './view-operations.ts'
+import type { KeyRange, OperationPlace } from './view-rows.ts'
 
 /** A transaction of the past, as it was committed. */
 export interface PastOperation extends OperationPlace, Omit<Transaction, 'id' | 'preconditions'> {}
@@ -15,6 +17,8 @@ export interface PastValue {
   isWhole: boolean
 }
 
+const recentOperations = 8
+
 /**
  * What was done, by whom and why: the durable transactions of the history, found by the view and read from the log. It
  * needs no majority. Blocks that are no longer kept are undefined.
@@ -22,23 +26,30 @@ export interface PastValue {
 export class Past {
   readonly #view: View
   readonly #log: CommittedLog
+  /** By block, those that values were read from last: one operation may hold a thousand of them. */
+  readonly #recent = new Map<number, Promise<PastOperation | undefined>>()
 
   constructor(view: View, log: CommittedLog) {
     this.#view = view
     this.#log = log
   }
 
-  /** Newest first, before a revision: all, or those that changed a key in the ranges. */
-  async before(revision: Revision, limit: number, ranges?: readonly KeyRange[]): Promise<OperationPlace[]> {
-    if (ranges === undefined) return this.#view.past('operationsBefore', revision, limit)
-    const found = new Map<Revision, OperationPlace>()
+  /** Newest first, before a revision and after another: all, or those that changed a key in the ranges. */
+  async before(before: Revision, limit: number, ranges?: readonly KeyRange[], after = 0): Promise<OperationPlace[]> {
+    if (ranges === undefined) return this.#view.past('operationsBetween', { after, before }, limit)
+    let found: OperationPlace[] = []
     // One range after the other: the view's thread has writes to do in between.
     for (const range of ranges) {
-      for (const place of await this.#view.past('operationsBefore', revision, limit, range)) {
-        found.set(place.revision, place)
-      }
+      const between = { after: found[limit - 1]?.revision ?? after, before }
+      const more = await this.#view.past('operationsBetween', between, limit, range)
+      if (more.length > 0) found = newestOf([...found, ...more], limit)
     }
-    return [...found.values()].sort((a, b) => b.revision - a.revision).slice(0, limit)
+    return found
+  }
+
+  /** Oldest first. */
+  after(revision: Revision, limit: number): Promise<OperationPlace[]> {
+    return this.#view.past('operationsAfter', revision, limit)
   }
 
   /** Transient ones too, as long as they are kept. */
@@ -85,12 +96,24 @@ export class Past {
 
   /** Undefined when it is no longer kept. */
   async valueAt(key: string, revision: Revision): Promise<PastValue | undefined> {
-    const change = await this.#view.changeAt(key, revision)
-    if (change === undefined || change.deleted) return { value: null, isWhole: true }
-    const isWhole = change.kind !== 'pruned'
-    const place = isWhole ? change : await this.#view.past('durableChange', key, revision)
-    const operation = place && (await this.read(place))
-    const value = operation?.changes.findLast((one) => one.key === key)?.value
-    return value ? { value, isWhole } : undefined
+    return (await this.valuesAt([key], revision))[0]
+  }
+
+  /** The same of several keys, which are all read at once. */
+  async valuesAt(keys: readonly string[], revision: Revision): Promise<(PastValue | undefined)[]> {
+    const versions = await this.#view.past('versionsAt', keys, revision)
+    return Promise.all(versions.map((version, at) => this.#valueOf(keys[at]!, version)))
+  }
+
+  async #valueOf(key: string, version: Version): Promise<PastValue | undefined> {
+    if (version === 'unknown') return undefined
+    if (version === 'absent') return { value: null, isWhole: true }
+    if ('present' in version) return { value: version.present, isWhole: true }
+    const reading = this.#recent.get(version.block) ?? this.read(version)
+    this.#recent.delete(version.block)
+    this.#recent.set(version.block, reading)
+    if (this.#recent.size > recentOperations) this.#recent.delete(this.#recent.keys().next().value!)
+    const value = (await reading)?.changes.findLast((one) => one.key === key)?.value
+    return value ? { value, isWhole: version.isWhole } : undefined
   }
 }

@@ -13,7 +13,7 @@ import { importImage, replaceView } from './import-image.ts'
 import { decodeTransaction, encodeTransaction } from './operation.ts'
 import { Past } from './past.ts'
 import { recentEvents } from './recent-events.ts'
-import { Retention, type RetentionOptions } from './retention.ts'
+import { type KeptHistory, Retention, type RetentionOptions } from './retention.ts'
 import { idOf, type Outcome, State } from './state.ts'
 import {
   type Committed,
@@ -72,6 +72,7 @@ export class ReplicatedStore implements Store {
   #applied = 0
   #timeMs = 0
   #compacted: Revision = 0
+  #durableRevision: Revision = 0
   #checkpoints = new Checkpoints()
   /** Of commits asked for here until they are answered, and of applying a run of operations: for metrics. */
   readonly durations = { commit: new Durations(), apply: new Durations() }
@@ -113,6 +114,11 @@ export class ReplicatedStore implements Store {
 
   get compacted(): Revision {
     return this.#compacted
+  }
+
+  /** No durable transaction came after this one: who follows the history has nothing to look for. */
+  get durableRevision(): Revision {
+    return this.#durableRevision
   }
 
   get watchable(): Revision {
@@ -167,6 +173,10 @@ export class ReplicatedStore implements Store {
   get past(): Past {
     this.#assertOpen()
     return new Past(this.#view, this.#options.log)
+  }
+
+  kept(): Promise<KeptHistory> {
+    return this.#retention.kept()
   }
 
   async barrier(): Promise<Revision> {
@@ -233,6 +243,7 @@ export class ReplicatedStore implements Store {
     this.#applied = position.applied
     this.#timeMs = position.timeMs
     this.#compacted = position.compacted
+    this.#durableRevision = position.revision
   }
 
   #assertLogHas(applied: number): void {
@@ -261,6 +272,7 @@ export class ReplicatedStore implements Store {
       const applied = this.#state.apply(block.timeMs, block.term, transaction, block.featureLevel >= timeSetLevel)
       this.#applied = block.index + 1
       this.#timeMs = block.timeMs
+      if (transaction?.class === 'durable') this.#durableRevision = this.#state.revision
       this.#ring.push(applied.batches)
       recordApplied(batch, block, applied, this.#state, transaction)
       if (transaction !== undefined) answers.push(() => this.#waiting.get(idOf(transaction))?.(applied.outcome!))

@@ -14,6 +14,14 @@ export interface RetentionOptions {
   transientMs?: number
 }
 
+/** What a node has of the history, by class, and what it keeps at most. */
+export interface KeptHistory {
+  /** Cluster time of its oldest operation; null when there is none. */
+  sinceMs: number | null
+  durable: { bytes: number; maxBytes: number; maxAgeMs: number }
+  transient: { bytes: number; maxAgeMs: number }
+}
+
 const defaultRetention: Required<RetentionOptions> = {
   durableMs: 30 * 24 * 3600_000,
   durableBytes: 2_000_000_000,
@@ -58,6 +66,17 @@ export class Retention {
       this.#running = undefined
     }
     return compacted
+  }
+
+  /** A walk over all that is kept, in the view's thread. */
+  async kept(): Promise<KeptHistory> {
+    const { sinceMs, durable, transient } = await this.#view.kept()
+    const { durableMs, durableBytes, transientMs } = this.#limits
+    return {
+      sinceMs,
+      durable: { bytes: durable, maxBytes: durableBytes, maxAgeMs: durableMs },
+      transient: { bytes: transient, maxAgeMs: transientMs },
+    }
   }
 
   async close(): Promise<void> {

@@ -1,23 +1,13 @@
 import type { Database } from 'bun:sqlite'
+import { type Between, newestChanges } from './newest-changes.ts'
 import type { Revision } from './store.ts'
-import { changeKinds } from './view-rows.ts'
-
-/** Keys from one to another, both included. */
-export interface KeyRange {
-  from: string
-  to: string
-}
-
-/** Where a transaction of the past lies. */
-export interface OperationPlace {
-  revision: Revision
-  timeMs: number
-  /** Index of its block. */
-  block: number
-}
+import { changeKinds, type KeptBytes, type KeyRange, type OperationPlace } from './view-rows.ts'
 
 const durable = changeKinds.indexOf('durable')
 const place = 'revision, time AS timeMs, block'
+
+/** Where a key's value of some revision is. `present`: in the state, with no operation behind it. */
+export type Version = (OperationPlace & { isWhole: boolean }) | { present: Uint8Array } | 'absent' | 'unknown'
 
 /**
  * Finds durable transactions by key, revision and time, with the indexes that the view has: blocks are in the order of
@@ -30,17 +20,41 @@ export class ViewOperations {
     this.#database = database
   }
 
-  /** Newest first, before a revision. With a range, a walk over all changes that are kept of the keys in it. */
-  operationsBefore(before: Revision, limit: number, range?: KeyRange): OperationPlace[] {
-    if (range === undefined) {
-      const last = this.#lastBlock('revision', before - 1)
-      const sql = `SELECT ${place} FROM blocks WHERE block<=? AND revision>0 AND kind=${durable} ORDER BY block DESC LIMIT ?`
-      return this.#database.query(sql).all(last, limit) as OperationPlace[]
-    }
+  /** Newest first: all, or those that changed a key in the range. */
+  operationsBetween(between: Between, limit: number, range?: KeyRange): OperationPlace[] {
+    if (range !== undefined) return newestChanges(this.#database, range, between, limit)
+    const first = this.#lastBlock('revision', between.after)
+    const last = this.#lastBlock('revision', between.before - 1)
+    const sql = `SELECT ${place} FROM blocks WHERE block>? AND block<=? AND revision>0 AND kind=${durable} ORDER BY block DESC LIMIT ?`
+    return this.#database.query(sql).all(first, last, limit) as OperationPlace[]
+  }
+
+  /** Oldest first. */
+  operationsAfter(after: Revision, limit: number): OperationPlace[] {
+    const sql = `SELECT ${place} FROM blocks WHERE block>? AND revision>0 AND kind=${durable} ORDER BY block LIMIT ?`
+    return this.#database.query(sql).all(this.#lastBlock('revision', after), limit) as OperationPlace[]
+  }
+
+  versionsAt(keys: readonly string[], revision: Revision): Version[] {
+    const newest = this.#database.query<OperationPlace & { deleted: number; kind: number }, [string, Revision]>(
+      `SELECT ${place}, deleted, kind FROM changes WHERE key=? AND revision<=? ORDER BY revision DESC LIMIT 1`,
+    )
+    return keys.map((key) => {
+      const change = newest.get(key, revision)
+      if (change === null) return this.#versionBeforeHistory(key, revision)
+      if (change.deleted === 1) return 'absent'
+      const isWhole = changeKinds[change.kind] !== 'pruned'
+      const found = isWhole ? change : this.durableChange(key, revision)
+      return found === undefined ? 'unknown' : { ...found, isWhole }
+    })
+  }
+
+  /** A walk over all blocks. `sinceMs`: the time of the oldest one that is not compacted. */
+  kept(): KeptBytes & { sinceMs: number | null } {
     const sql =
-      `SELECT ${place} FROM changes WHERE key>=? AND key<=? AND revision<? AND kind=${durable} AND block>=0 ` +
-      'ORDER BY revision DESC LIMIT ?'
-    return this.#database.query(sql).all(range.from, range.to, before, limit) as OperationPlace[]
+      `SELECT total(size*(kind=${durable})) AS durable, total(size*(kind<>${durable})) AS transient, min(time) AS sinceMs ` +
+      'FROM blocks WHERE revision>(SELECT compacted FROM position)'
+    return this.#database.query(sql).get() as KeptBytes & { sinceMs: number | null }
   }
 
   /** The one with this revision, transient ones too as long as they are kept. */
@@ -97,6 +111,14 @@ export class ViewOperations {
       if (end !== undefined) found.push(key.slice(0, end))
       from = end === undefined ? `${key}\u0001` : rangeBelow(key.slice(0, end)).to
     }
+  }
+
+  /** No change tells of what came with a snapshot, and yet it was there. */
+  #versionBeforeHistory(key: string, revision: Revision): Version {
+    const next = this.#database.query('SELECT created FROM changes WHERE key=? ORDER BY revision LIMIT 1').get(key)
+    if (next !== null) return (next as { created: Revision }).created <= revision ? 'unknown' : 'absent'
+    const entry = this.#database.query('SELECT value AS present FROM entries WHERE key=?').get(key)
+    return (entry as { present: Uint8Array } | null) ?? 'absent'
   }
 
   #placeAt(block: number): OperationPlace | undefined {

@@ -73,3 +73,20 @@ export interface ViewBatch {
   blocks: BlockRow[]
   expiries: ExpiryRow[]
 }
+
+/** Keys from one to another, both included. */
+export interface KeyRange {
+  from: string
+  to: string
+}
+
+/** Where a transaction of the past lies. */
+export interface OperationPlace {
+  revision: Revision
+  timeMs: number
+  /** Index of its block. */
+  block: number
+}
+
+/** What the kept transactions of each class come to. */
+export type KeptBytes = Record<'durable' | 'transient', number>

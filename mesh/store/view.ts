@@ -110,6 +110,14 @@ export class View {
     return this.#calls.call(name, ...args)
   }
 
+  /** With what is gathered, which is not written for this. */
+  async kept(): Promise<ReturnType<ViewOperations['kept']>> {
+    const gathered = [...(this.#gathered?.blocks ?? [])]
+    const kept: ReturnType<ViewOperations['kept']> = await this.#calls.call('kept')
+    for (const { kind, sizeBytes } of gathered) kept[kind === 'durable' ? kind : 'transient'] += sizeBytes
+    return { ...kept, sinceMs: kept.sinceMs ?? gathered[0]?.timeMs ?? null }
+  }
+
   compactionTarget(limits: RetentionLimits): Promise<CompactionTarget> {
     return this.#calls.call('compactionTarget', limits)
   }

@@ -1,7 +1,7 @@
 import type { ApiObject } from '../../object/object.ts'
 import type { UserInfo } from '../../object/user.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
-import type { ResourceDefinition } from '../../resource/definition.ts'
+import type { ClusterView, ResourceDefinition } from '../../resource/definition.ts'
 import type { GroupVersionKind } from '../../schema/schema.ts'
 
 /** What webhooks and policies are told of a request. Upstream: admission.Attributes. */
@@ -18,13 +18,15 @@ export interface Attributes {
   user: UserInfo
   isDryRun: boolean
   options: object | undefined
+  /** Where its namespace is found. */
+  view: ClusterView
 }
 
 export function attributesOf(request: AdmissionRequest): Attributes {
-  const { operation, definition, subresource, name, context, options } = request
+  const { operation, definition, subresource, name, context, options, view } = request
   const isNamespace = definition.group === '' && definition.resource === 'namespaces'
   return {
-    ...{ operation, definition, subresource, name },
+    ...{ operation, definition, subresource, name, view },
     kind: request.kind ?? kindOf(definition, subresource),
     namespace: isNamespace ? name : request.namespace,
     user: context.user,

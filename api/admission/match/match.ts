@@ -55,7 +55,7 @@ export function matchOf(
 ): Match | undefined {
   const match = matchingRule(attributes, rules, matchPolicy !== 'Exact', registry)
   if (!match || !fitsObject(objectSelector, objects)) return undefined
-  return fitsNamespace(namespaceSelector, attributes, objects, registry) ? match : undefined
+  return fitsNamespace(namespaceSelector, attributes, objects) ? match : undefined
 }
 
 function matchingRule(
@@ -96,9 +96,8 @@ function fitsObject(selector: LabelSelector | undefined, { object, oldObject }: 
 
 function fitsNamespace(
   selector: LabelSelector | undefined,
-  { namespace, definition, subresource, operation }: Attributes,
+  { namespace, definition, subresource, operation, view }: Attributes,
   { object }: Objects,
-  registry: Registry,
 ): boolean {
   if (!selector || isEmpty(selector) || namespace === '') return true
   const isWritten = operation === 'CREATE' || operation === 'UPDATE'
@@ -106,7 +105,7 @@ function fitsNamespace(
   if (definition.resource === 'namespaces' && subresource === '' && isWritten) {
     return matchesLabelSelector(selector, labelsOf(object))
   }
-  const found = registry.view().get(namespaces, '', namespace)
+  const found = view.get(namespaces, '', namespace)
   if (!found) throw notFound(namespaces, namespace)
   return matchesLabelSelector(selector, labelsOf(found.object))
 }

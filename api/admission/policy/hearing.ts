@@ -92,7 +92,7 @@ export class Hearing {
     const { definition, subresource, namespace, name, user } = attributes
     const { group, resource } = definition
     const isNamespace = group === '' && resource === 'namespaces'
-    const place = isNamespace || namespace === '' ? undefined : this.registry.view().get(namespaces, '', namespace)
+    const place = isNamespace || namespace === '' ? undefined : request.view.get(namespaces, '', namespace)
     return {
       object: await newVersion(request, match),
       oldObject: await oldVersion(request, match),

@@ -45,9 +45,11 @@ export class QuotaLines {
 
   /** Throws ApiError 403 for what is more than there is. */
   charge(request: AdmissionRequest, measure: Measure): Promise<void> | undefined {
-    const { namespace, context, draft } = request
-    const charged = chargedQuotas(request, measure, this.#quotasOf(namespace))
-    if (context.dryRun) return undefined
+    const { namespace, context, draft, view } = request
+    const charged = chargedQuotas(request, measure, view.list(resourcequotas, namespace) as ResourceQuota[])
+    // Staged writes add up, also in a dry run; in a line they would wait for each other.
+    if (context.isStaged) this.#put(charged, draft)
+    if (context.dryRun || context.isStaged) return undefined
     const line = this.#lines.get(namespace)
     if (!charged.some(({ used }) => used)) this.#put(charged, draft)
     else if (line) return new Promise((go, refuse) => line.push({ request, measure, go, refuse }))

@@ -1,6 +1,7 @@
 import type { FieldValidation } from '../../codec/body.ts'
 import { humanDuration } from '../../codec/printer/text.ts'
 import type { Attributes } from '../../object/access-attributes.ts'
+import { maxReasonLength, trailersText } from '../../object/trailers.ts'
 import type { UserInfo } from '../../object/user.ts'
 import type { WriteContext } from '../../resource/definition.ts'
 import { checkWriteOptions, isDryRun } from '../../resource/write/write-options.ts'
@@ -13,6 +14,15 @@ import { firstByte, type Via } from './via.ts'
 /** Warnings of a response, and characters of each: less than upstream allows, so that headers stay small. */
 const maxWarnings = 20
 const maxWarningLength = 1024
+
+/** Headers are ASCII. What is not encoded is meant as it stands: `50% more`. */
+function percentDecoded(text: string): string {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return text
+  }
+}
 
 /** One request on its way through the pipeline. */
 export class Call {
@@ -83,10 +93,12 @@ export class Call {
     const fieldManager = this.query.get('fieldManager') || undefined
     checkWriteOptions({ dryRun, fieldManager })
     const { trail } = this.info
+    const manager = fieldManager ?? this.#userAgentName()
     return {
       user: this.user,
       dryRun: isDryRun(dryRun),
-      fieldManager: fieldManager ?? this.#userAgentName(),
+      fieldManager: manager,
+      trailers: this.#trailers(manager),
       warn: this.warn,
       annotate: trail && ((key, value, level) => trail.annotate(key, value, level)),
     }
@@ -105,6 +117,19 @@ export class Call {
       const clean = text.replace(/[^\x20-\x7e]/g, ' ').slice(0, maxWarningLength)
       return `299 - "${clean.replace(/[\\"]/g, '\\$&')}"`
     })
+  }
+
+  /** kubectl tells its command, and a name for each run of it. */
+  #trailers(manager: string): string {
+    const { headers } = this.request
+    const session = headers.get('kubectl-session') ?? undefined
+    const tool = (session && headers.get('kubectl-command')) || manager
+    const said = headers.get('skein-message')
+    const reason = said === null ? undefined : percentDecoded(said)
+    if (reason && reason.length > maxReasonLength) {
+      this.warn(`the history keeps the first ${maxReasonLength} characters of Skein-Message`)
+    }
+    return trailersText({ tool, session, reason })
   }
 
   /** Upstream names a manager that says nothing by the user agent up to the first slash. */

@@ -26,8 +26,20 @@ const answers: Record<string, Answer> = {
   'authentication.k8s.io/tokenreviews': ({ authenticator }, _, body) => reviewToken(authenticator, body),
 }
 
+/** A resource that is defined from outside api/ and answers for itself. */
+export interface AnsweringResource extends Resource {
+  /** `leave`: to be called at the end of a watch that has begun. */
+  answer(serving: Serving, call: Call, leave: () => void): Promise<Response>
+}
+
 /** Answers for a resource that is not stored. Its route is known to exist. */
-export async function virtualResource(serving: Serving, call: Call, resource: Resource): Promise<Response> {
+export async function virtualResource(
+  serving: Serving,
+  call: Call,
+  resource: Resource | AnsweringResource,
+  leave: () => void,
+): Promise<Response> {
+  if ('answer' in resource) return await resource.answer(serving, call, leave)
   const name = `${resource.group}/${resource.resource}`
   if (name === '/componentstatuses') return componentStatuses(call, resource)
   call.requirePlainFormat()
