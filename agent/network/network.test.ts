@@ -334,7 +334,7 @@ describe('the end', () => {
     for (const other of others) other.stop()
     await network.stop()
     network = await startNetwork(options)
-    expect(network.ports).toEqual(preferredPorts)
+    expect(network.ports).toMatchObject(preferredPorts)
   })
 
   test('a name server that asks us back is noticed and not used', async () => {

@@ -7,12 +7,18 @@ import type { Node } from '../../api/schema/generated/types/core-v1.ts'
 export interface OwnPorts {
   api: number
   dns: number
+  /** Answers what is sent to `kubeletPort` of the node's own address. Absent: another program listens there. */
+  kubelet?: number
 }
+
+/** Where monitoring looks for a kubelet. Nothing of ours listens there, so that another Kubernetes on the machine can. */
+export const kubeletPort = 10250
+const preferredKubeletPort = 28450
 
 /** Below those that the kernel gives to clients and those of NodePorts, and no known program's. */
 export const preferredPorts: OwnPorts = { api: 28443, dns: 28453 }
 
-const annotations: Record<keyof OwnPorts, string> = { api: 'skein.local/api-port', dns: 'skein.local/dns-port' }
+const annotations = { api: 'skein.local/api-port', dns: 'skein.local/dns-port' }
 
 /** What a Node object tells others of these ports. */
 export const portAnnotations = ({ api, dns }: OwnPorts): Record<string, string> => ({
@@ -22,7 +28,7 @@ export const portAnnotations = ({ api, dns }: OwnPorts): Record<string, string> 
 
 /** A node's ports; undefined for one of an earlier release, which answers DNS at port 53 and the API nowhere else. */
 export function ownPortsOf({ metadata }: Node): OwnPorts | undefined {
-  const port = (name: keyof OwnPorts) => Number(metadata?.annotations?.[annotations[name]])
+  const port = (name: keyof typeof annotations) => Number(metadata?.annotations?.[annotations[name]])
   const ports = { api: port('api'), dns: port('dns') }
   const isPort = (value: number) => Number.isInteger(value) && value > 0 && value < 65_536
   return isPort(ports.api) && isPort(ports.dns) ? ports : undefined
@@ -32,6 +38,7 @@ export function ownPortsOf({ metadata }: Node): OwnPorts | undefined {
 export const findOwnPorts = async (address: string): Promise<OwnPorts> => ({
   api: await freePort(address, preferredPorts.api),
   dns: await freePort(address, preferredPorts.dns),
+  kubelet: (await isFree(address, kubeletPort)) ? await freePort(address, preferredKubeletPort) : undefined,
 })
 
 /**

@@ -8,7 +8,7 @@ import type { WayFigures } from './between/way-meter.ts'
 import type { ClusterDns } from './dns/cluster-dns.ts'
 import { dnsFrontends, type OtherDns } from './dns/stand-ins.ts'
 import type { Passage } from './host-firewall/chain.ts'
-import { type OwnPorts, ownPortsOf, portAnnotations } from './own-ports.ts'
+import { kubeletPort, type OwnPorts, ownPortsOf, portAnnotations } from './own-ports.ts'
 import type { ServiceRules } from './services/service-rules.ts'
 
 export interface OwnServicesOptions {
@@ -45,15 +45,21 @@ export class OwnServices {
     await dns.listen(nodeAddress, ports.dns)
     const endpoints = [{ address: nodeAddress, port: ports.api, isLocal: false }]
     rules.set('api', [{ address: apiServiceAddress, protocol: 'tcp', port: apiPort, endpoints, scope: 'cluster' }])
+    if (ports.kubelet === undefined) return
+    const pages = [{ address: nodeAddress, port: ports.kubelet, isLocal: false }]
+    rules.set('kubelet', [
+      { address: nodeAddress, protocol: 'tcp', port: kubeletPort, endpoints: pages, scope: 'cluster' },
+    ])
   }
 
   /** What has to get to their sockets. */
   passagesFrom(networks: readonly string[]): Passage[] {
-    const { api, dns } = this.#options.ports
+    const { api, dns, kubelet } = this.#options.ports
     const sockets = [
       { protocol: 'tcp', port: api },
       { protocol: 'tcp', port: dns },
       { protocol: 'udp', port: dns },
+      ...(kubelet === undefined ? [] : [{ protocol: 'tcp', port: kubelet } as const]),
     ] as const
     const destination = this.#options.nodeAddress
     return networks.flatMap((source) => sockets.map((socket) => ({ source, destination, ...socket })))
@@ -84,7 +90,8 @@ export class OwnServices {
   tell(all: readonly Node[]): void {
     const { client, nodeName, ports, log } = this.#options
     const node = all.find(({ metadata }) => metadata?.name === nodeName)
-    if (node === undefined || Bun.deepEquals(ownPortsOf(node), ports) || this.#isTelling) return
+    const { api, dns } = ports
+    if (node === undefined || Bun.deepEquals(ownPortsOf(node), { api, dns }) || this.#isTelling) return
     this.#isTelling = true
     client
       .resource(nodes)

@@ -15,11 +15,15 @@ import { readHostLog } from './node-files.ts'
 import { RemotePodStreams } from './remote-pod-streams.ts'
 import { servePodStreams } from './serve-pod-streams.ts'
 
+/** Makes a page of this node; `ofWorker` gives what its worker has under the same path. */
+type Page = (ofWorker: () => Promise<string>) => string | Promise<string>
+
 /** Leads to the worker of the node that runs a pod. The API serves before its own worker does, hence `connect`. */
 export class NodePodStreams implements PodStreams {
   readonly #nodeName: string
   readonly #configuration: object
   #local: PodStreams | undefined
+  #pages = new Map<string, Page>()
   #others: { tunnels: Tunnels; peerOf: (nodeName: string) => PeerKey | undefined } | undefined
 
   /** `configuration`: what a kubelet would tell of its own. */
@@ -33,6 +37,11 @@ export class NodePodStreams implements PodStreams {
     this.#local = local
   }
 
+  /** Pages of this node that are not its worker's alone, by path. */
+  offer(pages: Record<string, Page>): void {
+    this.#pages = new Map(Object.entries(pages))
+  }
+
   /**
    * From here on the pods of other nodes can be reached, and theirs reach those of this node. To be called before the
    * links know any peer. `peerOf`: the key of the member with this node name.
@@ -44,7 +53,7 @@ export class NodePodStreams implements PodStreams {
       exec: async (pod, options) => this.#own().exec(pod, options),
       attach: async (pod, options) => this.#own().attach(pod, options),
       portForward: async (pod, port, byAddress) => this.#own().portForward(pod, port, byAddress),
-      nodePage: async (nodeName, path) => this.#own().nodePage(nodeName, path),
+      nodePage: (_, path) => this.#ownPage(path),
       nodeFile: async (_, path) => this.#ownFile(path),
     }
     servePodStreams(tunnels, ownPods, log)
@@ -67,7 +76,14 @@ export class NodePodStreams implements PodStreams {
   }
 
   async nodePage(nodeName: string, path: string): Promise<ReadableStream<Uint8Array>> {
-    return this.#of({ nodeName }).nodePage(nodeName, path)
+    return nodeName === this.#nodeName ? this.#ownPage(path) : this.#peerOf(nodeName).nodePage(nodeName, path)
+  }
+
+  async #ownPage(path: string): Promise<ReadableStream<Uint8Array>> {
+    const ofWorker = () => this.#own().nodePage(this.#nodeName, path)
+    const page = this.#pages.get(path)
+    if (page === undefined) return await ofWorker()
+    return new Blob([await page(async () => new Response(await ofWorker()).text())]).stream()
   }
 
   async nodeFile(nodeName: string, path: string): Promise<ReadableStream<Uint8Array>> {

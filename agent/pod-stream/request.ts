@@ -13,6 +13,8 @@ export type PodStreamRequest =
   | { verb: 'portForward'; pod: PodRef; port: number; byAddress?: boolean }
   /** Of the node; the pod's other names are empty. */
   | { verb: 'nodePage'; pod: PodRef; options: { path: string } }
+  /** As `nodePage`, for the pages that older nodes lack: by that verb they would answer with another one. */
+  | { verb: 'nodeMetrics'; pod: PodRef; options: { path: string } }
   /** Of the node too. Older nodes do not know it. */
   | { verb: 'nodeFile'; pod: PodRef; options: { path: string } }
 
@@ -57,7 +59,7 @@ export function parseRequest(content: Buffer): PodStreamRequest {
   if (
     !isPod ||
     !isWhole ||
-    !['logs', 'exec', 'attach', 'portForward', 'nodePage', 'nodeFile'].includes(verb as string)
+    !['logs', 'exec', 'attach', 'portForward', 'nodePage', 'nodeMetrics', 'nodeFile'].includes(verb as string)
   ) {
     throw new ApiError(501, 'NotImplemented', `this node does not know how to ${String(verb)}: is it an older release?`)
   }

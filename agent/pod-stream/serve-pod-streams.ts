@@ -58,7 +58,8 @@ async function begin(request: PodStreamRequest, local: PodStreams, tunnel: Tunne
 async function readOnly(request: PodStreamRequest, local: PodStreams): Promise<ReadableStream<Uint8Array> | undefined> {
   const { pod } = request
   if (request.verb === 'logs') return await local.logs(pod, request.options)
-  if (request.verb === 'nodePage') return await local.nodePage(pod.nodeName, request.options.path)
+  if (request.verb === 'nodePage' || request.verb === 'nodeMetrics')
+    return await local.nodePage(pod.nodeName, request.options.path)
   if (request.verb === 'nodeFile') return await local.nodeFile!(pod.nodeName, request.options.path)
   return undefined
 }

@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path'
 import type { Informer } from '../../api/client/informer.ts'
 import type { Pod, Service } from '../../api/schema/generated/types/core-v1.ts'
-import { type PodStreams, usagePage } from '../../api/server/pod/pod-streams.ts'
+import type { PodStreams } from '../../api/server/pod/pod-streams.ts'
 import { NodePressure } from './eviction/node-pressure.ts'
 import { hardByDefault, parseThreshold } from './eviction/thresholds.ts'
 import { ImageCollector } from './image/image-collector.ts'
@@ -16,9 +16,7 @@ import { RuntimeEvents } from './runtime/event-stream.ts'
 import { loadPauseImage, type OpenRuntime } from './runtime/open-runtime.ts'
 import { StrayShims } from './runtime/stray-shims.ts'
 import { StaticPods } from './static/static-pods.ts'
-import { resourceMetrics, statsSummary } from './stats/summary.ts'
-import { readNodeUsage, readPodUsage } from './stats/usage.ts'
-import { UsageMeter } from './stats/usage-meter.ts'
+import { WorkerPages } from './stats/pages.ts'
 import { endLeftCommands } from './stream/exec.ts'
 import { LogRotation } from './stream/log-rotation.ts'
 import { localPodStreams } from './stream/pod-streams.ts'
@@ -52,7 +50,6 @@ export class NodeWorker implements Worker {
   readonly podStreams: PodStreams
   readonly #given: NodeWorkerParts
   readonly #podSet: PodSet
-  readonly #meter: UsageMeter
   readonly #companions: Companion[]
   readonly #staticPods: StaticPods | undefined
   readonly #stopping = new AbortController()
@@ -61,13 +58,13 @@ export class NodeWorker implements Worker {
     this.#given = given
     const { options, parts, runtime, podInformer, stateDirectory } = given
     this.#podSet = new PodSet(parts, podInformer)
-    const { clock, dataDirectory, log, podManifestPath } = options
-    this.#meter = new UsageMeter({ podSet: this.#podSet, cgroups: parts.cgroups, dataDirectory, clock, log })
-    this.#companions = [this.#meter, ...companions(given, this.#podSet)]
+    const { dataDirectory, podManifestPath } = options
+    const pages = new WorkerPages(parts, this.#podSet, podInformer, dataDirectory)
+    this.#companions = [pages, ...companions(given, this.#podSet)]
     this.#staticPods = podManifestPath ? new StaticPods(parts, this.#podSet, podInformer, podManifestPath) : undefined
     this.podStreams = {
       ...localPodStreams(runtime.connection, this.#podSet, { stateDirectory, clock: options.clock }),
-      nodePage: (_, path) => this.#nodePage(path),
+      nodePage: (_, path) => pages.page(path),
     }
   }
 
@@ -135,24 +132,6 @@ export class NodeWorker implements Worker {
 
   #containers() {
     return this.#podSet.all().flatMap((actor) => actor.runtime.containers)
-  }
-
-  async #nodePage(path: string): Promise<ReadableStream<Uint8Array>> {
-    if (path === usagePage) return new Blob([JSON.stringify(this.#meter.report())]).stream()
-    const { options, runtime } = this.#given
-    const startedMs = new Map<string, number>()
-    for (const { runtime: state } of this.#podSet.all()) {
-      for (const { id, createdAtMs } of state.sandboxes) startedMs.set(id, createdAtMs)
-      for (const { id, startedAtMs } of state.containers) startedMs.set(id, startedAtMs)
-    }
-    const used = await Promise.all([
-      readNodeUsage(options.dataDirectory, options.clock.nowMs()),
-      readPodUsage(runtime.connection, (id) => startedMs.get(id) ?? 0),
-    ])
-    const isSummary = path === 'stats/summary'
-    return new Blob([
-      isSummary ? JSON.stringify(statsSummary(options.nodeName, ...used)) : resourceMetrics(...used),
-    ]).stream()
   }
 }
 

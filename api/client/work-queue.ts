@@ -2,6 +2,16 @@ import { startLongTimer } from '../../mesh/clock/long-timer.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { ObjectKey, WorkQueue } from './informer.ts'
 
+/** Where a queue counts what goes through it. */
+export interface QueueObserver {
+  adds: number
+  retries: number
+  /** Keys that wait for their turn. */
+  depth: number
+  waited(seconds: number): void
+  worked(seconds: number): void
+}
+
 interface WorkQueueOptions {
   /** Does the work of one key; a rejection makes it be done again after a back-off. */
   work(key: ObjectKey): Promise<void>
@@ -13,6 +23,7 @@ interface WorkQueueOptions {
   maxDelayMs?: number
   /** [0, 1), for the jitter. */
   random?: () => number
+  observer?: QueueObserver
 }
 
 /** A WorkQueue that works by itself as soon as keys come. */
@@ -22,7 +33,8 @@ export function createWorkQueue(options: WorkQueueOptions): WorkQueue {
 
 class KeyedQueue implements WorkQueue {
   #options: WorkQueueOptions
-  #waiting = new Set<ObjectKey>()
+  /** With the time at which each came. */
+  #waiting = new Map<ObjectKey, number>()
   #active = new Set<ObjectKey>()
   /** Added again while being worked on. */
   #again = new Set<ObjectKey>()
@@ -44,7 +56,7 @@ class KeyedQueue implements WorkQueue {
     if (this.#stopped) return
     this.#cancelDelay(key)
     if (this.#active.has(key)) this.#again.add(key)
-    else this.#waiting.add(key)
+    else this.#enqueue(key)
     this.#schedule()
   }
 
@@ -63,6 +75,7 @@ class KeyedQueue implements WorkQueue {
 
   async stop(): Promise<void> {
     this.#stopped = true
+    if (this.#options.observer) this.#options.observer.depth -= this.#waiting.size
     this.#waiting.clear()
     this.#again.clear()
     for (const key of [...this.#delayed.keys()]) this.#cancelDelay(key)
@@ -71,6 +84,15 @@ class KeyedQueue implements WorkQueue {
         this.#idle = resolve
       })
     }
+  }
+
+  #enqueue(key: ObjectKey): void {
+    if (this.#waiting.has(key)) return
+    this.#waiting.set(key, performance.now())
+    const { observer } = this.#options
+    if (!observer) return
+    observer.adds++
+    observer.depth++
   }
 
   #cancelDelay(key: ObjectKey): void {
@@ -91,22 +113,28 @@ class KeyedQueue implements WorkQueue {
     this.#isScheduled = false
     const concurrency = this.#options.concurrency ?? 1
     while (this.#active.size < concurrency && this.#waiting.size > 0) {
-      const key = this.#waiting.values().next().value!
+      const [key, cameMs] = this.#waiting.entries().next().value!
       this.#waiting.delete(key)
       this.#active.add(key)
-      void this.#work(key)
+      void this.#work(key, cameMs)
     }
   }
 
-  async #work(key: ObjectKey): Promise<void> {
+  async #work(key: ObjectKey, cameMs: number): Promise<void> {
+    const { observer } = this.#options
+    const startMs = performance.now()
+    if (observer) observer.depth--
+    observer?.waited((startMs - cameMs) / 1000)
     try {
       await this.#options.work(key)
       this.#failures.delete(key)
     } catch (error) {
+      if (observer) observer.retries++
       this.#fail(key, error)
     }
+    observer?.worked((performance.now() - startMs) / 1000)
     this.#active.delete(key)
-    if (this.#again.delete(key) && !this.#stopped) this.#waiting.add(key)
+    if (this.#again.delete(key) && !this.#stopped) this.#enqueue(key)
     if (this.#stopped && this.#active.size === 0) this.#idle?.()
     this.#next()
   }

@@ -1,4 +1,4 @@
-/** One of several figures that are read together; those of one name stand next to each other. */
+/** One of several figures that are read together. */
 export interface Figure {
   name: string
   help: string
@@ -47,8 +47,8 @@ export class Counter {
     this.#of = { name, help }
   }
 
-  add(labels: Labels = {}): void {
-    this.#series.of(labels).value.count++
+  add(labels: Labels = {}, count = 1): void {
+    this.#series.of(labels).value.count += count
   }
 
   figures(): Figure[] {
@@ -74,6 +74,22 @@ export class Histogram {
     this.observerOf(labels)(seconds)
   }
 
+  /** Observes how long the work takes, also when it fails. */
+  async time<Result>(labels: Labels, work: () => Promise<Result>): Promise<Result> {
+    const startMs = performance.now()
+    try {
+      return await work()
+    } finally {
+      this.observe(labels, secondsSince(startMs))
+    }
+  }
+
+  /** How often something was observed, as a counter of its own. */
+  counts(name: string, help: string): Figure[] {
+    const type = 'counter'
+    return Array.from(this.#series.values(), ({ labels, value }) => ({ name, help, type, labels, value: value.count }))
+  }
+
   /** For who observes often: the labels are looked up once. */
   observerOf(labels: Labels): (seconds: number) => void {
     const { value } = this.#series.of(labels)
@@ -96,4 +112,36 @@ export class Histogram {
       { ...one, suffix: '_count' as const, labels, value: count },
     ])
   }
+}
+
+/** @param startMs of `performance.now()` */
+export const secondsSince = (startMs: number): number => (performance.now() - startMs) / 1000
+
+/** Bounds of which each is twice the one before. */
+export const doubling = (first: number, length: number): number[] =>
+  Array.from({ length }, (_, index) => first * 2 ** index)
+
+export const figureTextType = 'text/plain; version=0.0.4; charset=utf-8'
+
+/** In Prometheus' text format, which wants those of one name together. */
+export function figureText(figures: readonly Figure[]): string {
+  const lines: string[] = []
+  for (const family of Map.groupBy(figures, ({ name }) => name).values()) {
+    lines.push(headText(family[0]!))
+    for (const { name, suffix = '', labels = {}, value } of family) {
+      const pairs = labelText(labels)
+      lines.push(`${name}${suffix}${pairs && `{${pairs}}`} ${value}\n`)
+    }
+  }
+  return lines.join('')
+}
+
+export const headText = ({ name, help, type }: Pick<Figure, 'name' | 'help' | 'type'>): string =>
+  `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`
+
+/** Without the braces. */
+export function labelText(labels: Labels): string {
+  let text = ''
+  for (const name in labels) text += `${text && ','}${name}="${labels[name]!.replace(/[\\"\n]/g, '_')}"`
+  return text
 }

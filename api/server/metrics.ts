@@ -1,10 +1,15 @@
-import type { Figure } from '../resource/figure.ts'
+import { type Figure, figureText } from '../resource/figure.ts'
 import type { RequestInfo } from './request/request-info.ts'
 
 export type { Figure }
 
 /** Upstream's buckets of apiserver_request_duration_seconds, thinned. */
-const bucketsSeconds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.8, 1.5, 3, 6, 10, 30, 60]
+const durationSeconds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.8, 1.5, 3, 6, 10, 30, 60]
+/** Those of apiserver_request_sli_duration_seconds: rules ask for 1, 5 and 30. */
+const objectiveSeconds = [0.05, 0.1, 0.4, 1, 5, 30]
+/** A request is counted once, for both. */
+const bucketsSeconds = [...new Set([...durationSeconds, ...objectiveSeconds])].sort((one, other) => one - other)
+const methodOfVerb = new Map(Object.entries({ CREATE: 'POST', UPDATE: 'PUT', DELETECOLLECTION: 'DELETE' }))
 /** Label sets that are counted on their own; further ones are counted under `other`. */
 const maxSeries = 2000
 /** Status codes that a series tells apart: pods and services answer with any, through the proxy. */
@@ -88,35 +93,26 @@ export class Metrics {
       '# HELP apiserver_request_duration_seconds Response latency distribution in seconds for each verb and resource.',
       '# TYPE apiserver_request_duration_seconds histogram',
     )
-    for (const series of all) if (series.count > 0) lines.push(...histogramLines(series))
+    for (const series of all.filter(({ count }) => count > 0)) {
+      lines.push(...histogramLines('apiserver_request_duration_seconds', durationSeconds, series.labels, series))
+    }
     for (const { name, help, read } of this.#gauges) {
       const [bare] = name.split('{')
       if (!lines.includes(`# TYPE ${bare} gauge`)) lines.push(`# HELP ${bare} ${help}`, `# TYPE ${bare} gauge`)
       lines.push(`${name} ${read()}`)
     }
-    for (const read of this.#sources) lines.push(...figureLines(read()))
-    return `${lines.join('\n')}\n`
+    const figures = [...terminations(all), ...this.#sources.flatMap((read) => read())]
+    return [...lines, ...objectiveLines(all), figureText(figures)].join('\n')
   }
 }
 
-function figureLines(figures: readonly Figure[]): string[] {
-  const lines: string[] = []
-  let previous = ''
-  for (const { name, help, type, suffix = '', labels, value } of figures) {
-    if (name !== previous) lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`)
-    previous = name
-    const pairs = Object.entries(labels ?? {}).map(([label, text]) => `${label}="${text.replace(/[\\"\n]/g, '_')}"`)
-    lines.push(`${name}${suffix}${pairs.length === 0 ? '' : `{${pairs.join()}}`} ${value}`)
-  }
-  return lines
-}
-
-function histogramLines({ labels, buckets, sum, count }: Series): string[] {
-  const name = 'apiserver_request_duration_seconds'
+/** @param bounds some of `bucketsSeconds` */
+function histogramLines(name: string, bounds: readonly number[], labels: string, series: Series): string[] {
+  const { buckets, sum, count } = series
   let running = 0
-  const lines = bucketsSeconds.map((bound, index) => {
+  const lines = bucketsSeconds.flatMap((bound, index) => {
     running += buckets[index]!
-    return `${name}_bucket{${labels},le="${bound}"} ${running}`
+    return bounds.includes(bound) ? `${name}_bucket{${labels},le="${bound}"} ${running}` : []
   })
   lines.push(
     `${name}_bucket{${labels},le="+Inf"} ${count}`,
@@ -124,6 +120,33 @@ function histogramLines({ labels, buckets, sum, count }: Series): string[] {
     `${name}_count{${labels}} ${count}`,
   )
   return lines
+}
+
+/** The same durations as upstream's objectives read them: by the methods of HTTP, with the bounds that those name. */
+function objectiveLines(all: readonly Series[]): string[] {
+  const name = 'apiserver_request_sli_duration_seconds'
+  const lines = [`# HELP ${name} How long requests for resources took.`, `# TYPE ${name} histogram`]
+  // A client may send a method that is no verb and has the name that another gets here.
+  const told = new Set<string>()
+  for (const series of all) {
+    if (series.count === 0 || !series.labels.includes('scope=') || series.labels.endsWith('scope=""')) continue
+    const labels = series.labels.replace(/^verb="(\w+)"/, (_, verb) => `verb="${methodOfVerb.get(verb) ?? verb}"`)
+    if (!told.has(labels)) lines.push(...histogramLines(name, objectiveSeconds, labels, series))
+    told.add(labels)
+  }
+  return lines
+}
+
+/** Requests that the server gave up by itself. The 429 of an eviction is its budget's, and a proxy's codes are a pod's. */
+function terminations(all: readonly Series[]): Figure[] {
+  const own = all.filter(({ labels }) => !/subresource="(eviction|proxy)"/.test(labels))
+  return [429, 504].map((code) => ({
+    name: 'apiserver_request_terminations_total',
+    help: 'Requests that were refused for load, or took too long.',
+    type: 'counter',
+    labels: { code: `${code}` },
+    value: own.reduce((sum, { codes }) => sum + (codes.get(code) ?? 0), 0),
+  }))
 }
 
 function labelText({ verb, group, version, resource, subresource, namespace, name, isResource }: RequestInfo): string {

@@ -33,8 +33,8 @@ export const compiledPackages = [
 /** What any part may use of the mesh: interfaces without a word of consensus or storage in them. */
 const common = ['mesh/logger', 'mesh/clock', 'mesh/thread', 'mesh/removal', 'mesh/room']
 
-/** Types and constants of Kubernetes' kinds, and the way to the cluster: all that the roles of the agent may see. */
-const cluster = ['api/client', 'api/schema', 'api/object']
+/** Types and constants of Kubernetes' kinds, the way to the cluster, and counters: all that the agent's roles may see. */
+const cluster = ['api/client', 'api/schema', 'api/object', 'api/resource/figure.ts']
 
 /** Folders of api/, each with those before it as all that it may use of them. */
 const apiOrder = [

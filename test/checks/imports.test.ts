@@ -44,7 +44,8 @@ test('a forbidden arrow names file and line', () => {
     "import { readFileSync } from 'node:fs'\n\nimport type {\n  Store,\n} from '../../../mesh/store/store.ts'\n"
   expect(check('agent/control/scheduler/scheduler.ts', source)).toEqual([
     'agent/control/scheduler/scheduler.ts:5 imports mesh/store/store.ts; agent/control may import mesh/logger, ' +
-      'mesh/clock, mesh/thread, mesh/removal, mesh/room, api/client, api/schema, api/object, agent/network/own-ports.ts',
+      'mesh/clock, mesh/thread, mesh/removal, mesh/room, api/client, api/schema, api/object, ' +
+      'api/resource/figure.ts, agent/network/own-ports.ts',
   ])
 })
 

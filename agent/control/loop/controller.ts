@@ -6,6 +6,7 @@ import type { ResourceRef } from '../../../api/object/resource-ref.ts'
 import { splitKey } from '../object/meta.ts'
 import type { ControlContext, Loop } from './context.ts'
 import { Expectations } from './expectations.ts'
+import { queueObserver } from './queue-figures.ts'
 import { Writer } from './writer.ts'
 
 /** Which keys an event of this resource makes the controller work on. */
@@ -83,7 +84,8 @@ export class Controller implements Loop {
     for (const { ref } of watches) informers.of(ref)
     await Promise.all(watches.map(({ ref }) => informers.of(ref).synced()))
     if (this.#isStopped) return
-    this.#queue = createWorkQueue({ work: (key) => this.#work(key), log, concurrency, random, maxDelayMs: 30_000 })
+    const options = { log, concurrency, random, maxDelayMs: 30_000, observer: queueObserver(this.name) }
+    this.#queue = createWorkQueue({ work: (key) => this.#work(key), ...options })
     for (const { ref, added, updated, deleted } of watches) {
       const informer = informers.of(ref)
       // A handler added late is told of what is there already.

@@ -2,6 +2,7 @@ import { startLocalApi } from '../../../api/local/local-api.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
+import { countedClient } from '../../figures/client-figures.ts'
 import type { NodePlace } from '../../place/node-place.ts'
 import { part } from '../part.ts'
 
@@ -22,6 +23,7 @@ export const localApi = part({
       peer: place.nodeName,
       ranges: { clusterCidr: place.serviceCidr, nodePorts: { from: 30000, to: 32767 } },
     })
-    return { gives: { localApi }, stop: () => localApi.stop() }
+    const client = (user: string) => countedClient(localApi.client(user), user)
+    return { gives: { localApi: { ...localApi, client } }, stop: () => localApi.stop() }
   },
 })

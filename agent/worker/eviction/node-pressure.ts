@@ -3,6 +3,7 @@ import type { ImageCollector } from '../image/image-collector.ts'
 import type { WorkerParts } from '../parts.ts'
 import type { PodSet } from '../pod/pod-set.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
+import { countEviction } from '../stats/work-figures.ts'
 import { observe, type Seen } from './observe.ts'
 import { usesOf } from './pod-use.ts'
 import { type Judgement, judge, nothingWatched } from './pressure.ts'
@@ -113,6 +114,7 @@ export class NodePressure {
       return
     }
     const message = evictionMessage(resource, first, starved.least, starved.available)
+    countEviction(signal)
     podSet.get(first.pod.metadata!.uid!)?.evict(message, { isDisruption: true })
   }
 }

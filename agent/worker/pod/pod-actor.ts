@@ -8,6 +8,7 @@ import { runtimeMessage } from '../runtime/connection.ts'
 import { type KnownPodState, readPodState } from '../runtime/pod-state.ts'
 import { isStatic } from '../static/static-pod.ts'
 import { StaticRecord } from '../static/static-record.ts'
+import { timedStep } from '../stats/work-figures.ts'
 import { terminationLog } from '../volume/mounts.ts'
 import { PodExecutor } from './executor.ts'
 import { planPod } from './plan.ts'
@@ -220,7 +221,7 @@ export class PodActor {
       this.#dirty = false
       try {
         if (++steps > maxStepsAtOnce) throw new Error('the pod does not come to rest')
-        await this.#step()
+        await timedStep(() => this.#step())
         this.#retryMs = firstRetryMs
       } catch (error) {
         const fields = { pod: this.pod.metadata!.name, error: runtimeMessage(error) }

@@ -2,6 +2,7 @@ import type { Container, Pod, Probe } from '../../../api/schema/generated/types/
 import { startLongTimer } from '../../../mesh/clock/long-timer.ts'
 import type { ContainerState, PodMemory, ProbeResults } from '../pod/state.ts'
 import type { RuntimeConnection } from '../runtime/connection.ts'
+import { countProbe } from '../stats/probe-figures.ts'
 import { runProbe } from './handler.ts'
 import { newThreshold, nextThreshold, probeTimes, type Threshold } from './threshold.ts'
 
@@ -90,6 +91,7 @@ export class Prober {
       const outcome = await runProbe(this.#connection, probe, target, timeoutMs)
       if (stopped) return
       const { succeeded, isWarning, message } = outcome
+      countProbe(probed, container.name, title, succeeded)
       if (!succeeded) probed.tell('Unhealthy', container.name, `${title} probe failed: ${message}`)
       else if (isWarning) probed.tell('ProbeWarning', container.name, `${title} probe warning: ${message}`)
       const before = threshold.result

@@ -12,6 +12,7 @@ import { basename, join } from 'node:path'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { type CpuAndMemory, cpuWeight, minShares, periodMicros, podCpuAndMemory, wider } from '../pod/resources.ts'
+import { timedCgroup } from '../stats/work-figures.ts'
 import { type CgroupUse, readContainerUse } from './cgroup-use.ts'
 import type { HostFacts } from './host.ts'
 import { ownCommandLine } from './own-process.ts'
@@ -62,7 +63,8 @@ export class PodCgroups {
 
   /** Makes the pod's cgroup with its limits; while it is resized, with the larger of these and of those before. */
   apply(pod: Pod, before = pod): Promise<void> {
-    return this.#give(cgroupNames(pod), wider(podCpuAndMemory(pod), podCpuAndMemory(before)))
+    const limits = wider(podCpuAndMemory(pod), podCpuAndMemory(before))
+    return timedCgroup('update', () => this.#give(cgroupNames(pod), limits))
   }
 
   /** With all threads; undefined where the kernel does not count them. */
@@ -161,7 +163,9 @@ export class PodCgroups {
 
   /** Removes what the runtime leaves behind; a cgroup that still has processes stays, but with systemd. */
   async remove(uid: string): Promise<void> {
-    for (const names of possibleNames(uid)) await this.#remove(this.#path(names))
+    await timedCgroup('destroy', async () => {
+      for (const names of possibleNames(uid)) await this.#remove(this.#path(names))
+    })
   }
 
   async #remove(path: string): Promise<void> {

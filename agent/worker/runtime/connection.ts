@@ -1,5 +1,6 @@
-import { type Client, Code, ConnectError, createClient } from '@connectrpc/connect'
+import { type Client, Code, ConnectError, createClient, type Interceptor } from '@connectrpc/connect'
 import { createGrpcTransport } from '@connectrpc/connect-node'
+import { timedRuntimeCall } from '../stats/work-figures.ts'
 import { ImageService, RuntimeService } from './generated/cri/api_pb.ts'
 import { Containers } from './generated/github.com/containerd/containerd/api/services/containers/v1/containers_pb.ts'
 import { Content } from './generated/github.com/containerd/containerd/api/services/content/v1/content_pb.ts'
@@ -26,10 +27,16 @@ export const containerdHeaders = { 'containerd-namespace': 'k8s.io' }
 /** For `tasks.kill`. */
 export const sigkill = 9
 
+/** The calls of the CRI that have an end. */
+const timed: Interceptor = (next) => (request) => {
+  const isTimed = !request.stream && (request.service === RuntimeService || request.service === ImageService)
+  return isTimed ? timedRuntimeCall(request.method.name, () => next(request)) : next(request)
+}
+
 /** Does not connect yet: the first call does, and every call after a lost connection does again. */
 export function connectRuntime(socketPath: string): RuntimeConnection {
   const sessionManager = new SocketSession(socketPath)
-  const transport = createGrpcTransport({ baseUrl: sessionManager.authority, sessionManager })
+  const transport = createGrpcTransport({ baseUrl: sessionManager.authority, sessionManager, interceptors: [timed] })
   return {
     socketPath,
     runtime: createClient(RuntimeService, transport),

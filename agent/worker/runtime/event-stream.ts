@@ -1,4 +1,5 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { timedRelist } from '../stats/work-figures.ts'
 import { type RuntimeConnection, runtimeMessage } from './connection.ts'
 import { listPodFingerprints, podLabels } from './pod-state.ts'
 
@@ -72,7 +73,7 @@ export class RuntimeEvents {
 
   /** Reports every pod whose sandboxes or containers differ from the last list. */
   relist(): Promise<void> {
-    this.#relisting ??= this.#relist().finally(() => {
+    this.#relisting ??= timedRelist(() => this.#relist()).finally(() => {
       this.#relisting = undefined
     })
     return this.#relisting

@@ -33,7 +33,15 @@ export interface PodUsage {
   network?: { interface: string; rxBytes: number; txBytes: number; rxErrors: number; txErrors: number }
 }
 
-const sum = (pod: PodUsage, key: 'cpuNanos' | 'nanoCores' | 'workingSetBytes' | 'usageBytes' | 'rssBytes') =>
+type ContainerResources = Pick<ContainerUsage, 'name' | 'startMs' | 'cpuNanos' | 'workingSetBytes'>
+
+export interface PodResources {
+  name: string
+  namespace: string
+  containers: ContainerResources[]
+}
+
+const sum = <Key extends string>(pod: { containers: Record<NoInfer<Key>, number>[] }, key: Key) =>
   pod.containers.reduce((total, container) => total + container[key], 0)
 
 /** Upstream: kubelet/pkg/apis/stats/v1alpha1, Summary. */
@@ -86,15 +94,15 @@ export function statsSummary(nodeName: string, node: NodeUsage, pods: readonly P
 }
 
 /** Prometheus text with upstream's names (pkg/kubelet/metrics/collectors/resource_metrics.go). */
-export function resourceMetrics(node: NodeUsage, pods: readonly PodUsage[]): string {
+export function resourceMetrics(node: NodeUsage, pods: readonly PodResources[]): string {
   const lines: string[] = []
   const metric = (name: string, type: string, help: string, samples: [labels: string, value: number][]) => {
     lines.push(`# HELP ${name} [STABLE] ${help}`, `# TYPE ${name} ${type}`)
     for (const [labels, value] of samples) lines.push(`${name}${labels} ${value} ${node.nowMs}`)
   }
-  const ofPods = (value: (pod: PodUsage) => number) =>
+  const ofPods = (value: (pod: PodResources) => number) =>
     pods.map((pod): [string, number] => [`{namespace="${pod.namespace}",pod="${pod.name}"}`, value(pod)])
-  const ofContainers = (value: (container: ContainerUsage) => number) =>
+  const ofContainers = (value: (container: ContainerResources) => number) =>
     pods.flatMap((pod) =>
       pod.containers.map((container): [string, number] => [
         `{container="${container.name}",namespace="${pod.namespace}",pod="${pod.name}"}`,

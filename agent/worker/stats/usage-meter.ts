@@ -5,13 +5,12 @@ import type { PodActor } from '../pod/pod-actor.ts'
 import type { PodSet } from '../pod/pod-set.ts'
 import type { PodCgroups } from '../runtime/cgroup.ts'
 import { type ContainerCounted, type Look, usageBetween } from './rates.ts'
+import { inTurns } from './turns.ts'
 import { readNodeUsage } from './usage.ts'
 
 const intervalMs = 10_000
 /** After the start: the first look may find no pods yet, and there are figures from the second that does. */
 const [firstLooks, firstIntervalMs] = [2, 5000]
-/** Pods in a row; then others have the thread. */
-const podsAtOnce = 8
 
 interface Needs {
   podSet: PodSet
@@ -72,11 +71,10 @@ export class UsageMeter {
     const { cpuNanos, memoryTotalBytes, memoryAvailableBytes } = await readNodeUsage(dataDirectory, nowMs)
     const node = { atMs: clock.monotonicMs(), cpuNanos, memoryBytes: memoryTotalBytes - memoryAvailableBytes }
     const pods = new Map<string, ContainerCounted[]>()
-    for (const [index, actor] of podSet.all().entries()) {
-      if (index % podsAtOnce === podsAtOnce - 1) await new Promise((resolve) => setImmediate(resolve))
+    await inTurns(podSet.all(), (actor) => {
       const counted = this.#countPod(actor)
       if (counted) pods.set(actor.clusterUid, counted)
-    }
+    })
     return { atMs, nowMs, node, pods }
   }
 

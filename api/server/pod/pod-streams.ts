@@ -2,6 +2,7 @@
  * What the API server asks of the node that runs a pod: logs, exec, attach, port-forward. The worker implements it
  * for its own pods; `agent/node/node.ts` routes to the right node (over the mesh for pods of others).
  */
+import { figureTextType } from '../../resource/figure.ts'
 
 export interface PodRef {
   namespace: string
@@ -57,7 +58,15 @@ export interface ByteStream {
 /** What a node says of itself under these paths, as a kubelet does. */
 export const nodePages: Readonly<Record<string, string>> = {
   'stats/summary': 'application/json',
-  'metrics/resource': 'text/plain; version=0.0.4; charset=utf-8',
+  metrics: figureTextType,
+  'metrics/resource': figureTextType,
+  'metrics/cadvisor': figureTextType,
+  'metrics/probes': figureTextType,
+  // Programs of their own in Kubernetes.
+  'metrics/apiserver': figureTextType,
+  'metrics/scheduler': figureTextType,
+  'metrics/controller-manager': figureTextType,
+  'metrics/proxy': figureTextType,
 }
 
 /** The page with what a node measured, a `UsageReport` in JSON: for the API servers of the cluster alone. */

@@ -26,7 +26,7 @@ export async function nodePageVerb(
   if (verb !== 'get') throw notSupportedYet(`nodes/proxy for other methods than GET`)
   if (path === 'pods') {
     leave()
-    return objectResponse(call, { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: podsOf(api.registry, name) })
+    return objectResponse(call, podListOf(api.registry, name))
   }
   if ((path === 'logs' || path.startsWith('logs/')) && podStreams.nodeFile) {
     const isFolder = path === 'logs' || proxy!.path.endsWith('/')
@@ -38,14 +38,23 @@ export async function nodePageVerb(
   const isConfiguration = path === 'configz' && podStreams.nodeFile !== undefined
   if (!isConfiguration && contentType === undefined) throw notSupportedYet(`nodes/proxy for /${path}`)
   const source = isConfiguration ? await podStreams.nodeFile!(name, path) : await podStreams.nodePage(name, path)
-  // Small, and whole: what cannot be read is told as a Status and not in the middle.
-  const body = await new Response(source).bytes()
+  const response = await pageResponse(call.request, source, contentType ?? 'application/json')
   leave()
-  return new Response(body, { headers: { 'content-type': contentType ?? 'application/json' } })
+  return response
 }
 
-const podsOf = (registry: Registry, nodeName: string): object[] =>
-  (registry.view().list(pods, '') as unknown as Pod[]).filter(({ spec }) => spec?.nodeName === nodeName)
+/** Whole: what cannot be read is told as a refusal and not in the middle. Figures shrink to a twentieth on a site's line. */
+export async function pageResponse(request: Request, page: ReadableStream<Uint8Array>, type: string) {
+  const body = await new Response(page).arrayBuffer()
+  const headers = { 'content-type': type, vary: 'Accept-Encoding' }
+  if (!request.headers.get('accept-encoding')?.includes('gzip')) return new Response(body, { headers })
+  return new Response(Bun.gzipSync(body, { level: 2 }), { headers: { ...headers, 'content-encoding': 'gzip' } })
+}
+
+export function podListOf(registry: Registry, nodeName: string): object {
+  const items = (registry.view().list(pods, '') as unknown as Pod[]).filter(({ spec }) => spec?.nodeName === nodeName)
+  return { kind: 'PodList', apiVersion: 'v1', metadata: {}, items }
+}
 
 function decoded(path: string): string {
   try {

@@ -1,0 +1,65 @@
+import { X509Certificate } from 'node:crypto'
+import { type Figure, figureText } from '../../../api/resource/figure.ts'
+import type { ApiMonitoring } from '../../../api/server/monitoring/monitoring.ts'
+import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import type { Mesh } from '../../cluster/mesh.ts'
+import { queueFigures } from '../../control/loop/queue-figures.ts'
+import { schedulerFigures } from '../../control/scheduler/figures.ts'
+import { clientFigures } from '../../figures/client-figures.ts'
+import { gauge } from '../../figures/figure.ts'
+import { diskFigures, processFigures } from '../../figures/process-figures.ts'
+import type { OwnPorts } from '../../network/own-ports.ts'
+import { proxyFigures } from '../../network/services/figures.ts'
+import type { NodePodStreams } from '../../pod-stream/node-pod-streams.ts'
+import { part } from '../part.ts'
+import type { PartSources } from '../part-options.ts'
+import { release } from '../release.ts'
+
+interface Needs extends PartSources {
+  keyring: Keyring
+  mesh: Mesh
+  podStreams: NodePodStreams
+  apiMonitoring: ApiMonitoring
+  ownPorts: OwnPorts
+}
+
+/** A page of figures for each program of Kubernetes that this node stands for, at the kubelet's port and through the API. */
+export const monitoring = part({
+  async start(node: Needs) {
+    const { podStreams, apiMonitoring, addresses, place, ownPorts, log } = node
+    const text = (...figures: Figure[][]) => figureText([...figures.flat(), ...processFigures()])
+    podStreams.offer({
+      metrics: async (ofWorker) => (await ofWorker()) + text(clientFigures('kubelet')),
+      'metrics/apiserver': () => apiMonitoring.text(),
+      'metrics/scheduler': () => text(schedulerFigures(), clientFigures('scheduler')),
+      'metrics/controller-manager': () => text(queueFigures(), clientFigures('controller-manager')),
+      'metrics/proxy': () => text(proxyFigures()),
+    })
+    const figures = () => [...nodeFigures(node), ...clientFigures('apiserver'), ...processFigures()]
+    if (ownPorts.kubelet === undefined) {
+      log.warn("another program has the kubelet's port 10250: this node's metrics are served through the API alone")
+      return { figures }
+    }
+    const port = apiMonitoring.openKubeletPort({
+      host: addresses.node,
+      port: ownPorts.kubelet,
+      nodeName: place.nodeName,
+    })
+    return { figures, stop: () => port.stop() }
+  },
+})
+
+/** What the alerts go by that no other part tells. */
+function nodeFigures({ directory, keyring, apiMonitoring, mesh: { links, consensus } }: Needs): Figure[] {
+  const linked = links.status().flatMap(({ peer, state }) => (state === 'connected' ? [peer] : []))
+  const answering = consensus.status.configuration.voters.filter((key) => key === links.self || linked.includes(key))
+  const end = (certificate: string, endMs: number) =>
+    gauge('skein_certificate_expiration_timestamp_seconds', 'When a certificate ends.', endMs / 1000, { certificate })
+  return [
+    gauge('skein_build_info', 'The release of this node.', 1, { version: release.version, commit: release.commit }),
+    gauge('skein_raft_voters_answering', 'Voters that this node is linked with, or is itself.', answering.length),
+    end('api', apiMonitoring.certificateEndMs),
+    end('authority', Date.parse(new X509Certificate(keyring.authority.certificatePem).validTo)),
+    ...diskFigures(directory.root),
+  ]
+}

@@ -1,0 +1,17 @@
+import { type Figure, figureText, figureTextType } from '../../resource/figure.ts'
+import { type HealthCheck, healthEndpoints } from '../health.ts'
+import { textResponse } from '../response/respond.ts'
+
+/** `/metrics/slis`: each check of health as a figure. They are made for it. */
+export async function healthFiguresResponse(checks: readonly HealthCheck[]): Promise<Response> {
+  const figures = await Promise.all(checks.map(figuresOf))
+  return textResponse(figureText(figures.flat()), 200, figureTextType)
+}
+
+async function figuresOf({ name, check, live }: HealthCheck): Promise<Figure[]> {
+  const value = (await Promise.try(check).catch(String)) === undefined ? 1 : 0
+  const help = 'Whether a check of health passes: 1 or 0.'
+  return [...healthEndpoints]
+    .filter((type) => live || type !== 'livez')
+    .map((type) => ({ name: 'kubernetes_healthcheck', help, type: 'gauge', labels: { name, type }, value }))
+}

@@ -1,0 +1,102 @@
+import { unauthorized } from '../../auth/authenticator.ts'
+import { type ClientCertificate, userAt } from '../../auth/certificate-user.ts'
+import { ApiError } from '../../object/api-error.ts'
+import type { UserInfo } from '../../object/user.ts'
+import { toApiError } from '../../resource/store-error.ts'
+import { Backends } from '../front/backends.ts'
+import { AwaitedHeads } from '../front/early-heads.ts'
+import { InputHolds } from '../front/input-holds.ts'
+import { type ServingCertificate, TlsFront } from '../front/tls-front.ts'
+import type { HandlerOptions } from '../handler.ts'
+import { nodePages } from '../pod/pod-streams.ts'
+import { textResponse } from '../response/respond.ts'
+import { pageResponse, podListOf } from '../verb/node-page.ts'
+import { healthFiguresResponse } from './health-figures.ts'
+
+export interface KubeletPortOptions {
+  host: string
+  port: number
+  nodeName: string
+  serving: ServingCertificate
+  clientAuthorities: string[]
+  socketDirectory: string
+}
+
+/** Further ones are closed at once. A Prometheus keeps one for each page. */
+const maxConnections = 1024
+const maxIdleCallers = 16
+
+/** Subresources of the node of which one must be allowed, by a path's first name. Upstream: pkg/kubelet/server/auth.go. */
+const rightsByPath = new Map([
+  ['metrics', ['metrics']],
+  ['stats', ['stats']],
+  ['pods', ['pods', 'proxy']],
+  ['healthz', ['healthz', 'proxy']],
+])
+
+/** What monitoring reads at a kubelet's own port. Nothing is changed or run here: exec and logs go through the API. */
+export class KubeletPort {
+  readonly #api: HandlerOptions
+  readonly #nodeName: string
+  readonly #backends: Backends
+  readonly #front: TlsFront
+
+  constructor(api: HandlerOptions, options: KubeletPortOptions) {
+    this.#api = api
+    this.#nodeName = options.nodeName
+    this.#backends = new Backends(options.socketDirectory, maxIdleCallers, (unix, certificate, via) => {
+      const fetch = (request: Request) => this.#answer(request, certificate).catch(refusal)
+      const server = { unix, http2: via === 'http2', idleTimeout: 255, development: false, maxRequestBodySize: 1024 }
+      // bun-types has no combination of unix and http2.
+      return Bun.serve({ ...server, fetch } as unknown as Parameters<typeof Bun.serve>[0])
+    })
+    this.#front = new TlsFront({
+      ...{ ...options, maxConnections, log: api.log, holds: new InputHolds(), awaitedHeads: new AwaitedHeads() },
+      backendFor: (certificate, via) => this.#backends.acquire(certificate, via, ''),
+      isOfOthers: () => false,
+      async upgrade(_head, _certificate, transport) {
+        await transport.send(Buffer.from('HTTP/1.1 404 Not Found\r\nConnection: close\r\nContent-Length: 0\r\n\r\n'))
+        transport.close()
+        return undefined
+      },
+    })
+  }
+
+  serve(serving: ServingCertificate): void {
+    this.#front.serve(serving)
+  }
+
+  async stop(): Promise<void> {
+    this.#front.stop()
+    await this.#backends.stop()
+  }
+
+  async #answer(request: Request, certificate: ClientCertificate | undefined): Promise<Response> {
+    const { api, authenticator, clock, healthChecks, podStreams } = this.#api
+    const user = await authenticator.authenticate(request.headers, userAt(certificate, clock.nowMs()))
+    if (!user.groups.includes('system:authenticated')) throw unauthorized()
+    const names = new URL(request.url).pathname.split('/').filter(Boolean)
+    this.#authorize(user, rightsByPath.get(names[0] ?? '') ?? ['proxy'])
+    if (request.method !== 'GET' && request.method !== 'HEAD') return textResponse('only GET is served here\n', 405)
+    const path = names.join('/')
+    if (path === 'healthz') return textResponse('ok')
+    if (path === 'pods') return Response.json(podListOf(api.registry, this.#nodeName))
+    if (path === 'metrics/slis') return healthFiguresResponse(healthChecks.filter(({ live }) => live))
+    if (!Object.hasOwn(nodePages, path)) return textResponse('404 page not found\n', 404)
+    return pageResponse(request, await podStreams.nodePage(this.#nodeName, path), nodePages[path]!)
+  }
+
+  #authorize(user: UserInfo, subresources: string[]): void {
+    const node = { group: '', version: 'v1', resource: 'nodes', namespace: '', name: this.#nodeName }
+    const mayGet = (subresource: string) =>
+      this.#api.authorizer.authorize({ user, verb: 'get', isResource: true, ...node, subresource, path: '' }).allowed
+    if (subresources.some(mayGet)) return
+    const asked = `user=${user.name}, verb=get, resource=nodes, subresource(s)=[${subresources.join(' ')}]`
+    throw new ApiError(403, 'Forbidden', `Forbidden (${asked})`)
+  }
+}
+
+function refusal(error: unknown): Response {
+  const { message, code } = toApiError(error)
+  return textResponse(`${message}\n`, code)
+}

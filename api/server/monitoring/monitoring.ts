@@ -1,0 +1,60 @@
+import { X509Certificate } from 'node:crypto'
+import type { ClientCertificate } from '../../auth/certificate-user.ts'
+import { Histogram } from '../../resource/figure.ts'
+import type { ServingCertificate } from '../front/tls-front.ts'
+import type { HandlerOptions } from '../handler.ts'
+import { ExtensionFigures } from './extension-figures.ts'
+import { KubeletPort, type KubeletPortOptions } from './kubelet-port.ts'
+
+type Tls = Pick<KubeletPortOptions, 'serving' | 'clientAuthorities' | 'socketDirectory'>
+
+/** Upstream's buckets: k8s.io/apiserver/pkg/authentication/request/x509. */
+const hoursLeft = [0, 0.5, 1, 2, 6, 12, 24, 48, 96, 168, 720, 2160, 4320, 8640]
+
+/** What an API server has for those who watch its node, beside the counts of its requests. */
+export class ApiMonitoring {
+  readonly #api: HandlerOptions
+  #tls: Tls
+  #port: KubeletPort | undefined
+  readonly #observeCertificate: (seconds: number) => void
+
+  constructor(api: HandlerOptions, tls: Tls) {
+    this.#api = api
+    this.#tls = tls
+    const certificates = new Histogram(
+      'apiserver_client_certificate_expiration_seconds',
+      'For how long the certificates of clients are still good, counted once a connection.',
+      hoursLeft.map((hours) => hours * 3600),
+    )
+    this.#observeCertificate = certificates.observerOf({})
+    const extensions = new ExtensionFigures(api.api.registry)
+    api.metrics.addSource(() => [...certificates.figures(), ...extensions.figures()])
+  }
+
+  /** What the API answers at /metrics. */
+  text(): string {
+    return this.#api.metrics.text()
+  }
+
+  /** Of the certificate that is served now. */
+  get certificateEndMs(): number {
+    return Date.parse(new X509Certificate(this.#tls.serving.certificatePem).validTo)
+  }
+
+  /** A client has connected to the API. */
+  connected(certificate: ClientCertificate | undefined): void {
+    if (certificate) this.#observeCertificate(Math.max(0, certificate.toMs - this.#api.clock.nowMs()) / 1000)
+  }
+
+  /** The API's certificate was renewed. */
+  serve(serving: ServingCertificate): void {
+    this.#tls = { ...this.#tls, serving }
+    this.#port?.serve(serving)
+  }
+
+  /** With the API's certificate and its idea of who may; the caller's to stop. Throws when the port is taken. */
+  openKubeletPort(place: Omit<KubeletPortOptions, keyof Tls>): KubeletPort {
+    this.#port = new KubeletPort(this.#api, { ...this.#tls, ...place })
+    return this.#port
+  }
+}
