@@ -37,6 +37,11 @@ export function declareStartFlags(command: Command): void {
       '--recovery-key-file <file>',
       'where the recovery key of a new cluster is written (default: shown on a terminal)',
     )
+    .option(
+      '--snapshots <destination...>',
+      "where this node copies the cluster's snapshots to: /FOLDER, sftp://USER@HOST/FOLDER, s3://BUCKET/PREFIX",
+    )
+    .option('--snapshots-credentials <file>', 'what the SFTP or S3 server asks for, as lines NAME=VALUE')
     .option('--certificate-lifetime <duration>', 'how long serving certificates live (default: 365d)')
     .option(
       '--pod-manifest-path <path>',

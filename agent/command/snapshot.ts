@@ -1,35 +1,118 @@
+import { existsSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
+import { Damaged } from '../../mesh/log/codec/damaged.ts'
 import { streamAdmin } from '../admin/admin-socket.ts'
-import { dataDirectoryAt, defaultDataDirectory } from '../place/data-directory.ts'
+import { dataDirectoryAt } from '../place/data-directory.ts'
 import { nodeName } from '../place/node-options.ts'
-import { restoreSnapshot, snapshotRequest, writeSnapshot } from '../recovery/snapshot.ts'
+import { parseAddress } from '../recovery/destination/address.ts'
+import type { Destination } from '../recovery/destination/destination.ts'
+import { visit } from '../recovery/destination/visit.ts'
+import { newestFor } from '../recovery/kept/choice.ts'
+import { snapshotsAmong } from '../recovery/kept/name.ts'
+import type { Listing } from '../recovery/kept/report.ts'
+import type { Checked } from '../recovery/kept/stock.ts'
+import { openerOf, type RestoreOptions, restoreSnapshot, snapshotRequest, writeSnapshot } from '../recovery/snapshot.ts'
 import { choice } from './choice.ts'
-import type { CommandContext, CommandModule } from './command.ts'
+import { type CommandContext, CommandError, type CommandModule, usageStatus } from './command.ts'
+import { askNode, declareDataDirectory } from './running-node.ts'
+import { tableText } from './table-text.ts'
 
 interface SnapshotFlags {
   dataDir: string
   plain?: boolean
   recoveryKeyFile?: string
   name?: string
+  snapshotsCredentials?: string
+  every?: string
+  keep?: string
 }
 
 export const command: CommandModule<SnapshotFlags> = {
   declare(command) {
     command
-      .addArgument(choice('action', ['save', 'restore']))
-      .argument('<file>', 'the snapshot')
-      .option('--data-dir <directory>', 'where the node keeps its data', defaultDataDirectory)
+      .addArgument(choice('action', ['save', 'restore', 'list', 'take', 'check', 'schedule']))
+      .argument(
+        '[file]',
+        'save, restore: the snapshot; restore, list: a folder, sftp://USER@HOST/FOLDER or s3://BUCKET/PREFIX',
+      )
+    declareDataDirectory(command)
+    command
       .option('--plain', "save: leave the cluster's keys unsealed")
       .option('--recovery-key-file <file>', 'restore: the recovery key that was written when the cluster was made')
       .option('--name <name>', "restore: this node's name (default: the host's)")
+      .option('--snapshots-credentials <file>', 'restore, list: what the SFTP or S3 server asks for')
+      .option('--every <duration>', 'schedule: between two snapshots, or never (at first: 1d)')
+      .option('--keep <number>', 'schedule: how many stay in each place (at first: 7)')
   },
+  /** Exit status of `list` and `take`: 1 when a node or destination is missing from the answer. */
   async run(flags, [action, file], context) {
+    const needsFile = action === 'save' || action === 'restore'
+    if (needsFile && !file) throw new CommandError(`name the snapshot: skein snapshot ${action} FILE`, usageStatus)
+    if (!needsFile && action !== 'list' && file !== undefined)
+      throw new CommandError(`skein snapshot ${action} takes no file`, usageStatus)
+    if (action !== 'schedule' && (flags.every ?? flags.keep) !== undefined) {
+      throw new CommandError('--every and --keep go with skein snapshot schedule', usageStatus)
+    }
+    if (action === 'list')
+      return show(file ? await listIn(file, flags) : await askNode(flags, 'snapshot-list'), context)
+    if (action === 'take') return show(await take(flags), context)
     if (action === 'save') await save(resolve(file!), flags, context)
-    else await restore(resolve(file!), flags, context)
+    if (action === 'restore') await restore(file!, flags, context)
+    if (action === 'check') await check(flags, context)
+    if (action === 'schedule') await schedule(flags, context)
     return 0
   },
+}
+
+function show(listing: Listing, context: CommandContext): number {
+  const rows = listing.snapshots.map(({ name, taken, sizeBytes, nodes, destinations }) => [
+    ...[name, taken.replace('.000', ''), `${(sizeBytes / 1e6).toFixed(2)} MB`],
+    [...nodes, ...destinations].join(', '),
+  ])
+  const table = rows.length === 0 ? 'there is no snapshot' : tableText(['NAME', 'TAKEN', 'SIZE', 'WHERE'], rows)
+  const text = [table, ...listing.problems.map((problem) => `! ${problem}`)].join('\n')
+  context.print(context.output === 'json' ? JSON.stringify(listing) : text)
+  return listing.problems.length === 0 ? 0 : 1
+}
+
+async function take(flags: SnapshotFlags): Promise<Listing> {
+  const taken = await askNode<{ name: string }>(flags, 'snapshot-take')
+  const { snapshots, problems } = await askNode<Listing>(flags, 'snapshot-list')
+  return { snapshots: snapshots.filter(({ name }) => name === taken.name), problems }
+}
+
+/** Needs no node, and no key: it shows the snapshots of every cluster. */
+async function listIn(where: string, flags: SnapshotFlags): Promise<Listing> {
+  const found = snapshotsAmong(await visitNamed(where, flags, (destination) => destination.list()))
+  const snapshots = found.map(({ takenMs, ...file }) => ({
+    ...file,
+    taken: new Date(takenMs).toISOString(),
+    nodes: [],
+    destinations: [where],
+  }))
+  return { snapshots, problems: [] }
+}
+
+async function check(flags: SnapshotFlags, context: CommandContext): Promise<void> {
+  const checked = await askNode<Checked[]>(flags, 'snapshot-check')
+  const lines = checked.map(
+    ({ name, from, restored, compared }) =>
+      `${name} from ${from}: ${restored} keys restored; the ${compared} that are unchanged since are as in the cluster`,
+  )
+  context.print(context.output === 'json' ? JSON.stringify(checked) : lines.join('\n'))
+}
+
+async function schedule(flags: SnapshotFlags, context: CommandContext): Promise<void> {
+  const { every, keep } = await askNode<{ every: string; keep: string }>(flags, 'snapshot-schedule', {
+    every: flags.every,
+    keep: flags.keep,
+  })
+  const when = every === 'never' ? 'no snapshot is taken by itself' : `a snapshot is taken every ${every}`
+  context.print(
+    context.output === 'json' ? JSON.stringify({ every, keep: Number(keep) }) : `${when}; the newest ${keep} are kept`,
+  )
 }
 
 async function save(file: string, { dataDir, plain = false }: SnapshotFlags, context: CommandContext): Promise<void> {
@@ -43,20 +126,54 @@ async function save(file: string, { dataDir, plain = false }: SnapshotFlags, con
   )
 }
 
-async function restore(file: string, flags: SnapshotFlags, context: CommandContext): Promise<void> {
+async function restore(source: string, flags: SnapshotFlags, context: CommandContext): Promise<void> {
   const key = flags.recoveryKeyFile === undefined ? undefined : await readFile(resolve(flags.recoveryKeyFile), 'utf8')
   const dataDirectory = resolve(flags.dataDir)
-  const restored = await restoreSnapshot({
-    file,
+  const restored = await restoreFrom(source, flags, {
     dataDirectory,
     nodeName: nodeName(flags.name ?? hostname().toLowerCase()),
     recoveryKey: key,
     logger: context.log.child('restore'),
   })
-  const { place, revision, generation } = restored
+  const { place, revision, generation, file } = restored
   context.print(
     context.output === 'json'
-      ? JSON.stringify({ dataDirectory, cluster: place.clusterName, revision, generation })
-      : `cluster ${place.clusterName} as of revision ${revision} is in ${dataDirectory}: start it by skein start; the nodes of before have to join again`,
+      ? JSON.stringify({ dataDirectory, cluster: place.clusterName, revision, generation, file })
+      : `cluster ${place.clusterName} as of revision ${revision} is in ${dataDirectory}: start it by skein start; the nodes of before have to join again\nit was restored from ${file}`,
   )
+}
+
+/** From a file here or on a server, or from the newest in a folder or bucket. */
+async function restoreFrom(source: string, flags: SnapshotFlags, options: Omit<RestoreOptions, 'file'>) {
+  const isRemote = source.includes('://')
+  if (!isRemote && !existsSync(source)) throw new CommandError(`${resolve(source)}: there is no such file or folder`)
+  if (!isRemote && !statSync(source).isDirectory()) {
+    const file = resolve(source)
+    return { ...(await restoreSnapshot({ ...options, file })), file }
+  }
+  const opener = openerOf(options.recoveryKey)
+  const end = isRemote && source.endsWith('.snapshot') ? source.lastIndexOf('/') : source.length
+  return visitNamed(source.slice(0, end), flags, async (destination) => {
+    const file = source.slice(end + 1) || newestFor(opener, await destination.list(), Date.now())
+    const restored = await restoreSnapshot({ ...options, file, read: () => destination.read(file) }).catch(
+      (error: Error) => {
+        if (!(error instanceof Damaged)) throw error
+        throw new Error(
+          `${file}: ${error.message}; skein snapshot list shows older ones, to be restored by their names`,
+        )
+      },
+    )
+    return { ...restored, file }
+  })
+}
+
+function visitNamed<T>(
+  where: string,
+  flags: SnapshotFlags,
+  work: (destination: Destination) => Promise<T>,
+): Promise<T> {
+  const address = parseAddress(where.includes('://') ? where : resolve(where))
+  return visit(address, flags.snapshotsCredentials, work).catch((error: Error) => {
+    throw new CommandError(`${address.text}: ${error.message}`)
+  })
 }

@@ -1,3 +1,4 @@
+import { statusRow } from '../recovery/kept/report.ts'
 import type { NamedLink, NodeStatus, QuorumStatus } from '../status/status.ts'
 import type { Upkeep } from '../status/upkeep.ts'
 import type { PullStatus } from '../worker/image/images.ts'
@@ -10,6 +11,7 @@ export function statusText(status: NodeStatus): string {
   const rows = parts.map(({ name, state, message }) => [name, state, message])
   if (quorum !== undefined) rows.push(['quorum', quorum.role, quorumText(quorum)])
   if (upkeep !== undefined) rows.push(['upkeep', upkeep.freeBytes > 0 ? 'ok' : 'full', upkeepText(upkeep)])
+  if (status.snapshots !== undefined) rows.push(['snapshots', ...statusRow(status.snapshots)])
   for (const link of links) rows.push([`link ${link.node}`, link.state, linkText(link)])
   for (const pull of pulls) rows.push([`image ${pull.image}`, 'pulling', pullText(pull)])
   const widths = [0, 1].map((column) => Math.max(...rows.map((row) => row[column]!.length)))

@@ -83,7 +83,7 @@ export const commandTable: readonly CommandEntry[] = [
   },
   {
     name: 'snapshot',
-    summary: 'save the cluster to a file; restore it on a fresh server',
+    summary: 'list, take and schedule snapshots of the cluster; restore one on a fresh server',
     load: () => import('./snapshot.ts'),
   },
   {

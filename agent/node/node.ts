@@ -22,6 +22,7 @@ import { payload, payloadRoom, unpacking } from './part/payload.ts'
 import { podStreams } from './part/pod-streams.ts'
 import { recovery } from './part/recovery.ts'
 import { runtime } from './part/runtime.ts'
+import { snapshots } from './part/snapshots.ts'
 import { statusSocket } from './part/status-socket.ts'
 import { store } from './part/store.ts'
 import { upkeep } from './part/upkeep.ts'
@@ -61,6 +62,7 @@ const nodeParts = PartList.of<Beginning>()
   .with(history)
   .with(control)
   .with(bootstrap)
+  .with(snapshots)
   .with(unpacking)
   .with(networkAddress)
   .with(api)

@@ -16,6 +16,8 @@ export interface DataDirectory {
   view: string
   /** There from `skein recover` until the start that does it. */
   recoveryOrder: string
+  /** Sealed snapshots of the cluster, which stay when the node is removed. */
+  snapshots: string
   /** The unpacked runtime payload. */
   payload: string
   /** containerd, pods, volumes, container logs. */
@@ -53,6 +55,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     operationsLog: below('operations'),
     view: below('view', 'view.sqlite'),
     recoveryOrder: below('view', 'recover.json'),
+    snapshots: below('snapshots'),
     payload: below('payload'),
     worker: below('worker'),
     volumes: below('worker', 'storage'),

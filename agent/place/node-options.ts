@@ -3,6 +3,7 @@ import { parseDht } from '../../mesh/swarm/dht-choice.ts'
 import { type Endpoint, parseEndpoint, textOf } from '../../mesh/swarm/endpoint.ts'
 import type { Dht } from '../../mesh/swarm/swarm-options.ts'
 import type { AuditRoom } from '../audit/audit-files.ts'
+import { type Address, parseAddress } from '../recovery/destination/address.ts'
 import { hardByDefault, parseThreshold, type Threshold } from '../worker/eviction/thresholds.ts'
 import { sysctlNamespace } from '../worker/pod/sysctls.ts'
 import { defaultDataDirectory } from './data-directory.ts'
@@ -30,6 +31,8 @@ export interface NodeOptions {
   join: JoinWishes
   /** Where the recovery key of a new cluster goes, instead of the terminal. */
   recoveryKeyFile?: string
+  /** Where this node copies the cluster's snapshots to. */
+  snapshots: { destinations: Address[]; credentialsFile?: string }
   /** How long serving certificates live; renewed at two thirds of it. Undefined: a year. */
   certificateLifetimeMs?: number
   /** What the audit log may take of this node's disk. */
@@ -84,6 +87,8 @@ export interface NodeFlags {
   join?: string
   replace?: boolean
   recoveryKeyFile?: string
+  snapshots?: string[]
+  snapshotsCredentials?: string
   certificateLifetime?: string
   auditLogMaxsize?: string
   auditLogMaxbackup?: string
@@ -121,6 +126,7 @@ export function nodeOptions(flags: NodeFlags, showsSecrets = false): NodeOptions
     },
     recoveryKeyFile:
       flags.recoveryKeyFile === undefined ? undefined : place('--recovery-key-file', flags.recoveryKeyFile),
+    snapshots: snapshotOptions(flags),
     certificateLifetimeMs: certificateLifetime(flags.certificateLifetime),
     auditRoom: {
       maxBytes: whole('--audit-log-maxsize', flags.auditLogMaxsize ?? '20', 1) * 1e6,
@@ -151,6 +157,20 @@ function place(flag: string, path: string): string {
 function manifestPath(path: string): string {
   if (isAbsolute(path)) return resolve(path)
   throw new OptionError(`--pod-manifest-path ${path}: expected a path that begins with /`)
+}
+
+function snapshotOptions({
+  snapshots = [],
+  snapshotsCredentials: credentialsFile,
+}: NodeFlags): NodeOptions['snapshots'] {
+  try {
+    const destinations = snapshots.map(parseAddress)
+    const areLocal = destinations.every(({ kind }) => kind === 'folder')
+    if (areLocal || isAbsolute(credentialsFile ?? '')) return { destinations, credentialsFile }
+  } catch (error) {
+    throw new OptionError(`--snapshots: ${(error as Error).message}`)
+  }
+  throw new OptionError('--snapshots: SFTP and S3 need --snapshots-credentials, with a path that begins with /')
 }
 
 const label = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/

@@ -3,15 +3,11 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { systemClock } from '../../mesh/clock/clock.ts'
 import { createKeyring, type Keyring } from '../../mesh/identity/keyring.ts'
-import { makePrivateDirectory } from '../../mesh/identity/private-file.ts'
 import { createRecoveryKey, type RecoveryKey } from '../../mesh/identity/recovery-key.ts'
 import { openKeyring } from '../../mesh/identity/test/open-keyring.ts'
-import { openLoneVoter, testVoter } from '../../mesh/log/test/lone-voter.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
 import { revisionGap } from '../../mesh/store/import-image.ts'
-import { ReplicatedStore } from '../../mesh/store/replicated.ts'
 import { put } from '../../mesh/store/test/put.ts'
 import { messageOf } from '../../test/lab/failure.ts'
 import { serveAdmin, streamAdmin } from '../admin/admin-socket.ts'
@@ -19,33 +15,14 @@ import { dataDirectoryAt } from '../place/data-directory.ts'
 import { readPlace } from '../place/node-place.ts'
 import { takeNextState } from './next-state.ts'
 import { restoreSnapshot, snapshotHandlers, writeSnapshot } from './snapshot.ts'
+import { type Opened, openStore } from './test/open-store.ts'
 import { placeOf } from './test/place.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-snapshot-'))
-const shared = { clock: systemClock, logger: silentLogger }
 const place = placeOf('server-7', 7, true)
 let keyring: Keyring
 let recoveryKey: RecoveryKey
 let old: Opened
-
-interface Opened {
-  store: ReplicatedStore
-  close(): Promise<void>
-}
-
-async function openStore(directory: string, generation: number): Promise<Opened> {
-  const paths = dataDirectoryAt(directory)
-  await makePrivateDirectory(dirname(paths.view))
-  const log = await openLoneVoter({ ...testVoter, ...shared, directory: paths.operationsLog, generation })
-  const store = await ReplicatedStore.open({ log, viewFile: paths.view, ...shared })
-  return {
-    store,
-    async close() {
-      await store.close()
-      await log.close()
-    },
-  }
-}
 
 beforeAll(async () => {
   recoveryKey = createRecoveryKey()

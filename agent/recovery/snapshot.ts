@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { DirectoryLock } from '../../mesh/hypercore-store/directory-lock.ts'
-import type { Keyring } from '../../mesh/identity/keyring.ts'
+import { type Keyring, parseKeyring } from '../../mesh/identity/keyring.ts'
 import { stateKeys } from '../../mesh/identity/member.ts'
 import { makePrivateDirectory } from '../../mesh/identity/private-file.ts'
 import { openSealed, parseRecoveryKey, sealFor } from '../../mesh/identity/recovery-key.ts'
@@ -18,6 +18,7 @@ import { type DataDirectory, dataDirectoryAt } from '../place/data-directory.ts'
 import type { NodePlace } from '../place/node-place.ts'
 import { assertNoneRuns } from '../status/status.ts'
 import { makeNextState, takeNextState } from './next-state.ts'
+import { isSealed, type Opener, unseal } from './seal.ts'
 
 /** The admin request that streams a snapshot. */
 export const snapshotRequest = 'snapshot'
@@ -34,8 +35,13 @@ type KeyringSection = { format: 1; sealed: string } | { format: 1; plain: Keyrin
 /** What a running node answers on its admin socket. */
 export function snapshotHandlers(sources: SnapshotSources): AdminHandlers {
   return {
-    [snapshotRequest]: (request) => encodeImage(sections(sources, (request as { plain?: boolean })?.plain === true)),
+    [snapshotRequest]: (request) => snapshotImage(sources, (request as { plain?: boolean })?.plain === true),
   }
+}
+
+/** The bytes of a snapshot of now. `plain`: the keyring in it is not sealed. */
+export function snapshotImage(sources: SnapshotSources, plain: boolean): AsyncGenerator<Uint8Array> {
+  return encodeImage(sections(sources, plain))
 }
 
 async function* sections({ store, keyring, place }: SnapshotSources, plain: boolean): AsyncGenerator<Section> {
@@ -85,9 +91,11 @@ export async function writeSnapshot(chunks: AsyncIterable<Uint8Array>, file: str
 
 export interface RestoreOptions {
   file: string
+  /** The bytes of a sealed snapshot that lies elsewhere; `file` only names it then. Called twice. */
+  read?(): AsyncIterable<Uint8Array>
   dataDirectory: string
   nodeName: string
-  /** The text of the recovery key; needed when the keyring is sealed. */
+  /** The text of the recovery key, needed for all that is sealed; see `openerOf`. */
   recoveryKey?: string
   logger: Logger
 }
@@ -105,7 +113,7 @@ export interface Restored {
  * all is as it was.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<Restored> {
-  const { file, nodeName, logger } = options
+  const { nodeName, logger } = options
   const directory = dataDirectoryAt(options.dataDirectory)
   const finished = await takeNextState(directory, logger)
   if (finished !== undefined) {
@@ -115,7 +123,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
     )
   }
   await assertNoNode(directory)
-  const { header, keyring } = await readSecrets(file, options.recoveryKey)
+  const { header, keyring } = await readSecrets(options)
   const place = placeOf(header, nodeName)
   for (const path of [directory.root, dirname(directory.view)]) await makePrivateDirectory(path)
   const lock = await DirectoryLock.take(dirname(directory.view))
@@ -123,7 +131,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
     const operations = { ...keyring.operations, generation: keyring.operations.generation + 1 }
     await makeNextState(directory, { place, keyring: { ...keyring, operations } }, async (viewFile) => {
       const drops = (key: string) => key.startsWith(stateKeys.all)
-      await importImage(Bun.file(file).stream(), { viewFile, logger, as: 'anew', drops })
+      await importImage(imageOf(options), { viewFile, logger, as: 'anew', drops })
       // One may have begun while the snapshot was read.
       await assertNoNode(directory)
     })
@@ -144,11 +152,26 @@ async function assertNoNode(directory: DataDirectory): Promise<void> {
   await assertNoneRuns(directory.statusSocket)
 }
 
+/** From the text of a recovery key, or of a node's keyring: for a cluster that was made without one. */
+export function openerOf(key: string | undefined): Opener {
+  if (key === undefined) throw new Error('snapshots that the cluster took are sealed: give --recovery-key-file FILE')
+  return key.trim().startsWith('{')
+    ? parseKeyring('the file of --recovery-key-file', key.trim())
+    : parseRecoveryKey(key)
+}
+
+async function* imageOf({ file, read, recoveryKey }: RestoreOptions): AsyncGenerator<Uint8Array> {
+  const isOpen = read === undefined && !isSealed(await Bun.file(file).slice(0, 8).bytes())
+  const bytes = read?.() ?? Bun.file(file).stream()
+  yield* isOpen ? bytes : unseal(bytes, openerOf(recoveryKey))
+}
+
 /** Reads all of it: only with the checksum at the end it is known that the file is whole. */
-async function readSecrets(file: string, key: string | undefined): Promise<{ header: ImageHeader; keyring: Keyring }> {
+async function readSecrets(options: RestoreOptions): Promise<{ header: ImageHeader; keyring: Keyring }> {
+  const { file, recoveryKey: key } = options
   let first: Section | undefined
   let secrets: Section | undefined
-  for await (const section of decodeImage(Bun.file(file).stream())) {
+  for await (const section of decodeImage(imageOf(options))) {
     first ??= section
     if (section.kind === 'keyring') secrets = section
   }

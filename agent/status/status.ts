@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs'
 import type { LinkStatus } from '../../mesh/link/links.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
+import type { SnapshotStatus } from '../recovery/kept/report.ts'
 import type { PullStatus } from '../worker/image/images.ts'
 import type { Upkeep } from './upkeep.ts'
 
@@ -28,6 +29,8 @@ export interface NodeStatus {
   quorum?: QuorumStatus
   /** Once this node is in a cluster: what runs out with time. */
   upkeep?: Upkeep
+  /** Of the whole cluster, once this node has asked the others. */
+  snapshots?: SnapshotStatus
   /** To each other member. */
   links?: NamedLink[]
   /** Images that this node pulls now. */

@@ -38,7 +38,7 @@ export async function removeData(directory: DataDirectory, volumes: readonly str
     for (const path of volumes) await remove(own, path)
   }
   const own = new OwnDirectory(directory.root)
-  const { worker, volumes: storage, registries, nodeKey } = directory
+  const { worker, volumes: storage, registries, nodeKey, snapshots } = directory
   for (const path of foldersOf(directory)) {
     const obstacle = obstacleTo(path)
     if (obstacle !== undefined) stays.push(obstacle)
@@ -51,9 +51,12 @@ export async function removeData(directory: DataDirectory, volumes: readonly str
     }
   }
   await remove(own, dirname(nodeKey))
+  // A restore begins with this removal, and they may be the last copies.
+  removeEmpty(snapshots)
+  if (existsSync(snapshots)) stays.push(`${snapshots} stays: the cluster can be restored from the snapshots in it`)
   // One that is linked or mounted is where somebody wants the next node's data.
   removeEmpty(directory.root)
-  const ownNames = new Set([...foldersOf(directory), dirname(nodeKey)].map((path) => basename(path)))
+  const ownNames = new Set([...foldersOf(directory), dirname(nodeKey), snapshots].map((path) => basename(path)))
   return [
     ...stays,
     ...othersIn(storage, (name) => volumeName.test(name)),

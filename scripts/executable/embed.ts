@@ -62,6 +62,11 @@ export function embedPlugin(options: EmbedOptions): BunPlugin {
         contents: embeddedPayloadModule(options),
         loader: 'ts',
       }))
+      // ssh2 does without its two addons, which npm may have compiled for the machine that builds.
+      build.onLoad({ filter: /\/node_modules\/(?:cpu-features\/.*|ssh2\/.*\.node)$/ }, () => ({
+        contents: "throw new Error('not in the executable')\n",
+        loader: 'js',
+      }))
       // The bundler writes the build machine's path for __filename; only the package's name matters.
       build.onLoad({ filter: /\/node_modules\/[^/]+-native\/binding\.js$/ }, ({ path }) => {
         const name = path.split('/').at(-2)

@@ -23,10 +23,12 @@ export const compiledPackages = [
   'hyperdht',
   'hyperswarm',
   'jose',
+  'nodemailer',
   'pino',
   're2js',
   'reflect-metadata',
   'sorted-btree',
+  'ssh2',
   'streamx',
 ]
 

@@ -65,7 +65,9 @@ test.each(documents)('the command lines in %s make sense', async (document) => {
 test('a command line that makes no sense is noticed', async () => {
   expect(await complaint(['start', '--joyn', 'TOKEN'])).toContain("unknown option '--joyn'")
   expect(await complaint(['pack'])).toContain("'--out <file>' not specified")
-  expect(await complaint(['snapshot', 'store', 'file'])).toContain("the action is save or restore, not 'store'")
+  expect(await complaint(['snapshot', 'store', 'file'])).toContain(
+    "the action is save, restore, list, take, check or schedule, not 'store'",
+  )
   expect(await complaint(['install', '--listen', '6443'])).toContain('expected ADDRESS:PORT')
   expect(await complaint(['retsart'])).toContain('unknown command')
 })

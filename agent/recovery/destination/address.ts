@@ -1,0 +1,35 @@
+import { isAbsolute, resolve } from 'node:path'
+
+/** A destination as people name it. `text` holds no secret. */
+export type Address = { text: string } & (
+  | { kind: 'folder'; path: string }
+  | { kind: 'sftp'; user: string; host: string; port: number; path: string }
+  | { kind: 's3'; bucket: string; prefix: string }
+)
+
+const expected = 'expected /FOLDER, sftp://USER@HOST[:PORT]/FOLDER or s3://BUCKET[/PREFIX]'
+
+/** Throws with what is expected, and never repeats the text: a password may have been put into it. */
+export function parseAddress(text: string): Address {
+  if (isAbsolute(text)) return { kind: 'folder', text: resolve(text), path: resolve(text) }
+  const url = URL.parse(text)
+  if (url === null || url.hostname === '') throw new Error(expected)
+  if (url.password !== '' || url.search !== '' || url.hash !== '') {
+    throw new Error('passwords and settings do not belong in the address, but in the file of --snapshots-credentials')
+  }
+  const folders = url.pathname.split('/').filter(Boolean).map(decodeURIComponent)
+  if (url.protocol === 's3:' && url.username === '' && url.port === '') {
+    return { kind: 's3', text, bucket: url.hostname, prefix: folders.map((name) => `${name}/`).join('') }
+  }
+  if (url.protocol !== 'sftp:' || url.username === '') throw new Error(expected)
+  // As with curl, /~/ is the user's home.
+  const isFromHome = folders.length === 0 || folders[0] === '~'
+  return {
+    kind: 'sftp',
+    text,
+    user: decodeURIComponent(url.username),
+    host: url.hostname.replace(/[[\]]/g, ''),
+    port: Number(url.port || 22),
+    path: (isFromHome ? ['.', ...folders.slice(1)] : ['', ...folders]).join('/'),
+  }
+}

@@ -1,0 +1,36 @@
+import { createHash } from 'node:crypto'
+import type { StoredFile } from '../destination/destination.ts'
+import type { Opener } from '../seal.ts'
+
+/** A snapshot that a cluster took by itself. All but its size stands in its name: `skein-1f0c62a9-20270301T020000Z.snapshot`. */
+export interface Kept extends StoredFile {
+  takenMs: number
+}
+
+/** Tells clusters apart that share a destination. The same from a keyring and from its recovery key, and it gives neither away. */
+export function clusterMark(opener: Opener): string {
+  const source = 'clusterSeed' in opener ? (opener.recoveryPublicKey ?? opener.clusterSeed) : opener.publicKey
+  return createHash('sha256').update(`skein snapshots ${source}`).digest('hex').slice(0, 8)
+}
+
+export function nameOf(mark: string, takenMs: number): string {
+  return `skein-${mark}-${new Date(takenMs).toISOString().slice(0, 19).replace(/[-:]/g, '')}Z.snapshot`
+}
+
+/** Undefined for a file that is no snapshot of this cluster; without a mark, of any. */
+export function takenMsOf(name: string, mark?: string): number | undefined {
+  const [, found, year, month, day, hour, minute, second] =
+    /^skein-([0-9a-f]{8})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.snapshot$/.exec(name) ?? []
+  if (found === undefined || found !== (mark ?? found)) return undefined
+  return Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`) || undefined
+}
+
+/** The snapshots among files, newest first, each name once. */
+export function snapshotsAmong(files: readonly StoredFile[], mark?: string): Kept[] {
+  const found = new Map<string, Kept>()
+  for (const { name, sizeBytes } of files) {
+    const takenMs = takenMsOf(name, mark)
+    if (takenMs !== undefined && !found.has(name)) found.set(name, { name, sizeBytes, takenMs })
+  }
+  return [...found.values()].sort((a, b) => b.takenMs - a.takenMs)
+}

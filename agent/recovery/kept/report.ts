@@ -1,0 +1,83 @@
+/** What people are told of a cluster's snapshots. Pure. */
+import type { Holdings } from './holdings.ts'
+import { snapshotsAmong } from './name.ts'
+import { copiesWanted, dueMs, holdersOf, hourMs, type Situation, wanted } from './plan.ts'
+
+/** In `skein status`; times are ISO. */
+export interface SnapshotStatus {
+  /** Absent when none is taken by itself. */
+  everyMs?: number
+  newest?: Listed
+  /** When one was last restored on trial, and all was right. */
+  checked?: string
+}
+
+/** A line of `skein snapshot list`. */
+export interface Listed {
+  name: string
+  taken: string
+  sizeBytes: number
+  nodes: string[]
+  destinations: string[]
+}
+
+export interface Listing {
+  snapshots: Listed[]
+  /** Nodes and destinations that could not be asked or written, a sentence each. */
+  problems: string[]
+}
+
+export function listingOf(all: readonly Holdings[]): Listing {
+  // A folder is one of a node; a server is the same for all.
+  const outside = all.flatMap(({ node, destinations }) =>
+    destinations.map((state) => ({
+      ...state,
+      address: state.address.startsWith('/') ? `${node}:${state.address}` : state.address,
+    })),
+  )
+  const everywhere = snapshotsAmong([
+    ...all.flatMap(({ own }) => own),
+    ...outside.flatMap(({ snapshots }) => snapshots),
+  ])
+  return {
+    snapshots: everywhere.map(({ name, takenMs, sizeBytes }) => {
+      const having = outside.filter(({ snapshots }) => snapshots.some((kept) => kept.name === name))
+      const destinations = [...new Set(having.map(({ address }) => address))]
+      return { name, taken: new Date(takenMs).toISOString(), sizeBytes, nodes: holdersOf(all, name), destinations }
+    }),
+    problems: outside.flatMap(({ address, problem }) => (problem === undefined ? [] : [`${address}: ${problem}`])),
+  }
+}
+
+export function statusOf(situation: Situation): SnapshotStatus {
+  const [newest] = wanted(situation)
+  const checkedMs = Math.max(...situation.all.map(({ checkedMs = 0 }) => checkedMs))
+  return {
+    everyMs: situation.schedule.everyMs,
+    newest: listingOf(situation.all).snapshots.find(({ name }) => name === newest?.name),
+    checked: checkedMs > 0 ? new Date(checkedMs).toISOString() : undefined,
+  }
+}
+
+/** What is wrong with them, once the nodes have had an hour to mend it. */
+export function remarksOn(situation: Situation): string[] {
+  const { all, nowMs } = situation
+  const [newest] = wanted(situation)
+  if (nowMs > dueMs(situation) + hourMs) {
+    const since = newest === undefined ? 'yet' : `since ${new Date(newest.takenMs).toISOString().slice(0, 10)}`
+    return [`no snapshot was taken ${since}: skein snapshot take tries it, and says why not`]
+  }
+  if (newest === undefined || nowMs < newest.takenMs + hourMs) return []
+  const holders = holdersOf(all, newest.name)
+  const full = all.filter(({ node, hasRoom }) => !hasRoom && !holders.includes(node)).map(({ node }) => node)
+  if (holders.length >= copiesWanted || full.length === 0) return []
+  return [`the newest snapshot lies only on ${holders.join(' and ')}: make room on the disk of ${full.join(' or ')}`]
+}
+
+/** State and text of the row in `skein status`. */
+export function statusRow({ everyMs, newest, checked }: SnapshotStatus): [state: string, text: string] {
+  const state = everyMs === undefined ? 'off' : 'on'
+  if (newest === undefined) return [state, 'none was taken yet']
+  const trial = checked === undefined ? 'no trial restore has passed yet' : `last trial restore passed at ${checked}`
+  return [state, `newest of ${newest.taken} on ${[...newest.nodes, ...newest.destinations].join(', ')}; ${trial}`]
+}
