@@ -92,7 +92,7 @@ async function found({ options, directory, log }: EnterOptions, stored: string |
   const recoveryKey = recoveryKeyFile !== undefined || showsSecrets ? createRecoveryKey() : undefined
   if (recoveryKey === undefined) {
     log.warn(
-      'this cluster has no recovery key, and cannot get one later: its snapshots will not be sealed; --recovery-key-file names a file for one',
+      'this cluster has no recovery key, and cannot get one later: only a copy of identity/keyring.json will open its snapshots; --recovery-key-file names a file for one',
     )
   }
   // First: without it the keyring could not be taken back.

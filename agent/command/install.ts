@@ -25,7 +25,7 @@ export const command: CommandModule<NodeFlags> = {
     const makesCluster = token === undefined && !existsSync(dataDirectoryAt(dataDirectory).keyring)
     if (makesCluster && flags.recoveryKeyFile === undefined) {
       context.log.warn(
-        'without --recovery-key-file a new cluster has no recovery key: its snapshots will not be sealed',
+        'without --recovery-key-file a new cluster has no recovery key: only a copy of identity/keyring.json will open its snapshots',
       )
     }
     const others = otherWriters(process.execPath)

@@ -30,7 +30,9 @@ function quorumText({ leader, term, voters, learners, heldBack }: QuorumStatus):
 }
 
 function upkeepText({ freeBytes, totalBytes, authorityEnds, hasRecoveryKey }: Upkeep): string {
-  const key = hasRecoveryKey ? 'snapshots are sealed by the recovery key' : 'no recovery key: snapshots are not sealed'
+  const key = hasRecoveryKey
+    ? 'snapshots are sealed by the recovery key'
+    : 'no recovery key: keep a copy of identity/keyring.json, which opens snapshots'
   const disk = `${bytesText(freeBytes)} of ${bytesText(totalBytes)} free`
   return `${disk}; the cluster's keys are good until ${authorityEnds.slice(0, 10)}; ${key}`
 }

@@ -62,6 +62,11 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./node.ts'),
   },
   {
+    name: 'notify',
+    summary: 'say who is told by webhook or mail when something is wrong',
+    load: () => import('./notify.ts'),
+  },
+  {
     name: 'pack',
     summary: 'make a copy of this executable that joins this cluster when it is started',
     load: () => import('./pack.ts'),

@@ -9,6 +9,7 @@ import { api } from './part/api.ts'
 import { audit } from './part/audit.ts'
 import { bootstrap } from './part/bootstrap.ts'
 import { control } from './part/control.ts'
+import { diskHealth } from './part/disk-health.ts'
 import { entry } from './part/entry.ts'
 import { history } from './part/history.ts'
 import { localApi } from './part/local-api.ts'
@@ -18,6 +19,7 @@ import { network } from './part/network.ts'
 import { networkAddress } from './part/network-address.ts'
 import { networkLinks } from './part/network-links.ts'
 import { type News, news } from './part/news.ts'
+import { notify } from './part/notify.ts'
 import { payload, payloadRoom, unpacking } from './part/payload.ts'
 import { podStreams } from './part/pod-streams.ts'
 import { recovery } from './part/recovery.ts'
@@ -51,6 +53,7 @@ const nodeParts = PartList.of<Beginning>()
   .with(payloadRoom)
   .with(entry)
   .with(upkeep)
+  .with(diskHealth)
   .with(mesh)
   .with(podStreams)
   .with(audit)
@@ -59,6 +62,7 @@ const nodeParts = PartList.of<Beginning>()
   .with(recovery)
   .with(adminSocket)
   .with(localApi)
+  .with(notify)
   .with(history)
   .with(control)
   .with(bootstrap)

@@ -11,6 +11,8 @@ export interface DataDirectory {
   joinToken: string
   /** Members and where they were last reached. */
   peers: string
+  /** What `skein notify` has told whom. */
+  notified: string
   servingCertificate: string
   operationsLog: string
   view: string
@@ -51,6 +53,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     place: below('identity', 'place.json'),
     joinToken: below('identity', 'join-token'),
     peers: below('identity', 'peers.json'),
+    notified: below('identity', 'notified.json'),
     servingCertificate: below('identity', 'serving.json'),
     operationsLog: below('operations'),
     view: below('view', 'view.sqlite'),

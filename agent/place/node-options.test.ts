@@ -14,6 +14,7 @@ test('defaults', () => {
     mesh: { listen: { host: '0.0.0.0', port: 6444 }, advertise: [], rendezvous: [], dht: undefined },
     join: { token: undefined, replace: false },
     recoveryKeyFile: undefined,
+    snapshots: { destinations: [] },
     auditRoom: { maxBytes: 20e6, maxBackups: 4, maxAgeDays: 0 },
     showsSecrets: false,
   })

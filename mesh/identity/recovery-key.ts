@@ -11,8 +11,8 @@ import {
 } from 'node:crypto'
 
 /**
- * The recovery key opens the keyring inside a snapshot. It is shown once, when the cluster is made, and kept by people; nodes
- * know only its public half, so that a stolen node cannot read older snapshots and no node can lose it.
+ * The recovery key opens snapshots when no node is left. It is shown once, when the cluster is made, and kept by people; nodes
+ * know only its public half, so that no node can lose it or give it away.
  */
 export interface RecoveryKey {
   /** For people: `skein-recovery-1-`, 64 hex digits, 8 more that notice a slip. Secret. */

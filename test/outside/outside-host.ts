@@ -2,6 +2,7 @@ import { mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Subprocess } from 'bun'
+import { createAuthority, issueCertificate } from '../../mesh/identity/certificate.ts'
 import type { Host } from '../lab/host.ts'
 import type { Lab } from '../lab/lab.ts'
 import { until } from '../lab/until.ts'
@@ -32,6 +33,22 @@ export class OutsideHost {
   write(name: string, text: string): string {
     writeFileSync(this.path(name), text, { mode: 0o600 })
     return this.path(name)
+  }
+
+  /** Writes `tls.crt` and `tls.key` for this host's address, and `ca.crt` of an authority of its own. */
+  async certify(): Promise<void> {
+    const [nowMs, lifetimeMs] = [Date.now(), 24 * 3600_000]
+    const authority = await createAuthority('outside', nowMs, lifetimeMs)
+    const own = await issueCertificate(authority, {
+      commonName: 'host',
+      addresses: [this.address],
+      uses: ['server'],
+      nowMs,
+      lifetimeMs,
+    })
+    this.write('ca.crt', authority.certificatePem)
+    this.write('tls.crt', own.certificatePem)
+    this.write('tls.key', own.keyPem)
   }
 
   /** Resolves when the port is listened on. What the program says goes to `PORT.log`. */

@@ -154,7 +154,7 @@ export class Keeper {
           missing.delete(name)
           break
         } catch (error) {
-          missing.set(name, `${name} from ${holder.name}: ${(error as Error).message}`)
+          missing.set(name, `from ${holder.name}: ${(error as Error).message}`)
         }
       }
     }

@@ -90,7 +90,7 @@ export class Stock {
   /** Takes in another node's file, if it opens. */
   async receive(name: string, file: AsyncIterable<Uint8Array>): Promise<void> {
     await makePrivateDirectory(this.#options.folder)
-    await this.#folder.write(name, this.#proven(file))
+    await this.#folder.write(name, this.#proven(name, file))
   }
 
   /** Removes from this node's folder what is too much, and those named. */
@@ -137,7 +137,7 @@ export class Stock {
     const tooOld = surplus([...there, ...own], this.#mark, keep, nowMs)
     for (const { name, sizeBytes } of own) {
       const isThere = there.some((file) => file.name === name && file.sizeBytes === sizeBytes)
-      if (!isThere && !tooOld.includes(name)) await destination.write(name, this.#proven(this.#folder.read(name)))
+      if (!isThere && !tooOld.includes(name)) await destination.write(name, this.#proven(name, this.#folder.read(name)))
     }
     // By what has arrived, not by what was sent.
     for (const name of surplus(await destination.list(), this.#mark, keep, nowMs)) await destination.remove(name)
@@ -155,7 +155,7 @@ export class Stock {
   }
 
   /** The file as it is; throws where it does not open, so that damage is never copied. */
-  async *#proven(file: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  async *#proven(name: string, file: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const seen: Uint8Array[] = []
     async function* noted() {
       for await (const chunk of file) {
@@ -163,7 +163,13 @@ export class Stock {
         yield chunk
       }
     }
-    for await (const _ of unseal(noted(), this.#options.keyring)) yield* seen.splice(0)
+    try {
+      for await (const _ of unseal(noted(), this.#options.keyring)) yield* seen.splice(0)
+    } catch (error) {
+      throw error instanceof Damaged
+        ? new Error(`the node's copy of ${name} is damaged: remove it, and look at its disk`)
+        : error
+    }
     yield* seen
   }
 

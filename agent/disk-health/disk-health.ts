@@ -1,0 +1,85 @@
+import { readdir, readFile, readlink } from 'node:fs/promises'
+import { uptime } from 'node:os'
+import { basename } from 'node:path'
+import { KernelLog } from './kernel-log.ts'
+import { fileSystemsOf } from './mounts.ts'
+import { askSmart, smartSigns } from './smart.ts'
+
+const freshMs = 10_000
+const smartFreshMs = 30 * 60_000
+/** A status does not wait longer for disks: what they answer later is in the next one. */
+const smartPatienceMs = 1000
+/** An I/O error is told for so long. */
+const toldSeconds = 7 * 24 * 3600
+/** Images, memory, floppies and CDs. */
+const noDisk = /^(?:loop|ram|zram|nbd|fd|sr)\d/
+const advice = 'save what is on it, and replace it'
+
+/** What the kernel does not have here reads as nothing. */
+const textOf = (path: string) =>
+  readFile(path, 'utf8').then(
+    (text) => text.trim(),
+    () => '',
+  )
+
+/** Signs that a disk of this machine begins to fail. Looks only when it is asked. */
+export class DiskHealth {
+  readonly #kernelLog = new KernelLog()
+  readonly #smartSigns = new Map<string, string[]>()
+  #smartAskedMs = Number.NEGATIVE_INFINITY
+  #last: { atMs: number; remarks: Promise<string[]> } | undefined
+
+  remarks(): Promise<string[]> {
+    const atMs = performance.now()
+    if (this.#last === undefined || atMs - this.#last.atMs > freshMs) this.#last = { atMs, remarks: this.#look() }
+    return this.#last.remarks
+  }
+
+  close(): void {
+    this.#kernelLog.close()
+  }
+
+  async #look(): Promise<string[]> {
+    const remarks: string[] = []
+    const disks = (await readdir('/sys/block').catch(() => [])).filter((name) => !noDisk.test(name))
+    for (const { device, path, isForcedReadOnly } of fileSystemsOf(await textOf('/proc/self/mountinfo'))) {
+      const name = basename(await readlink(`/sys/dev/block/${device}`).catch(() => device))
+      if (noDisk.test(name)) continue
+      const errors = Number(await textOf(`/sys/fs/ext4/${name}/errors_count`))
+      if (isForcedReadOnly)
+        remarks.push(`the kernel has made ${path} of this node read-only: see dmesg, and check its disk`)
+      else if (errors > 0)
+        remarks.push(`the file system at ${path} of this node has had ${errors} errors: check it by fsck`)
+    }
+    await this.#refreshSmart(disks.filter((name) => /^(?:sd|nvme)/.test(name)))
+    const ioErrors = this.#kernelLog.read()
+    for (const disk of disks) {
+      const signs = [...(this.#smartSigns.get(disk) ?? [])]
+      const errors = ioErrors.get(disk)
+      if (errors && uptime() - errors.lastSeconds < toldSeconds) signs.push(`${errors.count} I/O errors`)
+      // Of eMMC: 2 when 80 % of the spare blocks are used, 3 at 90 %.
+      if (/^mmcblk\d+$/.test(disk) && Number(await textOf(`/sys/block/${disk}/device/pre_eol_info`)) >= 2)
+        signs.push('its spare blocks run out')
+      if (signs.length > 0)
+        remarks.push(`the disk ${disk} of this node begins to fail (${signs.join(', ')}): ${advice}`)
+      if (disk.startsWith('md') && Number(await textOf(`/sys/block/${disk}/md/degraded`)) > 0) {
+        remarks.push(`the RAID ${disk} of this node lacks a disk: see /proc/mdstat`)
+      }
+    }
+    return remarks
+  }
+
+  async #refreshSmart(disks: readonly string[]): Promise<void> {
+    if (disks.length === 0 || performance.now() - this.#smartAskedMs < smartFreshMs) return
+    const smartctl = Bun.which('smartctl', { PATH: '/usr/local/sbin:/usr/sbin:/usr/bin:/sbin' })
+    if (smartctl === null) return
+    this.#smartAskedMs = performance.now()
+    const askAll = async () => {
+      for (const disk of disks) {
+        const report = await askSmart(smartctl, disk)
+        if (report !== undefined) this.#smartSigns.set(disk, smartSigns(report))
+      }
+    }
+    await Promise.race([askAll(), Bun.sleep(smartPatienceMs)])
+  }
+}

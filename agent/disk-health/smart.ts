@@ -1,0 +1,44 @@
+/** What is read of `smartctl --json`. */
+export interface SmartReport {
+  smart_status?: { passed?: boolean }
+  ata_smart_attributes?: { table?: { name: string; raw: { value: number } }[] }
+  nvme_smart_health_information_log?: { media_errors?: number; percentage_used?: number }
+  scsi_grown_defect_list?: number
+}
+
+/** Many disks replace a few sectors early, and then last for years. */
+const fewSectors = 10
+const wornPercent = 90
+
+/** Undefined when the disk sleeps, which it is not woken from, or does not answer. */
+export async function askSmart(smartctl: string, disk: string): Promise<SmartReport | undefined> {
+  const command = [smartctl, '--json', '--health', '--attributes', '--nocheck=standby', `/dev/${disk}`]
+  try {
+    // Its exit status is not 0 for just the disks that matter.
+    const { stdout } = Bun.spawn(command, { stderr: 'ignore', timeout: 60_000, killSignal: 'SIGKILL' })
+    const report = (await new Response(stdout).json()) as SmartReport
+    return report.smart_status === undefined ? undefined : report
+  } catch {
+    // Before version 7 it knows no JSON.
+    return undefined
+  }
+}
+
+/** The signs of a disk's end; most fail while their own verdict is still "passed". Pure. */
+export function smartSigns(report: SmartReport): string[] {
+  const { media_errors: mediaErrors = 0, percentage_used: usedPercent = 0 } =
+    report.nvme_smart_health_information_log ?? {}
+  // By name, since makers use the numbers for other things; some put other counts into the upper bits.
+  const count = (name: string) =>
+    (report.ata_smart_attributes?.table?.find((row) => row.name === name)?.raw.value ?? 0) % 2 ** 16
+  const unreadable = Math.max(count('Current_Pending_Sector'), count('Offline_Uncorrectable'))
+  const replaced = report.scsi_grown_defect_list ?? count('Reallocated_Sector_Ct')
+  const lost = mediaErrors + count('Reported_Uncorrect')
+  return [
+    report.smart_status?.passed === false && 'it says so itself',
+    unreadable > 0 && `${unreadable} sectors cannot be read`,
+    replaced > fewSectors && `${replaced} sectors were replaced`,
+    lost > 0 && `${lost} errors could not be corrected`,
+    usedPercent >= wornPercent && `${usedPercent} % of its life is used`,
+  ].filter((sign) => sign !== false)
+}
