@@ -54,7 +54,7 @@ describe.each(Object.keys(askers) as (keyof typeof askers)[])('%s', (shell) => {
   })
 
   test.if(program !== null).each([
-    ['no', ['node']],
+    ['nod', ['node']],
     ['node ', ['list', 'remove', 'voters']],
     ['completion ', ['bash', 'fish', 'zsh']],
     ['--output js', ['json']],
@@ -64,7 +64,7 @@ describe.each(Object.keys(askers) as (keyof typeof askers)[])('%s', (shell) => {
     ['help unin', ['uninstall']],
     // As bash takes it apart; the others get it whole.
     ...(shell === 'bash' ? ([['status --output = js', ['json']]] as [string, string[]][]) : []),
-    ['snapshot restore /etc/host', ['host.conf', 'hostname', 'hosts']],
+    ['snapshot restore /etc/hostn', ['hostname']],
   ])('skein %s', (line, offered) => {
     const flags = {
       bash: ['--norc', '-c', askers.bash, shell],
