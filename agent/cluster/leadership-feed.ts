@@ -2,19 +2,19 @@ import type { Leadership } from '../../mesh/raft/effects.ts'
 
 type Follower = (leadership: Leadership) => Promise<void>
 
-/** Tells one follower of the present leadership, and of every later one. */
+/** Tells its followers of the present leadership, and of every later one. */
 export class LeadershipFeed {
   #current: Leadership = { role: 'follower', term: 0, leader: null }
-  #follower: Follower | undefined
+  readonly #followers: Follower[] = []
 
   change(leadership: Leadership): void {
     this.#current = leadership
-    void this.#follower?.(leadership)
+    for (const follower of this.#followers) void follower(leadership)
   }
 
   /** Resolves when the follower has taken the present one in. */
   follow(follower: Follower): Promise<void> {
-    this.#follower = follower
+    this.#followers.push(follower)
     return follower(this.#current)
   }
 }
