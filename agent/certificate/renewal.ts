@@ -1,3 +1,4 @@
+import { isIP } from 'node:net'
 import type { Clock } from '../../mesh/clock/clock.ts'
 import type { KeyedCertificate } from '../../mesh/identity/certificate.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
@@ -27,6 +28,9 @@ export class CertificateRenewal {
   readonly #options: RenewalOptions
   readonly #serve: (certificate: KeyedCertificate) => void
   #current: KeyedCertificate
+  /** Names and addresses beside those of the options. */
+  #hosts: string[] = []
+  #opening: Promise<unknown> | undefined
   #timer: ReturnType<typeof setTimeout> | undefined
   #renewing: Promise<void> | undefined
   #isStopped = false
@@ -39,10 +43,17 @@ export class CertificateRenewal {
     this.#lookAfter(1)
   }
 
+  /** Resolves once a certificate is served that is good for these names and addresses too, as all later ones will be. */
+  cover(hosts: string[]): Promise<void> {
+    this.#hosts = hosts
+    return this.#open()
+  }
+
   async stop(): Promise<void> {
     this.#isStopped = true
     clearTimeout(this.#timer)
     await this.#renewing
+    await this.#opening
   }
 
   #lookAfter(looks: number): void {
@@ -55,12 +66,24 @@ export class CertificateRenewal {
     }, looks * lookMs)
   }
 
-  async #renew(): Promise<void> {
-    const { path, authority, names, clock, log, lifetimeMs } = this.#options
-    try {
-      const next = await openServingCertificate(path, authority, names, clock.nowMs(), lifetimeMs)
-      this.#serve(next)
+  /** One after the other: they write the same file. */
+  #open(): Promise<void> {
+    const opened = Promise.resolve(this.#opening).then(async () => {
+      const { path, authority, names, clock, lifetimeMs } = this.#options
+      const dnsNames = [...names.dnsNames, ...this.#hosts.filter((host) => !isIP(host))]
+      const addresses = [...names.addresses, ...this.#hosts.filter(isIP)]
+      const next = await openServingCertificate(path, authority, { dnsNames, addresses }, clock.nowMs(), lifetimeMs)
+      if (next.certificatePem !== this.#current.certificatePem) this.#serve(next)
       this.#current = next
+    })
+    this.#opening = Promise.allSettled([opened])
+    return opened
+  }
+
+  async #renew(): Promise<void> {
+    const { log } = this.#options
+    try {
+      await this.#open()
       log.info('the serving certificate was renewed')
     } catch (error) {
       log.warn('the serving certificate could not be renewed, which is tried again', {

@@ -8,7 +8,7 @@ import { CommandError, type CommandModule, usageStatus } from './command.ts'
 
 interface Flags {
   dataDir: string
-  server: string
+  server?: string
   user: string
   group?: string[]
   days: string
@@ -18,7 +18,10 @@ export const command: CommandModule<Flags> = {
   declare(command) {
     command
       .option('--data-dir <directory>', 'where the node keeps its data', defaultDataDirectory)
-      .option('--server <url>', 'address of the API in the kubeconfig', 'https://127.0.0.1:6443')
+      .option(
+        '--server <url>',
+        'address of the API in the kubeconfig (default: by --api-address, else https://127.0.0.1:6443)',
+      )
       .option('--user <name>', 'name of the user', 'admin')
       .option('--group <names...>', 'groups of the user; without --user and --group an administrator')
       .option('--days <number>', 'how long the certificate is valid', '365')
@@ -30,10 +33,12 @@ export const command: CommandModule<Flags> = {
     const text = await readPrivateFile(path)
     if (text === undefined) throw new CommandError(`${root} holds no cluster: start one by skein start`)
     const { authority, clusterName } = parseKeyring(path, text)
-    const nowMs = Date.parse((await readStatus(statusSocket))?.clusterTime ?? new Date().toISOString())
+    const status = await readStatus(statusSocket)
+    const server = flags.server ?? `https://${status?.apiAddresses?.[0] ?? '127.0.0.1:6443'}`
+    const nowMs = Date.parse(status?.clusterTime ?? new Date().toISOString())
     const groups = flags.group ?? (flags.user === 'admin' ? ['system:masters'] : [])
     const lifetimeMs = days * 24 * 3600_000
-    const request = { authority, clusterName, server: flags.server, user: flags.user, groups, nowMs, lifetimeMs }
+    const request = { authority, clusterName, server, user: flags.user, groups, nowMs, lifetimeMs }
     context.print((await makeKubeconfig(request)).trimEnd())
     return 0
   },

@@ -42,6 +42,10 @@ export function declareStartFlags(command: Command): void {
       "where this node copies the cluster's snapshots to: /FOLDER, sftp://USER@HOST/FOLDER, s3://BUCKET/PREFIX",
     )
     .option('--snapshots-credentials <file>', 'what the SFTP or S3 server asks for, as lines NAME=VALUE')
+    .option(
+      '--api-address <address...>',
+      "a free address of the servers' network at which one of them always serves the API, and names for it",
+    )
     .option('--certificate-lifetime <duration>', 'how long serving certificates live (default: 365d)')
     .option(
       '--pod-manifest-path <path>',

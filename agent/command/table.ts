@@ -77,6 +77,11 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./rendezvous.ts'),
   },
   {
+    name: 'pool',
+    summary: 'give services of type LoadBalancer addresses of the local network, and show who answers for them',
+    load: () => import('./pool.ts'),
+  },
+  {
     name: 'recover',
     summary: 'when most voters are lost for good: go on from what this node has',
     load: () => import('./recover.ts'),

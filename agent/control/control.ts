@@ -6,6 +6,7 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 import type { ClusterAuthority } from './cluster-authority.ts'
 import { controllerDefinitions } from './controller/controllers.ts'
 import { GarbageCollector } from './controller/garbage/collector.ts'
+import { LoadBalancers } from './controller/load-balancer/load-balancers.ts'
 import { QuotaUsage } from './controller/quota/quota-usage.ts'
 import type { ControlContext, Loop } from './loop/context.ts'
 import { Controller } from './loop/controller.ts'
@@ -77,6 +78,7 @@ async function startLoops(options: ControlOptions, log: Logger, signal: AbortSig
     (d) => new Controller(context, d),
   )
   const loops: Loop[] = [new Scheduler(context), new GarbageCollector(context), new QuotaUsage(context), ...controllers]
+  loops.push(new LoadBalancers(context))
   const start = async (loop: Loop) => {
     try {
       await loop.start()

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
 import type { Client } from '../../api/client/client.ts'
 import { type LocalApi, startLocalApi } from '../../api/local/local-api.ts'
-import { endpointslices, namespaces, nodes, pods, services } from '../../api/schema/generated/resources.ts'
+import { configmaps, endpointslices, namespaces, nodes, pods, services } from '../../api/schema/generated/resources.ts'
 import type { Pod, ServiceSpec } from '../../api/schema/generated/types/core-v1.ts'
 import type { EndpointConditions } from '../../api/schema/generated/types/discovery-v1.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
@@ -231,6 +231,20 @@ describe('services', () => {
     await client.resource(pods, 'default').delete('ported', { gracePeriodSeconds: 0 })
     await eventually(() => source(outside, '192.168.9.1', 8088), 'ECONNREFUSED')
   })
+})
+
+test("the site's zones are asked of the site's servers, also after a slip", async () => {
+  outside.sh('ip addr add 192.168.9.53/24 dev eth0')
+  const site = await outside.enter(() => startNameServer('192.168.9.53'))
+  const maps = client.resource(configmaps, 'kube-system')
+  await maps.create({ metadata: { name: 'kube-dns' }, data: { stubDomains: '{"Shop.example.": ["192.168.9.53"]}' } })
+  await maps.patch('kube-dns', { data: { stubDomains: '{"shop.example": [' } }, { type: 'merge' })
+  await until('the slip is told', () => network.remarks.join().includes('stubDomains cannot be read'))
+  for (const question of ['till.shop.example', '+tcp shop.example']) await dig(pod, question)
+  await maps.delete('kube-dns')
+  await until('it is gone', () => network.remarks.length === 0)
+  site.close()
+  expect(site.asked).toEqual(['till.shop.example A', 'shop.example A'])
 })
 
 test('a node that joins is reached by a route', async () => {

@@ -12,6 +12,7 @@ import type { WayFigures } from './between/way-meter.ts'
 import { ClusterView } from './cluster-view.ts'
 import { ClusterDns } from './dns/cluster-dns.ts'
 import { HostFirewall } from './host-firewall/host-firewall.ts'
+import { type NetworkAccess, networkAccess } from './network-access.ts'
 import { OwnPods, type TellPodStatus } from './own-pods.ts'
 import { findOwnPorts, type OwnPorts } from './own-ports.ts'
 import { OwnServices } from './own-services.ts'
@@ -75,6 +76,7 @@ export type NetworkCounters = {
 /** A node's network, up. */
 export interface Network {
   counters(): NetworkCounters
+  access(): NetworkAccess
   /** How packets get to each other node, in words, by its name. */
   ways(): Map<string, WayFigures>
   /** The UDP port of this node's tunnel, once there are peers. */
@@ -224,7 +226,7 @@ class NodeNetwork implements Network {
       namespaceRemoved: (name: string) => this.#dns.names.removeNamespace(name),
     }
     this.#view = new ClusterView(client, nodeName, handlers, log)
-    await this.#view.synced()
+    await Promise.all([this.#view.synced(), this.#dns.followZones(client, nodeName)])
     this.#isSynced = true
     this.#peers.setNodes(this.#view.nodes())
     this.#sync.setZone(this.#zone)
@@ -261,6 +263,11 @@ class NodeNetwork implements Network {
     await this.#firewall.start()
   }
 
+  access(): NetworkAccess {
+    const opened = { view: this.#view!, rules: this.#rules!, firewall: this.#firewall! }
+    return networkAccess({ ...opened, ownPods: this.#ownPods, sync: this.#sync })
+  }
+
   get ports(): OwnPorts {
     return this.#options.ports
   }
@@ -270,7 +277,7 @@ class NodeNetwork implements Network {
   }
 
   get remarks(): string[] {
-    return this.#policies?.remarks ?? []
+    return [...(this.#policies?.remarks ?? []), ...this.#dns.remarks]
   }
 
   async stop(): Promise<void> {
@@ -323,6 +330,7 @@ class NodeNetwork implements Network {
 
   #waysChanged(): void {
     if (!this.#isSynced) return
+    this.#sync.setSilentNodes(this.#peers.silent)
     const areOthers = this.#ownServices.setOthers(this.#view?.nodes() ?? [], this.#peers.ways())
     if (this.#setSenders() || areOthers) this.#sync.apply()
   }

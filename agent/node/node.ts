@@ -5,6 +5,7 @@ import { nameInUse, rememberName } from '../place/name-in-use.ts'
 import type { NodeOptions } from '../place/node-options.ts'
 import { assertNoneRuns, StatusBoard } from '../status/status.ts'
 import { adminSocket } from './part/admin-socket.ts'
+import { announcing } from './part/announcing.ts'
 import { api } from './part/api.ts'
 import { audit } from './part/audit.ts'
 import { bootstrap } from './part/bootstrap.ts'
@@ -72,6 +73,7 @@ const nodeParts = PartList.of<Beginning>()
   .with(api)
   .with(payload)
   .with(network)
+  .with(announcing)
   .with(loopDelay)
   .with(runtime)
   .with(news)

@@ -3,6 +3,7 @@ import { parseDht } from '../../mesh/swarm/dht-choice.ts'
 import { type Endpoint, parseEndpoint, textOf } from '../../mesh/swarm/endpoint.ts'
 import type { Dht } from '../../mesh/swarm/swarm-options.ts'
 import type { AuditRoom } from '../audit/audit-files.ts'
+import { type ApiAddress, parseApiAddress } from '../network/announce/api-address.ts'
 import { type Address, parseAddress } from '../recovery/destination/address.ts'
 import { hardByDefault, parseThreshold, type Threshold } from '../worker/eviction/thresholds.ts'
 import { sysctlNamespace } from '../worker/pod/sysctls.ts'
@@ -17,6 +18,8 @@ export interface NodeOptions {
   place: Partial<Omit<NodePlace, 'format' | 'nodeNumber' | 'isFounder'>>
   /** Where people reach the API, beside the service address. */
   listen: Endpoint[]
+  /** Where people reach the API of whichever node. */
+  apiAddresses?: ApiAddress[]
   /** An external CRI socket, instead of the runtime inside the executable. */
   runtimeEndpoint?: string
   /** Above the pods' cgroups; '' but where several nodes run on one machine. */
@@ -74,6 +77,7 @@ export interface NodeFlags {
   serviceCidr?: string
   nodeCidr?: string
   listen?: string[]
+  apiAddress?: string[]
   containerRuntimeEndpoint?: string
   cgroupRoot?: string
   podManifestPath?: string
@@ -108,6 +112,7 @@ export function nodeOptions(flags: NodeFlags, showsSecrets = false): NodeOptions
       ...(flags.nodeCidr !== undefined && { nodeCidr: cidr('--node-cidr', flags.nodeCidr) }),
     },
     listen: listenAddresses(flags.listen ?? ['127.0.0.1:6443']),
+    apiAddresses: flags.apiAddress?.flatMap((text) => text.split(',')).map(apiAddress),
     runtimeEndpoint: endpoint(flags.containerRuntimeEndpoint),
     cgroupRoot: cgroupRoot(flags.cgroupRoot ?? ''),
     ...(flags.podManifestPath !== undefined && {
@@ -197,6 +202,14 @@ function cidr(flag: string, text: string): string {
   const value = numbers.reduce((sum, n) => sum * 256 + n, 0)
   if (value % 2 ** (32 - size) !== 0) throw new OptionError(`${flag} ${text}: has bits set beyond its /${size}`)
   return text
+}
+
+function apiAddress(text: string): ApiAddress {
+  const parsed = parseApiAddress(text.trim())
+  if (parsed !== undefined) return parsed
+  throw new OptionError(
+    `--api-address ${text}: expected a free address of the servers' network such as 192.168.1.10, or a name`,
+  )
 }
 
 function listenAddresses(texts: string[]): Endpoint[] {

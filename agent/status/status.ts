@@ -31,6 +31,8 @@ export interface NodeStatus {
   upkeep?: Upkeep
   /** Of the whole cluster, once this node has asked the others. */
   snapshots?: SnapshotStatus
+  /** `host:port` each: where the API is reached whichever server is off. */
+  apiAddresses?: string[]
   /** To each other member. */
   links?: NamedLink[]
   /** Images that this node pulls now. */

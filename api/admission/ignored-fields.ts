@@ -50,13 +50,16 @@ function ofHints({ metadata }: Service): string | undefined {
   return found && `${found} chooses no endpoints; use spec.trafficDistribution: PreferSameZone (ignored)`
 }
 
-/** Who asks for the address of a node has it. */
+/** Who asks for the address of a node has it; where there are pools, the status tells. */
 function ofBalancer({ type, loadBalancerClass, loadBalancerIP }: ServiceSpec, view: ClusterView): string | undefined {
   if (type !== 'LoadBalancer' || loadBalancerClass !== undefined || !loadBalancerIP) return undefined
+  if (view.list({ group: 'metallb.io', resource: 'ipaddresspools' }).length > 0) return undefined
   const isNodes = view
     .list(nodes)
     .some(({ status }) => (status as NodeStatus)?.addresses?.some(({ address }) => address === loadBalancerIP))
-  return isNodes ? undefined : 'no node has this address: the service has those of the nodes (ignored)'
+  return isNodes
+    ? undefined
+    : 'no node has this address, and there is no pool: the service has those of the nodes (ignored)'
 }
 
 const limited: unknown[] = ['Container', 'Pod', 'PersistentVolumeClaim']

@@ -38,6 +38,9 @@ const common = ['mesh/logger', 'mesh/clock', 'mesh/thread', 'mesh/removal', 'mes
 /** Types and constants of Kubernetes' kinds, the way to the cluster, and counters: all that the agent's roles may see. */
 const cluster = ['api/client', 'api/schema', 'api/object', 'api/resource/figure.ts']
 
+/** How the leader and the nodes speak of the addresses that are announced. */
+const announced = ['address', 'announce/plan.ts', 'announce/api-address.ts'].map((name) => `agent/network/${name}`)
+
 /** Folders of api/, each with those before it as all that it may use of them. */
 const apiOrder = [
   ...['object', 'schema', 'client', 'codec', 'patch', 'resource', 'webhook', 'kind', 'custom'],
@@ -51,7 +54,7 @@ export const importRules: readonly ImportRule[] = [
   // The process wires everything; only the roles below are held on a shorter line.
   { from: 'agent', to: ['api', 'mesh', 'package.json'] },
   // Where a node's API listens is told by its Node object.
-  { from: 'agent/control', to: [...common, ...cluster, 'agent/network/own-ports.ts'] },
+  { from: 'agent/control', to: [...common, ...cluster, 'agent/network/own-ports.ts', ...announced] },
   {
     from: 'agent/worker',
     to: [

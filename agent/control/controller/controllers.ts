@@ -29,7 +29,6 @@ import { policyStatusController } from './policy-status.ts'
 import { replicaSetController, replicationController } from './replicaset/controller.ts'
 import { rootCaController } from './root-ca.ts'
 import { serviceAccountController } from './service-account.ts'
-import { serviceLoadBalancerController } from './service-load-balancer.ts'
 import { serviceRangeController } from './service-range.ts'
 import { statefulSetController } from './statefulset/controller.ts'
 import { attributesClassProtectionController } from './volume/class-protection.ts'
@@ -77,7 +76,6 @@ export function controllerDefinitions(context: ControlContext, settings: Control
     attributesClassProtectionController(context),
     clusterRoleAggregationController(context),
     flowControlController(context),
-    serviceLoadBalancerController(context),
     serviceRangeController(context),
     customResourceDefinitionController(context),
     apiServiceRegistrationController(context),

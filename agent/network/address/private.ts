@@ -1,4 +1,4 @@
-import { type Address, contains, parseCidr } from './address.ts'
+import { type Address, contains, parseAddress, parseCidr } from './address.ts'
 
 /** RFC 1918, RFC 6598 (carriers and overlays), link-local, loopback; and the same of IPv6. */
 const privateNetworks = [
@@ -8,3 +8,20 @@ const privateNetworks = [
 
 /** Whether the address means something inside one private network only, so that nobody on the internet sends from it. */
 export const isPrivate = (address: Address): boolean => privateNetworks.some((network) => contains(network, address))
+
+const notForHosts = ['0.0.0.0/8', '127.0.0.0/8', '224.0.0.0/3', '::/8', 'fe80::/10', 'ff00::/8'].map(parseCidr)
+
+/** Whether a host can be given the address for others to reach it there. */
+export const isForHosts = (address: Address): boolean => !notForHosts.some((network) => contains(network, address))
+
+/** Tells whether a client, as its socket names it, is of one of these networks. Without any: everybody is. */
+export function sourceTest(networks: readonly string[] = []): (client: string | undefined) => boolean {
+  const ranges = networks
+    .map((text) => text.trim())
+    .filter(Boolean)
+    .map(parseCidr)
+  return (client = '') => {
+    const address = parseAddress(client)
+    return ranges.length === 0 || (address !== undefined && ranges.some((range) => contains(range, address)))
+  }
+}

@@ -43,6 +43,8 @@ interface Wanted {
 
 /** Keeps this node connected to the others: each by the best way that there is at the moment. */
 export class PeerNetwork {
+  /** Names of the nodes that have ceased to answer pings, by whichever way. */
+  readonly silent = new Set<string>()
   readonly #options: PeerNetworkOptions
   readonly #routes: PeerRoutes
   readonly #choices = new Map<string, WayChoice>()
@@ -227,6 +229,11 @@ export class PeerNetwork {
     const working = workingWays(view, this.#networks, this.#options.forcedWay)
     choice.update(working, offered, figures?.inner?.isAlive ?? false, nowMs)
     links.offer(name, choice.offered)
+    const isSilent = figures?.inner?.isAlive === false
+    if (isSilent === this.silent.has(name)) return
+    if (isSilent) this.silent.add(name)
+    else this.silent.delete(name)
+    this.#options.changed?.()
   }
 
   #setTunnelPeers(tunnel: Tunnel, linked: LinkedPeer[]): void {

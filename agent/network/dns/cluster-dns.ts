@@ -1,12 +1,17 @@
+import type { Client } from '../../../api/client/client.ts'
+import { EventRecorder } from '../../../api/client/event/event-recorder.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { addressOf } from '../address/address.ts'
 import { clusterAddressTest } from '../pod-network/pod-network.ts'
-import { Forwarder } from './forwarder.ts'
+import { followSystemConfigMap } from '../system-config-map.ts'
+import type { Forwarder } from './forwarder.ts'
 import { Resolver, type ResolverCounters } from './resolver.ts'
 import { DnsServer } from './server.ts'
+import { readSiteZones, type SiteZones, siteZonesName } from './site-zones.ts'
 import { ServiceNameView } from './view.ts'
 import { Zone } from './zone.ts'
+import { ZoneForwarding } from './zone-forwarding.ts'
 
 export interface ClusterDnsOptions {
   /** The service address that pods ask. */
@@ -19,18 +24,21 @@ export interface ClusterDnsOptions {
   log: Logger
 }
 
-/** This node's DNS: the cluster's names from memory, all others by the host's name servers. */
+/** This node's DNS: the cluster's names from memory, all others by the site's name servers or the host's. */
 export class ClusterDns {
   readonly names = new ServiceNameView()
-  readonly #log: Logger
-  readonly #forwarder: Forwarder
+  readonly #options: ClusterDnsOptions
+  readonly #forwarder: ZoneForwarding
   readonly #resolver: Resolver
   #server: DnsServer | undefined
+  #site: SiteZones = { zones: new Map(), faults: [] }
+  #following: { stop(): void } | undefined
 
-  constructor({ dnsAddress, clusterDomain, clusterCidr, serviceCidr, resolvConf, clock, log }: ClusterDnsOptions) {
-    this.#log = log
+  constructor(options: ClusterDnsOptions) {
+    this.#options = options
+    const { dnsAddress, clusterDomain, clusterCidr, serviceCidr, resolvConf, clock, log } = options
     const address = addressOf(dnsAddress)
-    this.#forwarder = new Forwarder({
+    this.#forwarder = new ZoneForwarding({
       resolvConf: resolvConf ?? '/etc/resolv.conf',
       ownAddresses: [address],
       clock,
@@ -44,18 +52,38 @@ export class ClusterDns {
     )
   }
 
+  /** Resolves once the site's zones are known: before it listens, so that none of their names is asked for outside. */
+  async followZones(client: Client, host: string): Promise<void> {
+    const { clock, log } = this.#options
+    const events = new EventRecorder(client, clock, log)
+    const informer = followSystemConfigMap({ client, log }, siteZonesName, (object) => {
+      this.#site = readSiteZones(object?.data, this.#options, this.#site.zones)
+      this.#forwarder.setZones(this.#site.zones)
+      const [message] = this.#site.faults
+      if (object && message)
+        events.record({ object, type: 'Warning', reason: 'InvalidZones', message, component: 'skein-dns', host })
+    })
+    this.#following = informer
+    await informer.synced()
+  }
+
+  get remarks(): string[] {
+    return this.#site.faults.slice(0, 1).map((fault) => `ConfigMap kube-system/${siteZonesName}: ${fault}`)
+  }
+
   /** From here on it answers. */
   async listen(address: string, port: number): Promise<void> {
     const resolve = (bytes: Uint8Array, isTcp: boolean) => this.#resolver.resolve(bytes, isTcp)
-    this.#server = await DnsServer.listen({ address, port, resolve, log: this.#log })
-    void this.#forwarder.refresh()
+    this.#server = await DnsServer.listen({ address, port, resolve, log: this.#options.log })
+    void this.#forwarder.ofHost.refresh()
   }
 
   get counters(): { dns: ResolverCounters; forwarder: Forwarder['counters'] } {
-    return { dns: this.#resolver.counters, forwarder: this.#forwarder.counters }
+    return { dns: this.#resolver.counters, forwarder: this.#forwarder.ofHost.counters }
   }
 
   stop(): void {
+    this.#following?.stop()
     this.#server?.stop()
     this.#forwarder.close()
   }

@@ -5,12 +5,14 @@ import type { Address } from '../address/address.ts'
 import { AnswerCache } from './cache.ts'
 import { encodeQuery } from './reply.ts'
 import { nameServers } from './resolver-configuration.ts'
-import { Upstream } from './upstream.ts'
+import { type Server, Upstream } from './upstream.ts'
 import { headerBytes, type Query, rcodes, readAnswer, readQuery } from './wire.ts'
 
 export interface ForwarderOptions {
   /** The host's resolv.conf. */
   resolvConf: string
+  /** Asked in place of those that it names. */
+  servers?: Server[]
   /** Where this server itself answers. */
   ownAddresses: Address[]
   clock: Clock
@@ -29,7 +31,7 @@ const cacheLimits = { entries: 20_000, bytes: 16 * 1024 * 1024 }
 
 /** Asks the host's name servers, with a cache; equal questions under way are asked once. */
 export class Forwarder {
-  readonly counters = { forwarded: 0, cacheHits: 0, timeouts: 0, failures: 0, overloads: 0, loops: 0 }
+  readonly counters
   readonly #options: ForwarderOptions
   readonly #cache = new AnswerCache(cacheLimits)
   readonly #pending = new Map<string, Promise<Uint8Array | undefined>>()
@@ -41,7 +43,11 @@ export class Forwarder {
   #refreshing: Promise<void> | undefined
   #isClosed = false
 
-  constructor(options: ForwarderOptions) {
+  constructor(
+    options: ForwarderOptions,
+    counters = { forwarded: 0, cacheHits: 0, timeouts: 0, failures: 0, overloads: 0, loops: 0 },
+  ) {
+    this.counters = counters
     this.#options = options
   }
 
@@ -84,9 +90,9 @@ export class Forwarder {
 
   /** Reads the host's resolv.conf when it changed. */
   async refresh(): Promise<void> {
-    const { clock } = this.#options
+    const { clock, servers } = this.#options
     if (clock.monotonicMs() - this.#checkedMs < configurationCheckMs) return
-    this.#refreshing ??= this.#readConfiguration().finally(() => {
+    this.#refreshing ??= (servers ? this.#openGiven(servers) : this.#readConfiguration()).finally(() => {
       this.#checkedMs = clock.monotonicMs()
       this.#refreshing = undefined
     })
@@ -97,6 +103,14 @@ export class Forwarder {
     this.#isClosed = true
     for (const upstream of this.#upstreams) upstream.close()
     this.#upstreams = []
+  }
+
+  /** One to which there is no route yet is tried again with the next refresh. */
+  async #openGiven(servers: Server[]): Promise<void> {
+    const missing = servers.filter((server) => !this.#upstreams.some((upstream) => upstream.server === server))
+    for (const opened of await Promise.allSettled(missing.map(Upstream.open)))
+      if (opened.status === 'fulfilled') this.#upstreams.push(opened.value)
+    if (this.#isClosed) this.close()
   }
 
   async #readConfiguration(): Promise<void> {

@@ -36,6 +36,8 @@ export class HostFirewall {
   readonly #options: HostFirewallOptions
   readonly #mark: string
   readonly #reported = new Set<string>()
+  /** By owner: what else must get to this host. */
+  readonly #admitted = new Map<string, Passage[]>()
   #legacyTimer: ReturnType<typeof setInterval> | undefined
   #restTimer: ReturnType<typeof setTimeout> | undefined
   #looking: Promise<void> | undefined
@@ -54,6 +56,12 @@ export class HostFirewall {
     this.#legacyTimer = setInterval(() => {
       if (hasLegacyRules()) this.changed()
     }, legacyIntervalMs)
+  }
+
+  admit(owner: string, passages: Passage[]): void {
+    if (Bun.deepEquals(passages, this.#admitted.get(owner) ?? [])) return
+    this.#admitted.set(owner, passages)
+    this.changed()
   }
 
   /** To be called when others changed the host's rules. */
@@ -78,7 +86,8 @@ export class HostFirewall {
   async #look(): Promise<void> {
     this.#isDue = false
     const start = performance.now()
-    this.#looking = this.#place((hook) => this.#options[hook])
+    const { forward, input } = this.#options
+    this.#looking = this.#place((hook) => (hook === 'input' ? input.concat(...this.#admitted.values()) : forward))
     await this.#looking
     this.#looking = undefined
     if (this.#isStopped) return

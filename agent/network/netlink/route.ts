@@ -36,6 +36,8 @@ export interface Link {
   name: string
   mtu: number
   isUp: boolean
+  /** Of a device whose neighbours are found by ARP; its own address in hex. */
+  ethernet?: { hardware: string; hasCarrier: boolean }
 }
 
 /** `protocol` of the routes that Skein makes: how it knows its own again (values from 5 on are free for daemons). */
@@ -51,10 +53,10 @@ const messageTypes = {
   deleteRoute: 25,
   getRoute: 26,
 }
-const addressAttributes = { address: 1, local: 2 }
+const addressAttributes = { address: 1, local: 2, lifetimes: 6, flags: 8 }
 const routeAttributes = { destination: 1, outputLink: 4, gateway: 5, preferredSource: 7, metrics: 8, table: 15 }
 const mtuMetric = 2
-const linkAttributes = { name: 3, mtu: 4 }
+const linkAttributes = { hardware: 1, name: 3, mtu: 4 }
 const mainTable = 254
 const scopes = { universe: 0, link: 253 }
 
@@ -74,6 +76,7 @@ export class RouteNetlink {
         name: readText(attributes.get(linkAttributes.name) ?? new Uint8Array()),
         mtu: readUint32(attributes.get(linkAttributes.mtu) ?? new Uint8Array(4)),
         isUp: (readUint32(message.body.subarray(8)) & 1) === 1,
+        ethernet: ethernetOf(message.body, attributes.get(linkAttributes.hardware)),
       }
     })
   }
@@ -110,6 +113,17 @@ export class RouteNetlink {
   addAddress(address: LinkAddress): void {
     const what = `add address ${formatAddress(address.address)}/${address.prefixLength}`
     this.#socket.request(what, messageTypes.newAddress, flags.create | flags.replace, addressBody(address))
+  }
+
+  /** Adds or prolongs an IPv6 address that goes by itself, and that the host begins no connections from. */
+  lendAddress(address: LinkAddress, lifetimeSeconds: number): void {
+    const usableAtOnce = 2
+    const more = encodeAttributes([
+      [addressAttributes.lifetimes, concatenate(uint32(0), uint32(lifetimeSeconds), new Uint8Array(8))],
+      [addressAttributes.flags, uint32(usableAtOnce)],
+    ])
+    const body = concatenate(addressBody(address), more)
+    this.#socket.request('add address', messageTypes.newAddress, flags.create | flags.replace, body)
   }
 
   /** Removes an address from a link; one that is not there is fine. */
@@ -165,6 +179,13 @@ export class RouteNetlink {
   close(): void {
     this.#socket.close()
   }
+}
+
+function ethernetOf(body: Uint8Array, hardware: Uint8Array | undefined): Link['ethernet'] {
+  const [ethernet, noArp, lowerUp] = [1, 0x80, 0x10000]
+  const linkFlags = readUint32(body.subarray(8))
+  if (readUint32(body) >>> 16 !== ethernet || linkFlags & noArp || hardware === undefined) return undefined
+  return { hardware: hardware.toHex(), hasCarrier: (linkFlags & lowerUp) !== 0 }
 }
 
 function ignoring(ignored: number[], action: () => void): void {

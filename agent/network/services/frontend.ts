@@ -49,6 +49,8 @@ export interface NodeFacts {
   nodeAddress?: string
   /** Of this node's label `topology.kubernetes.io/zone`. */
   zone?: string
+  /** Nodes that this one does not reach at the moment. */
+  silentNodes?: ReadonlySet<string>
   family: Family
   /** This node's pods. */
   podCidr: string

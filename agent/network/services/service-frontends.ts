@@ -1,6 +1,7 @@
 import type { Service, ServicePort } from '../../../api/schema/generated/types/core-v1.ts'
 import type { EndpointSlice, Endpoint as SliceEndpoint } from '../../../api/schema/generated/types/discovery-v1.ts'
 import { addressOf, contains, familyOf, formatCidr, parseAddress, parseCidr } from '../address/address.ts'
+import { isAddressed } from '../announce/plan.ts'
 import type { Endpoint, Frontend, NodeFacts, Protocol } from './frontend.ts'
 
 const protocols: Record<string, Protocol> = { TCP: 'tcp', UDP: 'udp', SCTP: 'sctp' }
@@ -9,6 +10,10 @@ const defaultAffinitySeconds = 10_800
 
 /** Says that another program than the nodes' own leads to the service. */
 const otherProxy = 'service.kubernetes.io/service-proxy-name'
+
+/** Its clients are led to the node at which they arrive, with their own addresses: the proxy's services are such. */
+export const isServedByNodes = ({ metadata }: Service): boolean =>
+  metadata?.namespace === 'kube-system' && metadata.labels?.['skein.local/served-by-nodes'] === 'true'
 
 /** Frontends of one service on this node. Headless and ExternalName services have none. */
 export function serviceFrontends(service: Service, slices: EndpointSlice[], facts: NodeFacts): Frontend[] {
@@ -30,7 +35,8 @@ function portFrontends(
   const spec = service.spec!
   const protocol = protocols[port.protocol ?? 'TCP']
   if (protocol === undefined || port.port === undefined) return []
-  const chosen = chooseEndpoints(slices, port, facts)
+  const isOfNodes = isServedByNodes(service)
+  const chosen = isOfNodes ? thisNode(port, facts) : chooseEndpoints(slices, port, facts)
   const affinitySeconds =
     spec.sessionAffinity === 'ClientIP'
       ? (spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? defaultAffinitySeconds)
@@ -56,14 +62,44 @@ function portFrontends(
   }
   if (port.nodePort) frontends.push({ ...external, port: port.nodePort })
   const balanced = balancedAddresses(service, facts)
+  // Flows of UDP and clients with affinity would lose their pod whenever an agent restarts.
+  const maySkip = isAddressed(service) && protocol === 'tcp' && affinitySeconds === undefined
+  const endpoints = (maySkip && answeringEndpoints(slices, port, facts)) || chosen.cluster
   for (const address of balanced) {
     const allowedFrom = allowedSources(service, balanced, facts)
-    frontends.push({ ...external, address, port: port.port, allowedFrom })
+    frontends.push({
+      ...external,
+      address,
+      port: port.port,
+      allowedFrom,
+      endpoints,
+      ...(isOfNodes && { scope: 'cluster' }),
+    })
   }
   for (const address of new Set(spec.externalIPs ?? []))
     if (isOfFamily(address, facts) && !balanced.includes(address))
       frontends.push({ ...external, address, port: port.port })
   return frontends
+}
+
+function thisNode({ port, targetPort }: ServicePort, { nodeAddress: address }: NodeFacts) {
+  const own = address ? [{ address, port: typeof targetPort === 'number' ? targetPort : port, isLocal: false }] : []
+  return { cluster: own, local: own }
+}
+
+/**
+ * Those that are not on a silent node, if there are both. An address of a pool leaves a dead node within a second, while its pods
+ * count as ready for much longer.
+ */
+function answeringEndpoints(slices: EndpointSlice[], port: ServicePort, facts: NodeFacts): Endpoint[] | undefined {
+  if (!facts.silentNodes?.size) return undefined
+  const answers = ({ nodeName = '' }: SliceEndpoint) => !facts.silentNodes!.has(nodeName)
+  const { cluster } = chooseEndpoints(
+    slices.map((slice) => ({ ...slice, endpoints: slice.endpoints?.filter(answers) })),
+    port,
+    facts,
+  )
+  return cluster.length > 0 ? cluster : undefined
 }
 
 function isOfFurtherRange(address: string, { serviceCidr }: NodeFacts): boolean {
@@ -96,10 +132,10 @@ function allowedSources({ spec }: Service, balanced: string[], facts: NodeFacts)
  * Upstream's choice: ready endpoints; where there are none, those that terminate but still serve. Decided for the whole
  * cluster and for this node apart.
  */
-function chooseEndpoints(
+export function chooseEndpoints(
   slices: EndpointSlice[],
   port: ServicePort,
-  facts: NodeFacts,
+  facts: Pick<NodeFacts, 'family' | 'nodeName' | 'zone'>,
 ): { cluster: Endpoint[]; local: Endpoint[] } {
   const ready = new Map<string, Endpoint>()
   const hinted = new Map<string, SliceEndpoint>()
@@ -133,7 +169,10 @@ function chooseEndpoints(
  * Keys of the endpoints that are hinted to other nodes or zones. Hints hold where every endpoint has them, and one of them
  * is for this node, else for its zone. Source: pkg/proxy/topology.go.
  */
-function tooFar(ready: ReadonlyMap<string, SliceEndpoint>, { nodeName, zone }: NodeFacts): string[] {
+function tooFar(
+  ready: ReadonlyMap<string, SliceEndpoint>,
+  { nodeName, zone }: Pick<NodeFacts, 'nodeName' | 'zone'>,
+): string[] {
   const all = [...ready]
   const ways = [
     (endpoint: SliceEndpoint) => endpoint.hints?.forNodes?.map(({ name }) => name === nodeName),

@@ -1,3 +1,4 @@
+import { isAddressed } from '../announce/plan.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import type { ServiceNameView } from '../dns/view.ts'
 import type { OwnPods } from '../own-pods.ts'
@@ -24,6 +25,8 @@ export class ServiceSync {
   #target: { view: ClusterView; rules: ServiceRules } | undefined
   #isDue = false
   #zone: string | undefined
+  #silentNodes: ReadonlySet<string> = new Set()
+  readonly #followers: ((key: string) => void)[] = []
 
   constructor(options: ServiceSyncOptions) {
     this.#options = options
@@ -52,6 +55,19 @@ export class ServiceSync {
     for (const key of this.#target?.view.serviceKeys() ?? []) this.serviceChanged(key)
   }
 
+  setSilentNodes(names: ReadonlySet<string>): void {
+    if (this.#target === undefined || Bun.deepEquals(names, this.#silentNodes)) return
+    this.#silentNodes = new Set(names)
+    const { view } = this.#target
+    for (const key of view.serviceKeys()) if (isAddressed(view.service(key)!)) this.serviceChanged(key)
+  }
+
+  /** Calls for each service that there is, and for each change of one. */
+  follow(changed: (key: string) => void): void {
+    this.#followers.push(changed)
+    for (const key of this.#target?.view.serviceKeys() ?? []) changed(key)
+  }
+
   stop(): void {
     this.#target = undefined
   }
@@ -74,13 +90,14 @@ export class ServiceSync {
     if (this.#target === undefined) return
     const { view, rules } = this.#target
     const { names, ownPods, healthChecks } = this.#options
-    const facts = { ...this.#options.facts, zone: this.#zone }
+    const facts = { ...this.#options.facts, zone: this.#zone, silentNodes: this.#silentNodes }
     for (const key of this.#services) {
       const service = view.service(key)
       const slices = service === undefined ? [] : ownPods.currentSlices(service, view.slices(key))
       names.set(key, service, slices)
       rules.set(`service ${key}`, service === undefined ? [] : serviceFrontends(service, slices, facts))
       healthChecks.set(key, ...(service === undefined ? noCheck : healthCheckOf(service, slices, facts)))
+      for (const changed of this.#followers) changed(key)
     }
     this.#services.clear()
     for (const key of this.#pods) {

@@ -71,7 +71,7 @@ export async function udpClient(from: Namespace, address: string, port: number) 
   let answered: (text: string) => void = () => undefined
   const socket = await from.enter(() =>
     Bun.udpSocket({
-      hostname: '0.0.0.0',
+      hostname: address.includes(':') ? '::' : '0.0.0.0',
       socket: {
         data: (_socket, message) => answered(message.toString()),
         error: () => undefined,

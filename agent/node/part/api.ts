@@ -71,6 +71,7 @@ export const api = part({
       await renewal.stop()
       await server.stop()
     }
-    return { stop, status: () => ({ remarks: server.remarks() }) }
+    const certifyApi = (hosts: string[]) => renewal.cover(hosts)
+    return { gives: { certifyApi }, stop, status: () => ({ remarks: server.remarks() }) }
   },
 })

@@ -28,7 +28,7 @@ export const network = part({
       reflectors: [...new Set([...options.mesh.rendezvous, ...mesh.remembered.rendezvous])],
     })
     return {
-      gives: { podStatus: network.podStatus, policiesStand: network.policiesStand },
+      gives: { networkAccess: network.access(), podStatus: network.podStatus, policiesStand: network.policiesStand },
       stop: () => network.stop(),
       status: () => ({ remarks: network.remarks }),
       admin: networkAdmin(network),

@@ -1,0 +1,141 @@
+/** Who answers for each address on one wire, as one node sees it. Pure: time and what others say come in. */
+
+/** How often bids are said. */
+export const beatMs = 125
+/** Four bids in a row may be lost. */
+export const silenceMs = 5 * beatMs
+/** Who begins to bid listens this long for a better one. */
+const settleMs = 2 * beatMs
+/** After an address is taken, when the neighbours are told so: the first may be lost, or a switch's port not open yet. */
+const tellingMs = [0, 250, 1000, 3000, 10_000]
+/** Only the best so many say their bids, the holder and who stands by: the wire carries no more with 50 nodes than with 3. */
+const speakers = 2
+/** Above the hash, which decides between equal weights. */
+const weightUnit = 2 ** 32
+
+export interface Wish {
+  address: string
+  weight: number
+  /** It stays with its holder when a better node comes. */
+  stays?: boolean
+}
+
+export interface Bid {
+  address: string
+  score: number
+  state: 'waits' | 'holds' | 'leaves'
+}
+
+/** A node's device: one with two on the same wire bids against itself. */
+export interface Bidder {
+  node: string
+  hardware: string
+}
+
+type Rival = Bid & Bidder & { heardMs: number }
+
+interface Seat {
+  score: number
+  stays: boolean
+  isHeld: boolean
+  biddingSinceMs?: number
+  tellAtMs: number[]
+  /** By their hardware addresses. */
+  rivals: Map<string, Rival>
+}
+
+export class Election {
+  readonly #self: Bidder
+  readonly #seats = new Map<string, Seat>()
+  #left: Bid[] = []
+  #nextBeatMs = 0
+
+  constructor(self: Bidder) {
+    this.#self = self
+  }
+
+  /** Replaces what this node would answer for. */
+  wish(wishes: readonly Wish[]): void {
+    const wished = new Set(wishes.map(({ address }) => address))
+    for (const address of this.#seats.keys()) {
+      if (wished.has(address)) continue
+      this.#seats.delete(address)
+      this.#left.push({ address, score: 0, state: 'leaves' })
+    }
+    for (const { address, weight, stays = false } of wishes) {
+      const score = weight * weightUnit + Bun.hash.murmur32v3(`${this.#self.node} ${address}`)
+      this.#seats.set(address, {
+        isHeld: false,
+        tellAtMs: [],
+        rivals: new Map(),
+        ...this.#seats.get(address),
+        score,
+        stays,
+      })
+    }
+  }
+
+  hear(from: Bidder, bids: readonly Bid[], nowMs: number): void {
+    if (from.hardware === this.#self.hardware) return
+    for (const bid of bids) {
+      const seat = this.#seats.get(bid.address)
+      if (bid.state === 'leaves') seat?.rivals.delete(from.hardware)
+      else seat?.rivals.set(from.hardware, { ...bid, ...from, heardMs: nowMs })
+      // The wire was cut in two, or this node stood still: neighbours may have learnt the other.
+      if (seat?.isHeld && bid.state === 'holds') seat.tellAtMs = tellingMs.map((ms) => nowMs + ms)
+    }
+  }
+
+  /** What to say to the other nodes now, and the addresses of which to tell all neighbours that they are here. */
+  step(nowMs: number): { bids: Bid[]; tell: string[] } {
+    const isBeat = nowMs >= this.#nextBeatMs
+    if (isBeat) this.#nextBeatMs = nowMs + beatMs
+    const bids = this.#left.splice(0)
+    const tell: string[] = []
+    for (const [address, seat] of this.#seats) {
+      const before = stateOf(seat)
+      this.#decide(seat, nowMs)
+      const state = stateOf(seat)
+      // Who gives way says once more that it held: the winner may not have heard so, and has neighbours to set right.
+      if (before === 'holds' && state !== 'holds') bids.push({ address, score: 0, state: 'holds' })
+      if (state !== before || (isBeat && state !== 'leaves')) bids.push({ address, score: scoreOf(seat), state })
+      if (!seat.isHeld || !seat.tellAtMs.some((atMs) => atMs <= nowMs)) continue
+      seat.tellAtMs = seat.tellAtMs.filter((atMs) => atMs > nowMs)
+      tell.push(address)
+    }
+    return { bids, tell }
+  }
+
+  holds(address: string): boolean {
+    return this.#seats.get(address)?.isHeld ?? false
+  }
+
+  /** The node that answers for each address that this one would. */
+  holders(): [address: string, node: string][] {
+    return [...this.#seats].flatMap(([address, { isHeld, rivals }]): [string, string][] => {
+      const holder = isHeld ? this.#self : rivals.values().find(({ state }) => state === 'holds')
+      return holder === undefined ? [] : [[address, holder.node]]
+    })
+  }
+
+  #decide(seat: Seat, nowMs: number): void {
+    for (const [hardware, { heardMs }] of seat.rivals) if (nowMs - heardMs >= silenceMs) seat.rivals.delete(hardware)
+    const own = scoreOf(seat)
+    const isBetter = ({ score, hardware }: Rival) => score > own || (score === own && hardware > this.#self.hardware)
+    const better = [...seat.rivals.values()].filter(isBetter)
+    // Not before the other answers: there is no gap.
+    if (better.some(({ state }) => state === 'holds')) seat.isHeld = false
+    if (seat.isHeld) return
+    seat.biddingSinceMs = better.length < speakers ? (seat.biddingSinceMs ?? nowMs) : undefined
+    if (better.length > 0 || nowMs - seat.biddingSinceMs! < settleMs) return
+    seat.isHeld = true
+    seat.tellAtMs = tellingMs.map((ms) => nowMs + ms)
+  }
+}
+
+const scoreOf = ({ score, stays, isHeld }: Seat): number => (stays && isHeld ? score + weightUnit : score)
+
+function stateOf({ isHeld, biddingSinceMs }: Seat): Bid['state'] {
+  if (isHeld) return 'holds'
+  return biddingSinceMs === undefined ? 'leaves' : 'waits'
+}

@@ -1,0 +1,66 @@
+import type { Node, Service } from '../../api/schema/generated/types/core-v1.ts'
+import type { EndpointSlice } from '../../api/schema/generated/types/discovery-v1.ts'
+import type { ClusterView } from './cluster-view.ts'
+import type { Passage } from './host-firewall/chain.ts'
+import type { HostFirewall } from './host-firewall/host-firewall.ts'
+import type { OwnPods } from './own-pods.ts'
+import type { Frontend } from './services/frontend.ts'
+import type { ServiceRules } from './services/service-rules.ts'
+import type { ServiceSync } from './services/service-sync.ts'
+
+/** What those who bring clients in from outside may see of a node's network, and add to it. Keys are `namespace/name`. */
+export interface NetworkAccess {
+  service(key: string): Service | undefined
+  /** With this node's pods as its worker knows them. */
+  slices(key: string): EndpointSlice[]
+  nodes(): Node[]
+  /** Calls for each service that there is, and whenever one or its endpoints change. */
+  followServices(changed: (key: string) => void): void
+  /**
+   * Replaces an owner's frontends, whose endpoints are TCP sockets of this node: the host's firewall lets clients get there.
+   * Resolves once the rules are in force.
+   */
+  leadHere(owner: string, frontends: Frontend[]): Promise<void>
+  /** Replaces what the host's firewall lets come to this host for an owner. */
+  admit(owner: string, passages: Passage[]): void
+}
+
+interface NetworkParts {
+  view: ClusterView
+  ownPods: OwnPods
+  sync: ServiceSync
+  rules: ServiceRules
+  firewall: HostFirewall
+}
+
+export function networkAccess({ view, ownPods, sync, rules, firewall }: NetworkParts): NetworkAccess {
+  const led = new Map<string, Frontend[]>()
+  return {
+    service: (key) => view.service(key),
+    slices(key) {
+      const service = view.service(key)
+      return service === undefined ? [] : ownPods.currentSlices(service, view.slices(key))
+    },
+    nodes: () => view.nodes(),
+    followServices: (changed) => sync.follow(changed),
+    admit: (owner, passages) => firewall.admit(owner, passages),
+    async leadHere(owner, frontends) {
+      if (Bun.deepEquals(frontends, led.get(owner) ?? [])) return
+      led.set(owner, frontends)
+      const sockets = frontends.flatMap(({ endpoints }) => endpoints)
+      firewall.admit(
+        owner,
+        sockets.map(({ address, port }) => ({ destination: address, protocol: 'tcp', port })),
+      )
+      rules.set(owner, frontends)
+      await rules.apply()
+    },
+  }
+}
+
+/** Of each ready endpoint its node; undefined for one that is on none. */
+export const readyNodes = (slices: readonly EndpointSlice[]): (string | undefined)[] =>
+  slices
+    .flatMap(({ endpoints }) => endpoints ?? [])
+    .filter(({ conditions }) => conditions?.ready !== false)
+    .map(({ nodeName }) => nodeName)

@@ -1,0 +1,34 @@
+/** What sockets and the streams of streamx have in common. */
+export interface ByteStream {
+  on(event: 'data', listener: (bytes: unknown) => void): unknown
+  on(event: 'end' | 'drain' | 'close' | 'error' | 'finish', listener: () => void): unknown
+  write(bytes: Uint8Array): boolean
+  end(nothing?: never): unknown
+  pause(): unknown
+  resume(): unknown
+  destroy(): unknown
+}
+
+/** Passes bytes both ways, each as fast as they are taken. A direction ends by itself; a stream that breaks takes the other along. */
+export function splice(one: ByteStream, other: ByteStream): void {
+  pass(one, other)
+  pass(other, one)
+}
+
+function pass(from: ByteStream, to: ByteStream): void {
+  let hasEnded = false
+  let hasFinished = false
+  from.on('data', (bytes) => to.write(bytes as Uint8Array) || from.pause())
+  to.on('drain', () => from.resume())
+  from.on('end', () => {
+    hasEnded = true
+    to.end()
+  })
+  from.on('finish', () => {
+    hasFinished = true
+  })
+  // 'close' follows.
+  from.on('error', () => {})
+  from.on('close', () => (hasEnded && hasFinished) || to.destroy())
+  from.resume()
+}

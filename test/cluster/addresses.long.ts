@@ -1,0 +1,138 @@
+/** Three servers on a plain switch, and a client there that knows nothing of them. Prints how long addresses are away. */
+import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
+import { join } from 'node:path'
+import type { PoolList } from '../../agent/admin/pool-admin.ts'
+import type { ServiceSpec } from '../../api/schema/generated/types/core-v1.ts'
+import type { Host } from '../lab/host.ts'
+import { Lab } from '../lab/lab.ts'
+import { manifest } from '../lab/script-pod.ts'
+import type { Server } from '../lab/server.ts'
+import { tellingPods, tellingService } from '../lab/telling-pods.ts'
+import { until, untilEqual } from '../lab/until.ts'
+
+setDefaultTimeout(900_000)
+
+const at = (last: number) => `192.168.7.${last}`
+const [api, spread, local, single, guarded, sticky, near] = [
+  at(200),
+  at(240),
+  at(241),
+  at(242),
+  at(243),
+  at(244),
+  at(245),
+]
+const six = 'fd07::f0'
+const servers: Server[] = []
+let lab: Lab
+let theSwitch: Host
+let client: Host
+
+/** From the client, at the API's one address. */
+const kubectl = (args: string[], stdin?: string) =>
+  client.output(['kubectl', '--kubeconfig', servers[0]!.kubeconfig, ...args], { stdin })
+const get = async (place: string, from = client) =>
+  (await from.run(['curl', '-sm3', '--noproxy', '*', `http://${place}/`])).stdout.trim()
+const plug = (server: Server, state: 'up' | 'down') =>
+  theSwitch.output(['ip', 'link', 'set', `host1${server.name.at(-1)}`, state])
+const balanced = (name: string, app: string, addresses: string, spec: ServiceSpec = {}) =>
+  tellingService(name, app, { type: 'LoadBalancer', ...spec }, { 'metallb.io/loadBalancerIPs': addresses })
+
+async function holderOf(address: string, asked = servers[0]!): Promise<Server | undefined> {
+  const { addresses } = JSON.parse(await asked.ask('pool', 'list', '--output', 'json')) as PoolList
+  return servers.find(({ name }) => name === addresses.find((one) => one.address === address)?.node)
+}
+
+async function nodesAnswering(address: string): Promise<string[]> {
+  const names = new Set<string>()
+  for (let count = 0; count < 25; count++) names.add((await get(address)).split(' ')[0]!)
+  return [...names].sort()
+}
+
+async function allAnswer(): Promise<void> {
+  for (const place of [spread, local, `[${six}]`]) await until(place, async () => (await get(place)).startsWith('s'))
+  await until('the API', () => kubectl(['get', 'nodes', '--request-timeout=5s']).then(Boolean, () => false))
+}
+
+async function whileKnocking(what: string, action: () => Promise<unknown>): Promise<void> {
+  console.log(what)
+  const targets = [`${api}:6443`, `${spread}:80`, `${local}:80`, `[${six}]:80`]
+  const command = ['nice', '-n', '-15', process.execPath, join(import.meta.dir, '../lab/knocker.ts'), ...targets]
+  const knocker = Bun.spawn(client.command(command), { stdin: 'pipe', stderr: 'inherit' })
+  await knocker.stdout.getReader().read()
+  await action()
+  await Promise.all([allAnswer(), Bun.sleep(4000)])
+  await knocker.stdin.end()
+  await knocker.exited
+}
+
+beforeAll(async () => {
+  lab = await Lab.forTest('lb')
+  const segment = await lab.segment()
+  theSwitch = (await segment.network('shop', 7, 'none')).router
+  client = await segment.networkHost('client', theSwitch, 7, 99)
+  for (const number of [1, 2, 3]) {
+    const flags = ['--dht', 'none', ...(number === 1 ? ['--api-address', api, 'fd07::200', 'api.shop.example'] : [])]
+    servers.push(await lab.networkServer(`s${number}`, theSwitch, 7, 10 + number, { flags, images: ['busybox'] }))
+  }
+  for (const [index, host] of [client, ...servers.map((server) => server.host)].entries())
+    await host.output(['ip', 'addr', 'add', `fd07::1${index}/64`, 'dev', 'eth0', 'nodad'])
+  const [first, ...others] = servers as [Server, ...Server[]]
+  await first.up()
+  await first.pack(others)
+  await Promise.all(others.map((server) => server.up()))
+  await first.ask('pool', 'add', 'shop', `${at(240)}-${at(250)}`, 'fd07::f0/124')
+  const objects = [
+    tellingPods('web'),
+    tellingPods('single', { nodeSelector: { 'kubernetes.io/hostname': 's2' } }),
+    balanced('spread', 'web', `${spread},${six}`),
+    balanced('local', 'web', local, { externalTrafficPolicy: 'Local' }),
+    balanced('single', 'single', single, { externalTrafficPolicy: 'Local', healthCheckNodePort: 30999 }),
+    balanced('guarded', 'web', guarded, { loadBalancerSourceRanges: [`${at(98)}/32`] }),
+    balanced('sticky', 'web', sticky, { sessionAffinity: 'ClientIP' }),
+    balanced('near', 'web', near, { trafficDistribution: 'PreferSameNode' }),
+  ]
+  await kubectl(['apply', '-f', '-'], manifest(...objects))
+  await until('three voters', async () => (await first.status())?.quorum?.voters.length === 3, 300_000)
+  await untilEqual('all pods answer', () => nodesAnswering(spread), ['s1', 's2', 's3'], 300_000)
+})
+
+afterAll(() => lab?.close())
+
+test('the API answers at its addresses and by its name, with a certificate for them', async () => {
+  expect(await Bun.file(servers[2]!.kubeconfig).text()).toContain(`https://${api}:6443`)
+  for (const flag of ['--server=https://[fd07::200]:6443', '--tls-server-name=api.shop.example'])
+    expect(await kubectl([flag, 'get', 'nodes'])).toContain('s3')
+})
+
+test('services are reached as they ask', async () => {
+  await allAnswer()
+  await untilEqual("Local: the pod's node, and the client's address", () => get(single), `s2 ${at(99)}`)
+  const checks = await Promise.all(
+    [11, 12].map(async (last) => JSON.parse(await get(`${at(last)}:30999`)).localEndpoints),
+  )
+  expect(checks).toEqual([0, 1])
+  expect(await nodesAnswering(sticky)).toEqual([expect.stringMatching(/^s/)])
+  expect(await nodesAnswering(near)).toEqual([(await holderOf(near))!.name])
+  expect(await get(guarded)).toBe('')
+  expect(await get(guarded, await (await lab.segment()).networkHost('friend', theSwitch, 7, 98))).toStartWith('s')
+  expect(await kubectl(['describe', 'service', 'single'])).toContain(`node s2 answers for ${single}`)
+  console.log(await servers[1]!.ask('pool', 'list'))
+})
+
+test('each server is cut off in turn, and comes back', async () => {
+  for (const server of servers) {
+    await whileKnocking(`${server.name} is cut off`, () => plug(server, 'down'))
+    await whileKnocking(`${server.name} is back`, () => plug(server, 'up'))
+    await untilEqual('all pods answer', () => nodesAnswering(spread), ['s1', 's2', 's3'])
+  }
+  for (const server of servers) expect((await server.status())!.remarks?.join() ?? '').not.toContain('the device')
+})
+
+test('an agent that stops hands its addresses over; the last server has them all, without a majority', async () => {
+  const stopped = (await holderOf(api))!
+  const [dying, last] = servers.filter((server) => server !== stopped) as [Server, Server]
+  await whileKnocking(`the agent of ${stopped.name} stops`, () => stopped.end('SIGTERM'))
+  await whileKnocking(`${dying.name} loses its power`, () => plug(dying, 'down').then(() => dying.powerOff()))
+  for (const address of [api, spread, local, six]) expect((await holderOf(address, last))?.name).toBe(last.name)
+})
