@@ -1,4 +1,5 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { timedSync } from './figures.ts'
 import type { Frontend, NodeFacts } from './frontend.ts'
 import type { PlainSenders } from './guard.ts'
 import { tableName } from './layout.ts'
@@ -109,7 +110,7 @@ export class ServiceRules {
     this.#isRunning = true
     while (this.#waiting.length > 0 && !this.#isStopped) {
       const waiting = this.#waiting.splice(0)
-      if (await this.#applyOnce()) {
+      if (await timedSync(() => this.#applyOnce())) {
         for (const resolve of waiting) resolve()
         this.waitingSinceMs = this.#waiting.length > 0 ? performance.now() : undefined
         continue

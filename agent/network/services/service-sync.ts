@@ -2,6 +2,7 @@ import { isAddressed } from '../announce/plan.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import type { ServiceNameView } from '../dns/view.ts'
 import type { OwnPods } from '../own-pods.ts'
+import { ProgrammingTimes } from './figures.ts'
 import type { NodeFacts } from './frontend.ts'
 import { type HealthChecks, healthCheckOf } from './health-checks.ts'
 import { hostPortFrontends } from './host-ports.ts'
@@ -22,6 +23,7 @@ export class ServiceSync {
   readonly #options: ServiceSyncOptions
   readonly #services = new Set<string>()
   readonly #pods = new Set<string>()
+  readonly #times = new ProgrammingTimes()
   #target: { view: ClusterView; rules: ServiceRules } | undefined
   #isDue = false
   #zone: string | undefined
@@ -83,7 +85,7 @@ export class ServiceSync {
   async flush(): Promise<void> {
     this.#isDue = false
     this.#take()
-    await this.#target?.rules.apply()
+    await this.#times.until(this.#target?.rules.apply())
   }
 
   #take(): void {
@@ -94,6 +96,7 @@ export class ServiceSync {
     for (const key of this.#services) {
       const service = view.service(key)
       const slices = service === undefined ? [] : ownPods.currentSlices(service, view.slices(key))
+      this.#times.saw(key, slices)
       names.set(key, service, slices)
       rules.set(`service ${key}`, service === undefined ? [] : serviceFrontends(service, slices, facts))
       healthChecks.set(key, ...(service === undefined ? noCheck : healthCheckOf(service, slices, facts)))
