@@ -154,6 +154,12 @@ function keepWeighed({ cgroups, allocatable, log }: WorkerParts, podSet: PodSet)
   weigh()
 }
 
+function volumeDrivers({ volumes: { drivers }, plugins }: WorkerParts, podSet: PodSet): Companion {
+  drivers.wake = (uid) => podSet.get(uid)?.refreshVolumes()
+  plugins.handle('CSIPlugin', async (plugin) => (await drivers.csi()).register(plugin))
+  return { start() {}, stop: () => drivers.stop() }
+}
+
 function companions({ options, parts, runtime, stateDirectory }: NodeWorkerParts, podSet: PodSet): Companion[] {
   const { client, clock, dataDirectory, log, nodeName } = options
   const { connection } = runtime
@@ -178,6 +184,7 @@ function companions({ options, parts, runtime, stateDirectory }: NodeWorkerParts
   return [
     leftCommands,
     events,
+    volumeDrivers(parts, podSet),
     parts.plugins,
     new SourceWatch(client, volumeSourceChanged, log),
     new LogRotation(connection, podSet, log),

@@ -103,6 +103,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
   const images = new Images(connection, runtime.registry, clock, log)
   const kubelet = new KubeletDirectory(dataDirectory, options.cgroupRoot ? undefined : kubeletPath)
   const plugins = new PluginRegistry(kubelet, log)
+  const events = new EventRecorder(client, clock, log)
   const parts: WorkerParts = {
     ...{ client, connection, clock, log, nodeName, images, plugins },
     pullRecords: new PullRecords(join(dataDirectory, 'image-pulls.json'), connection, log),
@@ -114,12 +115,11 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     unsafeSysctls: options.unsafeSysctls ?? [],
     volumes: new PodVolumes({
       directory: join(dataDirectory, 'pods'),
-      client,
-      kubelet,
+      ...{ client, kubelet, events, nodeName, clock, log },
       tokens: new ServiceAccountTokens(client, clock),
       images: runtime.containerd && new ImageMounts(connection, facts.snapshotter),
     }),
-    events: new EventRecorder(client, clock, log),
+    events,
     prober: new Prober(connection),
     hostIPs: [options.nodeAddress],
     dns: options.clusterDns,

@@ -31,6 +31,7 @@ import { rootCaController } from './root-ca.ts'
 import { serviceAccountController } from './service-account.ts'
 import { serviceRangeController } from './service-range.ts'
 import { statefulSetController } from './statefulset/controller.ts'
+import { AttachController } from './volume/attach-controller.ts'
 import { attributesClassProtectionController } from './volume/class-protection.ts'
 import { volumeController } from './volume/controller.ts'
 import { ephemeralVolumeController } from './volume/ephemeral.ts'
@@ -70,6 +71,7 @@ export function controllerDefinitions(context: ControlContext, settings: Control
     cronJobController(context),
     disruptionController(context),
     volumeController(context),
+    new AttachController(context),
     ephemeralVolumeController(context),
     claimProtectionController(context),
     volumeProtectionController(context),

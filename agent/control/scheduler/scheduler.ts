@@ -3,18 +3,14 @@ import { isReason } from '../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../api/object/json-value.ts'
 import { timestamp } from '../../../api/object/time.ts'
 import {
-  csinodes,
   namespaces,
   nodes as nodesRef,
-  persistentvolumeclaims,
-  persistentvolumes,
   poddisruptionbudgets,
   pods as podsRef,
-  storageclasses,
 } from '../../../api/schema/generated/resources.ts'
 import type { Node, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext, Loop } from '../loop/context.ts'
-import { isDeleting, keyFor, keyOf, nameOf, namespaceOf, uidOf } from '../object/meta.ts'
+import { isDeleting, keyOf, nameOf, namespaceOf, uidOf } from '../object/meta.ts'
 import { isFinished, podCondition, withPodCondition } from '../object/pod.ts'
 import { Cluster } from './cluster.ts'
 import { type Decision, decide } from './decision.ts'
@@ -24,6 +20,7 @@ import { type PodInfo, podInfo } from './node-info.ts'
 import { preempt, preemptedReason } from './preemption.ts'
 import { type ClusterEvent, SchedulingQueue } from './queue.ts'
 import { asksLess } from './resources.ts'
+import { storageResources, storageView } from './storage-view.ts'
 import { bindVolumes } from './volume-binder.ts'
 
 const component = 'default-scheduler'
@@ -57,28 +54,17 @@ export class Scheduler implements Loop {
     const { informers } = context
     this.#pods = informers.of(podsRef)
     const namespaceInformer = informers.of(namespaces)
-    const claims = informers.of(persistentvolumeclaims)
-    const volumes = informers.of(persistentvolumes)
-    const classes = informers.of(storageclasses)
-    const csi = informers.of(csinodes)
     const budgets = informers.of(poddisruptionbudgets)
     this.#cluster = new Cluster({
       labelsOfNamespace: (name) => namespaceInformer.get(name)?.metadata?.labels ?? {},
       budgets: (namespace) => budgets.list(namespace),
-      storage: {
-        claim: (namespace, name) => claims.get(keyFor(namespace, name)),
-        volume: (name) => volumes.get(name),
-        volumes: () => volumes.list(),
-        storageClass: (name) => classes.get(name),
-        csiNode: (name) => csi.get(name),
-      },
+      storage: storageView(informers),
     })
   }
 
   async start(): Promise<void> {
     const { informers } = this.#context
-    const storage = [persistentvolumeclaims, persistentvolumes, storageclasses, csinodes]
-    const others = [namespaces, ...storage, poddisruptionbudgets]
+    const others = [namespaces, ...storageResources, poddisruptionbudgets]
     const all = [podsRef, nodesRef, ...others].map((ref) => informers.of(ref as typeof podsRef))
     await Promise.all(all.map((informer) => informer.synced()))
     this.#isStopped = false
@@ -99,7 +85,7 @@ export class Scheduler implements Loop {
       deleted: (pod) => this.#podGone(pod),
     })
     informers.of(namespaces).addHandler({ updated: () => this.#happened('namespace updated') })
-    for (const ref of storage) {
+    for (const ref of storageResources) {
       const changed = () => this.#happened('storage changed')
       informers.of(ref as typeof podsRef).addHandler({ added: changed, updated: changed, deleted: changed })
     }
@@ -230,7 +216,7 @@ export class Scheduler implements Loop {
     const { client, events } = this.#context
     const [name, namespace, uid] = [nameOf(pod), namespaceOf(pod), uidOf(pod)]
     try {
-      if (volumes) await bindVolumes(this.#context, volumes, nodeName, this.#stop.signal)
+      if (volumes) await bindVolumes(this.#context, pod, volumes, nodeName, this.#stop.signal)
       const cause = pod.metadata?.resourceVersion
       const binding = { metadata: { name, namespace, uid }, target: { kind: 'Node', name: nodeName } }
       await client.resource(podsRef, namespace).createSubresource(name, 'binding', binding, { cause })

@@ -1,6 +1,6 @@
-import { persistentvolumeclaims, persistentvolumes } from '../../../api/schema/generated/resources.ts'
-import type { PersistentVolumeClaim } from '../../../api/schema/generated/types/core-v1.ts'
-import { boundByControllerAnnotation, selectedNodeAnnotation } from '../controller/volume/match.ts'
+import { nodes, persistentvolumeclaims, persistentvolumes, pods } from '../../../api/schema/generated/resources.ts'
+import type { PersistentVolumeClaim, Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { boundByControllerAnnotation, isOnNode, selectedNodeAnnotation } from '../controller/volume/match.ts'
 import type { ControlContext } from '../loop/context.ts'
 import { keyOf, nameOf, namespaceOf, uidOf, withMetadata } from '../object/meta.ts'
 import type { VolumeChoice } from './filter/volume.ts'
@@ -14,14 +14,18 @@ const timeoutMs = 600_000
  */
 export async function bindVolumes(
   { client, informers }: ControlContext,
+  pod: Pod,
   choice: VolumeChoice,
   nodeName: string,
   signal: AbortSignal,
 ): Promise<void> {
+  /** The revision by which each provisioner was asked. */
+  const asked = new Map<PersistentVolumeClaim, number>()
   for (const [claim, volume] of choice) {
     if (volume === null) {
       const annotations = { ...claim.metadata?.annotations, [selectedNodeAnnotation]: nodeName }
-      await client.resource(persistentvolumeclaims).update(withMetadata(claim, { annotations }))
+      const { metadata } = await client.resource(persistentvolumeclaims).update(withMetadata(claim, { annotations }))
+      asked.set(claim, Number(metadata!.resourceVersion))
       continue
     }
     if (volume.spec?.claimRef?.uid === uidOf(claim)) continue
@@ -34,8 +38,23 @@ export async function bindVolumes(
     await client.resource(persistentvolumes).update(bound)
   }
   const claims = informers.of(persistentvolumeclaims)
-  const isBound = (claim: PersistentVolumeClaim) => claims.get(keyOf(claim))?.status?.phase === 'Bound'
-  for (const claim of choice.keys()) await waitUntil(() => isBound(claim), signal, keyOf(claim))
+  const isBound = (claim: PersistentVolumeClaim) => {
+    const { metadata, spec, status } = claims.get(keyOf(claim)) ?? {}
+    const node = informers.of(nodes).get(nodeName)
+    if (!node || metadata?.uid !== uidOf(claim) || informers.of(pods).get(keyOf(pod))?.metadata?.uid !== uidOf(pod)) {
+      throw new Error('binding volumes: the pod, its claim or its node does not exist any more')
+    }
+    const volume = status?.phase === 'Bound' ? informers.of(persistentvolumes).get(spec!.volumeName!) : undefined
+    if (volume && isOnNode(volume, node)) return true
+    if (volume)
+      throw new Error(`binding volumes: pv "${nameOf(volume)}" node affinity doesn't match node "${nodeName}"`)
+    // So a provisioner asks for another node.
+    const isSeen = Number(metadata.resourceVersion) >= (asked.get(claim) ?? Number.POSITIVE_INFINITY)
+    if (!isSeen || metadata.annotations?.[selectedNodeAnnotation] !== undefined) return false
+    throw new Error(`binding volumes: provisioning failed for PVC "${nameOf(claim)}"`)
+  }
+  const all = [...choice.keys()]
+  await waitUntil(() => all.filter(isBound).length === all.length, signal, all.map(keyOf).join(', '))
 }
 
 const checkMs = 50

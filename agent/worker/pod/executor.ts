@@ -9,6 +9,7 @@ import { callTimeoutMs, isNotFound, runtimeMessage } from '../runtime/connection
 import { removeWithTask } from '../runtime/left-task.ts'
 import { isStatic } from '../static/static-pod.ts'
 import type { VolumePaths } from '../volume/pod-volumes.ts'
+import { SetupError } from '../volume/setup-error.ts'
 import type { Action } from './action.ts'
 import { fieldContext, makeSandboxConfig, runtimeHandlerOf, StartError, startContainer } from './container-starter.ts'
 import { removeTraces } from './container-traces.ts'
@@ -105,7 +106,9 @@ export class PodExecutor {
       const delayMs = nextDelayMs(before, 500, 120_000)
       const message = runtimeMessage(error)
       memory.volumes = { state: 'failed', message, delayMs, retryAtMs: parts.clock.nowMs() + delayMs }
-      this.#context.event('Warning', 'FailedMount', message)
+      const kind = error instanceof SetupError ? error.kind : 'failed'
+      if (kind === 'exhausted') memory.verdict = { reason: 'VolumeAttachmentLimitExceeded', message }
+      if (kind !== 'waiting' || delayMs > maxRetryMs) this.#context.event('Warning', 'FailedMount', message)
     }
   }
 
@@ -277,7 +280,10 @@ export class PodExecutor {
   async #release(): Promise<void> {
     const { parts, pod, memory } = this.#context
     const uid = pod.metadata!.uid!
-    await parts.volumes.release(uid)
+    await parts.volumes.release(uid).catch((error: unknown) => {
+      if (error instanceof SetupError) this.#context.event('Warning', 'FailedUnmount', error.message)
+      throw error
+    })
     await parts.cgroups.remove(uid)
     parts.hostPorts.give(uid)
     memory.released = true

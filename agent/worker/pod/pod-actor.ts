@@ -259,6 +259,9 @@ export class PodActor {
     // Of a pod that was there before this agent.
     if (this.#runtime.sandboxes[0]?.ready) this.#parts.hostPorts.take(this.pod)
     this.#syncProbes()
+    if (this.#refreshAtMs === 1 && this.memory.volumes.state === 'failed') {
+      this.memory.volumes.retryAtMs = this.#refreshAtMs = 0
+    }
     const plan = this.#plan()
     this.#writeStatus(plan.stage)
     // The final status must be in the API before its evidence is removed.
@@ -273,8 +276,8 @@ export class PodActor {
     if (this.memory.volumes.state === 'ready' && plan.stage === 'running' && this.#hasUpdatedVolumes()) {
       if (this.#refreshAtMs === 0) this.#refreshAtMs = nowMs + volumeRefreshMs
       else if (nowMs >= this.#refreshAtMs) {
-        await this.#executor.refreshVolumes()
         this.#refreshAtMs = nowMs + volumeRefreshMs
+        await this.#executor.refreshVolumes()
       }
       wakeAtMs = Math.min(wakeAtMs, this.#refreshAtMs)
     }
@@ -293,7 +296,7 @@ export class PodActor {
   }
 
   #hasUpdatedVolumes(): boolean {
-    return (this.pod.spec!.volumes ?? []).some((v) => v.configMap ?? v.secret ?? v.projected ?? v.downwardAPI)
+    return (this.pod.spec!.volumes ?? []).some((v) => !(v.emptyDir ?? v.hostPath ?? v.image ?? v.nfs))
   }
 
   #writeStatus(stage: 'running' | 'terminating' | 'terminated'): void {

@@ -8,6 +8,7 @@ import { expandWhole } from '../pod/expansion.ts'
 import { SecurityError } from '../pod/security-error.ts'
 import { MountPropagation } from '../runtime/generated/cri/api_pb.ts'
 import { bindTree } from '../runtime/mount.ts'
+import { requireAnswer } from './mount-point.ts'
 import type { VolumePaths } from './pod-volumes.ts'
 import { bindSubPath, makeMountPoint, releaseSubPath } from './sub-path.ts'
 
@@ -67,6 +68,8 @@ export async function containerMounts(pod: Pod, container: Container, settings: 
     const propagation = propagationOf(container, volumeMount)
     const below = subPathExpr ? expandWhole(subPathExpr, environment) : subPath
     const target = join(subPathsOf(directory, name, container.name), `${attempt}-${index}`)
+    if (volume.isRemote && (below || volumeMount.recursiveReadOnly || pod.spec!.hostUsers === false))
+      await requireAnswer(volume.path)
     const path = below ? bindSubPath(volume.path, below, target) : volume.path
     const hostPath = bindReadOnly(
       path,

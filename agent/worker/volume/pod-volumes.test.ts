@@ -29,6 +29,7 @@ import { systemClock } from '../../../mesh/clock/clock.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../mesh/store/test/memory.ts'
 import { serveTokens } from '../../../test/fixtures/service-account-tokens.ts'
+import { KubeletDirectory } from '../plugin/kubelet-directory.ts'
 import { writeAtomically } from './atomic-directory.ts'
 import { containerMounts } from './mounts.ts'
 import { PodVolumes } from './pod-volumes.ts'
@@ -54,7 +55,9 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
 
     const open = () => {
       const tokens = new ServiceAccountTokens(client, systemClock)
-      volumes = new PodVolumes({ directory: join(link, 'pods'), client, tokens })
+      const kubelet = new KubeletDirectory(link, undefined)
+      const node = { nodeName: 'one', events: { record() {} }, clock: systemClock, log: silentLogger }
+      volumes = new PodVolumes({ directory: join(link, 'pods'), client, tokens, kubelet, ...node })
     }
 
     beforeAll(async () => {

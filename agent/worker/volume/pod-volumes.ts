@@ -1,37 +1,31 @@
 import { existsSync, mkdirSync } from 'node:fs'
 import { mkdir, readdir } from 'node:fs/promises'
 import { join, relative } from 'node:path'
-import type { Client } from '../../../api/client/client.ts'
-import { isReason } from '../../../api/object/api-error.ts'
-import type { KubernetesObject } from '../../../api/object/object.ts'
-import type { ResourceRef } from '../../../api/object/resource-ref.ts'
-import {
-  configmaps,
-  persistentvolumeclaims,
-  persistentvolumes,
-  secrets,
-} from '../../../api/schema/generated/resources.ts'
-import type { Pod, ProjectedVolumeSource, Volume } from '../../../api/schema/generated/types/core-v1.ts'
+import { configmaps, secrets } from '../../../api/schema/generated/resources.ts'
+import type {
+  NFSVolumeSource,
+  Pod,
+  ProjectedVolumeSource,
+  Volume,
+} from '../../../api/schema/generated/types/core-v1.ts'
 import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
-import type { KubeletDirectory } from '../plugin/kubelet-directory.ts'
 import type { FieldContext } from '../pod/fields.ts'
 import { mountsBelow, unmountBelow } from '../runtime/mount.ts'
 import { type VolumeFile, writeAtomically } from './atomic-directory.ts'
+import { boundVolume } from './bound-volume.ts'
 import { dataFiles, downwardFiles, VolumeContentError } from './content.ts'
+import { type DriverOptions, VolumeDrivers } from './drivers.ts'
 import { makeEmptyDirectory } from './empty-directory.ts'
 import { giveToGroup } from './group-ownership.ts'
 import { prepareHostPath } from './host-path.ts'
 import type { ImageMounts } from './image-mounts.ts'
+import { localObject } from './local-object.ts'
 import { openMemoryFolder } from './memory-folder.ts'
-import type { ServiceAccountTokens } from './service-account-token.ts'
+import { mountNfs, nfsFolder } from './nfs.ts'
+import { SetupError } from './setup-error.ts'
 
-export interface PodVolumesOptions {
-  /** Holds one folder a pod uid. */
-  directory: string
-  client: Client
-  tokens: ServiceAccountTokens
-  kubelet?: KubeletDirectory
+export interface PodVolumesOptions extends DriverOptions {
   /** Absent: the runtime's images cannot be mounted. */
   images?: ImageMounts
 }
@@ -48,16 +42,20 @@ export interface VolumePath {
   readOnly: boolean
   /** A device, for `volumeDevices`. */
   isBlock?: boolean
+  /** Its server may be gone: see `requireAnswer`. */
+  isRemote?: boolean
 }
 
 /** The volumes of this node's pods: made, kept up to date, and removed with everything mounted below. */
 export class PodVolumes {
+  readonly drivers: VolumeDrivers
   readonly #options: PodVolumesOptions
   /** Resolved: what is mounted in it is found by the path that the kernel knows. */
   readonly #own: OwnDirectory
 
   constructor(options: PodVolumesOptions) {
     this.#options = options
+    this.drivers = new VolumeDrivers(options)
     mkdirSync(options.directory, { recursive: true, mode: 0o750 })
     this.#own = new OwnDirectory(options.directory)
   }
@@ -89,6 +87,7 @@ export class PodVolumes {
         if (volume.image) return [volume.name, await this.#mountImage(pod, volume.name, images.get(volume.name))]
         return [volume.name, await this.#prepareVolume(pod, volume, fields)]
       } catch (error) {
+        if (error instanceof SetupError) throw error
         const reason = error instanceof Error ? error.message : String(error)
         throw new VolumeContentError(`MountVolume.SetUp failed for volume "${volume.name}" : ${reason}`)
       }
@@ -121,18 +120,13 @@ export class PodVolumes {
   async #prepareVolume(pod: Pod, volume: Volume, fields: FieldContext): Promise<VolumePath> {
     const directory = this.directoryOfVolume(pod.metadata!.uid!, volume.name)
     if (volume.hostPath) {
-      const path = this.#options.kubelet?.forPod(volume.hostPath.path) ?? volume.hostPath.path
+      const path = this.#options.kubelet.forPod(volume.hostPath.path)
       prepareHostPath(path, volume.hostPath.type)
       return { path, readOnly: false }
     }
-    if (volume.persistentVolumeClaim) {
-      const { claimName, readOnly = false } = volume.persistentVolumeClaim
-      return this.#claimPath(pod, claimName, { readOnly })
-    }
-    if (volume.ephemeral) {
-      // The leader makes its claim, under this name.
-      return this.#claimPath(pod, `${pod.metadata!.name}-${volume.name}`, { readOnly: false, isOwn: true })
-    }
+    if (volume.persistentVolumeClaim ?? volume.ephemeral) return this.#claimPath(pod, volume)
+    if (volume.csi) return (await this.drivers.csi()).volumes.mountInline(pod, volume.name, volume.csi)
+    if (volume.nfs) return this.#mountNfs(pod, volume.name, volume.nfs)
     if (volume.emptyDir) {
       await makeEmptyDirectory(directory, pod, volume.emptyDir.medium, volume.emptyDir.sizeLimit)
       return { path: directory, readOnly: false }
@@ -140,7 +134,7 @@ export class PodVolumes {
     const files = await this.#files(pod, volume, fields)
     if (!files) {
       const kind = Object.keys(volume).find((key) => key !== 'name')
-      throw new Error(`volumes of type ${kind} are not supported yet`)
+      throw new Error(`volumes of type ${kind} are not mounted by nodes themselves: use their CSI driver`)
     }
     // As upstream, only what everybody may read lies on the disk.
     if (!volume.configMap) await openMemoryFolder(this.#own, relative(this.#own.path, directory))
@@ -171,8 +165,8 @@ export class PodVolumes {
     const namespace = pod.metadata!.namespace!
     const object =
       kind === 'secret'
-        ? await this.#read(secrets, namespace, source.name)
-        : await this.#read(configmaps, namespace, source.name)
+        ? await localObject(this.#options.client, secrets, source.name, namespace)
+        : await localObject(this.#options.client, configmaps, source.name, namespace)
     return dataFiles(kind, object, { ...source, namespace, defaultMode: source.defaultMode ?? 0o644 })
   }
 
@@ -198,25 +192,18 @@ export class PodVolumes {
     return [...files.values()]
   }
 
-  /** @param isOwn the claim has to be the pod's own, made for it */
-  async #claimPath(
-    pod: Pod,
-    claimName: string,
-    { readOnly, isOwn }: { readOnly: boolean; isOwn?: boolean },
-  ): Promise<VolumePath> {
-    const claim = await this.#read(persistentvolumeclaims, pod.metadata!.namespace!, claimName)
-    if (!claim) throw new Error(`persistentvolumeclaim "${claimName}" not found`)
-    if (isOwn && !claim.metadata?.ownerReferences?.some(({ uid }) => uid === pod.metadata!.uid)) {
-      throw new Error(`PVC ${claimName} was not created for the pod (pod is not owner)`)
+  async #claimPath(pod: Pod, own: Volume): Promise<VolumePath> {
+    const { claim, volume, isWritten } = await boundVolume(this.#options.client, pod, own)
+    const name = volume.metadata!.name!
+    const { hostPath, local, csi, nfs, mountOptions, volumeMode } = volume.spec!
+    const readOnly = Boolean(own.persistentVolumeClaim?.readOnly || (csi ?? nfs)?.readOnly)
+    // A pod may name one claim twice, and it is mounted once.
+    const isReadOnly = !isWritten || (csi ?? nfs)?.readOnly === true
+    if (csi) {
+      const { volumes } = await this.drivers.csi()
+      return { ...(await volumes.mount({ pod, name, source: csi, readOnly: isReadOnly, volume, claim })), readOnly }
     }
-    if (claim.status?.phase !== 'Bound' || !claim.spec?.volumeName) {
-      throw new Error(`persistentvolumeclaim "${claimName}" is not bound yet`)
-    }
-    const volume = await this.#read(persistentvolumes, undefined, claim.spec.volumeName)
-    const { hostPath, local, claimRef, volumeMode } = volume?.spec ?? {}
-    if (volume && claimRef?.uid !== claim.metadata!.uid) {
-      throw new Error(`persistent volume ${claim.spec.volumeName} is not bound to persistentvolumeclaim "${claimName}"`)
-    }
+    if (nfs) return { ...(await this.#mountNfs(pod, name, { ...nfs, readOnly: isReadOnly }, mountOptions)), readOnly }
     if (hostPath) {
       prepareHostPath(hostPath.path, hostPath.type || 'DirectoryOrCreate')
       return { path: hostPath.path, readOnly }
@@ -227,10 +214,17 @@ export class PodVolumes {
     }
     if (local) {
       prepareHostPath(local.path, 'Directory')
-      if (!readOnly) await this.#giveToGroup(pod, claim.spec.volumeName, local.path)
+      if (!readOnly) await this.#giveToGroup(pod, name, local.path)
       return { path: local.path, readOnly }
     }
-    throw new Error(`persistent volume ${claim.spec.volumeName} is of a type that is not supported yet`)
+    throw new Error(`persistent volume ${name} is of a type that nodes do not mount themselves: use its CSI driver`)
+  }
+
+  async #mountNfs(pod: Pod, name: string, source: NFSVolumeSource, options: string[] = []): Promise<VolumePath> {
+    const path = join(nfsFolder(this.#options.kubelet.path, pod.metadata!.uid!), name)
+    const { readOnly = false } = source
+    await mountNfs(source, readOnly ? [...options, 'ro'] : options, path)
+    return { path, readOnly, isRemote: true }
   }
 
   /** Once for a pod, and not while other pods of this node use the volume: what they have written is as they want it. */
@@ -244,22 +238,14 @@ export class PodVolumes {
     await mkdir(own, { recursive: true, mode: 0o750 })
   }
 
-  async #read<T extends KubernetesObject>(ref: ResourceRef<T>, namespace: string | undefined, name: string) {
-    try {
-      // The state of this node: whoever wrote the pod had written these before.
-      return await this.#options.client.resource(ref, namespace).get(name, { resourceVersion: '0' })
-    } catch (error) {
-      if (isReason(error, 'NotFound')) return undefined
-      throw error
-    }
-  }
-
   /** Unmounts and removes everything of a pod. Nothing is removed while a mount below remains. */
   async release(uid: string): Promise<void> {
     const directory = this.directoryOf(uid)
     unmountBelow([directory])
     const left = mountsBelow([directory])
     if (left.length > 0) throw new Error(`${left[0]} cannot be unmounted`)
+    // After the subPaths in them, and while the pod's folder says what there is to give back.
+    await this.drivers.release(uid)
     const images = await readdir(join(directory, imagesFolder)).catch(() => [])
     for (const name of images) await this.#options.images?.release(imageKey(uid, name))
     await this.#own.remove(directory)

@@ -4,8 +4,13 @@ import type { TokenRequest } from '../../../api/schema/generated/types/authentic
 import type { Pod, ServiceAccountTokenProjection } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 
-interface HeldToken {
+interface IssuedToken {
   token: string
+  expirationTimestamp: string
+}
+
+interface HeldToken {
+  issued: IssuedToken
   issuedMs: number
   expiresMs: number
 }
@@ -24,12 +29,17 @@ export class ServiceAccountTokens {
   }
 
   async get(pod: Pod, projection: ServiceAccountTokenProjection): Promise<string> {
+    return (await this.issue(pod, projection)).token
+  }
+
+  /** The same, with its end. */
+  async issue(pod: Pod, projection: Omit<ServiceAccountTokenProjection, 'path'>): Promise<IssuedToken> {
     const { name, namespace, uid } = pod.metadata!
     const account = pod.spec!.serviceAccountName ?? 'default'
     const expirationSeconds = projection.expirationSeconds ?? 3600
     const key = JSON.stringify([uid, account, projection.audience, expirationSeconds])
     const held = this.#held.get(key)
-    if (held && !this.#isDue(held)) return held.token
+    if (held && !this.#isDue(held)) return held.issued
     const request: TokenRequest = {
       apiVersion: 'authentication.k8s.io/v1',
       kind: 'TokenRequest',
@@ -45,8 +55,9 @@ export class ServiceAccountTokens {
       .createSubresource<TokenRequest>(account, 'token', request)
     const { token = '', expirationTimestamp = '' } = answer.status ?? {}
     const nowMs = this.#clock.nowMs()
-    this.#held.set(key, { token, issuedMs: nowMs, expiresMs: Date.parse(expirationTimestamp) || nowMs + 3600_000 })
-    return token
+    const issued = { token, expirationTimestamp }
+    this.#held.set(key, { issued, issuedMs: nowMs, expiresMs: Date.parse(expirationTimestamp) || nowMs + 3600_000 })
+    return issued
   }
 
   /** After 80 % of its life, or a day; or when the cluster's time was set back: then it is not good yet. */

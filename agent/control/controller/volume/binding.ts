@@ -124,8 +124,11 @@ function bind(volume: PersistentVolume, claim: PersistentVolumeClaim): BindingPl
     return { claim: annotated(bound, { ...chosen, [bindCompletedAnnotation]: 'yes' }) }
   }
   if (claim.status?.phase === 'Bound') return grow(volume, claim)
-  const { accessModes, capacity } = volume.spec ?? {}
-  return { claimStatus: { ...claim.status, phase: 'Bound', accessModes, capacity } }
+  const { accessModes, volumeAttributesClassName: currentVolumeAttributesClassName } = volume.spec ?? {}
+  // Its driver has made it larger, and no node its file system yet.
+  const storage = volume.metadata?.annotations?.['volume.alpha.kubernetes.io/pre-resize-capacity']
+  const capacity = storage === undefined ? volume.spec?.capacity : { storage }
+  return { claimStatus: { ...claim.status, phase: 'Bound', accessModes, capacity, currentVolumeAttributesClassName } }
 }
 
 /** A bound claim may ask for more where its class allows it. Folders have no size of their own: it need only be said. */

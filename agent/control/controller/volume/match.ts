@@ -15,7 +15,7 @@ export const oldProvisionerAnnotation = 'volume.beta.kubernetes.io/storage-provi
 export const provisionedByAnnotation = 'pv.kubernetes.io/provisioned-by'
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
 const defaultClassAnnotation = 'storageclass.kubernetes.io/is-default-class'
-const ownProvisioner = 'skein/local-path'
+export const ownProvisioner = 'skein/local-path'
 export const noProvisioner = 'kubernetes.io/no-provisioner'
 
 /** '' means: none, and none wanted. */
@@ -75,6 +75,13 @@ export function mismatch(volume: PersistentVolume, claim: PersistentVolumeClaim)
   if (compareQuantities(capacityOf(volume), sizeAskedBy(claim)) < 0) return 'requested PV is too small'
   // Whoever sets a volume aside for a claim has chosen it, of whatever class it is.
   if (classOf(volume) !== classOf(claim) && !isMeantFor(volume, claim)) return 'storageClassName does not match'
+  if (
+    (volume.spec?.volumeAttributesClassName ?? '') !== (claim.spec?.volumeAttributesClassName ?? '') &&
+    volume.spec?.csi &&
+    !isBoundTo(volume, claim)
+  ) {
+    return 'volumeAttributesClassName does not match'
+  }
   if (!isSameMode(volume, claim)) return 'incompatible volumeMode'
   if (!hasModes(volume, claim)) return 'incompatible accessMode'
   return undefined

@@ -1,8 +1,19 @@
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../api/schema/generated/types/storage-v1.ts'
-import { classOf, findVolume, isOnNode, noProvisioner, waitsForConsumer } from '../../controller/volume/match.ts'
+import { compareQuantities } from '../../../../api/schema/quantity.ts'
+import {
+  classOf,
+  findVolume,
+  isOnNode,
+  noProvisioner,
+  ownProvisioner,
+  selectedNodeAnnotation,
+  sizeAskedBy,
+  waitsForConsumer,
+} from '../../controller/volume/match.ts'
 import { isDeleting, nameOf, namespaceOf } from '../../object/meta.ts'
 import { claimNameOf, claimNamesOf, strangerTo } from '../../object/pod-claims.ts'
+import { labelPredicate } from '../../object/selector.ts'
 import type { PodInfo } from '../node-info.ts'
 import type { Snapshot, StorageView } from '../snapshot.ts'
 import { type Filter, type PodRejection, resolvable, unresolvable } from './filter.ts'
@@ -55,10 +66,10 @@ export const volumeBinding: Filter = {
       if (!claims.bound.every((volume) => isOnNode(volume, node))) {
         return unresolvable("node(s) didn't match PersistentVolume's node affinity")
       }
-      if (claims.waiting.length > 0 && !chooseVolumes(claims.waiting, node, storage)) {
-        return unresolvable("node(s) didn't find available persistent volumes to bind")
-      }
-      return undefined
+      const choice = chooseVolumes(claims.waiting, node, storage)
+      if (!choice) return unresolvable("node(s) didn't find available persistent volumes to bind")
+      const isShort = [...choice].some(([claim, volume]) => volume === null && !hasRoom(claim, node, storage))
+      return isShort ? unresolvable('node(s) did not have enough free storage') : undefined
     }
   },
 }
@@ -74,24 +85,32 @@ export function chooseVolumes(
 ): VolumeChoice | undefined {
   const choice: VolumeChoice = new Map()
   const taken = new Set<string>()
-  const bySize = [...waiting].sort((a, b) => (sizeOf(a) < sizeOf(b) ? -1 : 1))
+  const bySize = [...waiting].sort((a, b) => compareQuantities(sizeAskedBy(a), sizeAskedBy(b)))
   for (const claim of bySize) {
     const volume = findVolume(claim, storage.volumes(), node, taken)
     if (volume) {
       taken.add(nameOf(volume))
       choice.set(claim, volume)
-    } else if (canProvision(storage.storageClass(classOf(claim)), node)) choice.set(claim, null)
+    } else if (canProvision(claim, storage.storageClass(classOf(claim)), node)) choice.set(claim, null)
     else return undefined
   }
   return choice
 }
 
-function sizeOf(claim: PersistentVolumeClaim): string {
-  return claim.spec?.resources?.requests?.storage ?? ''
+function hasRoom(claim: PersistentVolumeClaim, node: Node, storage: StorageView): boolean {
+  const capacities = storage.capacities?.(storage.storageClass(classOf(claim))!)
+  if (capacities === undefined) return true
+  return capacities.some(({ nodeTopology, capacity = '0', maximumVolumeSize = capacity }) => {
+    const isReached = nodeTopology !== undefined && labelPredicate(nodeTopology)(node.metadata?.labels)
+    return isReached && compareQuantities(maximumVolumeSize, sizeAskedBy(claim)) >= 0
+  })
 }
 
-function canProvision(storageClass: StorageClass | undefined, node: Node): boolean {
+function canProvision(claim: PersistentVolumeClaim, storageClass: StorageClass | undefined, node: Node): boolean {
   if (!storageClass?.provisioner || storageClass.provisioner === noProvisioner) return false
+  // A driver that is at work for one node takes that back itself. A node that is gone cannot, for its own folders.
+  const selected = claim.metadata?.annotations?.[selectedNodeAnnotation] ?? nameOf(node)
+  if (selected !== nameOf(node) && storageClass.provisioner !== ownProvisioner) return false
   const { allowedTopologies = [] } = storageClass
   if (allowedTopologies.length === 0) return true
   return allowedTopologies.some(({ matchLabelExpressions = [] }) =>

@@ -1,0 +1,38 @@
+import {
+  csidrivers,
+  csinodes,
+  csistoragecapacities,
+  persistentvolumeclaims,
+  persistentvolumes,
+  storageclasses,
+} from '../../../api/schema/generated/resources.ts'
+import type { Informers } from '../loop/informers.ts'
+import { keyFor } from '../object/meta.ts'
+import type { StorageView } from './snapshot.ts'
+
+/** What the view is made of. */
+export const storageResources = [
+  persistentvolumeclaims,
+  persistentvolumes,
+  storageclasses,
+  csinodes,
+  csidrivers,
+  csistoragecapacities,
+]
+
+export function storageView(informers: Informers): StorageView {
+  return {
+    claim: (namespace, name) => informers.of(persistentvolumeclaims).get(keyFor(namespace, name)),
+    volume: (name) => informers.of(persistentvolumes).get(name),
+    volumes: () => informers.of(persistentvolumes).list(),
+    storageClass: (name) => informers.of(storageclasses).get(name),
+    csiNode: (name) => informers.of(csinodes).get(name),
+    capacities({ provisioner, metadata }) {
+      if (!informers.of(csidrivers).get(provisioner)?.spec.storageCapacity) return undefined
+      return informers
+        .of(csistoragecapacities)
+        .list()
+        .filter(({ storageClassName }) => storageClassName === metadata!.name)
+    },
+  }
+}

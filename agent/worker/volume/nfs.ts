@@ -1,0 +1,61 @@
+import { lookup } from 'node:dns/promises'
+import { existsSync, mkdirSync, readdirSync } from 'node:fs'
+import { isIPv6 } from 'node:net'
+import { join } from 'node:path'
+import type { NFSVolumeSource } from '../../../api/schema/generated/types/core-v1.ts'
+import { Turns } from '../csi/turns.ts'
+import { isMounted, removeMountPoint, runWaiting } from './mount-point.ts'
+
+const timeoutMs = 60_000
+const turns = new Turns()
+
+/** Where the kubelet has them: programs for backups look there. */
+export const nfsFolder = (kubelet: string, uid: string): string =>
+  join(kubelet, 'pods', uid, 'volumes/kubernetes.io~nfs')
+
+/** Mounts a share unless it is there. By the host's mount.nfs; without one the kernel does it alone. */
+export function mountNfs(source: NFSVolumeSource, options: readonly string[], target: string): Promise<void> {
+  return turns.take(target, () => mountShare(source, options, target))
+}
+
+async function mountShare(
+  { server, path }: NFSVolumeSource,
+  options: readonly string[],
+  target: string,
+): Promise<void> {
+  if (isMounted(target)) return
+  const host = server.replace(/^\[(.*)\]$/, '$1')
+  if (!isIPv6(host) && !/^\w[\w.-]*$/.test(host))
+    throw new Error(`${JSON.stringify(server)} is no name or address of a server`)
+  mkdirSync(target, { recursive: true, mode: 0o750 })
+  const share = `${isIPv6(host) ? `[${host}]` : host}:${path}`
+  const mount = (...own: string[]) =>
+    runWaiting(['mount', '-t', 'nfs', '-o', [...own, ...options].join(), share, target], timeoutMs)
+  // The pod tries again, and says why meanwhile.
+  if (existsSync('/sbin/mount.nfs')) return mount('retry=0')
+  const address = `addr=${(await lookup(host, { order: 'ipv4first' })).address}`
+  const versions = /(^|,)(nfs)?vers=/.test(options.join()) ? [[]] : [['vers=4.2'], ['vers=4.1'], ['vers=4.0']]
+  let reason = ''
+  for (const version of versions) {
+    try {
+      return await mount(address, ...version)
+    } catch (error) {
+      reason = (error as Error).message
+      if (!/not supported/i.test(reason)) break
+    }
+  }
+  throw new Error(
+    `${share} is not mounted (for NFS 3 or Kerberos, install nfs-common or nfs-utils on this node): ${reason}`,
+  )
+}
+
+/** Also when their server is gone. */
+export async function unmountNfs(kubelet: string, uid: string): Promise<void> {
+  const folder = nfsFolder(kubelet, uid)
+  for (const name of existsSync(folder) ? readdirSync(folder) : []) {
+    const target = join(folder, name)
+    // Lazily, without the helper and without resolving the path: each of them would ask the server.
+    while (isMounted(target)) await runWaiting(['umount', '-l', '-i', '-c', target], timeoutMs)
+    removeMountPoint(target, join(kubelet, 'pods'))
+  }
+}
