@@ -11,13 +11,13 @@ import { FieldFinder, type FoundField } from './field-places.ts'
 /** What happens instead; undefined where the field acts, or where somebody else may do what it says. */
 type Instead = string | ((owner: FoundField['owner'], view: ClusterView) => string | undefined)
 
-const waits = 'nodes of Skein mount no such volumes yet: pods wait for one that does'
+const waits = 'nodes of Skein mount no such volumes themselves, and pods wait: use the CSI driver of this storage'
 
 /** What upstream itself no longer mounts is told by `api/schema/warning/volume.ts`. */
 const notMounted = Object.fromEntries(
   [
-    ...['awsElasticBlockStore', 'azureDisk', 'azureFile', 'cinder', 'csi', 'fc', 'flexVolume', 'gcePersistentDisk'],
-    ...['iscsi', 'nfs', 'portworxVolume', 'vsphereVolume'],
+    ...['awsElasticBlockStore', 'azureDisk', 'azureFile', 'cinder', 'fc', 'flexVolume', 'gcePersistentDisk'],
+    ...['iscsi', 'portworxVolume', 'vsphereVolume'],
   ].map((name) => [name, waits]),
 )
 

@@ -1,7 +1,8 @@
 import type { ApiObject } from '../object/object.ts'
 import { qualifiedResource } from '../object/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../resource/admission.ts'
-import { ingressclasses } from '../schema/generated/resources.ts'
+import type { ClusterView } from '../resource/definition.ts'
+import { csidrivers, ingressclasses } from '../schema/generated/resources.ts'
 import { ignoredFields } from './ignored-fields.ts'
 
 /**
@@ -9,13 +10,6 @@ import { ignoredFields } from './ignored-fields.ts'
  * this list.
  */
 const notEnforcedResources: ReadonlySet<string> = new Set([
-  ...[
-    'csidrivers.storage.k8s.io',
-    'csinodes.storage.k8s.io',
-    'csistoragecapacities.storage.k8s.io',
-    'volumeattachments.storage.k8s.io',
-  ],
-  'volumeattributesclasses.storage.k8s.io',
   ...['deviceclasses', 'resourceclaims', 'resourceclaimtemplates', 'resourceslices'].map((r) => `${r}.resource.k8s.io`),
 ])
 
@@ -23,9 +17,9 @@ const notEnforcedResources: ReadonlySet<string> = new Set([
 const knownProvisioners: unknown[] = ['skein/local-path', 'kubernetes.io/no-provisioner']
 
 /** Kinds that work but for some of what they can say: what to tell of this object. */
-const partly: Record<string, ((object: ApiObject) => string | undefined) | undefined> = {
-  'storageclasses.storage.k8s.io': ({ provisioner }) =>
-    knownProvisioners.includes(provisioner)
+const partly: Record<string, ((object: ApiObject, view: ClusterView) => string | undefined) | undefined> = {
+  'storageclasses.storage.k8s.io': ({ provisioner }, view) =>
+    knownProvisioners.includes(provisioner) || view.get(csidrivers, '', String(provisioner))
       ? undefined
       : `Skein makes no volumes for the provisioner ${provisioner}: claims of this class wait for one that runs in the cluster`,
 }
@@ -50,7 +44,7 @@ export const notEnforced: AdmissionPlugin = {
     if (notEnforcedResources.has(resource)) {
       context.warn(`${resource} are stored, but this build of Skein does not act on them yet`)
     }
-    const message = partly[resource]?.(object!)
+    const message = partly[resource]?.(object!, request.view)
     if (message) context.warn(message)
   },
 }

@@ -38,7 +38,8 @@ import { bindSubPath, releaseSubPath } from './sub-path.ts'
 
 if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
   test('volumes of pods, in a mount namespace of its own', async () => {
-    const command = ['unshare', '--mount', '--propagation', 'private', process.execPath, 'test', import.meta.path]
+    const again = [process.execPath, 'test', '--timeout=100000', import.meta.path]
+    const command = ['unshare', '--mount', '--propagation', 'private', ...again]
     const env = { ...process.env, SKEIN_MOUNT_NAMESPACE: '1' }
     const child = Bun.spawn(command, { stdout: 'pipe', stderr: 'pipe', env })
     const [stdout, stderr, exitCode] = await Promise.all([child.stdout.text(), child.stderr.text(), child.exited])

@@ -12,6 +12,7 @@ import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import type { FieldContext } from '../pod/fields.ts'
 import { mountsBelow, unmountBelow } from '../runtime/mount.ts'
+import { forgetMounts, timedMount } from '../stats/volume-figures.ts'
 import { type VolumeFile, writeAtomically } from './atomic-directory.ts'
 import { boundVolume } from './bound-volume.ts'
 import { dataFiles, downwardFiles, VolumeContentError } from './content.ts'
@@ -84,8 +85,12 @@ export class PodVolumes {
     await mkdir(this.directoryOf(uid), { recursive: true, mode: 0o750 })
     const prepared = (pod.spec!.volumes ?? []).map(async (volume): Promise<[string, VolumePath]> => {
       try {
-        if (volume.image) return [volume.name, await this.#mountImage(pod, volume.name, images.get(volume.name))]
-        return [volume.name, await this.#prepareVolume(pod, volume, fields)]
+        if (volume.image)
+          return [
+            volume.name,
+            await timedMount(pod, volume, () => this.#mountImage(pod, volume.name, images.get(volume.name))),
+          ]
+        return [volume.name, await timedMount(pod, volume, () => this.#prepareVolume(pod, volume, fields))]
       } catch (error) {
         if (error instanceof SetupError) throw error
         const reason = error instanceof Error ? error.message : String(error)
@@ -240,6 +245,7 @@ export class PodVolumes {
 
   /** Unmounts and removes everything of a pod. Nothing is removed while a mount below remains. */
   async release(uid: string): Promise<void> {
+    forgetMounts(uid)
     const directory = this.directoryOf(uid)
     unmountBelow([directory])
     const left = mountsBelow([directory])

@@ -49,7 +49,8 @@ function laidOver(below: unknown, above: unknown): unknown {
 function sampleOf(type: string, name: string): JsonObject {
   const [, kind = ''] = type.split('.')
   if (type === 'core-v1.Volume') return { kind: 'Pod', spec: { volumes: [{ name: 'v', [name]: volumes![name] }] } }
-  if (type === 'core-v1.PersistentVolumeSpec' && volumes![name]) return persistent(name)
+  if (type === 'core-v1.PersistentVolumeSpec' && volumes![name])
+    return { kind: 'PersistentVolume', spec: { [name]: volumes![name] } }
   if (type === 'apiextensions-v1.JSONSchemaProps') {
     const openAPIV3Schema = { type: 'object', properties: { a: { type: 'array', [name]: schemas![name] } } }
     const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }]
@@ -59,12 +60,6 @@ function sampleOf(type: string, name: string): JsonObject {
   const sample = samples[`${type}.${name}`]
   if (!sample) throw new Error(`samples.yaml has no ${type}.${name}`)
   return sample
-}
-
-/** Some say more in a persistent volume, where they name a Secret with its namespace. */
-function persistent(name: string): JsonObject {
-  const source = laidOver(volumes![name], name === 'csi' ? { volumeHandle: 'a' } : {})
-  return { kind: 'PersistentVolume', spec: { [name]: source } }
 }
 
 const told = [...readFieldTable()].flatMap(([type, fields]) =>

@@ -26,13 +26,6 @@ smallest:
   ResourceSlice:
     apiVersion: resource.k8s.io/v1
     spec: { driver: example.com, allNodes: true, pool: { name: all, generation: 1, resourceSliceCount: 1 } }
-  CSIDriver: { apiVersion: storage.k8s.io/v1, spec: {} }
-  CSINode: { apiVersion: storage.k8s.io/v1, spec: { drivers: [] } }
-  CSIStorageCapacity: { apiVersion: storage.k8s.io/v1, storageClassName: folders }
-  VolumeAttachment:
-    apiVersion: storage.k8s.io/v1
-    spec: { attacher: example.com, nodeName: a, source: { persistentVolumeName: v } }
-  VolumeAttributesClass: { apiVersion: storage.k8s.io/v1, driverName: example.com, parameters: { a: b } }
 
 core-v1.NodeSpec.configSource:
   { kind: Node, spec: { configSource: { configMap: { namespace: a, name: b, kubeletConfigKey: c } } } }
@@ -100,7 +93,6 @@ volumes:
   azureFile: { secretName: a, shareName: b }
   cephfs: { monitors: [a] }
   cinder: { volumeID: a }
-  csi: { driver: example.com }
   fc: { targetWWNs: [a], lun: 1 }
   flexVolume: { driver: a/b }
   flocker: { datasetName: a }
@@ -108,7 +100,6 @@ volumes:
   gitRepo: { repository: a }
   glusterfs: { endpoints: a, path: b }
   iscsi: { targetPortal: 192.0.2.1, iqn: "iqn.2026-01.com.example:a", lun: 1 }
-  nfs: { server: a, path: /b }
   photonPersistentDisk: { pdID: a }
   portworxVolume: { volumeID: a }
   quobyte: { registry: "a:1", volume: b }
