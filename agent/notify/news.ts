@@ -22,7 +22,7 @@ export class Settling {
   /** Undefined while there is nothing to tell. */
   look({ present, open, unheard, nowMs }: Look, afterMs: number): News | undefined {
     const lacks = (troubles: readonly Trouble[], id: string) => !troubles.some((trouble) => trouble.id === id)
-    const isKnown = ({ nodes }: Trouble) => nodes.length === 0 || nodes.some((node) => !unheard.includes(node))
+    const isKnown = ({ nodes }: Trouble) => nodes.every((node) => !unheard.includes(node))
     const differences = {
       wrong: present.filter(({ id }) => lacks(open, id)),
       over: open.filter((trouble) => lacks(present, trouble.id) && isKnown(trouble)),

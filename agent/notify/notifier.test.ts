@@ -89,12 +89,12 @@ test('what lasts is told once, whatever its figures and through restarts, and on
   expect(await during(3)).toEqual([
     'ops by s1: Wrong: on s2: 900 MB are free on this node | Wrong: on s2, s3: no &lt;!channel&gt; leader',
   ])
-  remarks.s2 = ['12 MB are free on this node']
+  remarks.s2 = ['12 MB are free on this node: hurry']
   await restart()
   expect(await during(3)).toEqual([])
   remarks.s1 = remarks.s2.splice(0)
   expect(await during(3)).toEqual([
-    'ops by s1: Wrong: on s1: 12 MB are free on this node | Over: on s2: 900 MB are free on this node',
+    'ops by s1: Wrong: on s1: 12 MB are free on this node: hurry | Over: on s2: 900 MB are free on this node',
   ])
 }, 120_000)
 

@@ -54,7 +54,7 @@ export function troublesOf(reports: readonly Report[], members: readonly string[
   for (const { node, wrong } of reports) {
     for (const text of wrong) {
       const whose = /this (?:node|machine|server)/.test(text) ? node : ''
-      const id = idOf(`${whose} ${withoutFigures(text)}`)
+      const id = idOf(`${whose} ${subjectOf(text)}`)
       const trouble = said.get(id) ?? { id, text, nodes: [] }
       said.set(id, { ...trouble, nodes: [...new Set([...trouble.nodes, node])] })
     }
@@ -62,12 +62,16 @@ export function troublesOf(reports: readonly Report[], members: readonly string[
   return [...silent, ...said.values()]
 }
 
-/** Counts, sizes and times go; names with digits in them and addresses stay. */
-function withoutFigures(text: string): string {
+/**
+ * What a sentence is about. Reason and advice go, where enough stands before them: a disk that shows one more sign is not over and
+ * wrong anew. So do counts, sizes and times, and the order in which nodes are named; names with digits and addresses stay.
+ */
+function subjectOf(text: string): string {
+  const head = text.split(/: | \(/)[0]!.split(' ')
   const isFigure = (word: string) => /^\(?\d/.test(word) && word.split('.').length < 4
-  return text
-    .split(' ')
+  return (head.length >= 5 ? head : text.split(' '))
     .filter((word) => !isFigure(word))
+    .sort()
     .join(' ')
 }
 
