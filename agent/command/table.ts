@@ -17,6 +17,11 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./audit.ts'),
   },
   {
+    name: 'certificate',
+    summary: "certificates of sites: set up ACME, or trust the cluster's own authority",
+    load: () => import('./certificate.ts'),
+  },
+  {
     name: 'check',
     summary: 'show what this machine offers and lacks, and that this executable is whole',
     load: () => import('./check.ts'),

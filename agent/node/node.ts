@@ -9,6 +9,7 @@ import { announcing } from './part/announcing.ts'
 import { api } from './part/api.ts'
 import { audit } from './part/audit.ts'
 import { bootstrap } from './part/bootstrap.ts'
+import { certificates } from './part/certificates.ts'
 import { control } from './part/control.ts'
 import { diskHealth } from './part/disk-health.ts'
 import { entry } from './part/entry.ts'
@@ -68,6 +69,7 @@ const nodeParts = PartList.of<Beginning>()
   .with(control)
   .with(bootstrap)
   .with(snapshots)
+  .with(certificates)
   .with(unpacking)
   .with(networkAddress)
   .with(api)

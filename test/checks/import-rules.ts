@@ -70,6 +70,11 @@ export const importRules: readonly ImportRule[] = [
     from: 'agent/network',
     to: [...common, ...cluster, 'mesh/link', 'mesh/tunnel', 'mesh/udx/udp-sender.ts', 'agent/payload'],
   },
+  // The authority of sites follows from the cluster's.
+  {
+    from: 'agent/network/certificates',
+    to: [...common, ...cluster, 'agent/network/ingress', 'mesh/identity/certificate.ts'],
+  },
   { from: 'api', to: ofApi },
   ...apiOrder.map((from, place) => ({ from, to: [...ofApi, ...apiOrder.slice(0, place)] })),
   { from: 'mesh', to: [] },

@@ -1,0 +1,122 @@
+import { isReason } from '../../../api/object/api-error.ts'
+import { configmaps, secrets } from '../../../api/schema/generated/resources.ts'
+import type { ConfigMap } from '../../../api/schema/generated/types/core-v1.ts'
+import { Account, type Registration } from './acme/account.ts'
+import { ownIssuer } from './annotations.ts'
+import { isDnsName, privateDomains, withoutWildcard } from './names.ts'
+import type { CertificateOptions } from './options.ts'
+import { heldIn, issuedLabel } from './secret.ts'
+import {
+  authoritySettings,
+  domainsIn,
+  type Issuer,
+  issuerOf,
+  issuerSecretOf,
+  issuerSecrets,
+  settingsNamespace,
+} from './settings.ts'
+import { SiteAuthority } from './site-authority.ts'
+import { SiteKey } from './site-key.ts'
+
+export interface Trust {
+  /** PEM. */
+  certificate: string
+  domains: string[]
+}
+
+export interface CertificateListing {
+  issuers: Pick<Issuer, 'name' | 'server' | 'domains'>[]
+  certificates: { secret: string; names: string[]; signer: string; ends: string }[]
+}
+
+export type NewIssuer = Omit<Issuer, 'accountKey'> & Registration
+
+/** Whatever this node has: these answer without a majority too. */
+const asKnownHere = { resourceVersion: '0' }
+
+/** What `skein certificate` asks of a node. Each throws with one sentence. */
+export class Administration {
+  readonly #options: CertificateOptions
+
+  constructor(options: CertificateOptions) {
+    this.#options = options
+  }
+
+  async trust(): Promise<Trust> {
+    const { authority, clusterDomain, clock } = this.#options
+    const domains = domainsIn(await this.#settings(asKnownHere))
+    const { pem } = await SiteAuthority.of(authority, { domains, clusterDomain }, clock.nowMs())
+    return { certificate: pem, domains: [...privateDomains, ...domains] }
+  }
+
+  async list(): Promise<CertificateListing> {
+    const { client } = this.#options
+    const issuers = await client
+      .resource(secrets, settingsNamespace)
+      .list({ ...asKnownHere, fieldSelector: `type=${issuerSecrets.type}` })
+    const issued = await client.resource(secrets).list({ ...asKnownHere, labelSelector: issuedLabel })
+    return {
+      issuers: issuers.items.map(issuerOf).map(({ name, server, domains }) => ({ name, server, domains })),
+      certificates: issued.items.flatMap((object) => {
+        const held = heldIn(object)
+        const secret = `${object.metadata!.namespace}/${object.metadata!.name}`
+        return held
+          ? [{ secret, names: held.names, signer: held.signer, ends: new Date(held.endMs).toISOString() }]
+          : []
+      }),
+    }
+  }
+
+  async allow({ name, isAllowed }: { name: string; isAllowed: boolean }): Promise<{ domains: string[] }> {
+    const domain = domainOf(name)
+    const before = await this.#settings()
+    if (!isAllowed && !domainsIn(before).includes(domain))
+      throw new Error(`${domain} is not among the domains that were added by skein certificate allow`)
+    const domains = [...domainsIn(before).filter((other) => other !== domain), ...(isAllowed ? [domain] : [])]
+    const resource = this.#options.client.resource(configmaps, settingsNamespace)
+    const data = { domains: domains.join('\n') }
+    await (before
+      ? resource.update({ ...before, data })
+      : resource.create({ metadata: { name: authoritySettings }, data }))
+    return { domains }
+  }
+
+  /** Makes the account at once, so that what is wrong is said to who can mend it. */
+  async addIssuer(asked: NewIssuer, signal: AbortSignal): Promise<void> {
+    const { name } = asked
+    if (!isDnsName(name) || name === ownIssuer)
+      throw new Error(`${name}: an issuer's name is lower-case letters, digits and '-', and not ${ownIssuer}`)
+    const issuer = {
+      ...asked,
+      domains: asked.domains.map(domainOf),
+      accountKey: (await SiteKey.make('ECDSA 256', [])).pem,
+    }
+    const resource = this.#options.client.resource(secrets, settingsNamespace)
+    await resource.create(issuerSecretOf(issuer), { dryRun: true }).catch((error) => {
+      throw isReason(error, 'AlreadyExists')
+        ? new Error(`${name} is there already: skein certificate remove-issuer ${name} first`)
+        : error
+    })
+    await Account.open(issuer, signal, asked)
+    await resource.create(issuerSecretOf(issuer))
+  }
+
+  async removeIssuer({ name }: { name: string }): Promise<void> {
+    const { issuers } = await this.list()
+    if (!issuers.some((issuer) => issuer.name === name))
+      throw new Error(`there is no issuer ${name}: skein certificate list shows them`)
+    await this.#options.client.resource(secrets, settingsNamespace).delete(issuerSecrets.prefix + name)
+  }
+
+  async #settings(read = {}): Promise<ConfigMap | undefined> {
+    const fieldSelector = `metadata.name=${authoritySettings}`
+    return (await this.#options.client.resource(configmaps, settingsNamespace).list({ ...read, fieldSelector }))
+      .items[0]
+  }
+}
+
+function domainOf(text: string): string {
+  const domain = withoutWildcard(text.trim().toLowerCase()).replace(/^\.|\.$/g, '')
+  if (isDnsName(domain)) return domain
+  throw new Error(`${text}: expected a domain such as shop.example.org`)
+}

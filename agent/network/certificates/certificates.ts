@@ -1,0 +1,46 @@
+import { createInformer } from '../../../api/client/reflector.ts'
+import { customresourcedefinitions, ingresses } from '../../../api/schema/generated/resources.ts'
+import type { Ingress } from '../../../api/schema/generated/types/networking-v1.ts'
+import type { CertificateController } from './controller.ts'
+import type { CertificateOptions } from './options.ts'
+
+export interface Certificates {
+  /** Once there is anything for it to look at. */
+  readonly controller: CertificateController | undefined
+  stop(): Promise<void>
+}
+
+/** For one term of a leader. The controller is loaded with the first Ingress that has TLS, or with the Gateway API. */
+export function startCertificates(options: CertificateOptions): Certificates {
+  const { client, log } = options
+  const sites = createInformer(client, ingresses, { log })
+  const gatewayApi = createInformer(client, customresourcedefinitions, {
+    fieldSelector: 'metadata.name=gateways.gateway.networking.k8s.io',
+    log,
+  })
+  let controller: CertificateController | undefined
+  let loading: Promise<void> | undefined
+  const stopWaiting = () => {
+    sites.stop()
+    gatewayApi.stop()
+  }
+  const load = () => {
+    loading ??= import('./controller.ts').then(({ CertificateController }) => {
+      stopWaiting()
+      controller = new CertificateController(options)
+    })
+  }
+  const look = ({ spec }: Ingress) => spec?.tls?.length && load()
+  sites.addHandler({ added: look, updated: (_, ingress) => look(ingress) })
+  gatewayApi.addHandler({ added: load })
+  return {
+    get controller() {
+      return controller
+    },
+    async stop() {
+      stopWaiting()
+      await loading
+      await controller?.stop()
+    },
+  }
+}

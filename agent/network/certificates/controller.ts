@@ -1,0 +1,242 @@
+import { EventRecorder } from '../../../api/client/event/event-recorder.ts'
+import type { EventType } from '../../../api/client/event/event-sink.ts'
+import type { WorkQueue } from '../../../api/client/informer.ts'
+import { createWorkQueue } from '../../../api/client/work-queue.ts'
+import { isReason } from '../../../api/object/api-error.ts'
+import type { KubernetesObject } from '../../../api/object/object.ts'
+import { secrets } from '../../../api/schema/generated/resources.ts'
+import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
+import { AcmeRefusal } from './acme/account.ts'
+import { publisher } from './acme/challenges.ts'
+import { orderCertificate, type Publish } from './acme/order.ts'
+import { Pace } from './acme/pace.ts'
+import { ownIssuer } from './annotations.ts'
+import type { CertificateOptions } from './options.ts'
+import { isAsWished, nextStep } from './plan.ts'
+import { heldIn, type Issued, secretOf } from './secret.ts'
+import type { Issuer } from './settings.ts'
+import { SiteAuthority } from './site-authority.ts'
+import { SiteKey } from './site-key.ts'
+import { followSources, type Sources } from './sources.ts'
+import { type Wish, wishesOf } from './wishes.ts'
+
+/** Events last an hour, and clocks are set: what is wrong is said again, and what rests is looked at. */
+const lookAgainMs = 50 * 60_000
+/** Changes that come together are worked out once. */
+const gatherMs = 100
+const maxRemarks = 5
+
+/** At the leader: fills and renews the Secrets that Ingresses and Gateways ask for. */
+export class CertificateController {
+  /** When each certificate that is kept up ends, by `namespace/name` of its Secret. */
+  readonly endsMs = new Map<string, number>()
+  readonly #options: CertificateOptions
+  readonly #stopped = new AbortController()
+  readonly #sources: Sources
+  readonly #events: EventRecorder
+  readonly #planning: WorkQueue
+  readonly #queue: WorkQueue
+  readonly #publish: Publish
+  readonly #pace = new Pace()
+  readonly #problems = new Map<string, string>()
+  /** With all that its step follows from, but time. */
+  #wishes = new Map<string, Wish & { inputs: string }>()
+  #warnedMs = new Map<string, number>()
+
+  constructor(options: CertificateOptions) {
+    const { client, clock, log } = options
+    this.#options = options
+    this.#events = new EventRecorder(client, clock, log)
+    this.#publish = publisher(client, this.#stopped.signal)
+    this.#planning = createWorkQueue({ work: async () => this.#plan(), log })
+    this.#queue = createWorkQueue({
+      work: (key) => this.#work(key),
+      log,
+      concurrency: 8,
+      baseDelayMs: 1000,
+      maxDelayMs: 5 * 60_000,
+    })
+    this.#sources = followSources(options, () => this.#planning.addAfter('', gatherMs))
+  }
+
+  /** Sites that have a certificate and will lose it. One that never got any is its author's matter, who has an event. */
+  get remarks(): string[] {
+    const failing = [...this.#problems.keys()]
+      .filter((key) => this.endsMs.has(key))
+      .sort((a, b) => this.endsMs.get(a)! - this.endsMs.get(b)!)
+    const told = failing.slice(0, maxRemarks).map((key) => {
+      const day = new Date(this.endsMs.get(key)!).toISOString().slice(0, 10)
+      return `the certificate in the Secret ${key} ends on ${day}, and no new one comes: kubectl events -n ${key.split('/')[0]} says why`
+    })
+    return failing.length > maxRemarks
+      ? [...told, `${failing.length - maxRemarks} more certificates are not renewed`]
+      : told
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped.abort()
+    await this.#planning.stop()
+    this.#sources.stop()
+    await Promise.all([this.#queue.stop(), this.#events.stop()])
+  }
+
+  #plan(): void {
+    const sites = this.#sources.sites()
+    if (sites === undefined) return
+    const { wishes, warnings } = wishesOf(sites)
+    const settings = String(Bun.hash(JSON.stringify([this.#sources.issuers(), this.#sources.domains()])))
+    const before = this.#wishes
+    this.#wishes = new Map()
+    for (const [key, wish] of wishes) {
+      const version = this.#sources.certificates.get(key)?.metadata?.resourceVersion
+      const inputs = JSON.stringify([
+        wish.names,
+        wish.terms,
+        wish.objects.map(({ metadata }) => metadata?.uid),
+        version,
+        settings,
+      ])
+      this.#wishes.set(key, { ...wish, inputs })
+      if (before.get(key)?.inputs !== inputs) this.#queue.add(key)
+    }
+    for (const key of before.keys()) if (!wishes.has(key)) this.#queue.add(key)
+
+    const nowMs = this.#options.clock.monotonicMs()
+    const warnedMs = new Map([...this.#warnedMs].filter(([, atMs]) => nowMs - atMs < lookAgainMs / 2))
+    this.#warnedMs = new Map()
+    for (const { object, message } of warnings) {
+      const id = `${object.metadata?.uid} ${message}`
+      if (!warnedMs.has(id)) this.#tell([object], 'Warning', 'BadConfig', message)
+      this.#warnedMs.set(id, warnedMs.get(id) ?? nowMs)
+    }
+    if (warnings.length > 0) this.#planning.addAfter('', lookAgainMs / 2)
+  }
+
+  async #work(key: string): Promise<void> {
+    const wish = this.#wishes.get(key)
+    if (wish === undefined) {
+      this.#forget(key)
+      return
+    }
+    try {
+      this.#queue.addAfter(key, Math.min(await this.#step(key, wish), lookAgainMs))
+    } catch (error) {
+      this.#fail(key, wish, (error as Error).message)
+      throw error
+    }
+  }
+
+  /** Gives the time until the next look. A Secret that is written brings one by itself. */
+  async #step(key: string, wish: Wish): Promise<number> {
+    const { clock, authority, clusterDomain, nodeNames } = this.#options
+    const secret = await this.#read(wish)
+    const held = secret && heldIn(secret)
+    if (held === undefined) this.endsMs.delete(key)
+    else this.endsMs.set(key, held.endMs)
+    if (secret !== undefined && held === undefined) {
+      this.#fail(key, wish, 'somebody else has filled it, so it is left alone; delete it to have one made')
+      return lookAgainMs
+    }
+    const nowMs = clock.nowMs()
+    const policy = { domains: this.#sources.domains(), clusterDomain, nodeNames: nodeNames() }
+    const step = nextStep(wish, held, { issuers: this.#sources.issuers(), policy, nowMs })
+    if (step.kind === 'order') return this.#order(key, wish, step.issuer)
+    if (step.kind === 'rest') {
+      this.#problems.delete(key)
+      return step.untilMs - nowMs
+    }
+    if (step.kind === 'refuse') this.#fail(key, wish, step.why)
+    else {
+      const own = await SiteAuthority.of(authority, policy, nowMs)
+      await this.#write(
+        wish,
+        ownIssuer,
+        await own.sign(await SiteKey.make(wish.terms.key, wish.names), nowMs, wish.terms.lifetimeMs),
+      )
+      const why = step.why === undefined ? '' : `, since ${step.why}`
+      this.#tell(
+        wish.objects,
+        'Normal',
+        'Issued',
+        `the Secret ${wish.secretName} has a certificate of the cluster's own authority${why}: skein certificate trust shows how to trust it`,
+      )
+    }
+    return lookAgainMs
+  }
+
+  async #order(key: string, wish: Wish, issuer: Issuer): Promise<number> {
+    const { clock } = this.#options
+    const asked = JSON.stringify([wish.names, wish.terms, issuer])
+    const waitMs = this.#pace.afterFailureMs(key, asked, clock.monotonicMs())
+    if (waitMs > 0) {
+      this.#fail(key, wish, this.#problems.get(key) ?? 'the last order has failed')
+      return waitMs
+    }
+    // A certificate that a quota or a policy keeps out of its Secret would count with the authority all the same.
+    await this.#write(wish, issuer.server, { chain: '', key: '' }, true)
+    const turnMs = this.#pace.admit(wish.namespace, clock.monotonicMs())
+    if (turnMs > 0) {
+      this.#fail(key, wish, 'this namespace has ordered many in the last hour, and waits its turn')
+      return turnMs
+    }
+    try {
+      const issued = await orderCertificate(
+        issuer,
+        await SiteKey.make(wish.terms.key, wish.names),
+        this.#publish,
+        this.#stopped.signal,
+      )
+      const held = heldIn(await this.#write(wish, issuer.server, issued))
+      // Else it would be ordered again at once, and again.
+      if (held === undefined || !isAsWished(held, wish, clock.nowMs()))
+        throw new Error("the new one is due already, or has other names: look at the cluster's time")
+      this.#pace.forget(key)
+      this.#tell(
+        wish.objects,
+        'Normal',
+        'Issued',
+        `the Secret ${wish.secretName} has a certificate from ${issuer.server}`,
+      )
+      return lookAgainMs
+    } catch (error) {
+      this.#fail(key, wish, (error as Error).message)
+      return this.#pace.failed(key, asked, clock.monotonicMs(), error instanceof AcmeRefusal ? error.retryAfterMs : 0)
+    }
+  }
+
+  /** Not from the informer, which may lack the last write: that would cost an order. */
+  async #read({ namespace, secretName }: Wish): Promise<Secret | undefined> {
+    try {
+      return await this.#options.client.resource(secrets, namespace).get(secretName)
+    } catch (error) {
+      if (isReason(error, 'NotFound')) return undefined
+      throw error
+    }
+  }
+
+  async #write(wish: Wish, signer: string, issued: Issued, dryRun = false): Promise<Secret> {
+    const before = await this.#read(wish)
+    if (before !== undefined && heldIn(before) === undefined) throw new Error('somebody else has filled it meanwhile')
+    const resource = this.#options.client.resource(secrets, wish.namespace)
+    const secret = secretOf(wish, signer, issued, before)
+    const options = { dryRun, cause: wish.objects[0]?.metadata?.resourceVersion }
+    return before === undefined ? resource.create(secret, options) : resource.update(secret, options)
+  }
+
+  #forget(key: string): void {
+    this.#problems.delete(key)
+    this.endsMs.delete(key)
+    this.#pace.forget(key)
+  }
+
+  #fail(key: string, { objects, secretName }: Wish, why: string): void {
+    this.#problems.set(key, why)
+    this.#tell(objects, 'Warning', 'NotIssued', `no new certificate for the Secret ${secretName}: ${why}`)
+  }
+
+  #tell(objects: readonly KubernetesObject[], type: EventType, reason: string, message: string): void {
+    if (this.#stopped.signal.aborted) return
+    for (const object of objects)
+      this.#events.record({ object, type, reason, message, component: 'skein-certificates' })
+  }
+}

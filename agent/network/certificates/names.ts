@@ -1,0 +1,58 @@
+/** Which names get a certificate from whom. Pure. */
+
+/** Endings that no public authority signs for: reserved (RFC 2606, 6762, 8375), or in common use on local networks. */
+export const privateDomains = ['internal', 'home.arpa', 'local', 'lan', 'home', 'corp', 'test', 'example']
+
+/** What the cluster's own authority may sign. */
+export interface NamePolicy {
+  /** Beside the private ones. */
+  domains: readonly string[]
+  clusterDomain: string
+  nodeNames: readonly string[]
+}
+
+/** Lower-case, and no address. */
+export function isDnsName(name: string): boolean {
+  const labels = name.split('.')
+  const isLabel = (label: string) => /^[a-z0-9-]{1,63}$/.test(label) && !label.startsWith('-') && !label.endsWith('-')
+  return name.length <= 253 && labels.every(isLabel) && !/^\d+$/.test(labels.at(-1)!)
+}
+
+export function withoutWildcard(name: string): string {
+  return name.startsWith('*.') ? name.slice(2) : name
+}
+
+/** The wildcard that covers a name. */
+export function wildcardOver(name: string): string {
+  return ['*', ...name.split('.').slice(1)].join('.')
+}
+
+function isWithin(name: string, domain: string): boolean {
+  return name === domain || name.endsWith(`.${domain}`)
+}
+
+/** Why HTTP-01 cannot prove this name; `domains` are those that an issuer of the site's own serves. */
+export function acmeObstacle(name: string, domains: readonly string[]): string | undefined {
+  if (name.startsWith('*.')) return `${name} is a wildcard, which HTTP-01 cannot prove`
+  if (domains.length > 0)
+    return domains.some((domain) => isWithin(name, domain)) ? undefined : `${name} is not among the issuer's domains`
+  const isPrivate =
+    !name.includes('.') || [...privateDomains, 'localhost', 'invalid', 'svc'].some((domain) => isWithin(name, domain))
+  return isPrivate ? `${name} is no public name` : undefined
+}
+
+/** Why the cluster's own authority does not sign this name. Browsers trust it, and whoever may write an Ingress asks it. */
+export function ownObstacle(name: string, { domains, clusterDomain, nodeNames }: NamePolicy): string | undefined {
+  const base = withoutWildcard(name)
+  const ofCluster = ['kubernetes', 'kubernetes.default', 'localhost', ...nodeNames]
+  if (
+    isWithin(base, clusterDomain) ||
+    isWithin(base, 'svc') ||
+    ofCluster.some((own) => name === own || name === wildcardOver(own))
+  ) {
+    return `${name} would pass for a node, a service or the API: give the site a name of its own`
+  }
+  if (privateDomains.includes(base)) return `${name} is too wide: take a name such as shop.${base}`
+  if ([...privateDomains, ...domains].some((domain) => isWithin(base, domain))) return undefined
+  return `the cluster's own authority does not sign ${name}: an administrator runs skein certificate add-issuer for a public site, or skein certificate allow ${base}`
+}

@@ -1,0 +1,92 @@
+import { expect, test } from 'bun:test'
+import { Pace } from './acme/pace.ts'
+import { termsOf } from './annotations.ts'
+import { nextStep } from './plan.ts'
+import { termsText } from './secret.ts'
+import { gatewaySite, ingressSite, type Site, wishesOf } from './wishes.ts'
+
+const dayMs = 24 * 3600_000
+const server = 'https://acme.test/directory'
+const issuers = [{ name: 'default', server, accountKey: '', domains: [] }]
+const policy = { domains: ['example.org'], clusterDomain: 'cluster.local', nodeNames: [] }
+
+/** What is done on a day, with a certificate of 90 days for the first name by `signer`. */
+function stepOf(hosts: string, signer: string, day: number, annotations = {}): string {
+  const wish = {
+    namespace: 'shop',
+    secretName: 'tls',
+    names: hosts.split(' '),
+    terms: termsOf(annotations),
+    objects: [],
+  }
+  const held = { signer, terms: termsText(wish), names: wish.names.slice(0, 1), beginMs: 0, endMs: 90 * dayMs }
+  const step = nextStep(wish, signer === '' ? undefined : held, { issuers, policy, nowMs: day * dayMs })
+  return step.kind === 'rest' ? `rest until ${Math.round(step.untilMs / dayMs)}` : step.kind
+}
+
+test.each([
+  ['a.example.com', '', 0, 'order'],
+  ['a.internal', '', 0, 'sign'],
+  ['*.example.com', '', 0, 'refuse'],
+  ['a.example.org', '', 0, 'sign'],
+  ['a.example.org', 'skein', 0, 'order'],
+  ['a.example.org', server, 59, 'rest until 60'],
+  ['a.example.org', server, 89, 'order'],
+  ['a.example.org', server, 91, 'sign'],
+  ['a.example.org', 'https://staging.test', 1, 'order'],
+  ['a.example.org b.example.org', server, 1, 'order'],
+  ['a.example.org a.internal', server, 1, 'refuse'],
+])('%s by %p on day %d: %s', (hosts, signer, day, step) => expect(stepOf(hosts, signer, day)).toBe(step))
+
+test.each([
+  ['renew-before', '360h', 'rest until 75'],
+  ['renew-before', '9000h', 'rest until 30'],
+  ['renew-before-percentage', '50', 'rest until 45'],
+  ['cluster-issuer', 'skein', 'sign'],
+])('%s: %s', (name, value, step) =>
+  expect(stepOf('a.example.org', server, 1, { [`cert-manager.io/${name}`]: value })).toBe(step),
+)
+
+const plain = { isOurs: true, hasCertManager: false, hasDefaultCertificate: false }
+const annotated = { 'kubernetes.io/tls-acme': 'true' }
+
+function outcomeOf(site: Site): string {
+  const { wishes, warnings } = wishesOf([site])
+  return [...wishes.keys(), ...warnings.map(({ message }) => message)].join()
+}
+
+test.each([
+  ['tls', annotated, {}, /^shop\/tls$/],
+  ['tls', {}, {}, /^$/],
+  ['tls', annotated, { hasCertManager: true }, /^$/],
+  ['tls', annotated, { isOurs: false }, /^$/],
+  ['', {}, { hasCertManager: true }, /^shop\/web-skein-tls$/],
+  ['', {}, { hasDefaultCertificate: true }, /^$/],
+  ['', { 'cert-manager.io/duration': '90d' }, {}, /^no .* from 1h to/],
+  ['', { 'cert-manager.io/common-name': 'system:node:s1' }, {}, /^no .* no DNS name/],
+  ['', { 'cert-manager.io/alt-names': 'b.internal' }, {}, /^no .* not among the hosts/],
+])('an Ingress with the Secret %p and %j, in %j', (secretName, annotations, surroundings, outcome) => {
+  const ingress = {
+    metadata: { name: 'web', namespace: 'shop', annotations },
+    spec: { rules: [{ host: 'a.internal' }], tls: [{ secretName }] },
+  }
+  expect(outcomeOf(ingressSite(ingress, { ...plain, ...surroundings }))).toMatch(outcome)
+})
+
+test('a Gateway has no Secret made in another namespace', () => {
+  const tls = { certificateRefs: [{ name: 'own' }, { name: 'other', namespace: 'kube-system' }] }
+  const spec = {
+    gatewayClassName: 'skein',
+    listeners: [{ name: 'web', hostname: 'a.internal', port: 443, protocol: 'HTTPS', tls }],
+  }
+  const site = gatewaySite({ metadata: { name: 'web', namespace: 'shop', annotations: annotated }, spec }, plain)
+  expect(outcomeOf(site)).toMatch(/^shop\/own,no certificate for the Secret other: it is in another namespace/)
+})
+
+test('an authority is asked less often after each failure, and 20 times an hour for a namespace', () => {
+  const pace = new Pace()
+  expect([0, 0, 3600_000].map((retryAfterMs) => pace.failed('key', 'a', 0, retryAfterMs) / 60_000)).toEqual([2, 4, 60])
+  expect(['a', 'b'].map((asked) => pace.afterFailureMs('key', asked, 0))).toEqual([3600_000, 0])
+  expect(Array.from({ length: 30 }, () => pace.admit('shop', 0)).lastIndexOf(0)).toBe(19)
+  expect([pace.admit('other', 0), pace.admit('shop', 3600_000)]).toEqual([0, 0])
+})

@@ -1,0 +1,67 @@
+/** What is to be done for one wish. Pure. */
+import { defaultIssuer, ownIssuer } from './annotations.ts'
+import { acmeObstacle, type NamePolicy, ownObstacle } from './names.ts'
+import { type Held, termsText } from './secret.ts'
+import type { Issuer } from './settings.ts'
+import type { Wish } from './wishes.ts'
+
+export type Step =
+  | { kind: 'rest'; untilMs: number }
+  /** By the cluster's own authority; `why` not by the issuer that was asked for. */
+  | { kind: 'sign'; why?: string }
+  | { kind: 'order'; issuer: Issuer }
+  | { kind: 'refuse'; why: string }
+
+export interface Circumstances {
+  issuers: readonly Issuer[]
+  policy: NamePolicy
+  nowMs: number
+}
+
+/** At two thirds of its life unless asked otherwise, and never in the first third: authorities count orders. */
+function renewalMs({ beginMs, endMs }: Held, { terms }: Wish): number {
+  const lifeMs = endMs - beginMs
+  const beforeMs = terms.renewBeforeMs ?? (lifeMs * (terms.renewBeforePercent ?? 100 / 3)) / 100
+  return endMs - Math.min(beforeMs, (lifeMs * 2) / 3)
+}
+
+/** With the names and terms that are asked for, and not due. */
+export function isAsWished(held: Held, wish: Wish, nowMs: number): boolean {
+  const hasNames = held.names.toSorted().join() === wish.names.toSorted().join()
+  return hasNames && held.terms === termsText(wish) && nowMs < renewalMs(held, wish)
+}
+
+export function nextStep(wish: Wish, held: Held | undefined, { issuers, policy, nowMs }: Circumstances): Step {
+  const { names, terms } = wish
+  const isFrom = (signer: string) =>
+    held?.signer === signer &&
+    isAsWished(held, wish, nowMs) &&
+    // Made while cluster time was ahead.
+    (signer !== ownIssuer || held.beginMs <= nowMs)
+  const rest = (): Step => ({ kind: 'rest', untilMs: renewalMs(held!, wish) })
+  const first = (obstacleTo: (name: string) => string | undefined) => names.map(obstacleTo).find(Boolean)
+  const notOwn = first((name) => ownObstacle(name, policy))
+  const byOwn = (why?: string): Step => {
+    if (notOwn !== undefined) return { kind: 'refuse', why: why ? `${why}, and ${notOwn}` : notOwn }
+    return isFrom(ownIssuer) ? rest() : { kind: 'sign', why }
+  }
+  if (terms.issuer === ownIssuer) return byOwn()
+
+  const issuer = issuers.find(({ name }) => name === terms.issuer) ?? issuers.find(({ name }) => name === defaultIssuer)
+  const notAcme =
+    issuer === undefined ? 'no ACME issuer is set up for it' : first((name) => acmeObstacle(name, issuer.domains))
+  // What every browser trusts is never given up for what few do, while it is good for anything.
+  const isWorthKeeping =
+    held !== undefined &&
+    held.signer !== ownIssuer &&
+    nowMs < held.endMs &&
+    names.some((name) => held.names.includes(name))
+  if (issuer === undefined || notAcme !== undefined) {
+    return isWorthKeeping
+      ? { kind: 'refuse', why: `${notAcme}, so the present certificate stays until it ends` }
+      : byOwn(notAcme)
+  }
+  if (isFrom(issuer.server)) return rest()
+  const needsStandIn = !isWorthKeeping && notOwn === undefined && !isFrom(ownIssuer)
+  return needsStandIn ? { kind: 'sign', why: `${issuer.name} has not given one yet` } : { kind: 'order', issuer }
+}

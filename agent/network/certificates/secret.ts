@@ -1,0 +1,81 @@
+import { createHash, X509Certificate } from 'node:crypto'
+import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Wish } from './wishes.ts'
+
+/** On the Secrets that Skein has filled. */
+export const issuedLabel = 'skein.local/certificate'
+/** Who signed: `skein`, or the directory of an ACME server. */
+const signerAnnotation = 'skein.local/certificate-signer'
+/** The terms that it was made by. */
+const termsAnnotation = 'skein.local/certificate-terms'
+/** Of `tls.crt`: who applies a certificate of their own over ours leaves the label, and has the Secret from then on. */
+const digestAnnotation = 'skein.local/certificate-sha256'
+
+/** All PEM. */
+export interface Issued {
+  chain: string
+  key: string
+  authority?: string
+}
+
+/** What a Secret of ours holds. */
+export interface Held {
+  signer: string
+  terms: string
+  names: string[]
+  beginMs: number
+  endMs: number
+}
+
+const digestOf = (base64 = '') => createHash('sha256').update(base64, 'base64').digest('hex')
+
+/** What of a wish's terms needs a new certificate when it changes. */
+export function termsText({ terms }: Wish): string {
+  return `${terms.key}, ${terms.lifetimeMs / 3600_000}h`
+}
+
+/** Undefined for a Secret that is somebody else's. */
+export function heldIn({ metadata: { annotations = {}, labels = {} } = {}, data = {} }: Secret): Held | undefined {
+  if (!(issuedLabel in labels) || annotations[digestAnnotation] !== digestOf(data['tls.crt'])) return undefined
+  try {
+    const { subjectAltName = '', validFrom, validTo } = new X509Certificate(Buffer.from(data['tls.crt']!, 'base64'))
+    return {
+      signer: annotations[signerAnnotation] ?? '',
+      terms: annotations[termsAnnotation] ?? '',
+      names: subjectAltName.split(', ').map((name) => name.replace('DNS:', '')),
+      beginMs: Date.parse(validFrom),
+      endMs: Date.parse(validTo),
+    }
+  } catch {
+    // No certificate, so not what we wrote.
+    return undefined
+  }
+}
+
+/** What others have added to the Secret stays. It has no owner: as with cert-manager, it outlives its Ingress. */
+export function secretOf(wish: Wish, signer: string, { chain, key, authority }: Issued, before: Secret = {}): Secret {
+  const { 'ca.crt': _, ...others } = before.data ?? {}
+  const data = {
+    ...others,
+    'tls.crt': btoa(chain),
+    'tls.key': btoa(key),
+    ...(authority && { 'ca.crt': btoa(authority) }),
+  }
+  const annotations = {
+    [signerAnnotation]: signer,
+    [termsAnnotation]: termsText(wish),
+    [digestAnnotation]: digestOf(data['tls.crt']),
+  }
+  return {
+    ...before,
+    metadata: {
+      ...before.metadata,
+      name: wish.secretName,
+      namespace: wish.namespace,
+      labels: { ...before.metadata?.labels, [issuedLabel]: 'true' },
+      annotations: { ...before.metadata?.annotations, ...annotations },
+    },
+    type: 'kubernetes.io/tls',
+    data,
+  }
+}

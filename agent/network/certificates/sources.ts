@@ -1,0 +1,97 @@
+import type { Informer } from '../../../api/client/informer.ts'
+import { createInformer } from '../../../api/client/reflector.ts'
+import type { KubernetesObject } from '../../../api/object/object.ts'
+import type { ResourceRef } from '../../../api/object/resource-ref.ts'
+import {
+  configmaps,
+  customresourcedefinitions,
+  ingressclasses,
+  ingresses,
+  secrets,
+} from '../../../api/schema/generated/resources.ts'
+import { controllerName, isOurIngress } from '../ingress/classes.ts'
+import { type Gateway, type GatewayClass, gatewayclasses, gateways } from '../ingress/gateway/kinds.ts'
+import type { CertificateOptions } from './options.ts'
+import {
+  authoritySettings,
+  domainsIn,
+  type Issuer,
+  issuerOf,
+  issuerSecrets,
+  settingsNamespace as namespace,
+} from './settings.ts'
+import { gatewaySite, ingressSite, type Site } from './wishes.ts'
+
+interface Selection {
+  namespace?: string
+  fieldSelector?: string
+  labelSelector?: string
+}
+
+/** All objects that certificates follow from. */
+export function followSources({ client, log }: CertificateOptions, changed: () => void) {
+  const followed = new Set<Pick<Informer<KubernetesObject>, 'stop' | 'synced'>>()
+  let unsynced = 0
+  const follow = <T extends KubernetesObject>(ref: ResourceRef<T>, selection: Selection = {}) => {
+    const informer = createInformer(client, ref, { ...selection, log })
+    informer.addHandler({ added: changed, updated: changed, deleted: changed })
+    followed.add(informer)
+    unsynced++
+    const settle = () => {
+      unsynced--
+      changed()
+    }
+    informer.synced().then(settle, settle)
+    return informer
+  }
+  const all = {
+    ingresses: follow(ingresses),
+    classes: follow(ingressclasses),
+    definitions: follow(customresourcedefinitions),
+    issuers: follow(secrets, { namespace, fieldSelector: `type=${issuerSecrets.type}` }),
+    certificates: follow(secrets, { fieldSelector: 'type=kubernetes.io/tls' }),
+    settings: follow(configmaps, { namespace, fieldSelector: `metadata.name=${authoritySettings}` }),
+  }
+  let gatewayApi: { gateways: Informer<Gateway>; classes: Informer<GatewayClass> } | undefined
+  const isServed = ({ resource, group, version }: ResourceRef) => {
+    const { spec, status } = all.definitions.get(`${resource}.${group}`) ?? {}
+    const isEstablished = status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True')
+    return isEstablished && spec?.versions?.some(({ name, served }) => served && name === version)
+  }
+  const followGateways = () => {
+    if (isServed(gateways) && isServed(gatewayclasses)) {
+      gatewayApi ??= { gateways: follow(gateways), classes: follow(gatewayclasses) }
+      return
+    }
+    for (const informer of Object.values(gatewayApi ?? {})) {
+      informer.stop()
+      followed.delete(informer)
+    }
+    gatewayApi = undefined
+  }
+  return {
+    /** Undefined until all is known: a host may be that of an object which was not listed yet. */
+    sites(): Site[] | undefined {
+      followGateways()
+      if (unsynced > 0) return undefined
+      const hasCertManager = all.definitions.get('certificates.cert-manager.io') !== undefined
+      const hasDefaultCertificate = all.certificates.get(`${namespace}/skein-default-certificate`) !== undefined
+      const where = (isOurs: boolean) => ({ isOurs, hasCertManager, hasDefaultCertificate })
+      const classes = all.classes.list()
+      const isOurGateway = ({ spec }: Gateway) =>
+        gatewayApi?.classes.get(spec?.gatewayClassName ?? '')?.spec?.controllerName === controllerName
+      return [
+        ...all.ingresses.list().map((ingress) => ingressSite(ingress, where(isOurIngress(ingress, classes)))),
+        ...(gatewayApi?.gateways.list() ?? []).map((gateway) => gatewaySite(gateway, where(isOurGateway(gateway)))),
+      ]
+    },
+    issuers: (): Issuer[] => all.issuers.list().map(issuerOf),
+    domains: () => domainsIn(all.settings.list()[0]),
+    certificates: all.certificates,
+    stop() {
+      for (const informer of followed) informer.stop()
+    },
+  }
+}
+
+export type Sources = ReturnType<typeof followSources>

@@ -1,0 +1,133 @@
+/** Which certificates a cluster's Ingresses and Gateways ask for. Pure. */
+import type { KubernetesObject } from '../../../api/object/object.ts'
+import type { Ingress } from '../../../api/schema/generated/types/networking-v1.ts'
+import type { Gateway } from '../ingress/gateway/kinds.ts'
+import { ignoredAmong, issuerNamedBy, type Terms, termsOf } from './annotations.ts'
+import { isDnsName, wildcardOver, withoutWildcard } from './names.ts'
+
+/** One Secret that is to hold a certificate. */
+export interface Wish {
+  namespace: string
+  secretName: string
+  names: string[]
+  /** Of the oldest object that asks. */
+  terms: Terms
+  objects: KubernetesObject[]
+}
+
+/** An Ingress or a Gateway. */
+export interface Site {
+  object: KubernetesObject & { metadata?: { creationTimestamp?: string | null } }
+  /** All that it names, whoever serves it. */
+  hosts: string[]
+  asks: { secretName: string; namespace?: string; hosts: string[] }[]
+}
+
+export interface Surroundings {
+  /** Skein's proxy serves it. */
+  isOurs: boolean
+  /** Its annotations are cert-manager's own then. */
+  hasCertManager: boolean
+  /** An administrator has given one for all that name no Secret. */
+  hasDefaultCertificate: boolean
+}
+
+export interface Warning {
+  object: KubernetesObject
+  message: string
+}
+
+/** As with Let's Encrypt. */
+const maxNames = 100
+
+function isAnnotated({ metadata }: KubernetesObject, { hasCertManager }: Surroundings): boolean {
+  return !hasCertManager && issuerNamedBy(metadata?.annotations ?? {}) !== undefined
+}
+
+/** A Secret that is named without an annotation is one that somebody is going to bring. */
+export function ingressSite(ingress: Ingress, surroundings: Surroundings): Site {
+  const { rules = [], tls = [] } = ingress.spec ?? {}
+  const routed = rules.flatMap(({ host }) => host || [])
+  const asking = tls.filter(
+    ({ secretName }) => isAnnotated(ingress, surroundings) || (!secretName && !surroundings.hasDefaultCertificate),
+  )
+  return {
+    object: ingress,
+    hosts: [...routed, ...tls.flatMap(({ hosts = [] }) => hosts)],
+    asks: (surroundings.isOurs ? asking : []).map(({ secretName, hosts }) => ({
+      secretName: secretName || `${ingress.metadata!.name}-skein-tls`,
+      hosts: hosts?.length ? hosts : routed,
+    })),
+  }
+}
+
+export function gatewaySite(gateway: Gateway, surroundings: Surroundings): Site {
+  const listeners = gateway.spec?.listeners ?? []
+  const asking = surroundings.isOurs && isAnnotated(gateway, surroundings) ? listeners : []
+  return {
+    object: gateway,
+    hosts: listeners.flatMap(({ hostname }) => hostname || []),
+    asks: asking.flatMap(({ hostname, tls }) =>
+      (tls?.mode === 'Passthrough' ? [] : (tls?.certificateRefs ?? []))
+        .filter(({ group, kind = 'Secret' }) => !group && kind === 'Secret')
+        .map(({ name, namespace }) => ({ secretName: name, namespace, hosts: hostname ? [hostname] : [] })),
+    ),
+  }
+}
+
+/** By `namespace/secretName`. A host belongs to the namespace that named it first: no other gets a key for it. */
+export function wishesOf(sites: readonly Site[]): { wishes: Map<string, Wish>; warnings: Warning[] } {
+  const wishes = new Map<string, Wish>()
+  const warnings: Warning[] = []
+  const owners = new HostOwners()
+  const ageOf = ({ object: { metadata } }: Site) =>
+    `${metadata?.creationTimestamp} ${metadata?.namespace}/${metadata?.name}`
+  for (const { object, hosts, asks } of sites.toSorted((a, b) => (ageOf(a) < ageOf(b) ? -1 : 1))) {
+    const { namespace = '', annotations = {}, deletionTimestamp } = object.metadata ?? {}
+    owners.claim(hosts, namespace)
+    if (asks.length === 0 || deletionTimestamp) continue
+    const ignored = ignoredAmong(annotations)
+    if (ignored.length > 0)
+      warnings.push({ object, message: `without cert-manager these have no effect: ${ignored.join(', ')}` })
+    for (const ask of asks) {
+      const { secretName } = ask
+      const key = `${namespace}/${secretName}`
+      try {
+        if ((ask.namespace ?? namespace) !== namespace) throw new Error('it is in another namespace: name one in this')
+        const terms = termsOf(annotations)
+        const asked = [...terms.moreNames, ...ask.hosts]
+        const wish = wishes.get(key) ?? { namespace, secretName, names: [], terms, objects: [] }
+        const names = [...new Set([...wish.names, ...asked])]
+        if (asked.length === 0 || names.length > maxNames) throw new Error(`name from 1 to ${maxNames} hosts for it`)
+        for (const name of asked) owners.assertMayHave(name, namespace)
+        wishes.set(key, { ...wish, names, objects: [...new Set([...wish.objects, object])] })
+      } catch (error) {
+        warnings.push({ object, message: `no certificate for the Secret ${secretName}: ${(error as Error).message}` })
+      }
+    }
+  }
+  return { wishes, warnings }
+}
+
+class HostOwners {
+  readonly #ownerOf = new Map<string, string>()
+  /** By wildcard: the namespaces with a host that it covers. */
+  readonly #below = new Map<string, Set<string>>()
+
+  claim(hosts: readonly string[], namespace: string): void {
+    for (const host of hosts) {
+      if (this.#ownerOf.has(host)) continue
+      this.#ownerOf.set(host, namespace)
+      this.#below.set(wildcardOver(host), (this.#below.get(wildcardOver(host)) ?? new Set<string>()).add(namespace))
+    }
+  }
+
+  /** Only what the namespace has as a host: else an annotation would get it the key of a site that it cannot serve. */
+  assertMayHave(name: string, namespace: string): void {
+    if (!isDnsName(withoutWildcard(name))) throw new Error(`${JSON.stringify(name.slice(0, 80))} is no DNS name`)
+    if (!this.#ownerOf.has(name)) throw new Error(`${name} is not among the hosts: add it to them`)
+    const owners = [this.#ownerOf.get(name), ...(this.#below.get(name) ?? [])]
+    if (owners.some((owner) => owner !== namespace))
+      throw new Error(`another namespace had ${name}, or a host that it covers, first: take another name`)
+  }
+}

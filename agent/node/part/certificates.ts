@@ -1,0 +1,59 @@
+import type { LocalApi } from '../../../api/local/local-api.ts'
+import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import { LeaderLoops } from '../../cluster/leader-loops.ts'
+import type { Mesh } from '../../cluster/mesh.ts'
+import { gauge } from '../../figures/figure.ts'
+import type { NewIssuer } from '../../network/certificates/administration.ts'
+import { type Certificates, startCertificates } from '../../network/certificates/certificates.ts'
+import type { NodePlace } from '../../place/node-place.ts'
+import { part } from '../part.ts'
+
+interface Needs {
+  keyring: Keyring
+  place: NodePlace
+  mesh: Mesh
+  localApi: LocalApi
+  log: Logger
+}
+
+/** Certificates for Ingresses and Gateways, got and renewed by the leader. */
+export const certificates = part({
+  async start({ keyring: { authority }, place: { clusterDomain }, mesh, localApi, ...node }: Needs) {
+    const log = node.log.child('certificates')
+    const client = localApi.client('system:skein:certificates')
+    const nodeNames = () => mesh.membership?.members.map(({ name }) => name) ?? []
+    const options = { client, authority, clusterDomain, nodeNames, clock: mesh.consensus.clock, log }
+    let running: Certificates | undefined
+    const loops = new LeaderLoops((term) => {
+      running = startCertificates({ ...options, client: client.fenced(term) })
+      const stop = async () => {
+        await running?.stop()
+        running = undefined
+      }
+      return { ready: async () => {}, stop }
+    }, log)
+    await mesh.leadership.follow((current) => loops.follow(current))
+    const administration = async () =>
+      new (await import('../../network/certificates/administration.ts')).Administration(options)
+    return {
+      stop: () => loops.stop(),
+      status: () => ({ remarks: running?.controller?.remarks }),
+      figures: () =>
+        [...(running?.controller?.endsMs ?? [])].map(([certificate, endMs]) =>
+          gauge('skein_certificate_expiration_timestamp_seconds', 'When a certificate ends.', endMs / 1000, {
+            certificate,
+          }),
+        ),
+      admin: {
+        'certificate-trust': async () => (await administration()).trust(),
+        'certificate-list': async () => (await administration()).list(),
+        'certificate-allow': async (asked) =>
+          (await administration()).allow(asked as { name: string; isAllowed: boolean }),
+        'certificate-add-issuer': async (asked, signal) =>
+          (await administration()).addIssuer(asked as NewIssuer, signal),
+        'certificate-remove-issuer': async (asked) => (await administration()).removeIssuer(asked as { name: string }),
+      },
+    }
+  },
+})
