@@ -57,6 +57,11 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./log.ts'),
   },
   {
+    name: 'monitoring',
+    summary: 'print what Prometheus and Grafana need for this cluster: scraping, alerts, boards',
+    load: () => import('./monitoring.ts'),
+  },
+  {
     name: 'network',
     summary: "show how this node's pods reach those of each other node",
     load: () => import('./network.ts'),

@@ -17,6 +17,7 @@ import { history } from './part/history.ts'
 import { localApi } from './part/local-api.ts'
 import { loopDelay } from './part/loop-delay.ts'
 import { mesh } from './part/mesh.ts'
+import { monitoring } from './part/monitoring.ts'
 import { network } from './part/network.ts'
 import { networkAddress } from './part/network-address.ts'
 import { networkLinks } from './part/network-links.ts'
@@ -77,6 +78,7 @@ const nodeParts = PartList.of<Beginning>()
   .with(network)
   .with(announcing)
   .with(loopDelay)
+  .with(monitoring)
   .with(runtime)
   .with(news)
 

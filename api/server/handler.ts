@@ -17,6 +17,7 @@ import type { AwaitedHeads } from './front/early-heads.ts'
 import { type HealthCheck, healthEndpoints, healthResponse } from './health.ts'
 import type { InFlight } from './in-flight.ts'
 import type { Metrics } from './metrics.ts'
+import { healthFiguresResponse } from './monitoring/health-figures.ts'
 import { Call } from './request/call.ts'
 import { type RequestInfo, readRequest } from './request/request-info.ts'
 import { checkRoute, noMethod, noRoute } from './request/route.ts'
@@ -192,6 +193,7 @@ export class Handler {
     if (more.length === 0 && first === 'metrics') {
       return textResponse(serving.metrics.text(), 200, 'text/plain; version=0.0.4; charset=utf-8')
     }
+    if (first === 'metrics' && more.join('/') === 'slis') return healthFiguresResponse(serving.healthChecks)
     if (first === 'debug' && more[0] === 'api_priority_and_fairness' && more.length === 2) {
       const page = serving.fairness.page(more[1]!, Boolean(call.query.get('includeRequestDetails')))
       return page === undefined ? notFoundPath() : textResponse(page)

@@ -25,6 +25,7 @@ import { Handler, type HandlerOptions } from './handler.ts'
 import type { HealthCheck } from './health.ts'
 import { InFlight } from './in-flight.ts'
 import { type Figure, Metrics } from './metrics.ts'
+import { ApiMonitoring } from './monitoring/monitoring.ts'
 import type { PodStreams } from './pod/pod-streams.ts'
 import type { Via } from './request/via.ts'
 import { serveResourceMetrics } from './resource-metrics/resource-metrics.ts'
@@ -67,6 +68,7 @@ export interface ApiServer {
   /** In the order of `listen`: useful when a port was 0. */
   ports: number[]
   metrics: Metrics
+  monitoring: ApiMonitoring
   /** What is not as it should be though it serves, one sentence each. */
   remarks(): string[]
   /** One request without a socket, as this caller (of a client certificate; undefined: none). */
@@ -87,6 +89,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   const makeServer: ConstructorParameters<typeof Backends>[2] = (path, certificate, via, address) =>
     serveUnix(apps[via], handler, holds, path, { certificate, via, address })
   const backends = new Backends(options.socketDirectory, maxBackends, makeServer)
+  const monitoring = new ApiMonitoring(handler.serving, options)
   const fronts: TlsFront[] = []
   const leaveWebhooks = reachWebhooks(options.api.registry, options.podStreams)
   const stop = async () => {
@@ -100,7 +103,10 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
       const { serving, clientAuthorities, clock, log, maxConnections = 16_384 } = options
       const upgrade: TlsFrontOptions['upgrade'] = (head, certificate, transport, address) =>
         upgradeConnection(handler, head, userAt(certificate, clock.nowMs()), transport, address)
-      const backendFor: TlsFrontOptions['backendFor'] = (...caller) => backends.acquire(...caller)
+      const backendFor: TlsFrontOptions['backendFor'] = (...caller) => {
+        monitoring.connected(caller[0])
+        return backends.acquire(...caller)
+      }
       const isOfOthers: TlsFrontOptions['isOfOthers'] = (info) => aggregation.apis.find(info) !== undefined
       const handing = { backendFor, upgrade, isOfOthers, holds, awaitedHeads }
       fronts.push(listenOn({ host, port, serving, clientAuthorities, ...handing, maxConnections, log }))
@@ -115,9 +121,10 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   const handle: ApiServer['handle'] = (request, user) => handler.handle(request, user)
   const serve: ApiServer['serve'] = (serving) => {
     for (const front of fronts) front.serve(serving)
+    monitoring.serve(serving)
   }
   const remarks = () => (audit?.problem === undefined ? [] : [audit.problem])
-  return { ports: fronts.map((front) => front.port), metrics, remarks, handle, serve, stop }
+  return { ports: fronts.map((front) => front.port), metrics, monitoring, remarks, handle, serve, stop }
 }
 
 function listenOn(options: TlsFrontOptions): TlsFront {

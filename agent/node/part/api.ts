@@ -72,6 +72,7 @@ export const api = part({
       await server.stop()
     }
     const certifyApi = (hosts: string[]) => renewal.cover(hosts)
-    return { gives: { certifyApi }, stop, status: () => ({ remarks: server.remarks() }) }
+    const gives = { certifyApi, apiMonitoring: server.monitoring }
+    return { gives, stop, status: () => ({ remarks: server.remarks() }) }
   },
 })

@@ -1,7 +1,9 @@
 import { X509Certificate } from 'node:crypto'
+import type { LocalApi } from '../../../api/local/local-api.ts'
 import { type Figure, figureText } from '../../../api/resource/figure.ts'
 import type { ApiMonitoring } from '../../../api/server/monitoring/monitoring.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import type { AdminHandlers } from '../../admin/admin-socket.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import { queueFigures } from '../../control/loop/queue-figures.ts'
 import { schedulerFigures } from '../../control/scheduler/figures.ts'
@@ -18,6 +20,7 @@ import { release } from '../release.ts'
 interface Needs extends PartSources {
   keyring: Keyring
   mesh: Mesh
+  localApi: LocalApi
   podStreams: NodePodStreams
   apiMonitoring: ApiMonitoring
   ownPorts: OwnPorts
@@ -38,16 +41,28 @@ export const monitoring = part({
     const figures = () => [...nodeFigures(node), ...clientFigures('apiserver'), ...processFigures()]
     if (ownPorts.kubelet === undefined) {
       log.warn("another program has the kubelet's port 10250: this node's metrics are served through the API alone")
-      return { figures }
+      return { figures, admin: adminOf(node) }
     }
     const port = apiMonitoring.openKubeletPort({
       host: addresses.node,
       port: ownPorts.kubelet,
       nodeName: place.nodeName,
     })
-    return { figures, stop: () => port.stop() }
+    return { figures, admin: adminOf(node), stop: () => port.stop() }
   },
 })
+
+/** What `skein monitoring` has to know of the cluster. */
+function adminOf({ place, localApi }: Needs): AdminHandlers {
+  return {
+    async monitoring(request) {
+      const { namespace } = request as { namespace: string }
+      const { operatedPrometheus } = await import('../../monitoring/installed.ts')
+      const operated = await operatedPrometheus(localApi.client('system:apiserver'), namespace)
+      return { cluster: place.clusterName, operated }
+    },
+  }
+}
 
 /** What the alerts go by that no other part tells. */
 function nodeFigures({ directory, keyring, apiMonitoring, mesh: { links, consensus } }: Needs): Figure[] {

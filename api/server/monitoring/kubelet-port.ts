@@ -62,6 +62,10 @@ export class KubeletPort {
     })
   }
 
+  get port(): number {
+    return this.#front.port
+  }
+
   serve(serving: ServingCertificate): void {
     this.#front.serve(serving)
   }

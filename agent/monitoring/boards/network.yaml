@@ -1,0 +1,50 @@
+title: Skein / Network
+variables:
+  instance: skein_raft_has_leader
+figures:
+  - title: Links that stand
+    unit: none
+    query: sum(skein_link_connected{instance=~"$instance"})
+  - title: Links that are down
+    unit: none
+    query: sum(1 - skein_link_connected{instance=~"$instance"})
+  - title: Links that are relayed
+    unit: none
+    query: sum(skein_link_connected{instance=~"$instance", way="relayed"}) or vector(0)
+graphs:
+  - title: Round trip of links
+    unit: s
+    query: skein_link_round_trip_seconds{instance=~"$instance"}
+    legend: "{{instance}} to {{node}}"
+  - title: Sent over links
+    unit: Bps
+    query: rate(skein_link_sent_bytes_total{instance=~"$instance"}[$__rate_interval])
+    legend: "{{instance}} to {{node}}"
+  - title: Changes of way
+    unit: none
+    query: increase(skein_link_way_changes_total{instance=~"$instance"}[$__rate_interval])
+    legend: "{{instance}} to {{node}}"
+  - title: Ways of pods' packets
+    unit: none
+    query: sum by (way) (skein_network_way{instance=~"$instance"})
+    legend: "{{way}}"
+  - title: Round trip of pods' packets
+    unit: s
+    query: skein_network_round_trip_seconds{instance=~"$instance"}
+    legend: "{{instance}} to {{node}}"
+  - title: Loss of pods' packets
+    unit: percentunit
+    query: skein_network_loss_ratio{instance=~"$instance"}
+    legend: "{{instance}} to {{node}}"
+  - title: DNS queries
+    unit: reqps
+    query: sum by (instance) (rate(skein_dns_queries_total{instance=~"$instance"}[$__rate_interval]))
+    legend: "{{instance}}"
+  - title: DNS answers
+    unit: reqps
+    query: sum by (rcode) (rate(skein_dns_answers_total{instance=~"$instance"}[$__rate_interval]))
+    legend: "{{rcode}}"
+  - title: Changes of service rules
+    unit: ops
+    query: sum by (result) (rate(skein_service_rules_total{instance=~"$instance"}[$__rate_interval]))
+    legend: "{{result}}"

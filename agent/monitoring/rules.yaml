@@ -1,0 +1,111 @@
+# Prometheus' rules for a Skein cluster. `instance` is who tells, and `node` of a link is its other end.
+groups:
+  - name: skein.alerts
+    rules:
+      - alert: SkeinDiskSlow
+        expr: rate(skein_log_fsync_seconds_sum[5m]) / rate(skein_log_fsync_seconds_count[5m]) > 0.010
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A disk takes more than 10 ms to make a write durable.
+          description: >-
+            An fsync on {{ $labels.instance }} takes {{ $value | humanizeDuration }} on average, and writes wait for the
+            voters' disks. Look for what else writes there, or give the data directory a faster disk.
+      - alert: SkeinDiskFilling
+        expr: skein_disk_used_bytes / (skein_disk_used_bytes + skein_disk_available_bytes) > 0.70
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The disk of a node is more than 70 % full.
+          description: >-
+            The disk of the data directory on {{ $labels.instance }} is {{ $value | humanizePercentage }} full. Make room
+            before pods are evicted for it.
+      - alert: SkeinVotersMissing
+        expr: min by (cluster) (skein_raft_voters - skein_raft_voters_answering) > 0
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: Not all voters answer.
+          description: >-
+            {{ $value }} of the voters do not answer, and nothing can be written without a majority. skein status
+            names them.
+      - alert: SkeinNoLeader
+        expr: skein_raft_has_leader == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: A node knows no leader.
+          description: >-
+            {{ $labels.instance }} reaches no majority of the voters. Its pods go on, and nothing can be changed there.
+            Run skein status on it.
+      - alert: SkeinNodeUnreachable
+        expr: max by (cluster, node) (skein_link_connected) == 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: No other node reaches a node.
+          description: "{{ $labels.node }} has fallen silent. Look at its power, its line and its agent."
+      - alert: SkeinLinkRelayed
+        expr: skein_link_connected{way="relayed"} == 1
+        for: 30m
+        labels: { severity: info }
+        annotations:
+          summary: Two nodes reach each other only through a third.
+          description: >-
+            The link from {{ $labels.instance }} to {{ $labels.node }} is relayed: it is slower, and ends with the relay.
+            Let UDP out of both sites, or forward the mesh's port to one of them.
+      - alert: SkeinClockSkew
+        expr: abs(skein_clock_skew_seconds) > 2
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The clock of a machine is wrong.
+          description: >-
+            The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} off cluster time, and its pods go by
+            it. Look at its time service.
+      - alert: SkeinCertificateExpiring
+        expr: skein_certificate_expiration_timestamp_seconds - time() < 14 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A certificate ends within 14 days.
+          description: >-
+            The certificate {{ $labels.certificate }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.
+            Look in the node's log for why it was not renewed.
+      - alert: SkeinSnapshotTooOld
+        # Where there never was one, the time counts from the start of the agent that has run longest.
+        expr: >-
+          time() - (max by (cluster) (skein_snapshot_newest_timestamp_seconds)
+          or min by (cluster) (process_start_time_seconds{job="apiserver"} + 3600))
+          > 2 * max by (cluster) (skein_snapshot_interval_seconds)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Two snapshots in a row were not taken.
+          description: No snapshot was taken for {{ $value | humanizeDuration }}. skein status says why.
+      - alert: SkeinNotScraped
+        expr: absent(skein_raft_has_leader)
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: Prometheus gets no figures of Skein.
+          description: No other alert of Skein can fire. Look at the targets of the job apiserver.
+  # A few series a node and a namespace: what is worth keeping for years.
+  - name: skein.kept
+    rules:
+      - record: skein:node_cpu_cores:rate5m
+        expr: sum by (cluster, node) (rate(container_cpu_usage_seconds_total{metrics_path="/metrics/cadvisor", id="/"}[5m]))
+      - record: skein:node_memory_bytes:sum
+        expr: sum by (cluster, node) (container_memory_working_set_bytes{metrics_path="/metrics/cadvisor", id="/"})
+      - record: skein:namespace_cpu_cores:rate5m
+        expr: sum by (cluster, namespace) (rate(container_cpu_usage_seconds_total{metrics_path="/metrics/cadvisor", container!=""}[5m]))
+      - record: skein:namespace_memory_bytes:sum
+        expr: sum by (cluster, namespace) (container_memory_working_set_bytes{metrics_path="/metrics/cadvisor", container!=""})
+      - record: skein:disk_used:ratio
+        expr: skein_disk_used_bytes / (skein_disk_used_bytes + skein_disk_available_bytes)
+      - record: skein:fsync_seconds:mean5m
+        expr: rate(skein_log_fsync_seconds_sum[5m]) / rate(skein_log_fsync_seconds_count[5m])
+      - record: skein:api_requests:rate5m
+        expr: sum by (cluster, code) (rate(apiserver_request_total[5m]))
+      - record: skein:node_reachable:max
+        expr: max by (cluster, node) (skein_link_connected)

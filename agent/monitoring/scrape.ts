@@ -1,0 +1,86 @@
+/** How Prometheus finds and reads the nodes. Pure. */
+
+/** The pages of each node, by the jobs that the rules and boards of kube-prometheus select. */
+export const scrapedPages = [
+  { job: 'apiserver', path: '/metrics/apiserver' },
+  { job: 'kubelet', path: '/metrics' },
+  { job: 'kubelet', path: '/metrics/cadvisor' },
+  { job: 'kubelet', path: '/metrics/probes' },
+  { job: 'kube-scheduler', path: '/metrics/scheduler' },
+  { job: 'kube-controller-manager', path: '/metrics/controller-manager' },
+  { job: 'kube-proxy', path: '/metrics/proxy' },
+] as const
+
+export type ScrapedPage = (typeof scrapedPages)[number]
+
+/** Where a pod finds the token of its account, and the cluster's authority. */
+export const podCredentials = '/var/run/secrets/kubernetes.io/serviceaccount'
+export const rulesFile = 'skein-rules.yaml'
+export const scrapeInterval = '30s'
+
+export interface ScrapeOptions {
+  cluster: string
+  /** Of an API, for a Prometheus outside of the cluster: it reaches all nodes through that. */
+  server?: URL
+  /** The folder with `token` and `ca.crt`. */
+  credentials: string
+  remoteWrite?: URL
+}
+
+export interface Relabeling {
+  source_labels?: string[]
+  regex?: string
+  target_label: string
+  replacement?: string
+}
+
+/** @param nodeLabel where the discovery has the node's name */
+export function targetLabels({ job, path }: ScrapedPage, nodeLabel: string): Relabeling[] {
+  const named = (label: string) => ({ source_labels: [nodeLabel], target_label: label })
+  const ofKubelet = [named('node'), { target_label: 'metrics_path', replacement: path }]
+  return [{ target_label: 'job', replacement: job }, named('instance'), ...(job === 'kubelet' ? ofKubelet : [])]
+}
+
+/** Skein counts requests by the verbs of RBAC, where the rules that people have ask for the methods of HTTP. */
+export function sampleLabels({ job }: ScrapedPage): Relabeling[] {
+  if (job !== 'apiserver') return []
+  return Object.entries({ CREATE: 'POST', UPDATE: 'PUT', DELETECOLLECTION: 'DELETE' }).map(([verb, method]) => ({
+    source_labels: ['__name__', 'verb'],
+    regex: `apiserver_request_.+;${verb}`,
+    target_label: 'verb',
+    replacement: method,
+  }))
+}
+
+/** A whole `prometheus.yml`. */
+export function prometheusConfiguration(options: ScrapeOptions) {
+  const { cluster, remoteWrite } = options
+  const keptLong = { source_labels: ['__name__'], regex: 'skein:.+|ALERTS|up', action: 'keep' }
+  return {
+    global: { scrape_interval: scrapeInterval, evaluation_interval: scrapeInterval, external_labels: { cluster } },
+    rule_files: [rulesFile],
+    scrape_configs: scrapedPages.map((page) => scrapeConfiguration(page, options)),
+    ...(remoteWrite && { remote_write: [{ url: remoteWrite.href, write_relabel_configs: [keptLong] }] }),
+  }
+}
+
+function scrapeConfiguration(page: ScrapedPage, { server, credentials }: ScrapeOptions) {
+  const nodeLabel = '__meta_kubernetes_node_name'
+  const access = {
+    authorization: { credentials_file: `${credentials}/token` },
+    // Every node's certificate has this name, by whichever address it is reached.
+    tls_config: { ca_file: `${credentials}/ca.crt`, server_name: 'kubernetes' },
+  }
+  const throughApi = server && [
+    { target_label: '__address__', replacement: `${server.hostname}:${server.port || 443}` },
+    { source_labels: [nodeLabel], target_label: '__metrics_path__', replacement: `/api/v1/nodes/$1/proxy${page.path}` },
+  ]
+  const samples = sampleLabels(page)
+  return {
+    job_name: `skein-${page.path.split('/')[2] ?? page.job}`,
+    ...{ scheme: 'https', metrics_path: page.path, ...access },
+    kubernetes_sd_configs: [{ role: 'node', ...(server && { api_server: server.origin, ...access }) }],
+    relabel_configs: [...targetLabels(page, nodeLabel), ...(throughApi ?? [])],
+    ...(samples.length > 0 && { metric_relabel_configs: samples }),
+  }
+}
