@@ -59,6 +59,19 @@ test('since is a time, whatever zone the runtime writes in, also where that chan
   expect(await since('03:30:00')).toBe('4\n')
 })
 
+test('rotated files are read too: all of them, a tail, since a time, and in the middle of a rotation', async () => {
+  writeFileSync(`${file}.20260101-000002`, line(1, 'a') + line(2, 'b'))
+  writeFileSync(`${file}.20260101-000004`, line(3, 'c') + line(4, 'd'))
+  expect(await read()).toBe('a\nb\nc\nd\n')
+  writeFileSync(file, '')
+  expect(await read({ tailLines: 1 })).toBe('d\n')
+  writeFileSync(file, line(5, 'e'))
+  const tails = await Promise.all([0, 1, 2, 3, 4, 5, 6].map((tailLines) => read({ tailLines })))
+  expect(tails.join().replaceAll('\n', '')).toBe(',e,de,cde,bcde,abcde,abcde')
+  expect(await read({ sinceMs: Date.parse(time(2)), limitBytes: 6 })).toBe('b\nc\nd\n')
+  expect(await read({ follow: true, isRunning: async () => false })).toBe('a\nb\nc\nd\ne\n')
+})
+
 test('follows over rotation, and ends after the container', async () => {
   writeFileSync(file, line(1, 'one'))
   let running = true

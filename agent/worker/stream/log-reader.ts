@@ -13,9 +13,11 @@ export interface LogReading extends LineFormat {
 
 const chunkBytes = 64 << 10
 const pollMs = 100
+/** File systems tell the time of a change no finer than this. */
+const fileTimeMs = 2000
 const newline = 0x0a
 
-/** A log file as a stream. Reads only as fast as it is consumed; ends by itself unless it follows a running container. */
+/** A log as a stream. Reads only as fast as it is consumed; ends by itself unless it follows a running container. */
 export function readLog(reading: LogReading): ReadableStream<Uint8Array> {
   const cancelled = new AbortController()
   const lines = readLines(reading, cancelled.signal)
@@ -55,13 +57,17 @@ async function* readLines(reading: LogReading, cancelled: AbortSignal): AsyncGen
   }
 }
 
-/** Whole lines, several at a time. Follows the file over rotations, also several of them. */
+/** Whole lines, several at a time: of the rotated files, then of the present one, which is followed over rotations. */
 async function* readBatches(reading: LogReading, cancelled: AbortSignal): AsyncGenerator<Buffer> {
-  let handle = await open(reading.file, 'r')
+  const files = await openAll(reading)
+  let handle = files.at(-1)!
   // Seen to be rotated at the last read: what the runtime wrote while it changed files is still to be read.
   let isRotated = false
   try {
-    let position = await startOf(handle, reading.tailLines)
+    const start = await startOf(files, reading.tailLines)
+    let { position } = start
+    for (const skipped of files.splice(0, start.index)) await skipped.close()
+    handle = files.shift()!
     let rest: Buffer = Buffer.alloc(0)
     while (!cancelled.aborted) {
       const running = !reading.follow || (await reading.isRunning())
@@ -75,12 +81,14 @@ async function* readBatches(reading: LogReading, cancelled: AbortSignal): AsyncG
         if (end > 0) yield bytes.subarray(0, end)
         continue
       }
-      if (!reading.follow) return
-      if (isRotated) {
-        const next = await openNext(handle, reading.file)
+      if (!reading.follow && files.length === 0) return
+      if (isRotated || files.length > 0) {
+        const next = files.shift() ?? (await openNext(handle, reading.file))
         await handle.close()
         handle = next
         position = 0
+        // What a crash has left of a line is not the beginning of the next file's first.
+        rest = Buffer.alloc(0)
         isRotated = false
         continue
       }
@@ -90,8 +98,29 @@ async function* readBatches(reading: LogReading, cancelled: AbortSignal): AsyncG
       await Bun.sleep(pollMs)
     }
   } finally {
-    await handle.close()
+    for (const file of new Set([handle, ...files])) await file.close()
   }
+}
+
+/** The files of a log as they are now, the oldest first: what is rotated away while a slow reader reads stays its own. */
+async function openAll({ file, sinceMs = 0 }: LogReading): Promise<FileHandle[]> {
+  const present = await open(file, 'r').catch(async (error) => {
+    // Renamed a moment ago, and not begun anew yet.
+    const last = (await rotatedFiles(file)).at(-1)
+    if (last === undefined) throw error
+    return await open(last, 'r')
+  })
+  const older: FileHandle[] = []
+  const { ino } = await present.stat()
+  // What cannot be listed, looked at or opened was removed meanwhile.
+  for (const name of await rotatedFiles(file).catch(() => [])) {
+    const seen = await stat(name).catch(() => undefined)
+    if (seen?.ino === ino) break
+    const isWanted = seen !== undefined && seen.mtimeMs + fileTimeMs >= sinceMs
+    const handle = isWanted && (await open(name, 'r').catch(() => undefined))
+    if (handle) older.push(handle)
+  }
+  return [...older, present]
 }
 
 /** Whether another file has taken the place of the opened one. */
@@ -116,22 +145,25 @@ async function openNext(handle: FileHandle, file: string): Promise<FileHandle> {
   }
 }
 
-/** Where the last `lines` lines begin. */
-async function startOf(handle: FileHandle, lines: number | undefined): Promise<number> {
-  if (lines === undefined) return 0
-  const { size } = await handle.stat()
-  if (lines === 0) return size
+/** In which of the files, and where in it, the last `lines` lines begin. */
+async function startOf(files: readonly FileHandle[], lines: number | undefined) {
+  if (lines === undefined) return { index: 0, position: 0 }
   const block = Buffer.alloc(chunkBytes)
   let found = 0
-  for (let end = size; end > 0; ) {
-    const from = Math.max(0, end - chunkBytes)
-    const { bytesRead } = await handle.read(block, 0, end - from, from)
-    for (let i = bytesRead - 1; i >= 0; i--) {
-      // The newline at the very end closes the last line and begins none.
-      if (block[i] !== newline || from + i === size - 1) continue
-      if (++found === lines) return from + i + 1
+  for (const [index, handle] of [...files.entries()].reverse()) {
+    const { size } = await handle.stat()
+    if (found === lines) return { index, position: size }
+    for (let end = size; end > 0; end -= chunkBytes) {
+      const from = Math.max(0, end - chunkBytes)
+      const { bytesRead } = await handle.read(block, 0, end - from, from)
+      for (let i = bytesRead - 1; i >= 0; i--) {
+        // The newline at the very end closes the last line and begins none.
+        if (block[i] !== newline || from + i === size - 1) continue
+        if (++found === lines) return { index, position: from + i + 1 }
+      }
     }
-    end = from
+    // The first line of a file has no newline before it.
+    if (size > 0) found++
   }
-  return 0
+  return { index: 0, position: 0 }
 }

@@ -107,7 +107,7 @@ interface Status {
 }
 
 /** What went wrong, for protocols that tell nothing else. */
-function failureOf({ status, message }: Status): string | undefined {
+export function failureOf({ status, message }: Status): string | undefined {
   return status === 'Success' ? undefined : message
 }
 

@@ -1,12 +1,19 @@
 import type { ApiError } from '../../object/api-error.ts'
 import { statusOf } from '../../object/status.ts'
 import type { AttachOptions, ExecSession } from '../pod/pod-streams.ts'
-import { exitStatus, failureStatus, followSizes } from './channel-session.ts'
+import { exitStatus, failureOf, failureStatus, followSizes } from './channel-session.ts'
 import { copyIn, copyOut } from './copy.ts'
 import { SpdyConnection, type SpdyStream, type SpdyTransport } from './spdy/connection.ts'
 
-/** Of exec and attach over SPDY; v4 is the first to carry exit codes. */
-export const remoteCommandProtocol = 'v4.channel.k8s.io'
+/** Of exec and attach over SPDY, the newest first: v3 brought the size of terminals, v4 exit codes. */
+export const remoteCommandProtocols = [
+  { name: 'v4.channel.k8s.io', hasResize: true, hasStatus: true },
+  { name: 'v3.channel.k8s.io', hasResize: true, hasStatus: false },
+  { name: 'v2.channel.k8s.io', hasResize: false, hasStatus: false },
+  { name: 'channel.k8s.io', hasResize: false, hasStatus: false },
+]
+
+type Protocol = (typeof remoteCommandProtocols)[number]
 
 const streamsTimeoutMs = 30_000
 
@@ -16,17 +23,19 @@ const streamsTimeoutMs = 30_000
  */
 export class SpdyExec {
   readonly connection: SpdyConnection
+  #protocol: Protocol
   #expected: Set<string>
   #streams = new Map<string, SpdyStream>()
   #start: () => Promise<ExecSession>
   #session: ExecSession | undefined
   #timer: ReturnType<typeof setTimeout>
 
-  constructor(transport: SpdyTransport, options: AttachOptions, start: () => Promise<ExecSession>) {
+  constructor(transport: SpdyTransport, protocol: Protocol, options: AttachOptions, start: () => Promise<ExecSession>) {
+    this.#protocol = protocol
     this.#start = start
     this.#expected = new Set(['error'])
     for (const name of ['stdin', 'stdout', 'stderr'] as const) if (options[name]) this.#expected.add(name)
-    if (options.tty) this.#expected.add('resize')
+    if (options.tty && protocol.hasResize) this.#expected.add('resize')
     this.connection = new SpdyConnection(transport, (stream) => this.#accept(stream))
     this.#timer = setTimeout(() => this.close(), streamsTimeoutMs)
   }
@@ -59,7 +68,8 @@ export class SpdyExec {
       const text = reason instanceof Error ? reason.message : String(reason)
       status = isApiError(reason) ? statusOf(reason) : failureStatus(text)
     }
-    await error.write(Buffer.from(JSON.stringify(status)))
+    const said = this.#protocol.hasStatus ? JSON.stringify(status) : failureOf(status)
+    if (said !== undefined) await error.write(Buffer.from(said))
     for (const stream of this.#streams.values()) stream.end()
   }
 

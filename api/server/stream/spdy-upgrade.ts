@@ -3,7 +3,7 @@ import type { Call } from '../request/call.ts'
 import type { Serving } from '../request/serving.ts'
 import { PortForward } from './port-forward.ts'
 import type { SpdyTransport } from './spdy/connection.ts'
-import { remoteCommandProtocol, SpdyExec } from './spdy-exec.ts'
+import { remoteCommandProtocols, SpdyExec } from './spdy-exec.ts'
 import { execOptions, streamTarget } from './target.ts'
 import type { UpgradedConnection } from './upgraded-connection.ts'
 
@@ -30,8 +30,10 @@ async function prepare(serving: Serving, call: Call) {
       new PortForward(transport, (port) => serving.podStreams.portForward(ref, port))
     return { protocol: portForwardStreams, open }
   }
-  if (!offered.includes(remoteCommandProtocol)) {
-    throw badRequest(`none of the stream protocols is supported (${offered.join(', ')}): use ${remoteCommandProtocol}`)
+  const protocol = remoteCommandProtocols.find(({ name }) => offered.includes(name))
+  if (protocol === undefined) {
+    const newest = remoteCommandProtocols[0]!.name
+    throw badRequest(`none of the stream protocols is supported (${offered.join(', ')}): use ${newest}`)
   }
   const options = execOptions(query, pod)
   const command = query.getAll('command')
@@ -42,7 +44,7 @@ async function prepare(serving: Serving, call: Call) {
   const start = () =>
     isExec ? serving.podStreams.exec(ref, { ...options, command }) : serving.podStreams.attach(ref, options)
   return {
-    protocol: remoteCommandProtocol,
-    open: (transport: SpdyTransport) => new SpdyExec(transport, options, start),
+    protocol: protocol.name,
+    open: (transport: SpdyTransport) => new SpdyExec(transport, protocol, options, start),
   }
 }
