@@ -92,19 +92,31 @@ test('the next node takes the place of one that is away, from a copy that is who
   expect(await messageOf(keepers[1]!.check())).toContain('cut short')
   expect(keepers[1]!.status.remarks).toEqual([expect.stringContaining('a trial restore has failed')])
   await after(23, keepers.slice(1))
-  expect(await listed()).toEqual(['02T01:00 s2,s3,s4'])
+  await after(0.25, keepers.slice(1))
+  expect(await listed()).toEqual(['02T01:15 s2,s3,s4'])
   expect(keepers[1]!.status.remarks).toEqual([])
   network.heal('s1')
   await after(24)
-  expect(await listed()).toEqual(['03T01:00 s1,s2,s3'])
+  expect(await listed()).toEqual(['03T01:15 s1,s2,s3'])
 }, 120_000)
 
 test('where the first does not take one, that is remarked on, and the second does', async () => {
-  const { after, listed, last } = clusterOf(2)
-  await after(3, [last])
+  const { after, listed, last, keepers } = clusterOf(4)
+  for (const hours of [2, 1]) await after(hours, [last])
   expect(last.status.remarks).toEqual([expect.stringContaining('no snapshot was taken yet')])
-  await after(0.25, [last])
-  expect(await listed()).toEqual(['01T03:15 s1,s2'])
+  for (const hours of [0, 0.25]) await after(hours, keepers.slice(1))
+  expect(await listed()).toEqual(['01T03:15 s1,s2,s3'])
+}, 120_000)
+
+test('a node that starts before its links are up takes none of its own', async () => {
+  const { after, listed, last, network } = clusterOf(4)
+  await after(1)
+  network.cut('s4')
+  await after(5, [last])
+  expect(last.status.remarks).toEqual([])
+  network.heal('s4')
+  await after(0.25)
+  expect(await listed()).toEqual(['01T01:00 s1,s2,s3'])
 }, 120_000)
 
 test('a destination gets them when it is there, loses only what is ours and old, and gives the cluster back', async () => {

@@ -34,6 +34,8 @@ export class Keeper {
   readonly #problems = new Map<keyof typeof failures, string>()
   /** When this node first saw that a snapshot is due: after a power cut all find it long overdue, and still take turns. */
   #seenDue: { dueMs: number; atMs: number } | undefined
+  /** Short at first, while links come up. */
+  #restMs = 15_000
   #turn: Promise<unknown> = Promise.resolve()
 
   constructor(options: KeeperOptions) {
@@ -43,11 +45,17 @@ export class Keeper {
 
   /** Does what is due; gives the pause until the next round. */
   async round(): Promise<number> {
-    this.#problems.delete('take')
-    if (this.#untilOwnTurnMs(await this.#look()) <= 0) await this.#noting('take', () => this.take())
+    const isOwnTurn = async () => this.#untilOwnTurnMs(await this.#look()) <= 0
+    await this.#noting('take', async () => {
+      if (!(await isOwnTurn())) return
+      // Who has just got its majority back has not seen what the others took meanwhile.
+      await this.#options.store.barrier()
+      if (await isOwnTurn()) await this.take()
+    })
     const situation = await this.tend()
     const untilMs = this.#untilOwnTurnMs(situation)
-    const pauseMs = this.status.remarks?.length ? retryMs : hourMs
+    this.#restMs = Math.min(4 * this.#restMs, hourMs)
+    const pauseMs = Math.min(this.#restMs, this.status.remarks?.length ? retryMs : hourMs)
     return Math.min(pauseMs, untilMs > 0 ? untilMs : (situation.schedule.everyMs ?? pauseMs))
   }
 
@@ -113,12 +121,16 @@ export class Keeper {
         ? this.stock.holdings(afresh)
         : // One that does not answer keeps none: the next takes its place.
           holdingsQuestion.ask(peers.tunnels, key, { afresh }).catch(() => [])
-    const all = (await Promise.all(linkedMembers(peers).map(({ key }) => ask(key)))).flat()
+    const linked = linkedMembers(peers)
+    const rank = linked.findIndex(({ key }) => key === peers.links.self)
+    const elders = peers.members().filter(({ number }) => number < (linked[rank]?.number ?? 0))
+    const all = (await Promise.all(linked.map(({ key }) => ask(key)))).flat()
     const foundedMs = Math.min(...peers.members().map(({ joinedMs }) => joinedMs))
-    // One that was founded by a clock that was ahead does not wait for that day.
     return {
       all,
       schedule: this.#schedule(),
+      lacksElder: elders.length > rank,
+      // One that was founded by a clock that was ahead does not wait for that day.
       foundedMs: foundedMs > clock.nowMs() + hourMs ? 0 : foundedMs,
       nowMs: clock.nowMs(),
     }
@@ -134,11 +146,17 @@ export class Keeper {
     }
   }
 
-  #untilOwnTurnMs(situation: Situation): number {
+  /** Since this node first saw that a snapshot is due; negative before it is. */
+  #overdueMs(situation: Situation): number {
     const due = dueMs(situation)
-    if (due > situation.nowMs) return due - situation.nowMs
-    if (this.#seenDue?.dueMs !== due) this.#seenDue = { dueMs: due, atMs: situation.nowMs }
-    return this.#seenDue.atMs + deferenceMs(situation, this.#ownOf(situation)) - situation.nowMs
+    if (due > situation.nowMs) this.#seenDue = undefined
+    else if (this.#seenDue?.dueMs !== due) this.#seenDue = { dueMs: due, atMs: situation.nowMs }
+    return situation.nowMs - (this.#seenDue?.atMs ?? due)
+  }
+
+  #untilOwnTurnMs(situation: Situation): number {
+    const overdueMs = this.#overdueMs(situation)
+    return (overdueMs < 0 ? 0 : deferenceMs(situation, this.#ownOf(situation))) - overdueMs
   }
 
   /** Each from the first holder whose copy is whole. One that nobody gives does not keep the others from coming. */
@@ -166,7 +184,7 @@ export class Keeper {
     const situation = await this.#look()
     const unreached = this.#ownOf(situation).destinations.filter(({ problem }) => problem !== undefined)
     const remarks = [
-      ...remarksOn(situation),
+      ...remarksOn(situation, this.#overdueMs(situation)),
       ...[...this.#problems].map(([what, why]) => `${failures[what]}: ${why}`),
       ...unreached.map(({ address, problem }) => `this node's snapshots do not get to ${address}: ${problem}`),
     ]

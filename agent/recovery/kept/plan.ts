@@ -11,6 +11,8 @@ export const hourMs = 3600_000
 export interface Situation {
   /** Of the nodes that answer, this one among them, by their numbers. */
   all: readonly Holdings[]
+  /** A member with a lower number than this node's has no link with it. */
+  lacksElder: boolean
   schedule: Schedule
   /** When the oldest member joined. */
   foundedMs: number
@@ -45,10 +47,15 @@ export function dueMs(situation: Situation): number {
   return situation.foundedMs + (isAwaited ? 0 : Math.min(everyMs, hourMs))
 }
 
-/** How long a node lets those before it try, once a snapshot is due. */
-export function deferenceMs({ all, schedule }: Situation, self: Holdings): number {
+/**
+ * How long a node lets those before it try, once a snapshot is due. Also those that it does not see: after a power cut each node is
+ * alone for a moment, and a snapshot by each would push all older ones out.
+ */
+export function deferenceMs({ all, lacksElder, schedule }: Situation, self: Holdings): number {
   const rank = keepers(all).indexOf(self)
-  return rank < 0 ? Number.POSITIVE_INFINITY : rank * Math.min(schedule.everyMs ?? hourMs, hourMs / 6)
+  return rank < 0
+    ? Number.POSITIVE_INFINITY
+    : (rank + Number(lacksElder)) * Math.min(schedule.everyMs ?? hourMs, hourMs / 6)
 }
 
 /** What a node has to fetch from the others. */

@@ -1,7 +1,7 @@
 /** What people are told of a cluster's snapshots. Pure. */
 import type { Holdings } from './holdings.ts'
 import { snapshotsAmong } from './name.ts'
-import { copiesWanted, dueMs, holdersOf, hourMs, type Situation, wanted } from './plan.ts'
+import { copiesWanted, holdersOf, hourMs, type Situation, wanted } from './plan.ts'
 
 /** In `skein status`; times are ISO. */
 export interface SnapshotStatus {
@@ -59,11 +59,11 @@ export function statusOf(situation: Situation): SnapshotStatus {
   }
 }
 
-/** What is wrong with them, once the nodes have had an hour to mend it. */
-export function remarksOn(situation: Situation): string[] {
+/** What is wrong with them, once the nodes have had an hour to mend it. `overdueMs`: for how long this node has seen one due. */
+export function remarksOn(situation: Situation, overdueMs: number): string[] {
   const { all, nowMs } = situation
   const [newest] = wanted(situation)
-  if (nowMs > dueMs(situation) + hourMs) {
+  if (overdueMs >= hourMs) {
     const since = newest === undefined ? 'yet' : `since ${new Date(newest.takenMs).toISOString().slice(0, 10)}`
     return [`no snapshot was taken ${since}: skein snapshot take tries it, and says why not`]
   }

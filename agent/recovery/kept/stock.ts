@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Clock } from '../../../mesh/clock/clock.ts'
+import { within } from '../../../mesh/clock/deadline.ts'
 import { makePrivateDirectory, readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import { Damaged } from '../../../mesh/log/codec/damaged.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
@@ -56,12 +57,13 @@ export class Stock {
     const { folder, place, destinations } = this.#options
     const own = snapshotsAmong(await this.#files(), this.#mark)
     const { bavail, bsize } = await statfs(existsSync(folder) ? folder : dirname(folder))
-    const look = async (address: Address) => ({ ...this.#outside.get(address.text), ...(await this.#visit(address)) })
     return {
       node: place.nodeName,
       own,
       hasRoom: bavail * bsize > reserveBytes + 2 * (own[0]?.sizeBytes ?? 0),
-      destinations: afresh ? await Promise.all(destinations.map(look)) : [...this.#outside.values()],
+      destinations: afresh
+        ? await Promise.all(destinations.map((address) => this.#lookInto(address)))
+        : [...this.#outside.values()],
       // A note that cannot be read costs one more trial.
       checkedMs: await readPrivateFile(this.#checkedFile)
         .then((text) => JSON.parse(text ?? '{}').checkedMs)
@@ -141,6 +143,13 @@ export class Stock {
     }
     // By what has arrived, not by what was sent.
     for (const name of surplus(await destination.list(), this.#mark, keep, nowMs)) await destination.remove(name)
+  }
+
+  /** Somebody waits for it. That it could not be written stays true when it can be read. */
+  async #lookInto(address: Address): Promise<DestinationState> {
+    const late = () => new Error('it has not answered in 35 s')
+    const seen = await within(35_000, this.#visit(address), late).catch(({ message }) => ({ problem: message }))
+    return { ...this.#outside.get(address.text)!, ...seen }
   }
 
   async #visit(address: Address, work?: (destination: Destination) => Promise<void>): Promise<DestinationState> {
