@@ -4,7 +4,7 @@ import 'reflect-metadata'
 import { writeSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import { packedToken } from './cluster/token-source.ts'
-import { runCommandLine } from './command/command-line.ts'
+import { runCommandLine, type Terminal } from './command/command-line.ts'
 
 /** Whole and in order before the process ends; a reader that has gone (`skein help | head -1`) is no failure. */
 function write(fd: number, text: string): void {
@@ -27,11 +27,15 @@ function commandLine(): string[] {
   return words.length === 0 && packedToken(process.execPath) !== undefined ? ['start'] : words
 }
 
-const status = await runCommandLine(commandLine(), {
+// kubectl runs a file of this name as `kubectl skein`.
+const isPlugin = /(^|\/)kubectl-skein$/.test(process.argv0)
+const table = isPlugin ? (await import('./command/history/plugin.ts')).pluginTable : undefined
+
+const terminal: Terminal = {
   out: (text) => write(1, text),
   err: (text) => write(2, text),
   isOutTerminal: isatty(1),
   isErrTerminal: isatty(2),
   env: process.env,
-})
-process.exit(status)
+}
+process.exit(await runCommandLine(commandLine(), terminal, table))

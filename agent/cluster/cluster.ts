@@ -38,7 +38,7 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
   const { clock } = consensus
   const logger = log.child('store')
   const store = await ReplicatedStore.open({
-    ...{ log: operations, viewFile: directory.view, clock, logger },
+    ...{ log: operations, viewFile: directory.view, clock, logger, retention: options.options.retention },
     opening: (opening) => {
       mesh.state.store = opening
     },

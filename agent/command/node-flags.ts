@@ -63,6 +63,8 @@ export function declareStartFlags(command: Command): void {
       '--eviction-soft <threshold...>',
       'the same with the time for which less is borne, such as memory.available<500Mi=90s (default: none)',
     )
+    .option('--history-maxage <days>', 'how long this node keeps changes of the cluster (default: 30)')
+    .option('--history-maxsize <megabytes>', 'of those changes, before the oldest go (default: 2000)')
     .option('--audit-log-maxsize <megabytes>', 'of a file of the audit log, before the next is begun (default: 20)')
     .option('--audit-log-maxbackup <number>', 'older files of the audit log that stay; 0: all (default: 4)')
     .option('--audit-log-maxage <days>', 'how long they stay; 0: while there is room (default: 0)')

@@ -34,17 +34,23 @@ export async function* nodeLines(
   request: object = {},
 ): AsyncGenerator<string> {
   const { root, adminSocket } = dataDirectoryAt(resolve(dataDir))
-  const decoder = new TextDecoder()
-  let rest = ''
   try {
-    for await (const chunk of streamAdmin(adminSocket, name, request)) {
-      const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n')
-      rest = lines.pop()!
-      yield* lines
-    }
+    yield* linesOf(streamAdmin(adminSocket, name, request))
   } catch (error) {
     throw forPeople(error, root)
   }
+}
+
+export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  const decoder = new TextDecoder()
+  let rest = ''
+  for await (const chunk of chunks) {
+    const lines = decoder.decode(chunk, { stream: true }).split('\n')
+    lines[0] = rest + lines[0]
+    rest = lines.pop()!
+    yield* lines
+  }
+  if (rest !== '') yield rest
 }
 
 function forPeople(error: unknown, root: string): unknown {

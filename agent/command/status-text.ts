@@ -1,3 +1,4 @@
+import type { KeptHistory } from '../../mesh/store/retention.ts'
 import { statusRow } from '../recovery/kept/report.ts'
 import type { NamedLink, NodeStatus, QuorumStatus } from '../status/status.ts'
 import type { Upkeep } from '../status/upkeep.ts'
@@ -10,6 +11,7 @@ export function statusText(status: NodeStatus): string {
   const head = `${who} is ${ready ? 'ready' : 'not ready'} (skein ${version}, pid ${pid})`
   const rows = parts.map(({ name, state, message }) => [name, state, message])
   if (quorum !== undefined) rows.push(['quorum', quorum.role, quorumText(quorum)])
+  if (status.history !== undefined) rows.push(['history', 'kept', historyText(status.history)])
   if (upkeep !== undefined) rows.push(['upkeep', upkeep.freeBytes > 0 ? 'ok' : 'full', upkeepText(upkeep)])
   if (status.snapshots !== undefined) rows.push(['snapshots', ...statusRow(status.snapshots)])
   for (const link of links) rows.push([`link ${link.node}`, link.state, linkText(link)])
@@ -19,6 +21,13 @@ export function statusText(status: NodeStatus): string {
     ([name, state, text]) => `  ${name!.padEnd(widths[0]!)}  ${state!.padEnd(widths[1]!)}  ${text}`,
   )
   return [head, ...lines.map((line) => line.trimEnd()), ...remarks.map((remark) => `! ${remark}`)].join('\n')
+}
+
+function historyText({ sinceMs, durable, transient }: KeptHistory): string {
+  const since = sinceMs === null ? '' : ` since ${new Date(sinceMs).toISOString().slice(0, 16)}Z`
+  const limits = `at most ${durable.maxAgeMs / 86_400_000} d or ${bytesText(durable.maxBytes)}`
+  const reports = `${bytesText(transient.bytes)} of passing reports (${transient.maxAgeMs / 60_000} min)`
+  return `${bytesText(durable.bytes)} of changes${since} (${limits}); ${reports}`
 }
 
 function quorumText({ leader, term, voters, learners, heldBack }: QuorumStatus): string {

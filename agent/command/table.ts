@@ -34,7 +34,7 @@ export const commandTable: readonly CommandEntry[] = [
   {
     name: 'diff',
     summary: 'show how the cluster differs between two times',
-    load: () => import('./diff.ts'),
+    load: () => import('./history/diff.ts'),
   },
   {
     name: 'images',
@@ -54,7 +54,7 @@ export const commandTable: readonly CommandEntry[] = [
   {
     name: 'log',
     summary: 'show who changed what in the cluster, newest first',
-    load: () => import('./log.ts'),
+    load: () => import('./history/log.ts'),
   },
   {
     name: 'monitoring',
@@ -97,9 +97,14 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./recover.ts'),
   },
   {
+    name: 'restore',
+    summary: 'bring a namespace or objects back to how they were at a time',
+    load: () => import('./history/restore.ts'),
+  },
+  {
     name: 'show',
     summary: 'show what a change changed, as a diff',
-    load: () => import('./show.ts'),
+    load: () => import('./history/show.ts'),
   },
   {
     name: 'snapshot',
@@ -127,6 +132,11 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./token.ts'),
   },
   {
+    name: 'undo',
+    summary: 'take one change back, and keep all that came after it',
+    load: () => import('./history/undo.ts'),
+  },
+  {
     name: 'uninstall',
     summary: 'remove what a stopped node left on this machine: containers, mounts, network, cgroups',
     load: () => import('./uninstall.ts'),
@@ -135,5 +145,10 @@ export const commandTable: readonly CommandEntry[] = [
     name: 'version',
     summary: 'show version, commit, Bun and target',
     load: () => import('./version.ts'),
+  },
+  {
+    name: 'why',
+    summary: 'tell why an object is as it is, or is gone, back to who caused it',
+    load: () => import('./history/why.ts'),
   },
 ]

@@ -49,8 +49,15 @@ const rollout: Written[] = [
   { by: node, what: 'delete pods shop/web-1', key: pod },
 ]
 
-const ask = (history: Written[], query: Partial<LogQuery> = {}, maxRead?: number) =>
-  logOf(pastOf(history), { before: history.length + 1, limit: 100, ...query }, maxRead)
+async function ask(history: Written[], query: Partial<LogQuery> = {}, maxRead?: number) {
+  const { lines, goOnBefore } = await logOf(
+    pastOf(history),
+    { before: history.length + 1, limit: 100, ...query },
+    maxRead,
+  )
+  const operations = lines.map(({ operation: { revision, author }, loops }) => ({ revision, user: author.user, loops }))
+  return { operations, goOnBefore }
+}
 const shown = ({ operations }: Awaited<ReturnType<typeof ask>>) => operations.map((one) => [one.revision, one.loops])
 
 test('what loops did stands with what caused it; what one did of its own will for itself', async () => {

@@ -1,8 +1,8 @@
-import { parseMessage } from '../../api/object/trailers.ts'
-import type { Past, PastOperation } from '../../mesh/store/past.ts'
+import type { Past } from '../../mesh/store/past.ts'
 import type { Revision } from '../../mesh/store/store.ts'
-import type { KeyRange } from '../../mesh/store/view-rows.ts'
-import { Origins, type PastReader, subjectOf } from './behind.ts'
+import type { KeyRange, OperationPlace } from '../../mesh/store/view-rows.ts'
+import { Origins, type Outline, type PastReader } from './behind.ts'
+import { slicesOf } from './inquiry.ts'
 
 export interface LogQuery {
   /** Only what changed a key in these, itself or through loops. Absent: everything. */
@@ -16,87 +16,74 @@ export interface LogQuery {
   /** Each operation by itself, those of loops too. */
   isAll?: boolean
   limit: number
+  /** What may not be read is left out, and what it led to stands by itself. Default: all may. */
+  mayRead?(operation: Outline): Promise<boolean>
 }
 
-/** What somebody did, and how much of it loops did on that account. */
-export interface LoggedOperation {
-  revision: Revision
-  time: string
-  user: string
-  /** The node that took the request. */
-  node: string
-  message: string
-  /** Operations of loops that it led to, of those asked for. */
+/** What somebody did, and how many operations of loops it led to, of those asked for. */
+interface Line {
+  operation: Outline
   loops: number
 }
 
-export interface LogAnswer {
+interface Log {
   /** Newest first. */
-  operations: LoggedOperation[]
+  lines: Line[]
   /** There may be more before this revision. */
   goOnBefore?: Revision
 }
 
-/** Read at once; the answer is the same, and the processor is left to others in between. */
-const readAtOnce = 32
 /** So much a command may take from the node, and as much again to follow loops back: some seconds of work, and about 10 MB. */
 export const maxReadOperations = 10_000
 
-type LogPast = PastReader & Pick<Past, 'before'>
+export type LogPast = PastReader & Pick<Past, 'before'>
 
-export async function logOf(past: LogPast, query: LogQuery, maxRead = maxReadOperations): Promise<LogAnswer> {
-  const { before, after = 0, ranges, sinceMs = 0, limit, author, isAll = false } = query
-  const isRecent = after > 0
-  const places = isRecent
-    ? await past.before(before, Math.min(maxRead, before - after))
-    : await past.before(before, maxRead, ranges)
+export async function logOf(past: LogPast, query: LogQuery, maxRead = maxReadOperations): Promise<Log> {
+  const { before, after = 0, ranges, sinceMs = 0, limit, author, isAll = false, mayRead = async () => true } = query
   const origins = new Origins(past, maxRead)
   const found = new Map<Revision, Line>()
-  const isAsked = ({ author: { user }, timeMs, revision }: PastOperation) =>
+  const isAsked = ({ author: { user }, timeMs, revision }: Outline) =>
     (author === undefined || user === author) && timeMs >= sinceMs && revision > after && revision < before
-  for (let at = 0; at < places.length; at += readAtOnce) {
-    const slice = places.slice(at, at + readAtOnce)
-    const read = slice.map(async (place) => {
-      const operation = await origins.read(place)
-      if (isRecent && operation && !isWithin(subjectOf(operation), ranges)) return undefined
-      return operation && { operation, origin: isAll ? operation : await origins.of(operation) }
-    })
-    for (const each of await Promise.all(read)) {
-      if (each !== undefined && isAsked(each.origin)) add(found, each.origin, each.operation)
-    }
+  const take = async (place: OperationPlace) => {
+    const operation = await origins.read(place)
+    if (operation === undefined || (after > 0 && !isWithin(operation, ranges)) || !(await mayRead(operation))) return
+    const cause = isAll ? operation : await origins.of(operation)
+    const origin = cause === operation || (await mayRead(cause)) ? cause : operation
+    if (!isAsked(origin)) return
+    const line = found.get(origin.revision) ?? { operation: origin, loops: 0 }
+    if (origin !== operation) line.loops++
+    found.set(origin.revision, line)
+  }
+  let read = 0
+  for await (const slice of placesOf(past, query, maxRead)) {
+    await Promise.all(slice.map(take))
+    read += slice.length
     const reached = slice.at(-1)!
     if (reached.timeMs < sinceMs || reached.revision <= after) break
     // What was done before may still get company, and others in between.
-    const whole = [...found.values()].filter(({ operation: { revision } }) => revision >= reached.revision)
-    if (whole.length > limit) break
-    const isEnd = at + readAtOnce >= places.length
-    if (isEnd && places.length === maxRead) return { operations: newestFirst(whole), goOnBefore: reached.revision }
+    const whole = () => [...found.values()].filter(({ operation: { revision } }) => revision >= reached.revision)
+    if (found.size > limit && whole().length > limit) break
+    if (read === maxRead) return { lines: newestFirst(whole()), goOnBefore: reached.revision }
   }
-  const operations = newestFirst(found.values())
-  if (operations.length <= limit) return { operations }
-  return { operations: operations.slice(0, limit), goOnBefore: operations[limit - 1]!.revision }
+  const lines = newestFirst(found.values())
+  if (lines.length <= limit) return { lines }
+  return { lines: lines.slice(0, limit), goOnBefore: lines[limit - 1]!.operation.revision }
 }
 
-function isWithin(key: string, ranges: readonly KeyRange[] | undefined): boolean {
-  return ranges === undefined || ranges.some(({ from, to }) => from <= key && key <= to)
+/** Newest first, in slices. A few times as many as there are to be lines are mostly enough, and found sooner than all. */
+async function* placesOf(past: LogPast, { before, after = 0, ranges, limit }: LogQuery, maxRead: number) {
+  const within = after > 0 ? undefined : ranges
+  const few = Math.min(maxRead, 4 * limit)
+  const first = await past.before(before, few, within, after)
+  yield* slicesOf(first)
+  if (first.length < few || few === maxRead) return
+  yield* slicesOf(await past.before(first.at(-1)!.revision, maxRead - few, within, after))
 }
 
-interface Line {
-  operation: PastOperation
-  loops: number
+function isWithin({ changes }: Outline, ranges: readonly KeyRange[] | undefined): boolean {
+  return ranges === undefined || changes.some(({ key }) => ranges.some(({ from, to }) => from <= key && key <= to))
 }
 
-function add(found: Map<Revision, Line>, origin: PastOperation, operation: PastOperation): void {
-  const line = found.get(origin.revision) ?? { operation: origin, loops: 0 }
-  if (origin.revision !== operation.revision) line.loops++
-  found.set(origin.revision, line)
-}
-
-function newestFirst(found: Iterable<Line>): LoggedOperation[] {
-  return [...found]
-    .sort((a, b) => b.operation.revision - a.operation.revision)
-    .map(({ operation: { revision, timeMs, author, message = '' }, loops }) => ({
-      ...{ revision, time: new Date(timeMs).toISOString(), user: author.user, node: author.peer },
-      ...{ message: parseMessage(message).message, loops },
-    }))
+function newestFirst(found: Iterable<Line>): Line[] {
+  return [...found].sort((a, b) => b.operation.revision - a.operation.revision)
 }

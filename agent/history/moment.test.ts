@@ -13,6 +13,8 @@ test.each([
   ['90m', local(2, 1, 8, 0)],
   ['yesterday 14:00', local(1, 28, 14)],
   ['Yesterday', local(1, 28)],
+  ['Tuesday 14:00', local(1, 24, 14)],
+  ['sunday', local(1, 22)],
   ['today', local(2, 1)],
   ['8:05', local(2, 1, 8, 5)],
   ['2026-01-31', local(0, 31)],

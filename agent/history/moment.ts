@@ -1,7 +1,5 @@
 import { durationMs } from '../place/duration.ts'
-
-/** A state of the past, as somebody names it. */
-export type Moment = { revision: number } | { timeMs: number }
+import type { Moment } from './api/kinds.ts'
 
 export const momentForms =
   'a revision, a duration such as -2h, or a time such as "yesterday 14:00" or "2026-01-31 08:00"'
@@ -17,13 +15,18 @@ export function momentOf(text: string, now: Date): Moment | undefined {
   return timeMs === undefined || Number.isNaN(timeMs) ? undefined : { timeMs }
 }
 
-/** `14:00`, `yesterday`, `yesterday 14:00`. */
+const weekdays = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday']
+
+/** `14:00`, `yesterday`, `yesterday 14:00`, `tuesday 14:00`: the last one before today. */
 function dayTimeMs(words: string, now: Date): number | undefined {
-  const match = /^(?:(today|yesterday)\b ?)?(?:(\d{1,2}):(\d{2}))?$/.exec(words)
+  const match = /^(?:([a-z]+)\b ?)?(?:(\d{1,2}):(\d{2}))?$/.exec(words)
   if (match === null || words === '') return undefined
-  const [, day, hours = '0', minutes = '0'] = match
+  const [, day = 'today', hours = '0', minutes = '0'] = match
   if (Number(hours) > 23 || Number(minutes) > 59) return undefined
-  const date = now.getDate() - (day === 'yesterday' ? 1 : 0)
+  const weekday = weekdays.indexOf(day)
+  const daysAgo = weekday < 0 ? ['today', 'yesterday'].indexOf(day) : ((now.getDay() - weekday + 6) % 7) + 1
+  if (daysAgo < 0) return undefined
+  const date = now.getDate() - daysAgo
   return new Date(now.getFullYear(), now.getMonth(), date, Number(hours), Number(minutes)).getTime()
 }
 

@@ -13,7 +13,7 @@ import { certificates } from './part/certificates.ts'
 import { control } from './part/control.ts'
 import { diskHealth } from './part/disk-health.ts'
 import { entry } from './part/entry.ts'
-import { history } from './part/history.ts'
+import { history, reversal } from './part/history.ts'
 import { localApi } from './part/local-api.ts'
 import { loopDelay } from './part/loop-delay.ts'
 import { mesh } from './part/mesh.ts'
@@ -74,6 +74,7 @@ const nodeParts = PartList.of<Beginning>()
   .with(unpacking)
   .with(networkAddress)
   .with(api)
+  .with(reversal)
   .with(payload)
   .with(network)
   .with(announcing)

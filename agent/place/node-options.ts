@@ -1,4 +1,5 @@
 import { isAbsolute, resolve } from 'node:path'
+import type { RetentionOptions } from '../../mesh/store/retention.ts'
 import { parseDht } from '../../mesh/swarm/dht-choice.ts'
 import { type Endpoint, parseEndpoint, textOf } from '../../mesh/swarm/endpoint.ts'
 import type { Dht } from '../../mesh/swarm/swarm-options.ts'
@@ -38,6 +39,8 @@ export interface NodeOptions {
   snapshots: { destinations: Address[]; credentialsFile?: string }
   /** How long serving certificates live; renewed at two thirds of it. Undefined: a year. */
   certificateLifetimeMs?: number
+  /** What this node keeps of the history, where that is not the default. */
+  retention?: RetentionOptions
   /** What the audit log may take of this node's disk. */
   auditRoom: AuditRoom
   /** A person looks on: a new cluster's recovery key and a join token may be shown. Never where output may go to a log. */
@@ -94,6 +97,8 @@ export interface NodeFlags {
   snapshots?: string[]
   snapshotsCredentials?: string
   certificateLifetime?: string
+  historyMaxage?: string
+  historyMaxsize?: string
   auditLogMaxsize?: string
   auditLogMaxbackup?: string
   auditLogMaxage?: string
@@ -133,6 +138,14 @@ export function nodeOptions(flags: NodeFlags, showsSecrets = false): NodeOptions
       flags.recoveryKeyFile === undefined ? undefined : place('--recovery-key-file', flags.recoveryKeyFile),
     snapshots: snapshotOptions(flags),
     certificateLifetimeMs: certificateLifetime(flags.certificateLifetime),
+    retention: {
+      ...(flags.historyMaxage !== undefined && {
+        durableMs: whole('--history-maxage', flags.historyMaxage, 1) * 86_400_000,
+      }),
+      ...(flags.historyMaxsize !== undefined && {
+        durableBytes: whole('--history-maxsize', flags.historyMaxsize, 100) * 1e6,
+      }),
+    },
     auditRoom: {
       maxBytes: whole('--audit-log-maxsize', flags.auditLogMaxsize ?? '20', 1) * 1e6,
       maxBackups: whole('--audit-log-maxbackup', flags.auditLogMaxbackup ?? '4'),

@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs'
 import type { LinkStatus } from '../../mesh/link/links.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
+import type { KeptHistory } from '../../mesh/store/retention.ts'
 import type { SnapshotStatus } from '../recovery/kept/report.ts'
 import type { PullStatus } from '../worker/image/images.ts'
 import type { Upkeep } from './upkeep.ts'
@@ -35,6 +36,8 @@ export interface NodeStatus {
   apiAddresses?: string[]
   /** To each other member. */
   links?: NamedLink[]
+  /** What this node has of the cluster's history, and keeps at most. */
+  history?: KeptHistory
   /** Images that this node pulls now. */
   pulls?: PullStatus[]
   /** What is not as it should be though every part works, one sentence each, with what to do where there is something. */

@@ -1,82 +1,13 @@
-import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
-import { serveAdmin, streamAdmin } from '../../agent/admin/admin-socket.ts'
-import { runCommandLine } from '../../agent/command/command-line.ts'
-import { type Control, startControl } from '../../agent/control/control.ts'
-import { addNodes, PretendWorkers, pretendNode } from '../../agent/control/test/pretend-worker.ts'
-import { historyAdmin } from '../../agent/history/admin.ts'
-import { dataDirectoryAt } from '../../agent/place/data-directory.ts'
-import { systemClock } from '../../mesh/clock/clock.ts'
-import { openLoneVoter, testVoter } from '../../mesh/log/test/lone-voter.ts'
-import { silentLogger } from '../../mesh/logger/logger.ts'
-import { ReplicatedStore } from '../../mesh/store/replicated.ts'
+import { afterAll, expect, test } from 'bun:test'
+import { streamAdmin } from '../../agent/admin/admin-socket.ts'
 import { until } from '../lab/until.ts'
-import { startTestServer, type TestServer } from './test-server.ts'
+import { startHistoryCluster } from './history-cluster.ts'
 
 // What kubectl and the leader's loops do is told by skein log, show and diff, from a log and a view on the disk.
 
-const directory = mkdtempSync(join(tmpdir(), 'skein-history-'))
-let t: TestServer
-let store: ReplicatedStore
-const ends: (() => Promise<unknown>)[] = []
-
-beforeAll(async () => {
-  const clock = systemClock
-  const log = await openLoneVoter({ directory: join(directory, 'log'), ...testVoter, clock, logger: silentLogger })
-  store = await ReplicatedStore.open({ log, viewFile: join(directory, 'view'), clock, logger: silentLogger })
-  t = await startTestServer({ serviceAccountAdmission: true }, store)
-  const client = t.api.client('system:node:node-0')
-  const workers = new PretendWorkers({ client, clock })
-  await addNodes(client, [pretendNode('node-0')])
-  const control: Control = startControl({ client, term: 1, clock, log: silentLogger, clusterCaPem: 'PEM' })
-  const { adminSocket } = dataDirectoryAt(directory)
-  mkdirSync(dirname(adminSocket), { recursive: true })
-  const admin = serveAdmin(adminSocket, historyAdmin({ store, registry: t.api.registry }))
-  ends.push(
-    () => control.stop(),
-    () => workers.stop(),
-    () => admin.stop(),
-    () => t.stop(),
-    () => log.close(),
-  )
-  await control.ready()
-})
-afterAll(async () => {
-  for (const end of ends) await end()
-  rmSync(directory, { recursive: true, force: true })
-})
-
-async function kubectl(...args: string[]): Promise<void> {
-  const { code, stdout, stderr } = await t.kubectl(...args)
-  if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${stderr}${stdout}`)
-}
-
-async function skein(...args: string[]): Promise<{ status: number; out: string; err: string }> {
-  const told = { out: '', err: '' }
-  const terminal = { isOutTerminal: false, isErrTerminal: false, env: {} }
-  const status = await runCommandLine([...args, '--data-dir', directory], {
-    ...terminal,
-    out: (text) => {
-      told.out += text
-    },
-    err: (text) => {
-      told.err += text
-    },
-  })
-  return { status, ...told }
-}
-
-async function linesOf(...args: string[]) {
-  const { status, out, err } = await skein(...args, '--output', 'json')
-  expect([status, err]).toEqual([0, ''])
-  return out
-    .trim()
-    .split('\n')
-    .filter(Boolean)
-    .map((line) => JSON.parse(line))
-}
+const t = await startHistoryCluster()
+const { store, must: kubectl, skein, linesOf, refusal } = t
+afterAll(() => t.stop())
 
 test('who changed what is told, with what loops made of it, and each change as a diff', async () => {
   await kubectl('create', 'namespace', 'shop')
@@ -125,12 +56,6 @@ test('what was deleted is told, and what makes no sense is refused with a senten
   expect(deleted).toMatchObject({ user: 'admin', message: 'delete configmaps default/gone' })
   expect((await skein('show', String(deleted.revision))).out).toContain('gone: deleted\n- ')
 
-  const refusal = async (...args: string[]) => {
-    const { status, out, err } = await skein(...args)
-    expect([status > 0, out]).toEqual([true, ''])
-    expect(err.trim().split('\n')).toHaveLength(1)
-    return err
-  }
   expect(await refusal('log', 'configmap/never')).toContain('configmap/never in namespace default: never was')
   expect(await refusal('log', '-n', 'shpo')).toContain('namespace shpo: never was')
   expect(await refusal('diff', '1', 'configmap/never')).toContain('configmap/never in namespace default: never was')
@@ -149,7 +74,7 @@ test('what was deleted is told, and what makes no sense is refused with a senten
 
 test('who follows the log gets what was and what comes, in its order', async () => {
   const request = { namespace: 'default', author: 'admin', limit: 1 }
-  const chunks = streamAdmin(dataDirectoryAt(directory).adminSocket, 'history-follow', request)
+  const chunks = streamAdmin(t.adminSocket, 'history-follow', request)
   const next = async () => JSON.parse(Buffer.from((await chunks.next()).value!).toString()).message
   await kubectl('create', 'configmap', 'first')
   expect(await next()).toBe('create configmaps default/first')

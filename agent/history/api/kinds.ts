@@ -22,6 +22,11 @@ export interface ObjectName {
   name: string
 }
 
+/** `deployments.apps shop/web`. */
+export function nameText({ resource, namespace, name }: ObjectName): string {
+  return `${resource} ${namespace === '' ? name : `${namespace}/${name}`}`
+}
+
 /** How an object differs between two moments. */
 export interface ObjectDiff extends ObjectName {
   change: 'created' | 'changed' | 'deleted'

@@ -1,6 +1,8 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
-import { historyAdmin } from '../../history/admin.ts'
+import { historyAdmin, reversalAdmin } from '../../history/admin.ts'
+import { serveHistory } from '../../history/api/group.ts'
+import { keptHistory } from '../../status/kept-history.ts'
 import { part } from '../part.ts'
 
 interface Needs {
@@ -8,9 +10,18 @@ interface Needs {
   localApi: LocalApi
 }
 
-/** What was done to the cluster, told to root of this machine. */
+/** What was done to the cluster, told to root of this machine and by the API. */
 export const history = part({
-  async start({ cluster, localApi }: Needs) {
-    return { admin: historyAdmin({ store: cluster.store, registry: localApi.registry }) }
+  async start({ cluster: { store }, localApi: { registry } }: Needs) {
+    serveHistory({ store, registry })
+    const kept = keptHistory(() => store.kept())
+    return { admin: historyAdmin({ store, registry }), status: async () => ({ history: await kept() }) }
+  },
+})
+
+/** Undo and restore for root. Behind `api`: until then a write would not be admitted as others are. */
+export const reversal = part({
+  async start({ cluster: { store }, localApi: { registry } }: Needs) {
+    return { admin: reversalAdmin({ store, registry }) }
   },
 })

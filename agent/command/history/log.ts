@@ -1,21 +1,24 @@
-import type { LogRequest } from '../history/admin.ts'
-import type { LogAnswer, LoggedOperation } from '../history/log.ts'
-import { type Moment, momentForms, momentOf } from '../history/moment.ts'
-import { CommandError, type CommandModule, usageStatus } from './command.ts'
-import { askNode, declareDataDirectory, nodeLines, type RunningNodeFlags } from './running-node.ts'
+import type { LoggedOperation, Moment, ShownOperation } from '../../history/api/kinds.ts'
+import { momentForms, momentOf } from '../../history/moment.ts'
+import type { LogRequest } from '../../history/queries.ts'
+import { CommandError, usageStatus } from '../command.ts'
+import { writeRepository } from './git-export.ts'
+import { onNode } from './history-command.ts'
 
-interface LogFlags extends RunningNodeFlags {
+interface LogFlags {
   namespace?: string
   selector?: string
   author?: string
   since?: string
   before?: string
-  limit: string
+  limit?: string
+  export?: string
+  secrets?: boolean
   all?: boolean
   follow?: boolean
 }
 
-export const command: CommandModule<LogFlags> = {
+export const command = onNode<LogFlags>({
   declare(command) {
     command
       .argument('[objects...]', 'only what changed these, such as deployment/web')
@@ -24,34 +27,48 @@ export const command: CommandModule<LogFlags> = {
       .option('--author <name>', 'only what this user did')
       .option('--since <time>', 'only what came later: a duration such as 2h, or a time such as "yesterday 14:00"')
       .option('--before <revision>', 'only what came before this revision')
-      .option('--limit <count>', 'at most so many lines', '100')
+      .option('--limit <count>', 'at most so many lines (default: 100)')
       .option('--follow', 'oldest first, and go on with what comes, until interrupted')
       .option('--all', 'what loops did line by line too, instead of with the change that caused it')
-    declareDataDirectory(command)
+      .option('--export <directory>', 'write it as files and commits of a new Git repository')
+      .option('--secrets', 'with --export: with the values of Secrets')
   },
-  async run(flags, objects, context) {
-    const { namespace, selector, author, since, before, limit, all, follow } = flags
+  async run(flags, objects, context, history) {
+    const { namespace, selector, author, since, before, limit, all, follow, secrets = false } = flags
     const scope = { objects, namespace, selector, author, isAll: all }
     const request: LogRequest = {
       ...scope,
-      limit: numberOf('--limit', limit),
+      limit: numberOf('--limit', limit ?? '100'),
       ...(since && { sinceMs: sinceMsOf(since) }),
     }
+    if (flags.export !== undefined) {
+      const [unfit] =
+        Object.entries({ author, before, limit, all, follow }).find(([, value]) => value !== undefined) ?? []
+      if (unfit) throw new CommandError(`--export writes every change: leave --${unfit} out`, usageStatus)
+      const written = await writeRepository(flags.export, history.exported({ ...request, secrets }))
+      if (written.missing > 0)
+        context.log.warn(`${written.missing} older changes are not on this node: export on one that joined earlier`)
+      context.print(
+        context.output === 'json' ? JSON.stringify(written) : `${written.commits} commits are in ${flags.export}`,
+      )
+      return 0
+    }
+    if (secrets) throw new CommandError('--secrets is for --export: the log has no values', usageStatus)
     if (before !== undefined) request.before = numberOf('--before', before)
     const print = (one: LoggedOperation) =>
       context.print(context.output === 'json' ? JSON.stringify(one) : operationText(one))
     if (follow) {
       if (before !== undefined) throw new CommandError('--follow goes on from now: leave --before out', usageStatus)
-      for await (const line of nodeLines(flags, 'history-follow', request)) print(JSON.parse(line))
+      for await (const one of history.follow(request)) print(one)
       return 0
     }
-    const { operations, goOnBefore } = await askNode<LogAnswer>(flags, 'history-log', request)
+    const { operations, goOnBefore } = await history.log(request)
     for (const one of operations) print(one)
     if (operations.length === 0 && goOnBefore === undefined) context.log.info('nothing was changed')
     if (goOnBefore !== undefined) context.log.info(`what came earlier: --before ${goOnBefore}`)
     return 0
   },
-}
+})
 
 function numberOf(flag: string, text: string): number {
   if (/^[1-9]\d{0,14}$/.test(text)) return Number(text)
@@ -75,9 +92,15 @@ export function momentIn(text: string): Moment {
 }
 
 /** One line: when, which revision, who, what, and how much loops did for it. */
-export function operationText({ time, revision, user, message, loops }: LoggedOperation): string {
+function operationText(operation: LoggedOperation): string {
+  const { time, revision, user, message, loops } = operation
   const more = loops === 0 ? '' : ` (and ${loops} by loops)`
-  return plain(`${time.slice(0, 19)}Z ${revision} ${user}: ${message}${more}`)
+  return plain(`${time.slice(0, 19)}Z ${revision} ${user}: ${message}${more}${reasonText(operation)}`)
+}
+
+/** What its author said of it, to stand at the end of a line. */
+export function reasonText({ reason, commit }: ShownOperation): string {
+  return `${commit ? ` from commit ${commit}` : ''}${reason ? ` "${reason}"` : ''}`
 }
 
 /** People choose names and values: they are text, and no commands for a terminal. */

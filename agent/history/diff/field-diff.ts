@@ -1,5 +1,5 @@
-import { writeYaml } from '../../api/codec/yaml/write.ts'
-import { getKey, isEqualJson, isObject, type JsonObject } from '../../api/object/json-value.ts'
+import { writeYaml } from '../../../api/codec/yaml/write.ts'
+import { getKey, isEqualJson, isObject, type JsonObject } from '../../../api/object/json-value.ts'
 
 /**
  * What differs between two values of JSON, as lines of YAML: `- ` before what was, `+ ` before what is, and two blanks

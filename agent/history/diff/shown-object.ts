@@ -1,6 +1,8 @@
-import { isEqualJson, isObject, type JsonObject } from '../../api/object/json-value.ts'
-import { parseExactJson } from '../../api/object/long-number.ts'
-import { parseKey, resourcePrefix } from '../../api/resource/cache/key.ts'
+import { isEqualJson, isObject, type JsonObject } from '../../../api/object/json-value.ts'
+import type { ApiObject } from '../../../api/object/object.ts'
+import { resourcePrefix } from '../../../api/resource/cache/key.ts'
+import type { ObjectDiff } from '../api/kinds.ts'
+import { nameOf, parsedObject } from '../stored-object.ts'
 import { fieldDiff } from './field-diff.ts'
 
 export interface Showing {
@@ -10,21 +12,8 @@ export interface Showing {
   status: boolean
 }
 
-/** How an object differs between two moments. */
-export interface ObjectDiff {
-  /** `deployments.apps`. */
-  resource: string
-  namespace: string
-  name: string
-  change: 'created' | 'changed' | 'deleted'
-  /** YAML; each line begins with `- `, `+ ` or two blanks. */
-  lines: string[]
-  /** Why there are none. */
-  note?: string
-}
-
 const secretsPrefix = resourcePrefix({ group: '', resource: 'secrets' })
-const appliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration'
+export const appliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration'
 
 /** Undefined when nothing that is shown differs, or the key is no object's. A value that is undefined is no longer kept. */
 export function objectDiff(
@@ -34,35 +23,30 @@ export function objectDiff(
   showing: Showing,
 ): ObjectDiff | undefined {
   const named = nameOf(key)
-  if (named === undefined || (before === null && after === null)) return undefined
+  if (named === undefined) return undefined
+  if (before !== undefined && after !== undefined)
+    return parsedDiff(key, parsedObject(before), parsedObject(after), showing)
   const change = before === null ? 'created' : after === null ? 'deleted' : 'changed'
-  if (before === undefined || after === undefined)
-    return { ...named, change, lines: [], note: 'what it was is no longer kept' }
+  return { ...named, change, lines: [], note: 'what it was is no longer kept' }
+}
+
+/** The same of objects, which it changes. One that is undefined is absent. */
+export function parsedDiff(
+  key: string,
+  before: ApiObject | undefined,
+  after: ApiObject | undefined,
+  showing: Showing,
+): ObjectDiff | undefined {
+  const change = before === undefined ? 'created' : after === undefined ? 'deleted' : 'changed'
   const [was, is] = [shown(before, showing), shown(after, showing)]
   if (key.startsWith(secretsPrefix) && !showing.secrets) hideValues(was, is)
   const lines = fieldDiff(was, is)
   if (lines.length === 0) return undefined
-  return { ...named, change, lines }
-}
-
-function nameOf(key: string): Pick<ObjectDiff, 'resource' | 'namespace' | 'name'> | undefined {
-  const parsed = parseKey(key)
-  if (parsed === undefined) return undefined
-  const { prefix, namespace, name } = parsed
-  const [, group = '', resource = ''] = prefix.split('/')
-  return { resource: group === 'core' ? resource : `${resource}.${group}`, namespace, name }
-}
-
-/** Whether loops made it for another object, and make it again: as pods for a ReplicaSet. */
-export function isOwned(value: Uint8Array | null | undefined): boolean {
-  const { metadata } = parsedObject(value) ?? {}
-  const owners = isObject(metadata) && Array.isArray(metadata.ownerReferences) ? metadata.ownerReferences : []
-  return owners.some((owner) => isObject(owner) && owner.controller === true)
+  return { ...nameOf(key)!, change, lines }
 }
 
 /** Without what repeats the rest: who manages which field, how often it changed, and what kubectl was given. */
-function shown(value: Uint8Array | null, { status }: Showing): JsonObject | undefined {
-  const object = parsedObject(value)
+function shown(object: JsonObject | undefined, { status }: Showing): JsonObject | undefined {
   if (object === undefined) return undefined
   if (!status) delete object.status
   const { metadata } = object
@@ -76,8 +60,11 @@ function shown(value: Uint8Array | null, { status }: Showing): JsonObject | unde
   return object
 }
 
-function parsedObject(value: Uint8Array | null | undefined): JsonObject | undefined {
-  return !value ? undefined : (parseExactJson(Buffer.from(value).toString()) as JsonObject)
+/** The object as an export has it. */
+export function exportedObject(key: string, object: ApiObject, secrets: boolean): JsonObject {
+  const plain = shown(object, { secrets, status: false })!
+  if (key.startsWith(secretsPrefix) && !secrets) hideValues(plain, undefined)
+  return plain
 }
 
 /** That a value changed is seen, and nothing else of it. */

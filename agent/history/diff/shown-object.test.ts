@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { isOwned, objectDiff } from './shown-object.ts'
+import { objectDiff } from './shown-object.ts'
 
 const bytes = (value: object) => Buffer.from(JSON.stringify(value))
 const plainly = { secrets: false, status: false }
@@ -37,10 +37,4 @@ test('status is shown when it is asked for, and a value that is not kept is no c
     note: 'what it was is no longer kept',
   })
   expect(objectDiff('mesh/voters', null, web(1), plainly)).toBeUndefined()
-})
-
-test('an object that a loop made for another has it as its controller', () => {
-  expect(isOwned(bytes({ metadata: { ownerReferences: [{ kind: 'ReplicaSet', controller: true }] } }))).toBe(true)
-  expect(isOwned(bytes({ metadata: { ownerReferences: [{ kind: 'ConfigMap' }] } }))).toBe(false)
-  expect(isOwned(null)).toBe(false)
 })

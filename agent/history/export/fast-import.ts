@@ -1,0 +1,29 @@
+import type { ShownOperation } from '../api/kinds.ts'
+import type { ExportedFile } from './commits.ts'
+
+// The stream that git-fast-import(1) reads. Text of users is in it with its length before it, or without what has a meaning there.
+
+const data = (text: string) => `data ${Buffer.byteLength(text)}\n${text}\n`
+
+export function commitText({ revision, time, user, node, message, reason, tool, commit }: ShownOperation): string {
+  const trailers = Object.entries({ Revision: revision, Node: node, Tool: tool, 'Applied-commit': commit })
+  const lines = trailers.flatMap(([name, value]) => (value === undefined ? [] : `${name}: ${value}`))
+  const body = [...(reason ? [reason, ''] : []), message, '', ...lines].map((line) => line.replaceAll(/\p{C}/gu, ' '))
+  const author = `${user.replaceAll(/[<>\p{C}]/gu, '_')} <> ${Math.floor(Date.parse(time) / 1000)} +0000`
+  return `commit refs/heads/main\ncommitter ${author}\n${data(`${body.join('\n')}\n`)}`
+}
+
+/** `NAMESPACE/RESOURCE/NAME.yaml`; `_cluster` is no namespace's name. */
+export function fileText({ namespace, resource, name, yaml }: ExportedFile): string {
+  const path = `${[namespace || '_cluster', resource, name].map(fileName).join('/')}.yaml`
+  return yaml === undefined ? `D ${path}\n` : `M 100644 inline ${path}\n${data(yaml)}`
+}
+
+/** With a hash and `.yaml` behind it, within the 255 bytes of a file's name. */
+const maxNameLength = 230
+
+/** The name of a role may be nearly anything. */
+function fileName(name: string): string {
+  const plain = encodeURIComponent(name.toWellFormed()).replaceAll('%3A', ':').replace(/^\./, '%2E')
+  return plain.length <= maxNameLength ? plain : `${plain.slice(0, maxNameLength)}-${Bun.hash(name).toString(36)}`
+}

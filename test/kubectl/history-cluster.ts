@@ -1,0 +1,95 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { serveAdmin } from '../../agent/admin/admin-socket.ts'
+import { runCommandLine } from '../../agent/command/command-line.ts'
+import { startControl } from '../../agent/control/control.ts'
+import { addNodes, PretendWorkers, pretendNode } from '../../agent/control/test/pretend-worker.ts'
+import { historyAdmin, reversalAdmin } from '../../agent/history/admin.ts'
+import { serveHistory } from '../../agent/history/api/group.ts'
+import { RootHistory } from '../../agent/history/root-history.ts'
+import { dataDirectoryAt } from '../../agent/place/data-directory.ts'
+import type { ApiServerOptions } from '../../api/server/server.ts'
+import { type Clock, systemClock } from '../../mesh/clock/clock.ts'
+import { openLoneVoter, testVoter } from '../../mesh/log/test/lone-voter.ts'
+import { silentLogger as logger } from '../../mesh/logger/logger.ts'
+import { ReplicatedStore } from '../../mesh/store/replicated.ts'
+import { startTestServer, type TestServer } from './test-server.ts'
+
+interface Options extends Partial<ApiServerOptions> {
+  /** What operations are stamped by. */
+  logClock?: Clock
+  /** Without the leader's loops and workers: nothing happens by itself. */
+  isStill?: boolean
+}
+
+/** An API server over a log and a view on the disk, with its history, the leader's loops and one pretended node. */
+export async function startHistoryCluster({ logClock: clock = systemClock, isStill, ...options }: Options = {}) {
+  const directory = mkdtempSync(join(tmpdir(), 'skein-history-'))
+  const log = await openLoneVoter({ directory: join(directory, 'log'), ...testVoter, clock, logger })
+  const viewFile = join(directory, 'view')
+  const store = await ReplicatedStore.open({ log, viewFile, clock, logger })
+  const t = await startTestServer({ serviceAccountAdmission: !isStill, ...options }, store)
+  const sources = { store, registry: t.api.registry }
+  serveHistory(sources)
+  const { adminSocket } = dataDirectoryAt(directory)
+  mkdirSync(dirname(adminSocket), { recursive: true })
+  const admin = serveAdmin(adminSocket, { ...historyAdmin(sources), ...reversalAdmin(sources) })
+  const loops = isStill ? [] : await startLoops(t)
+  return {
+    ...{ ...t, store, adminSocket, viewFile, dataDirectory: directory, history: new RootHistory(sources) },
+    ...commandsOn(directory),
+    /** kubectl as the admin; throws when it fails. */
+    async must(...args: string[]): Promise<string> {
+      const { code, stdout, stderr } = await t.kubectl(...args)
+      if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${stderr}${stdout}`)
+      return stdout
+    },
+    async stop() {
+      for (const part of [...loops, admin, t]) await part.stop()
+      await log.close()
+      rmSync(directory, { recursive: true, force: true })
+    },
+  }
+}
+
+async function startLoops({ api }: TestServer) {
+  const client = api.client('system:node:node-0')
+  const workers = new PretendWorkers({ client, clock: systemClock })
+  await addNodes(client, [pretendNode('node-0')])
+  const control = startControl({ client, term: 1, clock: systemClock, log: logger, clusterCaPem: 'PEM' })
+  await control.ready()
+  return [control, workers]
+}
+
+function commandsOn(directory: string) {
+  async function skein(...args: string[]): Promise<{ status: number; out: string; err: string }> {
+    const [out, err]: [string[], string[]] = [[], []]
+    const status = await runCommandLine([...args, '--data-dir', directory], {
+      ...{ isOutTerminal: false, isErrTerminal: false, env: {} },
+      ...{ out: (text) => out.push(text), err: (text) => err.push(text) },
+    })
+    return { status, out: out.join(''), err: err.join('') }
+  }
+  /** What a command prints; throws when it fails. */
+  async function told(...args: string[]): Promise<string> {
+    const { status, out, err } = await skein(...args)
+    if (status !== 0 || err !== '') throw new Error(`skein ${args.join(' ')}: ${err}${out}`)
+    return out
+  }
+  return {
+    skein,
+    told,
+    linesOf: async (...args: string[]) =>
+      (await told(...args, '--output', 'json'))
+        .split('\n')
+        .filter(Boolean)
+        .map((line) => JSON.parse(line)),
+    /** The one line by which a command fails; throws when it does anything else. */
+    async refusal(...args: string[]): Promise<string> {
+      const { status, out, err } = await skein(...args)
+      if (status > 0 && out === '' && !err.trim().includes('\n')) return err
+      throw new Error(`skein ${args.join(' ')} was not refused with one line: ${status} ${err}${out}`)
+    },
+  }
+}
