@@ -21,6 +21,8 @@ interface Options extends Partial<ApiServerOptions> {
   logClock?: Clock
   /** Without the leader's loops and workers: nothing happens by itself. */
   isStill?: boolean
+  /** Before the store opens it. */
+  prepareView?(file: string): void
 }
 
 /** An API server over a log and a view on the disk, with its history, the leader's loops and one pretended node. */
@@ -28,6 +30,7 @@ export async function startHistoryCluster({ logClock: clock = systemClock, isSti
   const directory = mkdtempSync(join(tmpdir(), 'skein-history-'))
   const log = await openLoneVoter({ directory: join(directory, 'log'), ...testVoter, clock, logger })
   const viewFile = join(directory, 'view')
+  options.prepareView?.(viewFile)
   const store = await ReplicatedStore.open({ log, viewFile, clock, logger })
   const t = await startTestServer({ serviceAccountAdmission: !isStill, ...options }, store)
   const sources = { store, registry: t.api.registry }
@@ -37,7 +40,7 @@ export async function startHistoryCluster({ logClock: clock = systemClock, isSti
   const admin = serveAdmin(adminSocket, { ...historyAdmin(sources), ...reversalAdmin(sources) })
   const loops = isStill ? [] : await startLoops(t)
   return {
-    ...{ ...t, store, adminSocket, viewFile, dataDirectory: directory, history: new RootHistory(sources) },
+    ...{ ...t, store, adminSocket, history: new RootHistory(sources) },
     ...commandsOn(directory),
     /** kubectl as the admin; throws when it fails. */
     async must(...args: string[]): Promise<string> {
