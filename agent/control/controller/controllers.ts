@@ -12,6 +12,9 @@ import { cronJobController } from './cronjob/controller.ts'
 import { daemonSetController } from './daemonset/controller.ts'
 import { customResourceDefinitionController } from './definition/controller.ts'
 import { deploymentController } from './deployment/controller.ts'
+import { podDeviceClaimsController } from './device/pod-claims.ts'
+import { deviceReleaseController } from './device/release.ts'
+import { deviceTaintEvictionController } from './device/taint-eviction.ts'
 import { disruptionController } from './disruption/controller.ts'
 import { apiServersController } from './endpoints/api-servers.ts'
 import { endpointsController } from './endpoints/controller.ts'
@@ -64,6 +67,9 @@ export function controllerDefinitions(context: ControlContext, settings: Control
     nodeLifeController(context),
     leaseRenewalController(context),
     taintEvictionController(context),
+    podDeviceClaimsController(context),
+    deviceReleaseController(context),
+    deviceTaintEvictionController(context),
     statefulSetController(context),
     daemonSetController(context),
     jobController(context),

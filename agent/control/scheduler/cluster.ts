@@ -10,6 +10,7 @@ export interface Surroundings {
   labelsOfNamespace(name: string): Labels
   storage: StorageView
   budgets(namespace: string): readonly PodDisruptionBudget[]
+  deviceNeeds?: Snapshot['deviceNeeds']
 }
 
 /**
@@ -50,6 +51,10 @@ export class Cluster implements Snapshot {
 
   budgets(namespace: string): readonly PodDisruptionBudget[] {
     return this.#surroundings.budgets(namespace)
+  }
+
+  deviceNeeds(pod: PodInfo) {
+    return this.#surroundings.deviceNeeds?.(pod)
   }
 
   nominated(nodeName: string): readonly PodInfo[] {

@@ -1,3 +1,4 @@
+import { deviceClaimName } from '../../../api/schema/device-claims.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { keyOf, uidOf } from '../object/meta.ts'
 import { Heap } from './heap.ts'
@@ -11,6 +12,7 @@ export type ClusterEvent =
   | 'pod deleted'
   | 'namespace updated'
   | 'storage changed'
+  | 'devices changed'
 
 const nodeEvents: ClusterEvent[] = ['node added', 'node updated']
 const podEvents: ClusterEvent[] = ['pod added', 'pod updated', 'pod deleted']
@@ -22,7 +24,8 @@ const eventsOfPlugin: Record<string, ReadonlySet<ClusterEvent>> = {
   TaintToleration: new Set(nodeEvents),
   NodeAffinity: new Set(nodeEvents),
   NodePorts: new Set([...nodeEvents, 'pod deleted']),
-  NodeResourcesFit: new Set([...nodeEvents, 'pod updated', 'pod deleted']),
+  NodeResourcesFit: new Set([...nodeEvents, 'pod updated', 'pod deleted', 'devices changed']),
+  DynamicResources: new Set([...nodeEvents, 'devices changed']),
   PodTopologySpread: new Set([...nodeEvents, ...podEvents]),
   InterPodAffinity: new Set([...nodeEvents, ...podEvents, 'namespace updated']),
   VolumeRestrictions: new Set([...nodeEvents, 'pod deleted', 'storage changed']),
@@ -73,7 +76,9 @@ export class SchedulingQueue {
   /** The pod is new or changed and has no node yet. */
   set(pod: Pod, nowMs: number): void {
     const uid = uidOf(pod)
-    const isGated = (pod.spec?.schedulingGates?.length ?? 0) > 0
+    // Its claims are about to be made: an attempt would only earn it a back-off.
+    const lacksClaims = pod.spec?.resourceClaims?.some((entry) => deviceClaimName(pod, entry) === undefined)
+    const isGated = (pod.spec?.schedulingGates?.length ?? 0) > 0 || lacksClaims
     const known = this.#entries.get(uid)
     if (!known) {
       const plugins = new Set<string>()
@@ -92,7 +97,10 @@ export class SchedulingQueue {
       else this.#activate(fresh, nowMs)
       return
     }
-    const isRelevant = known.pod.metadata?.generation !== pod.metadata?.generation || hasOtherLabels(known.pod, pod)
+    const isRelevant =
+      known.pod.metadata?.generation !== pod.metadata?.generation ||
+      hasOtherLabels(known.pod, pod) ||
+      !Bun.deepEquals(known.pod.status?.resourceClaimStatuses, pod.status?.resourceClaimStatuses)
     known.pod = pod
     if (known.place === 'gated') {
       if (!isGated) this.#activate(known, nowMs)

@@ -14,7 +14,9 @@ import { isDeleting, keyOf, nameOf, namespaceOf, uidOf } from '../object/meta.ts
 import { isFinished, podCondition, withPodCondition } from '../object/pod.ts'
 import { Cluster } from './cluster.ts'
 import { type Decision, decide } from './decision.ts'
+import { DeviceClaims } from './device/device-claims.ts'
 import { explainNoFit } from './explanation.ts'
+import { attemptEnded, timedDecision } from './figures.ts'
 import { chooseVolumes, type VolumeChoice, waitingClaims } from './filter/volume.ts'
 import { type PodInfo, podInfo } from './node-info.ts'
 import { preempt, preemptedReason } from './preemption.ts'
@@ -37,6 +39,7 @@ export class Scheduler implements Loop {
   readonly #context: ControlContext
   readonly #pods: Informer<Pod>
   readonly #cluster: Cluster
+  readonly #devices: DeviceClaims
   readonly #queue = new SchedulingQueue()
   #bindings = new Set<Promise<void>>()
   /** Bindings that wait for volumes first. */
@@ -55,7 +58,9 @@ export class Scheduler implements Loop {
     this.#pods = informers.of(podsRef)
     const namespaceInformer = informers.of(namespaces)
     const budgets = informers.of(poddisruptionbudgets)
+    this.#devices = new DeviceClaims(this.#context, this.#stop.signal, () => this.#happened('devices changed'))
     this.#cluster = new Cluster({
+      deviceNeeds: (pod) => this.#devices.needsOf(pod),
       labelsOfNamespace: (name) => namespaceInformer.get(name)?.metadata?.labels ?? {},
       budgets: (namespace) => budgets.list(namespace),
       storage: storageView(informers),
@@ -67,6 +72,7 @@ export class Scheduler implements Loop {
     const others = [namespaces, ...storageResources, poddisruptionbudgets]
     const all = [podsRef, nodesRef, ...others].map((ref) => informers.of(ref as typeof podsRef))
     await Promise.all(all.map((informer) => informer.synced()))
+    await this.#devices.start()
     this.#isStopped = false
     informers.of(nodesRef).addHandler({
       added: (node) => {
@@ -186,17 +192,19 @@ export class Scheduler implements Loop {
 
   #schedule(pod: Pod): void {
     const info = podInfo(pod)
-    const decision = decide(info, this.#cluster, this.#start)
+    this.#devices.consider(info, this.#cluster.nodes.length)
+    const decision = timedDecision(pod, () => decide(info, this.#cluster, this.#start))
     if (decision.kind === 'node') {
       this.#start = (this.#start + decision.looked) % Math.max(1, this.#cluster.nodes.length)
       const waiting = waitingClaims(info, this.#cluster)
       const { node } = this.#cluster.node(decision.node)!
       const volumes = waiting.length > 0 ? chooseVolumes(waiting, node, this.#cluster.storage) : undefined
       this.#cluster.assume(pod, decision.node)
+      const devices = this.#devices.reserve(info, this.#cluster.node(decision.node)!)
       const { nominatedNodeName = decision.node } = pod.status ?? {}
       if (nominatedNodeName !== decision.node) this.#happened('pod deleted')
-      // One that waits for volumes can wait for minutes: it takes nobody's place.
-      this.#track(this.#bind(pod, decision.node, volumes), volumes ? this.#waiting : this.#bindings)
+      // One that waits for volumes or devices can wait for minutes: it takes nobody's place.
+      this.#track(this.#bind(pod, decision.node, volumes, devices), volumes || devices ? this.#waiting : this.#bindings)
     } else this.#track(this.#fail(info, decision))
   }
 
@@ -212,15 +220,17 @@ export class Scheduler implements Loop {
     among.add(tracked)
   }
 
-  async #bind(pod: Pod, nodeName: string, volumes: VolumeChoice | undefined): Promise<void> {
+  async #bind(pod: Pod, nodeName: string, volumes: VolumeChoice | undefined, devices?: Promise<void>): Promise<void> {
     const { client, events } = this.#context
     const [name, namespace, uid] = [nameOf(pod), namespaceOf(pod), uidOf(pod)]
     try {
+      if (devices) await devices
       if (volumes) await bindVolumes(this.#context, pod, volumes, nodeName, this.#stop.signal)
       const cause = pod.metadata?.resourceVersion
       const binding = { metadata: { name, namespace, uid }, target: { kind: 'Node', name: nodeName } }
       await client.resource(podsRef, namespace).createSubresource(name, 'binding', binding, { cause })
     } catch (error) {
+      attemptEnded(pod, 'error')
       this.#cluster.forget(uid)
       if (isReason(error, 'NotFound') || isReason(error, 'Conflict')) {
         // Gone, or bound by somebody else: the informer tells which.
@@ -235,6 +245,7 @@ export class Scheduler implements Loop {
       throw error
     }
     this.#queue.delete(uid)
+    attemptEnded(pod, 'scheduled')
     const message = `Successfully assigned ${keyOf(pod)} to ${nodeName}`
     events.record({ object: pod, type: 'Normal', reason: 'Scheduled', message, component })
   }
@@ -245,6 +256,7 @@ export class Scheduler implements Loop {
     const { events } = this.#context
     const found = preempt(info, this.#cluster, decision.rejections)
     this.#queue.fail(info.uid, decision.plugins, this.#nowMs())
+    if (this.#devices.needsOf(info)) this.#track(settle(this.#devices.giveBack(info)))
     const isHopeless = found.kind === 'none' && !found.isWaiting
     const nominated = found.kind === 'victims' ? found.node : isHopeless ? '' : undefined
     if (nominated) this.#cluster.nominate(pod, nominated)

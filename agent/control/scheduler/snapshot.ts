@@ -2,6 +2,7 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../../api/schem
 import type { PodDisruptionBudget } from '../../../api/schema/generated/types/policy-v1.ts'
 import type { CSINode, CSIStorageCapacity, StorageClass } from '../../../api/schema/generated/types/storage-v1.ts'
 import type { Labels } from '../object/selector.ts'
+import type { PodNeeds } from './device/pod-needs.ts'
 import type { NodeInfo, PodInfo } from './node-info.ts'
 
 /** Volumes as the scheduler sees them. */
@@ -25,6 +26,8 @@ export interface Snapshot {
   nominated(nodeName: string): readonly PodInfo[]
   storage: StorageView
   budgets(namespace: string): readonly PodDisruptionBudget[]
+  /** Undefined: the pod gets no devices by claims. */
+  deviceNeeds?(pod: PodInfo): PodNeeds | undefined
 }
 
 /** The snapshot with one node as it would be. */
@@ -37,5 +40,6 @@ export function withNode(snapshot: Snapshot, changed: NodeInfo): Snapshot {
     nominated: (name) => snapshot.nominated(name),
     budgets: (namespace) => snapshot.budgets(namespace),
     storage: snapshot.storage,
+    deviceNeeds: (pod) => snapshot.deviceNeeds?.(pod),
   }
 }

@@ -2,9 +2,10 @@ import { isReason } from '../../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
 import { millisOf, timestamp } from '../../../../api/object/time.ts'
 import { nodes as nodesRef, pods as podsRef } from '../../../../api/schema/generated/resources.ts'
-import type { Node, Pod, Taint } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { Node, Pod, PodSpec, Taint } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../../loop/context.ts'
 import { type ControllerDefinition, watch } from '../../loop/controller.ts'
+import type { Writer } from '../../loop/writer.ts'
 import { isDeleting, keyOf, nameOf } from '../../object/meta.ts'
 import { withPodCondition } from '../../object/pod.ts'
 import { tolerates } from '../../scheduler/taint.ts'
@@ -17,7 +18,11 @@ import { nodeNameIndex, podNodeNames } from './controller.ts'
  *
  * @returns milliseconds since the epoch
  */
-export function evictionTimeMs(pod: Pod, taints: readonly Taint[], nowMs: number): number | undefined {
+export function evictionTimeMs(
+  pod: { spec?: Partial<PodSpec> },
+  taints: readonly Taint[],
+  nowMs: number,
+): number | undefined {
   const evicting = taints.filter(({ effect }) => effect === 'NoExecute')
   let earliest: number | undefined
   for (const taint of evicting) {
@@ -63,17 +68,22 @@ export function taintEvictionController({ informers, clock }: ControlContext): C
       const dueMs = evictionTimeMs(pod, node.spec?.taints ?? [], nowMs)
       if (dueMs === undefined) return undefined
       if (dueMs > nowMs) return dueMs - nowMs
-      writer.event(pod, 'Normal', 'TaintManagerEviction', `Marking for deletion Pod ${key}`)
-      const message = 'Taint manager: deleting due to NoExecute taint'
-      const target = { type: 'DisruptionTarget', status: 'True', reason: 'DeletionByTaintManager', message }
-      const marked = withPodCondition(pod, { ...target, lastTransitionTime: timestamp(nowMs) })
-      try {
-        await writer.updateStatus(podsRef, marked)
-      } catch (error) {
-        if (!isReason(error, 'NotFound')) throw error
-      }
-      await writer.delete(podsRef, pod)
+      await evictForTaint(pod, '', writer, nowMs)
       return undefined
     },
   }
+}
+
+/** @param of what has the taint, as reasons name it: nothing for a node */
+export async function evictForTaint(pod: Pod, of: '' | 'Device', writer: Writer, nowMs: number): Promise<void> {
+  writer.event(pod, 'Normal', `${of}TaintManagerEviction`, `Marking for deletion Pod ${keyOf(pod)}`)
+  const message = `${of} Taint manager: deleting due to NoExecute taint`.trim()
+  const target = { type: 'DisruptionTarget', status: 'True', reason: `DeletionBy${of}TaintManager`, message }
+  const marked = withPodCondition(pod, { ...target, lastTransitionTime: timestamp(nowMs) })
+  try {
+    await writer.updateStatus(podsRef, marked)
+  } catch (error) {
+    if (!isReason(error, 'NotFound')) throw error
+  }
+  await writer.delete(podsRef, pod)
 }

@@ -1,3 +1,4 @@
+import { claimedDevices } from '../device/plugin.ts'
 import type { Filter } from './filter.ts'
 import { interPodAffinity } from './inter-pod-affinity.ts'
 import { nodeAffinity, nodeName, nodeUnschedulable, taintToleration } from './node.ts'
@@ -21,4 +22,5 @@ export const defaultFilters: readonly Filter[] = [
   volumeZone,
   podTopologySpread,
   interPodAffinity,
+  claimedDevices,
 ]

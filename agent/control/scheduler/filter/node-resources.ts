@@ -6,9 +6,11 @@ import { type Filter, resolvable } from './filter.ts'
  */
 export const nodeResourcesFit: Filter = {
   name: 'NodeResourcesFit',
-  prepare({ request }) {
-    const wanted = Object.entries(request.amounts).filter(([, amount]) => amount > 0)
-    return ({ allocatable, requested, pods }) => {
+  prepare(pod, snapshot) {
+    const devices = snapshot.deviceNeeds?.(pod)
+    const wanted = Object.entries(pod.request.amounts).filter(([, amount]) => amount > 0)
+    return (node) => {
+      const { allocatable, requested, pods } = node
       let reasons: string[] | undefined
       let isResolvable = true
       if (pods.size + 1 > (allocatable.pods ?? 0)) {
@@ -16,7 +18,7 @@ export const nodeResourcesFit: Filter = {
       }
       for (const [name, amount] of wanted) {
         const has = allocatable[name] ?? 0
-        if (amount <= has - (requested[name] ?? 0)) continue
+        if (amount <= has - (requested[name] ?? 0) || devices?.isClaimed(name, node)) continue
         reasons ??= []
         reasons.push(`Insufficient ${name}`)
         // More than the whole node has: no preemption will help.

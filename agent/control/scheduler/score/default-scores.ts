@@ -1,3 +1,4 @@
+import { preferredDevices } from '../device/plugin.ts'
 import { imageLocality } from './image-locality.ts'
 import { preferredPodAffinity } from './inter-pod-affinity.ts'
 import { preferredNodeAffinity, softTaints } from './node.ts'
@@ -14,4 +15,5 @@ export const defaultScores: readonly Score[] = [
   preferredPodAffinity,
   balancedAllocation,
   imageLocality,
+  preferredDevices,
 ]

@@ -17,7 +17,7 @@ const device = structType(
     ['capacity', ofDomains(opaqueType('kubernetes.Quantity'))],
   ]),
 )
-const scope: CelScope = { variables: { device }, hasBind: true }
+export const deviceScope: CelScope = { variables: { device }, hasBind: true }
 
 /** `device.attributes['domain'].name`. */
 function sizeAt([variable, field, domain, name, more]: readonly string[]): Range | undefined {
@@ -37,7 +37,7 @@ function sizeAt([variable, field, domain, name, more]: readonly string[]): Range
 
 /** Undefined: it can be used. */
 export function wrongDeviceExpression(source: string): { detail: string; isTooDear?: boolean } | undefined {
-  const checked = checkCel(source, scope)
+  const checked = checkCel(source, deviceScope)
   if (checked.error !== undefined) return { detail: `compilation failed: ${checked.error}` }
   const { type, tree } = checked
   if (type.name !== 'bool' && type.kind !== 'dyn') {

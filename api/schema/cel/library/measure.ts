@@ -33,7 +33,7 @@ class Quantity extends Opaque {
   }
 }
 
-function quantity(text: string): Value {
+export function quantity(text: string): Value {
   const parsed = parseQuantity(text)
   if (!parsed) {
     return new CelError("quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'")
@@ -118,7 +118,7 @@ function parseVersion(text: string): Version | CelError {
 const withoutZeros = (part: string) => part.replace(/^0+/, '').replace(/^(?!\d)/, '0')
 
 /** `isLoose`: `v1.2` is `1.2.0`. */
-function version(text: string, isLoose = false): Version | CelError {
+export function version(text: string, isLoose = false): Version | CelError {
   if (!isLoose) return parseVersion(text)
   const [major = '', minor, ...rest] = text.replace(/^v/, '').split('.')
   const parts = [major, ...(minor === undefined ? [] : [minor]), ...(rest.length > 0 ? [rest.join('.')] : [])]

@@ -1,0 +1,60 @@
+import type { NodeSelector, NodeSelectorTerm } from '../../../../api/schema/generated/types/core-v1.ts'
+import type {
+  AllocationResult,
+  DeviceAllocationConfiguration,
+  ResourceClaim,
+} from '../../../../api/schema/generated/types/resource-v1.ts'
+import type { Grant } from './search.ts'
+import { isAbout } from './wish.ts'
+
+/** What the status of a claim says of those grants that are its own. */
+export function allocationOf(
+  claim: ResourceClaim,
+  all: Grant[],
+  nodeName: string,
+  newId: () => string,
+): AllocationResult {
+  const grants = all.filter(({ wish }) => wish.claim === claim)
+  const results = grants.map(({ wish, offer: { driver, pool, device }, share }) => ({
+    ...{ request: wish.name, driver, pool, device: device.name },
+    adminAccess: wish.adminAccess || undefined,
+    tolerations: wish.tolerations,
+    bindingConditions: device.bindingConditions,
+    bindingFailureConditions: device.bindingFailureConditions,
+    shareID: share && newId(),
+    consumedCapacity: share && Object.keys(share).length > 0 ? share : undefined,
+  }))
+  return {
+    devices: { results: unlessEmpty(results), config: unlessEmpty(configurationsOf(claim, grants)) },
+    nodeSelector: commonReach(grants, nodeName),
+  }
+}
+
+const unlessEmpty = <T>(list: T[]) => (list.length > 0 ? list : undefined)
+
+/** Those of the classes first: drivers let the later ones win. */
+function configurationsOf(claim: ResourceClaim, grants: Grant[]): DeviceAllocationConfiguration[] {
+  const wishes = [...new Set(grants.map(({ wish }) => wish))]
+  const ofClasses = [...Map.groupBy(wishes, ({ deviceClass }) => deviceClass)].flatMap(([{ spec }, users]) =>
+    (spec.config ?? []).map(({ opaque }) => ({ source: 'FromClass', requests: users.map(({ name }) => name), opaque })),
+  )
+  const own = (claim.spec.devices?.config ?? []).filter(
+    ({ requests }) => !requests?.length || wishes.some((wish) => isAbout(requests, wish)),
+  )
+  return [...ofClasses, ...own.map((config) => ({ source: 'FromClaim', ...config }))]
+}
+
+/** Undefined: every node. A slice's selector has one term. */
+function commonReach(grants: Grant[], nodeName: string): NodeSelector | undefined {
+  if (grants.some(({ offer }) => offer.reach.nodeName || offer.device.bindsToNode)) {
+    return { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [nodeName] }] }] }
+  }
+  const terms = grants.flatMap(({ offer }) => offer.reach.nodeSelector?.nodeSelectorTerms ?? [])
+  if (terms.length === 0) return undefined
+  const all = (field: keyof NodeSelectorTerm) => {
+    const requirements = terms.flatMap((term) => term[field] ?? [])
+    const texts = requirements.map(({ key, operator, values = [] }) => `${key} ${operator} ${values.toSorted()}`)
+    return unlessEmpty(requirements.filter((_, i) => texts.indexOf(texts[i]!) === i))
+  }
+  return { nodeSelectorTerms: [{ matchExpressions: all('matchExpressions'), matchFields: all('matchFields') }] }
+}

@@ -1,0 +1,143 @@
+import type { Informer } from '../../../../api/client/informer.ts'
+import { timestamp } from '../../../../api/object/time.ts'
+import { extendedClaimAnnotation } from '../../../../api/schema/device-claims.ts'
+import { deviceclasses, resourceclaims, resourceslices } from '../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { DeviceClass, ResourceClaim, ResourceSlice } from '../../../../api/schema/generated/types/resource-v1.ts'
+import type { ControlContext } from '../../loop/context.ts'
+import { isControlledBy, namespaceOf, uidOf } from '../../object/meta.ts'
+import type { NodeInfo, PodInfo } from '../node-info.ts'
+import { allocationOf } from './allocation.ts'
+import { ClaimWriter, type Reservation } from './claim-writer.ts'
+import { classOfResource } from './extended-claim.ts'
+import { Ledger } from './ledger.ts'
+import { type DeviceChoice, PodNeeds } from './pod-needs.ts'
+import { type Pool, poolsOf } from './pools.ts'
+import type { Stock } from './search.ts'
+
+/** Of the search for one pod, shared among the nodes. */
+const maxSteps = 500_000
+const leastStepsOfNode = 10_000
+
+/** The scheduler's part in dynamic resource allocation: what there is, what is promised, and the way into the claims. */
+export class DeviceClaims {
+  readonly #context: ControlContext
+  readonly #claims: Informer<ResourceClaim>
+  readonly #classes: Informer<DeviceClass>
+  readonly #slices: Informer<ResourceSlice>
+  readonly #writer: ClaimWriter
+  readonly #changed: () => void
+  /** Chosen, and perhaps not shown by the informer yet. */
+  readonly #promised = new Set<Reservation>()
+  #pools: Pool[] | undefined
+  #stock: Stock | undefined
+  /** Of the pod that is being placed: filter, score and preemption all ask. */
+  #needs: PodNeeds | undefined
+
+  /** @param changed called when pods that wait for devices may have better luck */
+  constructor(context: ControlContext, signal: AbortSignal, changed: () => void) {
+    this.#context = context
+    this.#claims = context.informers.of(resourceclaims)
+    this.#classes = context.informers.of(deviceclasses)
+    this.#slices = context.informers.of(resourceslices)
+    this.#writer = new ClaimWriter(context, signal)
+    this.#changed = () => {
+      this.#stock = undefined
+      changed()
+    }
+  }
+
+  async start(): Promise<void> {
+    const always = (handle: () => void) => ({ added: handle, updated: handle, deleted: handle })
+    await Promise.all([this.#claims.synced(), this.#classes.synced(), this.#slices.synced()])
+    this.#claims.addHandler(always(this.#changed))
+    this.#classes.addHandler(always(this.#changed))
+    this.#slices.addHandler(
+      always(() => {
+        this.#pools = undefined
+        this.#changed()
+      }),
+    )
+  }
+
+  /** Begins an attempt to place a pod. */
+  consider({ pod, request: { amounts } }: PodInfo, nodeCount: number): void {
+    const classNames = new Map<string, string>()
+    for (const resource in amounts) {
+      const found = resource.includes('/') && amounts[resource] && classOfResource(resource, this.#classes.list())
+      if (found) classNames.set(resource, found.metadata!.name!)
+    }
+    this.#needs = undefined
+    if (classNames.size === 0 && !pod.spec?.resourceClaims?.length) return
+    this.#needs = new PodNeeds(pod, classNames, {
+      claim: (key) => this.#claims.get(key),
+      isPromised: (claim) => [...this.#promised].some((one) => uidOf(one.claim) === uidOf(claim)),
+      classOf: (name) => this.#classes.get(name),
+      stock: () => this.#takeStock(),
+      nowMs: this.#context.clock.nowMs(),
+      maxSteps: Math.max(leastStepsOfNode, maxSteps / nodeCount),
+    })
+  }
+
+  needsOf({ pod }: PodInfo): PodNeeds | undefined {
+    return this.#needs?.pod === pod ? this.#needs : undefined
+  }
+
+  #takeStock(): Stock {
+    if (this.#stock) return this.#stock
+    this.#pools ??= poolsOf(this.#slices.list())
+    const shown = new Map(this.#claims.list().map((claim) => [uidOf(claim), claim.status?.allocation]))
+    const unseen = [...this.#promised].filter(({ claim }) => !shown.get(uidOf(claim)))
+    const allocations = [...shown.values(), ...unseen.map(({ allocation }) => allocation)]
+    const ledger = new Ledger(
+      this.#pools,
+      allocations.flatMap((allocation) => allocation?.devices?.results ?? []),
+    )
+    this.#stock = { pools: this.#pools, ledger }
+    return this.#stock
+  }
+
+  /** Keeps the pod's devices from others at once, and writes that down; resolves when it may be bound. Undefined: it has none. */
+  reserve(info: PodInfo, node: NodeInfo): Promise<void> | undefined {
+    const needs = this.needsOf(info)
+    if (!needs) return undefined
+    const { grants, extended } = needs.on(node) as DeviceChoice
+    const allocationTimestamp = timestamp(this.#context.clock.nowMs())
+    const reservations = [...needs.claims.map((claim) => ({ claim })), ...(extended ? [extended] : [])].map(
+      (one): Reservation => {
+        if (one.claim.status?.allocation) return one
+        const allocation = allocationOf(one.claim, grants, node.name, () => crypto.randomUUID())
+        return { ...one, allocation: { ...allocation, allocationTimestamp } }
+      },
+    )
+    for (const reservation of reservations) if (reservation.allocation) this.#promised.add(reservation)
+    this.#stock = undefined
+    return this.#write(info.pod, reservations, node.name)
+  }
+
+  async #write(pod: Pod, reservations: Reservation[], nodeName: string): Promise<void> {
+    try {
+      await this.#writer.removeExtended(pod, this.#leftOf(pod))
+      for (const reservation of reservations) await this.#writer.reserve(pod, reservation)
+    } finally {
+      await this.#writer.untilShown(reservations)
+      for (const reservation of reservations) this.#promised.delete(reservation)
+      this.#changed()
+    }
+    await this.#writer.untilAttached(pod, reservations, nodeName)
+  }
+
+  /** For a pod that fits nowhere: devices that an earlier attempt chose, and that nobody else uses, are chosen anew. */
+  async giveBack(info: PodInfo): Promise<void> {
+    const needs = this.needsOf(info)
+    if (!needs) return
+    await this.#writer.removeExtended(info.pod, this.#leftOf(info.pod))
+    for (const claim of needs.hindering) await this.#writer.leave(info.pod, claim)
+  }
+
+  /** Claims for extended resources, of an attempt that did not come to its end. */
+  #leftOf(pod: Pod): ResourceClaim[] {
+    const isExtended = ({ metadata }: ResourceClaim) => metadata?.annotations?.[extendedClaimAnnotation] === 'true'
+    return this.#claims.list(namespaceOf(pod)).filter((claim) => isExtended(claim) && isControlledBy(claim, pod))
+  }
+}
