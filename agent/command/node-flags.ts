@@ -69,6 +69,25 @@ export function declareStartFlags(command: Command): void {
     .option('--audit-log-maxbackup <number>', 'older files of the audit log that stay; 0: all (default: 4)')
     .option('--audit-log-maxage <days>', 'how long they stay; 0: while there is room (default: 0)')
     .option('--replace', 'join in the place of a member of the same name that is gone')
+  declareHardwareFlags(command)
+}
+
+function declareHardwareFlags(command: Command): void {
+  command
+    .option(
+      '--device <name=which...>',
+      'offer a device to pods by a name of your own, such as scale=0403:6001 or gpio=/dev/gpiochip0',
+    )
+    .option('--offer-devices <which>', 'found, or only those that are named by --device: named (default: found)')
+    .option('--swap-behavior <behavior>', 'NoSwap or LimitedSwap (default: NoSwap)')
+    .option('--cpu-manager-policy <policy>', 'static: guaranteed pods have processors of their own (default: none)')
+    .option('--cpu-manager-policy-options <options>', 'full-pcpus-only, strict-cpu-reservation (default: neither)')
+    .option('--reserved-cpus <list>', 'processors kept for the system, such as 0-1 (default: 0 with the static policy)')
+    .option('--memory-manager-policy <policy>', 'Static: guaranteed pods keep to NUMA nodes (default: None)')
+    .option('--topology-manager-policy <policy>', 'best-effort, restricted or single-numa-node (default: none)')
+    .option('--topology-manager-scope <scope>', 'container or pod (default: container)')
+    .option('--shutdown-grace-period <duration>', 'how long pods have to end before the server does (default: 0s)')
+    .option('--shutdown-grace-period-critical-pods <duration>', 'the last part of it, for these (default: a third)')
 }
 
 /** The flags of a `skein start` that was written down; what this release does not know is left out. */

@@ -72,6 +72,8 @@ export function workerOptions({
     imageDirectory: directory.images,
     podManifestPath: options.podManifestPath ?? directory.manifests,
     cgroupRoot: options.cgroupRoot,
+    hardware: options.hardware,
+    shutdownGrace: options.shutdownGrace,
     unsafeSysctls: options.unsafeSysctls,
     evictionThresholds: options.evictionThresholds,
     clock,

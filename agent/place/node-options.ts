@@ -7,7 +7,9 @@ import type { AuditRoom } from '../audit/audit-files.ts'
 import { type ApiAddress, parseApiAddress } from '../network/announce/api-address.ts'
 import { type Address, parseAddress } from '../recovery/destination/address.ts'
 import { hardByDefault, parseThreshold, type Threshold } from '../worker/eviction/thresholds.ts'
+import { type HardwareFlags, type HardwareSettings, hardwareSettings } from '../worker/hardware/settings.ts'
 import { sysctlNamespace } from '../worker/pod/sysctls.ts'
+import type { ShutdownGrace } from '../worker/worker-options.ts'
 import { defaultDataDirectory } from './data-directory.ts'
 import { durationMs } from './duration.ts'
 import type { NodePlace } from './node-place.ts'
@@ -31,6 +33,8 @@ export interface NodeOptions {
   unsafeSysctls: string[]
   /** What has to be left of memory, disk and processes. */
   evictionThresholds: Threshold[]
+  hardware: HardwareSettings
+  shutdownGrace?: ShutdownGrace
   mesh: MeshOptions
   join: JoinWishes
   /** Where the recovery key of a new cluster goes, instead of the terminal. */
@@ -71,7 +75,7 @@ export class OptionError extends Error {
 }
 
 /** The flags as the command line gives them. */
-export interface NodeFlags {
+export interface NodeFlags extends HardwareFlags {
   name?: string
   dataDir?: string
   clusterName?: string
@@ -87,6 +91,8 @@ export interface NodeFlags {
   allowedUnsafeSysctls?: string[]
   evictionHard?: string[]
   evictionSoft?: string[]
+  shutdownGracePeriod?: string
+  shutdownGracePeriodCriticalPods?: string
   meshListen?: string
   advertise?: string[]
   rendezvous?: string[]
@@ -128,6 +134,8 @@ export function nodeOptions(flags: NodeFlags, showsSecrets = false): NodeOptions
       ...evictionThresholds('--eviction-hard', flags.evictionHard ?? hardByDefault),
       ...evictionThresholds('--eviction-soft', flags.evictionSoft ?? []),
     ],
+    hardware: hardware(flags),
+    shutdownGrace: shutdownGrace(flags),
     mesh: {
       listen: meshListen,
       advertise: (flags.advertise ?? []).map((text) => textOf(address('--advertise', text, meshListen.port))),
@@ -258,6 +266,28 @@ function endpoint(text: string | undefined): string | undefined {
   const path = text.replace(/^unix:\/\//, '')
   if (isAbsolute(path)) return path
   throw new OptionError(`--container-runtime-endpoint ${text}: expected unix:///path/to/socket`)
+}
+
+function hardware(flags: HardwareFlags): HardwareSettings {
+  try {
+    return hardwareSettings(flags)
+  } catch (error) {
+    throw new OptionError((error as Error).message)
+  }
+}
+
+function shutdownGrace(flags: NodeFlags): ShutdownGrace | undefined {
+  const { shutdownGracePeriod: total = '0s', shutdownGracePeriodCriticalPods: critical } = flags
+  const totalMs = durationMs(total)
+  if (totalMs === undefined || totalMs > 3600_000)
+    throw new OptionError(`--shutdown-grace-period ${total}: expected from 0s to 1h, such as 45s`)
+  const criticalMs = critical === undefined ? Math.floor(totalMs / 3) : durationMs(critical)
+  if (criticalMs === undefined || criticalMs > totalMs) {
+    throw new OptionError(
+      `--shutdown-grace-period-critical-pods ${critical}: expected a part of --shutdown-grace-period (${total})`,
+    )
+  }
+  return totalMs > 0 ? { totalMs, criticalMs } : undefined
 }
 
 function cgroupRoot(text: string): string {

@@ -35,12 +35,6 @@ testOnNode('what a worker refuses, and what it takes along', import.meta.path, {
       'runtimeclasses.node.k8s.io "gvisor" not found',
     ],
     [
-      'groups',
-      { securityContext: { supplementalGroupsPolicy: 'Strict' } },
-      'SupplementalGroupsPolicyNotSupported',
-      'Strict is not supported in this node',
-    ],
-    [
       'windows',
       { os: { name: 'windows' }, restartPolicy: 'Never' },
       'PodOSNotSupported',

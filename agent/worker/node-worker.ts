@@ -4,11 +4,14 @@ import type { Pod, Service } from '../../api/schema/generated/types/core-v1.ts'
 import type { PodStreams } from '../../api/server/pod/pod-streams.ts'
 import { NodePressure } from './eviction/node-pressure.ts'
 import { hardByDefault, parseThreshold } from './eviction/thresholds.ts'
+import { wakeConcerned } from './hardware/wake.ts'
 import { ImageCollector } from './image/image-collector.ts'
 import type { PullStatus } from './image/images.ts'
 import { importImages, loadImages } from './image/import.ts'
 import type { NodeRegistration } from './node/registration.ts'
+import type { GracefulShutdown } from './node/shutdown.ts'
 import type { WorkerParts } from './parts.ts'
+import type { PodActor } from './pod/pod-actor.ts'
 import { PodSet } from './pod/pod-set.ts'
 import { cpuAndMemory } from './pod/resources.ts'
 import { runtimeMessage } from './runtime/connection.ts'
@@ -52,6 +55,7 @@ export class NodeWorker implements Worker {
   readonly #podSet: PodSet
   readonly #companions: Companion[]
   readonly #staticPods: StaticPods | undefined
+  #shutdown: GracefulShutdown | undefined
   readonly #stopping = new AbortController()
 
   constructor(given: NodeWorkerParts) {
@@ -75,6 +79,11 @@ export class NodeWorker implements Worker {
     // Beside the rest: a pod that comes before it is there makes the runtime fetch it from us by itself.
     const pauseLoaded = loadPauseImage(runtime)
     pauseLoaded.catch(() => {})
+    if (options.shutdownGrace) {
+      const { GracefulShutdown } = await import('./node/shutdown.ts')
+      this.#shutdown = new GracefulShutdown(parts, this.#podSet, options.shutdownGrace, () => registration.refresh())
+      this.#companions.push(this.#shutdown)
+    }
     await loadImages(parts, options.imageDirectory, signal)
     signal.throwIfAborted()
     keepWeighed(parts, this.#podSet)
@@ -86,6 +95,15 @@ export class NodeWorker implements Worker {
     await Promise.race([registration.start(), Bun.sleep(registrationPatienceMs)])
     await pauseLoaded
     signal.throwIfAborted()
+  }
+
+  get pods(): PodActor[] {
+    return this.#podSet.all()
+  }
+
+  hardwareChanged(): void {
+    this.#given.registration.refresh()
+    wakeConcerned(this.pods, this.#given.parts.hardware.holdings)
   }
 
   importImages(file: string): Promise<string[]> {
@@ -107,7 +125,7 @@ export class NodeWorker implements Worker {
   }
 
   get remarks(): string[] {
-    return this.#staticPods?.remarks ?? []
+    return [this.#staticPods, this.#shutdown].flatMap((part) => part?.remarks ?? [])
   }
 
   stop(): Promise<void> {
@@ -186,6 +204,7 @@ function companions({ options, parts, runtime, stateDirectory }: NodeWorkerParts
     events,
     volumeDrivers(parts, podSet),
     parts.plugins,
+    parts.hardware,
     new SourceWatch(client, volumeSourceChanged, log),
     new LogRotation(connection, podSet, log),
     new StorageLimits(connection, podSet, parts.volumes, log),

@@ -5,6 +5,7 @@ import type { Clock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { Room } from '../../mesh/room/room.ts'
 import type { Pressure } from './eviction/thresholds.ts'
+import type { NodeHardware } from './hardware/node-hardware.ts'
 import type { Images } from './image/images.ts'
 import type { PluginRegistry } from './plugin/plugin-registry.ts'
 import type { ClusterDns, DnsConfiguration } from './pod/dns.ts'
@@ -28,6 +29,11 @@ export interface WorkerParts {
   userNamespaces: boolean
   /** The host has SELinux, and the runtime does not use it. */
   lacksSelinux: boolean
+  /** The containerd inside the executable. */
+  hasOwnRuntime: boolean
+  hardware: NodeHardware
+  /** The server is about to power off or reboot. */
+  isShuttingDown?: boolean
   images: Images
   pullRecords: PullRecords
   volumes: PodVolumes

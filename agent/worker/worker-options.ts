@@ -5,8 +5,15 @@ import type { Clock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { Payload } from '../payload/payload.ts'
 import type { Threshold } from './eviction/thresholds.ts'
+import type { HardwareSettings } from './hardware/settings.ts'
 import type { PullStatus } from './image/images.ts'
 import type { ClusterDns } from './pod/dns.ts'
+
+/** How long pods have to end before their server does, and how much of that is kept for the critical ones. */
+export interface ShutdownGrace {
+  totalMs: number
+  criticalMs: number
+}
 
 export interface WorkerOptions {
   /** Acts as this node, e.g. user `system:node:NAME`. */
@@ -42,6 +49,10 @@ export interface WorkerOptions {
   unsafeSysctls?: readonly string[]
   /** What has to be left of memory, disk and processes; default upstream's. */
   evictionThresholds?: readonly Threshold[]
+  /** Default: as without flags. */
+  hardware?: HardwareSettings
+  /** Absent: pods end with the server, and start again with it. */
+  shutdownGrace?: ShutdownGrace
   /** Shows the logs of containers in `pods` and `containers`; default /var/log. */
   hostLogDirectory?: string
   clock: Clock

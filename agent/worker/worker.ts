@@ -6,9 +6,11 @@ import { pods, services } from '../../api/schema/generated/resources.ts'
 import type { ContainerImage } from '../../api/schema/generated/types/core-v1.ts'
 import { Room } from '../../mesh/room/room.ts'
 import { reclaimAddresses } from '../network/pod-network/reclaim-addresses.ts'
+import { NodeHardware } from './hardware/node-hardware.ts'
+import { hardwareSettings } from './hardware/settings.ts'
 import { Images } from './image/images.ts'
 import { readMachine } from './node/machine.ts'
-import { allocatableOf, nodeImages, type Readiness } from './node/node-object.ts'
+import { nodeImages, ownRuntimeFeatures, type Readiness } from './node/node-object.ts'
 import { NodeRegistration } from './node/registration.ts'
 import { NodeWorker } from './node-worker.ts'
 import type { WorkerParts } from './parts.ts'
@@ -20,7 +22,7 @@ import { hostLogDirectory, PodLogs } from './pod/pod-logs.ts'
 import { PullRecords } from './pod/pull-records.ts'
 import { Prober } from './probe/prober.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
-import { type RuntimeConnection, runtimeMessage } from './runtime/connection.ts'
+import { runtimeMessage } from './runtime/connection.ts'
 import type { VersionResponse } from './runtime/generated/cri/api_pb.ts'
 import { readHostFacts } from './runtime/host.ts'
 import { type OpenRuntime, openRuntime, runtimeSocketOf } from './runtime/open-runtime.ts'
@@ -97,17 +99,26 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     tellsPrivateApart: options.tellsPrivateApart ?? (() => true),
     runtimeVersion: `${version.runtimeName}://${version.runtimeVersion.replace(/~.*/, '')}`,
   })
-  const allocatable = allocatableOf(machine)
   const serviceInformer = createInformer(client, services, { log })
   const podInformer = createInformer(client, pods, { log, fieldSelector: `spec.nodeName=${nodeName}` })
   const images = new Images(connection, runtime.registry, clock, log)
   const kubelet = new KubeletDirectory(dataDirectory, options.cgroupRoot ? undefined : kubeletPath)
   const plugins = new PluginRegistry(kubelet, log)
   const events = new EventRecorder(client, clock, log)
+  const hardware = new NodeHardware({
+    ...{ client, connection, clock, log, nodeName, plugins, dataDirectory, machine, facts },
+    settings: options.hardware ?? hardwareSettings({}),
+    pods: () => worker.pods,
+    changed: () => worker.hardwareChanged(),
+  })
   const parts: WorkerParts = {
     ...{ client, connection, clock, log, nodeName, images, plugins },
     pullRecords: new PullRecords(join(dataDirectory, 'image-pulls.json'), connection, log),
-    cgroups: new PodCgroups(facts, options.cgroupRoot ?? '', runtimeSocketOf(options, stateDirectory), log),
+    cgroups: new PodCgroups(facts, options.cgroupRoot ?? '', runtimeSocketOf(options, stateDirectory), log, (pod) =>
+      hardware.hasOwnCpus(pod),
+    ),
+    hardware,
+    hasOwnRuntime: runtime.containerd !== undefined,
     cgroupVersion: facts.cgroupVersion,
     limitsSwap: facts.limitsSwap,
     userNamespaces: runtime.containerd !== undefined,
@@ -127,7 +138,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     logs: new PodLogs(join(dataDirectory, 'logs'), options.hostLogDirectory ?? hostLogDirectory, log),
     hostPorts: new HostPorts(),
     memoryCapacityBytes: machine.memoryBytes,
-    allocatable: () => allocatable,
+    allocatable: () => hardware.allocatable(),
     pressure: { conditions: [] },
     services: () => serviceInformer.list(),
     podStatus: options.podStatus ?? (() => {}),
@@ -137,14 +148,25 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
   const registration = new NodeRegistration({
     ...{ client, nodeName, clock, log, facts: machine, podCidr: options.podCidr, clockSkewMs: options.clockSkewMs },
     live: options.live,
-    readiness: () => readiness(connection),
+    readiness: () => readiness(parts),
+    offer: (told) => ({ ...hardware.status(told), ...(parts.hasOwnRuntime && ownRuntimeFeatures(machine)) }),
     pressure: () => parts.pressure.conditions,
     images: () => listImages(images),
   })
-  return new NodeWorker({ options, parts, runtime, registration, podInformer, serviceInformer, stateDirectory })
+  const worker: NodeWorker = new NodeWorker({
+    options,
+    parts,
+    runtime,
+    registration,
+    podInformer,
+    serviceInformer,
+    stateDirectory,
+  })
+  return worker
 }
 
-async function readiness({ runtime }: RuntimeConnection): Promise<Readiness> {
+async function readiness({ connection: { runtime }, isShuttingDown }: WorkerParts): Promise<Readiness> {
+  if (isShuttingDown) return { ready: false, message: 'node is shutting down' }
   try {
     const { status } = await runtime.status({}, { timeoutMs: 10_000 })
     const failed = status?.conditions.filter((condition) => !condition.status) ?? []

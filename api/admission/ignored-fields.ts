@@ -21,8 +21,6 @@ const notMounted = Object.fromEntries(
   ].map((name) => [name, waits]),
 )
 
-const noDevices = 'Skein gives pods no devices by claims yet (ignored)'
-
 const volumeGroup = 'pv.beta.kubernetes.io/gid'
 
 const windows = 'nodes of Skein run Linux (ignored)'
@@ -74,7 +72,6 @@ function uncounted(limits: string[]): string | undefined {
  * `test/checks/fields` knows it too.
  */
 const ignored: Record<string, Record<string, Instead>> = {
-  'core-v1.PodSpec': { resourceClaims: noDevices },
   'core-v1.PodSecurityContext': { windowsOptions: windows },
   'core-v1.SecurityContext': { windowsOptions: windows },
   'core-v1.Volume': notMounted,
@@ -91,11 +88,6 @@ const ignored: Record<string, Record<string, Instead>> = {
         ? undefined
         : `${volumeGroup}: pods have the groups that they name themselves (ignored)`,
   },
-  'core-v1.EmptyDirVolumeSource': {
-    medium: ({ medium }) =>
-      String(medium).startsWith('HugePages') ? 'nodes of Skein offer no huge pages: pods wait' : undefined,
-  },
-  'core-v1.ResourceRequirements': { claims: noDevices },
   'core-v1.PersistentVolumeClaimSpec': {
     selector: ofFolders('volumes of this class are made for their claim, without labels'),
     volumeMode: (owner, view) =>

@@ -25,8 +25,6 @@ test('what is stored and not acted on is said, and nothing is said of what works
   expect(await warningOf(runtimes, { metadata: { name: 'plain' }, handler: 'runc' })).toBeNull()
   const overhead = { podFixed: { cpu: '1' } }
   expect(await warningOf(runtimes, { metadata: { name: 'heavy' }, handler: 'vm', overhead })).toBeNull()
-  const devices = '/apis/resource.k8s.io/v1/deviceclasses'
-  expect(await warningOf(devices, { metadata: { name: 'own' }, spec: {} })).toContain('does not act on them yet')
 })
 
 test('fields that are stored and not acted on are said when they come, and only then', async () => {
@@ -45,10 +43,6 @@ test('fields that are stored and not acted on are said when they come, and only 
   const stopped = { containers: [{ name: 'c', image: 'i', lifecycle: { stopSignal: 'SIGINT' } }] }
   const ofSignal = await warningOf('/api/v1/namespaces/default/pods', { metadata: { name: 's' }, spec: stopped })
   expect(ofSignal).toContain('spec.containers[0].lifecycle.stopSignal')
-  const pod = { containers: [{ name: 'c', image: 'i' }], resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }
-  expect(await warningOf('/api/v1/namespaces/default/pods', { metadata: { name: 'p' }, spec: pod })).toContain(
-    'devices',
-  )
 })
 
 test('values that do nothing are said, and the others of the same field are not', async () => {

@@ -5,14 +5,6 @@ import type { ClusterView } from '../resource/definition.ts'
 import { csidrivers, ingressclasses } from '../schema/generated/resources.ts'
 import { ignoredFields } from './ignored-fields.ts'
 
-/**
- * Kinds that are stored and served while nothing in this build acts on them. Who makes one of them work takes it off
- * this list.
- */
-const notEnforcedResources: ReadonlySet<string> = new Set([
-  ...['deviceclasses', 'resourceclaims', 'resourceclaimtemplates', 'resourceslices'].map((r) => `${r}.resource.k8s.io`),
-])
-
 /** Provisioners that need nobody beside Skein: folders on the nodes, and volumes that somebody makes by hand. */
 const knownProvisioners: unknown[] = ['skein/local-path', 'kubernetes.io/no-provisioner']
 
@@ -41,9 +33,6 @@ export const notEnforced: AdmissionPlugin = {
     if (operation !== 'CREATE') return
     if (definition.resource === 'ingresses') warnOfIngress(request)
     const resource = qualifiedResource(definition)
-    if (notEnforcedResources.has(resource)) {
-      context.warn(`${resource} are stored, but this build of Skein does not act on them yet`)
-    }
     const message = partly[resource]?.(object!, request.view)
     if (message) context.warn(message)
   },

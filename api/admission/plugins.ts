@@ -10,6 +10,7 @@ import { notEnforced } from './not-enforced.ts'
 import { podPriority } from './pod-priority.ts'
 import { podResize } from './pod-resize.ts'
 import { podSecurity } from './pod-security/pod-security.ts'
+import { serverDevices } from './pod-security/server-devices.ts'
 import { policies } from './policy/policies.ts'
 import { resourceQuota } from './quota/resource-quota.ts'
 import type { EscalationAuthorizer } from './rbac-escalation.ts'
@@ -34,6 +35,7 @@ export function admissionPlugins(
     limitRange,
     ...(withAccounts ? [serviceAccountAdmission] : []),
     podSecurity(log),
+    serverDevices,
     ...[nodeTaint, podPriority, defaultTolerations, topologyLabels, runtimeClass, defaultClass],
     ...[storageProtection, claimGrowth, podResize],
     ...[notEnforced, rights(authorizer)],

@@ -1,8 +1,10 @@
 /**
  * A whole machine with systemd and cgroup version 2, in QEMU without hardware virtualisation: what a host with another
- * cgroup hierarchy or init cannot give. Its disk is Debian bookworm with its cloud kernel.
+ * cgroup hierarchy or init cannot give. Its disk is Debian bookworm with its standard kernel, which has USB and NFS.
  */
+
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Subprocess } from 'bun'
@@ -11,8 +13,8 @@ import { findMirrors } from '../../scripts/debian/suite.ts'
 import { type Finished, output } from './command.ts'
 
 const packages = [
-  ...['linux-image-cloud-amd64', 'initramfs-tools', 'systemd-sysv', 'dbus', 'udev', 'kmod', 'iproute2', 'nftables'],
-  ...['procps', 'libseccomp2'],
+  ...['linux-image-amd64', 'initramfs-tools', 'systemd-sysv', 'dbus', 'udev', 'kmod', 'iproute2', 'nftables'],
+  ...['procps', 'libseccomp2', 'apparmor', 'busybox', 'nfs-kernel-server'],
 ]
 
 /** What serves the host's commands, one at a time: lines `NUMBER SCRIPT` in, `NUMBER EXITCODE OUTPUT` out, in base64. */
@@ -60,6 +62,8 @@ export interface MachineOptions {
   files: Readonly<Record<string, string>>
   /** Without systemd, its first process is a shell script, and nobody but skein makes cgroups. */
   init: 'systemd' | 'none'
+  /** More arguments of QEMU, such as a USB controller or NUMA nodes. */
+  hardware?: readonly string[]
 }
 
 export class Machine {
@@ -112,6 +116,11 @@ export class Machine {
     this.#qemu = Bun.spawn(
       [
         ...['qemu-system-x86_64', '-nodefaults', '-no-reboot', ...machine, ...kernel],
+        ...[
+          '-monitor',
+          `unix:${join(directory, 'monitor.sock')},server=on,wait=off`,
+          ...(this.#options.hardware ?? []),
+        ],
         ...['-append', parameters, '-drive', disk, '-nic', 'none'],
         ...['-serial', `file:${join(directory, 'console.log')}`],
         ...['-serial', `unix:${socket},server=on,wait=on`],
@@ -184,6 +193,25 @@ export class Machine {
         throw new Error(`not ${wanted} in time: ${script}\nexit code ${exitCode}\n${stdout}`)
       await Bun.sleep(500)
     }
+  }
+
+  /** A command of QEMU's monitor, such as `device_add`; resolves when it is done. */
+  async command(line: string): Promise<void> {
+    const socket = connect(join(this.directory, 'monitor.sock'))
+    socket.write(`${line}\n`)
+    let said = ''
+    for await (const chunk of socket) {
+      said += chunk
+      if (said.split('(qemu)').length > 2) break
+    }
+    if (said.includes('Error')) throw new Error(`${line}: ${said.slice(said.indexOf('Error'))}`)
+  }
+
+  /** Orderly, as by its power button. */
+  async shutDown(): Promise<void> {
+    await this.output('systemd-run --quiet --on-active=1 --timer-property=AccuracySec=1s systemctl poweroff')
+    await this.#qemu!.exited
+    await this.powerOff()
   }
 
   /** As when its plug is pulled; what the kernel had not written is on the disk nevertheless when `sync` was run. */

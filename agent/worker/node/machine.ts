@@ -1,7 +1,8 @@
-import { readFileSync, statfsSync } from 'node:fs'
+import { statfsSync } from 'node:fs'
 import { arch, cpus, hostname, release, totalmem } from 'node:os'
 import { addressOf } from '../../network/address/address.ts'
 import { isPrivate } from '../../network/address/private.ts'
+import { readText } from '../hardware/kernel-files.ts'
 import type { NodeFacts } from './node-object.ts'
 
 /** The Kubernetes release whose behaviour the worker follows. */
@@ -59,12 +60,4 @@ const isOnlyOurs = (text: string) => isPrivate(addressOf(text))
 /** Of several, the first is what people see and where load balancers of the cluster are said to be. */
 function publicFirst(addresses: readonly string[]): string[] {
   return [...addresses].sort((a, b) => Number(isOnlyOurs(a)) - Number(isOnlyOurs(b)))
-}
-
-function readText(file: string): string {
-  try {
-    return readFileSync(file, 'utf8').trim()
-  } catch {
-    return ''
-  }
 }

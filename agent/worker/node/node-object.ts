@@ -4,6 +4,7 @@ import type {
   Node,
   NodeAddress,
   NodeCondition,
+  NodeStatus,
   NodeSystemInfo,
 } from '../../../api/schema/generated/types/core-v1.ts'
 import { skewToTellMs } from '../../../mesh/clock/cluster-clock.ts'
@@ -41,6 +42,17 @@ export function allocatableOf(facts: NodeFacts): Record<string, string> {
     memory: `${Math.floor((facts.memoryBytes - reserved) / 1024)}Ki`,
     // As upstream: a tenth is left to the system.
     'ephemeral-storage': String(Math.floor(facts.ephemeralStorageBytes * 0.9)),
+  }
+}
+
+/** What the runtime inside the executable can do with the worker's help; 6.3 is the first Linux that maps the owners of a tmpfs. */
+export function ownRuntimeFeatures({ info }: NodeFacts): NodeStatus {
+  const [major = 0, minor = 0] = info.kernelVersion.split('.').map((part) => Number.parseInt(part, 10))
+  const isAtLeast = (first: number, second: number) => (major - first || minor - second) >= 0
+  const features = { recursiveReadOnlyMounts: isAtLeast(5, 12), userNamespaces: isAtLeast(6, 3) }
+  return {
+    features: { supplementalGroupsPolicy: true },
+    runtimeHandlers: ['', 'runc'].map((name) => ({ name, features })),
   }
 }
 

@@ -7,17 +7,9 @@ import type { ContainerImage, Node, NodeStatus } from '../../../api/schema/gener
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import { msUntilMark } from '../../../mesh/clock/marks.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { Room } from '../../../mesh/room/room.ts'
 import type { Pressure } from '../eviction/thresholds.ts'
-import {
-  allocatableOf,
-  capacityOf,
-  clockVerdict,
-  type NodeFacts,
-  newNode,
-  nodeConditions,
-  nodeLabels,
-  type Readiness,
-} from './node-object.ts'
+import { clockVerdict, type NodeFacts, newNode, nodeConditions, nodeLabels, type Readiness } from './node-object.ts'
 
 export interface RegistrationOptions {
   client: Client
@@ -36,6 +28,8 @@ export interface RegistrationOptions {
   images(): Promise<ContainerImage[]>
   /** What the node is short of. */
   pressure(): readonly Pressure[]
+  /** What it has and can do, as a patch of the status that it has told so far. */
+  offer(told: NodeStatus | undefined): object
 }
 
 const statusIntervalMs = 10_000
@@ -56,6 +50,9 @@ export class NodeRegistration {
   #lastWrittenMs = Number.NEGATIVE_INFINITY
   #renewal: { time: string | undefined; seenMs: number } | undefined
   readonly #stopping = Promise.withResolvers<void>()
+  /** One status at a time, so that an older one is never the last. */
+  readonly #turn = new Room(1)
+  #isRefreshing = false
   #loops: Promise<void>[] = []
 
   constructor(options: RegistrationOptions) {
@@ -75,9 +72,22 @@ export class NodeRegistration {
       }
     }
     this.#loops = [
-      this.#repeat(statusIntervalMs, () => this.#writeStatus()),
+      this.#repeat(statusIntervalMs, () => this.#turn.run(() => this.#writeStatus())),
       this.#repeat(lifeIntervalMs, () => this.#live()),
     ]
+  }
+
+  /** Writes the status now rather than at its time. */
+  refresh(): void {
+    if (this.#isRefreshing || this.#stopped || this.#loops.length === 0) return
+    this.#isRefreshing = true
+    const write = () => {
+      this.#isRefreshing = false
+      return this.#writeStatus()
+    }
+    this.#turn
+      .run(write)
+      .catch((error: unknown) => this.#options.log.debug('node not updated', { error: String(error) }))
   }
 
   async stop(): Promise<void> {
@@ -135,18 +145,24 @@ export class NodeRegistration {
     const images = (await this.#options.images()).slice(0, maxImages)
     const skewMs = this.#options.clockSkewMs?.()
     const pressure = this.#options.pressure()
-    const essence = JSON.stringify([state, pressure, images, facts, node.metadata?.uid, clockVerdict(skewMs).isSkewed])
+    const offer = this.#options.offer(node.status)
+    const essence = JSON.stringify([
+      offer,
+      state,
+      pressure,
+      images,
+      facts,
+      node.metadata?.uid,
+      clockVerdict(skewMs).isSkewed,
+    ])
     const nowMs = clock.nowMs()
     const isDue = Math.floor(nowMs / reportIntervalMs) !== Math.floor(this.#lastWrittenMs / reportIntervalMs)
     const ready = node.status?.conditions?.find(({ type }) => type === 'Ready')
     const isTrue = ready?.status === (state.ready ? 'True' : 'False')
     if (essence === this.#lastWritten && isTrue && !isDue) return
     const status: NodeStatus = {
-      capacity: capacityOf(facts),
-      allocatable: allocatableOf(facts),
       conditions: nodeConditions(node.status?.conditions ?? [], state, nowMs, skewMs, pressure),
       addresses: facts.addresses,
-      nodeInfo: facts.info,
       images,
       daemonEndpoints: { kubeletEndpoint: { Port: kubeletPort ?? 10250 } },
     }
@@ -154,7 +170,12 @@ export class NodeRegistration {
     const addresses = [...facts.addresses, { $patch: 'replace' }]
     // The leader holds a status back for a second, unless it has a cause: pods wait for this one.
     const cause = this.#lastWritten === '' || !isTrue ? node.metadata?.resourceVersion : undefined
-    await resource.patch(nodeName, { status: { ...status, addresses } }, { type: 'strategic', cause }, 'status')
+    await resource.patch(
+      nodeName,
+      { status: { ...status, ...offer, addresses } },
+      { type: 'strategic', cause },
+      'status',
+    )
     this.#lastWritten = essence
     this.#lastWrittenMs = nowMs
   }

@@ -141,7 +141,7 @@ export function containerConfig(pod: Pod, container: Container, settings: Contai
   }
 }
 
-type LinuxResources = MessageInitShape<typeof LinuxContainerResourcesSchema>
+export type LinuxResources = MessageInitShape<typeof LinuxContainerResourcesSchema>
 
 function linuxResources(resources: ResourceRequirements) {
   const { cpuShares, cpuQuotaMicros, cpuPeriodMicros, memoryLimitBytes } = cpuAndMemory(resources)

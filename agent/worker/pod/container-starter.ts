@@ -15,6 +15,7 @@ import { containerConfig, type SandboxConfig, sandboxConfig } from './configurat
 import { podDns, podHostname } from './dns.ts'
 import { containerEnvironment, environmentReferences } from './environment.ts'
 import type { FieldContext } from './fields.ts'
+import { dropImageGroups } from './process-user.ts'
 import { type ContainerState, latest, type SandboxState } from './state.ts'
 import { type UserRange, userRangeOf } from './user-range.ts'
 
@@ -77,6 +78,7 @@ export async function startContainer(
     await parts.policiesStand(pod)
     const request = { podSandboxId: sandbox.id, config, sandboxConfig: sandboxConfiguration }
     containerId = (await runtime.createContainer(request, { timeoutMs: 120_000 })).containerId
+    if (parts.hasOwnRuntime) await dropImageGroups(parts.connection, pod, containerId)
   } catch (error) {
     // The name is kept by a call that is still under way: whoever asked for it ended.
     if (isCode(error, Code.AlreadyExists)) await Bun.sleep(200)
@@ -88,6 +90,8 @@ export async function startContainer(
   } catch (error) {
     throw new StartError('RunContainerError', runtimeMessage(error))
   }
+  // Processors may have become another's own while it was made.
+  await parts.hardware.pinning?.enforce(parts)
   parts.log.debug('container started', { pod: pod.metadata!.name, container: container.name, attempt })
   return containerId
 }
@@ -108,7 +112,7 @@ async function prepare(parts: WorkerParts, pod: Pod, container: Container, setti
       name: podHostname(pod, parts.dns.domain),
     })
     const mapped = { folder: subPathsOf(directory, '..users', container.name), attempt, sandboxId: sandbox.id }
-    return containerConfig(pod, container, {
+    const config = containerConfig(pod, container, {
       attempt,
       imageRef,
       imageUser: image?.user ?? {},
@@ -121,6 +125,7 @@ async function prepare(parts: WorkerParts, pod: Pod, container: Container, setti
       cgroupVersion: parts.cgroupVersion,
       limitsSwap: parts.limitsSwap,
     })
+    return await parts.hardware.equip(pod, container, config)
   } catch (error) {
     throw new StartError('CreateContainerConfigError', runtimeMessage(error))
   }

@@ -18,6 +18,8 @@ export interface ContainerStatusInput {
   nowMs: number
   /** Nothing is started any more: no container waits. */
   terminating: boolean
+  /** What the node knows of an instance beside the runtime. */
+  detailsOf?(container: Container, instance: ContainerState): Partial<ContainerStatus>
 }
 
 const containerId = (id: string) => `containerd://${id}`
@@ -47,6 +49,8 @@ export function containerStatus(
     containerID: containerId(newest.id),
     started: false,
     ...resourcesOf(input, container, newest),
+    ...input.detailsOf?.(container, newest),
+    user: newest.user,
   }
   const waiting = newest.state === 'exited' ? waitingAgain(input, container, newest) : undefined
   if (waiting) {
@@ -59,7 +63,7 @@ export function containerStatus(
     const { startupProbe, readinessProbe } = container
     status.started = hook !== 'running' && probeResult(startupProbe, probes?.startup) === 'success'
     // An init container is ready once it is done.
-    const isReady = !isInit || isSidecar(container)
+    const isReady = (!isInit || isSidecar(container)) && memory.verdict === undefined
     status.ready = isReady && status.started && probeResult(readinessProbe, probes?.readiness) === 'success'
   } else if (isInit && !isSidecar(container)) status.ready = newest.state === 'exited' && newest.exitCode === 0
   return status

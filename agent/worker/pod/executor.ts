@@ -15,7 +15,7 @@ import { fieldContext, makeSandboxConfig, runtimeHandlerOf, StartError, startCon
 import { removeTraces } from './container-traces.ts'
 import { runHook } from './hook.ts'
 import { ImagePuller } from './image-puller.ts'
-import { asksForSelinux, checkIsolation, failsWhenRejected, RejectionError } from './isolation.ts'
+import { asksForSelinux, checkIsolation, failsWhenRejected, RejectionError, WaitError } from './isolation.ts'
 import type { PodContext } from './pod-context.ts'
 import { backOffOf, nextDelayMs, raiseBackOff } from './restart.ts'
 import { allContainers, imageVolumePrefix, imageVolumes, latest } from './state.ts'
@@ -117,9 +117,10 @@ export class PodExecutor {
     try {
       const { runtime } = parts.connection
       const { features } = await runtime.status({}, { timeoutMs: 10_000 })
-      const { supplementalGroupsPolicy = false } = features ?? {}
+      const supplementalGroupsPolicy = parts.hasOwnRuntime || features?.supplementalGroupsPolicy === true
       const { unsafeSysctls: sysctls, userNamespaces } = parts
       checkIsolation(pod, { supplementalGroupsPolicy, userNamespaces, sysctls })
+      if (parts.isShuttingDown) throw new RejectionError('NodeShutdown', 'the node is shutting down')
       const isNew = attempt === 0 && this.#context.runtime.containers.length === 0
       const fault = isNew ? pressureFault(pod, parts.pressure.conditions) : undefined
       if (fault !== undefined) throw new RejectionError('Evicted', fault)
@@ -130,9 +131,11 @@ export class PodExecutor {
       const runtimeHandler = await runtimeHandlerOf(parts.client, pod)
       // The pod's root, who is nobody outside, has to get to the runtime's files of it by their names.
       if (pod.spec!.hostUsers === false) chmodSync(dirname(parts.connection.socketPath), 0o711)
+      await parts.hardware.admit(pod)
       await parts.cgroups.apply(pod)
       const config = makeSandboxConfig(parts, pod, attempt)
       await parts.creation.run(() => runtime.runPodSandbox({ config, runtimeHandler }, { timeoutMs: 240_000 }))
+      parts.cgroups.limitHugePages(pod)
       if (parts.lacksSelinux && asksForSelinux(pod)) {
         const message = 'seLinuxOptions are not applied: the container runtime of Skein does without SELinux'
         this.#context.event('Warning', 'SELinuxOptionsIgnored', message)
@@ -147,7 +150,9 @@ export class PodExecutor {
         return
       }
       const delayMs = nextDelayMs(memory.sandboxFailure?.delayMs, firstRetryMs, maxRetryMs)
-      memory.sandboxFailure = { message, delayMs, retryAtMs: parts.clock.nowMs() + delayMs }
+      const isForHardware = error instanceof WaitError
+      memory.sandboxFailure = { message, delayMs, retryAtMs: parts.clock.nowMs() + delayMs, isForHardware }
+      if (isForHardware) return this.#context.event('Warning', error.reason, message)
       const reason = error instanceof RejectionError ? error.reason : 'FailedCreatePodSandBox'
       this.#context.event('Warning', reason, `Failed to create pod sandbox: ${message}`)
     }
@@ -280,6 +285,7 @@ export class PodExecutor {
   async #release(): Promise<void> {
     const { parts, pod, memory } = this.#context
     const uid = pod.metadata!.uid!
+    await parts.hardware.release(uid)
     await parts.volumes.release(uid).catch((error: unknown) => {
       if (error instanceof SetupError) this.#context.event('Warning', 'FailedUnmount', error.message)
       throw error

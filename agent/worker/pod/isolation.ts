@@ -14,6 +14,18 @@ export class RejectionError extends Error {
   }
 }
 
+/** A pod needs hardware that may yet come, or become free. */
+export class WaitError extends Error {
+  override readonly name = 'WaitError'
+  /** Of its event. */
+  readonly reason: string
+
+  constructor(reason: string, message: string) {
+    super(message)
+    this.reason = reason
+  }
+}
+
 /**
  * Whether a pod that this node does not take fails, as upstream, or waits for the node to change. Of a ReplicaSet, Job or
  * DaemonSet it waits: another would be made at once, only to fail as well, several a second for ever.

@@ -1,4 +1,3 @@
-import { closeSync, openSync, readSync } from 'node:fs'
 import { timestamp } from '../../../api/object/time.ts'
 import type { ContainerStatus, Pod, PodStatus } from '../../../api/schema/generated/types/core-v1.ts'
 import type { WorkerParts } from '../parts.ts'
@@ -11,17 +10,19 @@ import { StaticRecord } from '../static/static-record.ts'
 import { timedStep } from '../stats/work-figures.ts'
 import { terminationLog } from '../volume/mounts.ts'
 import { PodExecutor } from './executor.ts'
+import { logText, readTail } from './last-words.ts'
 import { planPod } from './plan.ts'
 import type { PodContext } from './pod-context.ts'
+import { readUsers } from './process-user.ts'
+import { readOnlyMountsOf } from './read-only-mounts.ts'
 import { allContainers, imageVolumePrefix, newPodMemory, type PodRuntimeState, podTitle } from './state.ts'
-import { podStatus } from './status.ts'
+import { podStatus, type StatusInput } from './status.ts'
 import { type PodRecord, StatusWriter } from './status-writer.ts'
 
 /** What the API tells of volumes comes at once; this is for tokens, and for what was missed. */
 const volumeRefreshMs = 60_000
 const firstRetryMs = 500
 const maxRetryMs = 30_000
-const maxMessageBytes = 4096
 /** A plan leads to another as long as something was done; more in a row than this means that they go in circles. */
 const maxStepsAtOnce = 200
 
@@ -253,6 +254,7 @@ export class PodActor {
   async #step(): Promise<void> {
     const { clock } = this.#parts
     this.#runtime = await readPodState(this.#parts.connection, this.uid, this.#known)
+    await readUsers(this.#parts.connection, this.pod, this.#runtime.containers)
     this.#readTerminationMessages()
     this.#resizer.settle()
     this.#parts.logs.show(this.pod, this.#runtime.containers)
@@ -301,10 +303,23 @@ export class PodActor {
 
   #writeStatus(stage: 'running' | 'terminating' | 'terminated'): void {
     if (this.#gone) return
-    const { clock, hostIPs } = this.#parts
+    const { clock, hostIPs, hardware, volumes } = this.#parts
     const { memory } = this
     const pod = this.#resizer.sized
-    const status = podStatus({ pod, runtime: this.#runtime, memory, stage, hostIPs, nowMs: clock.nowMs() })
+    const detailsOf: StatusInput['detailsOf'] = (container, { state, attempt }) => ({
+      allocatedResourcesStatus: hardware.devices.healthOf(pod, container),
+      volumeMounts:
+        state === 'running' ? readOnlyMountsOf(volumes.directoryOf(this.uid), container, attempt) : undefined,
+    })
+    const status = podStatus({
+      pod,
+      runtime: this.#runtime,
+      memory,
+      stage,
+      hostIPs,
+      detailsOf,
+      nowMs: clock.nowMs(),
+    })
     this.#tell(pod, status)
     this.#writer.write(status)
     for (const container of [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]) {
@@ -364,30 +379,4 @@ export class PodActor {
     }
     for (const id of this.#messagesRead) if (!this.#known.containers.has(id)) this.#messagesRead.delete(id)
   }
-}
-
-/** The last 4096 bytes; empty when there is no such file. */
-function readTail(file: string): string {
-  let fd: number
-  try {
-    fd = openSync(file, 'r')
-  } catch {
-    return ''
-  }
-  try {
-    const size = Bun.file(file).size
-    const bytes = Buffer.alloc(maxMessageBytes)
-    return bytes.toString('utf8', 0, readSync(fd, bytes, 0, maxMessageBytes, Math.max(0, size - maxMessageBytes)))
-  } finally {
-    closeSync(fd)
-  }
-}
-
-/** The text of CRI log lines, at most 2048 bytes and 80 lines as upstream. */
-function logText(lines: string): string {
-  const texts = lines
-    .split('\n')
-    .slice(-81)
-    .map((line) => line.split(' ').slice(3).join(' '))
-  return texts.join('\n').slice(-2048).trim()
 }

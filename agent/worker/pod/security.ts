@@ -56,7 +56,7 @@ function userNamespace({ firstId, count }: UserRange) {
   return { mode: NamespaceMode.POD, uids: [mapping], gids: [mapping] }
 }
 
-function supplementalGroups(pod: Pod): bigint[] {
+export function supplementalGroups(pod: Pod): bigint[] {
   const { fsGroup, supplementalGroups: groups = [] } = pod.spec!.securityContext ?? {}
   return [...(fsGroup === undefined ? [] : [fsGroup]), ...groups].map(BigInt)
 }

@@ -1,4 +1,4 @@
-import type { Container, Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Container, ContainerUser, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ContainerSize, PodSize } from '../resize/size.ts'
 
 /** What the runtime holds of one pod; times in milliseconds since the Unix epoch, 0 when not yet. */
@@ -39,6 +39,8 @@ export interface ContainerState {
   size?: ContainerSize
   /** It was ended to be resized: it begins anew, whatever its pod's restartPolicy says of its end. */
   isResized?: boolean
+  /** See `readUsers`. */
+  user?: ContainerUser
 }
 
 /** Why a container waits, as its status says. */
@@ -68,6 +70,8 @@ export interface Verdict {
   message: string
   /** Not the pod's own fault: its owner need not count it as a failure. */
   isDisruption?: boolean
+  /** Until then its containers may take to end, and it has not failed while they run. Absent: they end at once. */
+  deadlineMs?: number
 }
 
 /** What the worker knows of a pod beyond its object and the runtime; lost at a restart, and rebuilt. */
@@ -85,7 +89,7 @@ export interface PodMemory {
     | { state: 'none' }
     | { state: 'ready' }
     | { state: 'failed'; message: string; retryAtMs: number; delayMs: number }
-  sandboxFailure?: { message: string; retryAtMs: number; delayMs: number }
+  sandboxFailure?: { message: string; retryAtMs: number; delayMs: number; isForHardware?: boolean }
   /** Why the pod is ended for good, or never begins: for its status. */
   verdict?: Verdict
   /** Volumes and cgroups are given back. */
@@ -100,7 +104,7 @@ export interface ResizeMemory {
   /** What the pod may have; undefined before it was looked at. */
   size?: PodSize
   /** There is no room yet for what the object says. */
-  pending?: { message: string; generation: number | undefined; sinceMs: number }
+  pending?: { message: string; generation: number | undefined; sinceMs: number; isInfeasible?: boolean }
   /** There is, and the containers are being given it. */
   progress?: { generation: number | undefined; error?: string; retryAtMs: number }
   /** What containers were given since they were made, by their id. */

@@ -9,7 +9,7 @@ import type {
 import { podBefore, resizeNeed } from '../resize/plan-resize.ts'
 import { resizeConditions, wholeResources } from '../resize/status.ts'
 import { podConditions } from './conditions.ts'
-import { containerStatus } from './container-status.ts'
+import { type ContainerStatusInput, containerStatus } from './container-status.ts'
 import { deadlineAtMs, hasCompleted } from './plan.ts'
 import { isOutdated, shouldRestart } from './restart.ts'
 import { isSidecar, latest, type PodMemory, type PodRuntimeState } from './state.ts'
@@ -21,6 +21,7 @@ export interface StatusInput {
   stage: 'running' | 'terminating' | 'terminated'
   /** The node's addresses, the first one first. */
   hostIPs: readonly string[]
+  detailsOf?: ContainerStatusInput['detailsOf']
   nowMs: number
 }
 
@@ -56,8 +57,11 @@ export function podStatus(input: StatusInput): PodStatus {
     phase = known.phase
     verdict = { reason: known.reason, message: known.message }
   } else if (input.memory.verdict !== undefined) {
-    phase = 'Failed'
-    verdict = input.memory.verdict
+    const { reason, message, deadlineMs } = input.memory.verdict
+    // The owner of a pod that has failed deletes it without grace, and starts the next one beside it.
+    if (deadlineMs === undefined || !anyRunning([...init, ...containers])) phase = 'Failed'
+    else if (phase !== 'Pending') phase = 'Running'
+    verdict = { reason, message }
   } else if (expired) {
     phase = 'Failed'
     verdict = { reason: 'DeadlineExceeded', message: 'Pod was active on the node longer than the specified deadline' }

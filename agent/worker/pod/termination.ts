@@ -37,6 +37,10 @@ function grace({ pod, gone, memory, nowMs }: PlanInput): { graceMs: number; dead
   const { deletionTimestamp, deletionGracePeriodSeconds } = pod.metadata!
   if (gone) return { graceMs: goneGraceSeconds * 1000, deadlineMs: nowMs + goneGraceSeconds * 1000 }
   const seconds = deletionGracePeriodSeconds ?? pod.spec!.terminationGracePeriodSeconds ?? 30
+  const endMs = memory.verdict?.deadlineMs
+  if (endMs !== undefined && !(Date.parse(deletionTimestamp ?? '') < endMs)) {
+    return { graceMs: Math.max(0, endMs - nowMs), deadlineMs: endMs }
+  }
   if (!deletionTimestamp && memory.verdict !== undefined) {
     return { graceMs: evictedGraceSeconds * 1000, deadlineMs: nowMs + evictedGraceSeconds * 1000 }
   }

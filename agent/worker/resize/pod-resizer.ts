@@ -87,7 +87,8 @@ export class PodResizer {
     const { parts, pod, memory } = this.#context
     const { resize } = memory
     const { uid, generation } = pod.metadata!
-    const message = lackOfRoom(uid!, this.#neighbourhood.claims(), parts.allocatable())
+    const fault = parts.hardware.pinning?.resizeFault(pod, this.sized)
+    const message = fault ?? lackOfRoom(uid!, this.#neighbourhood.claims(), parts.allocatable())
     if (message === undefined) {
       Object.assign(resize, { size: wanted, pending: undefined, progress: { generation, retryAtMs: 0 } })
       this.#tell('Normal', 'ResizeStarted', 'Pod resize started', generation)
@@ -96,8 +97,14 @@ export class PodResizer {
     }
     const { pending } = resize
     if (pending?.message === message && pending.generation === generation) return
-    resize.pending = { message, generation, sinceMs: pending?.sinceMs ?? parts.clock.nowMs() }
-    this.#tell('Warning', 'ResizeDeferred', 'Pod resize Deferred', generation, message)
+    resize.pending = {
+      message,
+      generation,
+      sinceMs: pending?.sinceMs ?? parts.clock.nowMs(),
+      isInfeasible: fault !== undefined,
+    }
+    const why = fault === undefined ? 'Deferred' : 'Infeasible'
+    this.#tell('Warning', `Resize${why}`, `Pod resize ${why}`, generation, message)
   }
 
   /** Before a container is ended to be resized: whoever finds it ended has to know that its work is not done. */
@@ -121,7 +128,8 @@ export class PodResizer {
       // No container may have more than its pod, at no moment.
       await parts.cgroups.apply(sized, before)
       for (const { id, container, wanted } of containers) {
-        const request = { containerId: id, linux: containerResources(sized, container, parts) }
+        const linux = parts.hardware.tune(sized, container, containerResources(sized, container, parts))
+        const request = { containerId: id, linux }
         await parts.connection.runtime.updateContainerResources(request, { timeoutMs: callTimeoutMs })
         given.set(id, wanted)
         await writeGiven(parts.volumes.directoryOf(pod.metadata!.uid!), memory.resize)

@@ -14,7 +14,16 @@ export function resizeConditions(pod: Pod, { pending, progress }: ResizeMemory, 
     return { type, status: 'True', reason, message, lastTransitionTime, observedGeneration: generation }
   }
   return [
-    ...(pending ? [condition('PodResizePending', pending.generation, 'Deferred', pending.message)] : []),
+    ...(pending
+      ? [
+          condition(
+            'PodResizePending',
+            pending.generation,
+            pending.isInfeasible ? 'Infeasible' : 'Deferred',
+            pending.message,
+          ),
+        ]
+      : []),
     ...(progress
       ? [condition('PodResizeInProgress', progress.generation, progress.error && 'Error', progress.error)]
       : []),

@@ -11,6 +11,7 @@ import {
 import { basename, join } from 'node:path'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { cgroupPageSize, hugePagesOf } from '../hardware/huge-pages.ts'
 import { type CpuAndMemory, cpuWeight, minShares, periodMicros, podCpuAndMemory, wider } from '../pod/resources.ts'
 import { timedCgroup } from '../stats/work-figures.ts'
 import { type CgroupUse, readContainerUse } from './cgroup-use.ts'
@@ -30,8 +31,11 @@ export class PodCgroups {
   readonly #log: Logger
   /** What the cgroups of classes were last given. */
   #weighed = ''
+  readonly #hasOwnCpus: ((pod: Pod) => boolean) | undefined
 
-  constructor(facts: HostFacts, root: string, socketPath: string, log: Logger) {
+  /** @param hasOwnCpus such pods have no quota */
+  constructor(facts: HostFacts, root: string, socketPath: string, log: Logger, hasOwnCpus?: (pod: Pod) => boolean) {
+    this.#hasOwnCpus = hasOwnCpus
     this.#facts = facts
     this.#root = root
     this.#socketPath = socketPath
@@ -63,8 +67,18 @@ export class PodCgroups {
 
   /** Makes the pod's cgroup with its limits; while it is resized, with the larger of these and of those before. */
   apply(pod: Pod, before = pod): Promise<void> {
-    const limits = wider(podCpuAndMemory(pod), podCpuAndMemory(before))
+    const unbound = this.#hasOwnCpus?.(pod) && { cpuQuotaMicros: undefined }
+    const limits = { ...wider(podCpuAndMemory(pod), podCpuAndMemory(before)), ...unbound }
     return timedCgroup('update', () => this.#give(cgroupNames(pod), limits))
+  }
+
+  /** Once the runtime has made the sandbox, which turns the controller on. systemd leaves that one alone. */
+  limitHugePages(pod: Pod): void {
+    const [controller, file] = this.#facts.cgroupVersion === 2 ? ['', 'max'] : ['hugetlb', 'limit_in_bytes']
+    const folder = join(hierarchy, controller, this.#path(cgroupNames(pod)))
+    for (const [name, bytes] of Object.entries(hugePagesOf(pod))) {
+      this.#write(join(folder, `hugetlb.${cgroupPageSize(name)}.${file}`), String(bytes))
+    }
   }
 
   /** With all threads; undefined where the kernel does not count them. */

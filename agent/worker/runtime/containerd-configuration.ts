@@ -52,6 +52,9 @@ disabled_plugins = ["io.containerd.snapshotter.v1.aufs", "io.containerd.snapshot
   enable_unprivileged_ports = true
   enable_unprivileged_icmp = true
   tolerate_missing_hugetlb_controller = true
+  disable_hugetlb_controller = false
+  enable_cdi = true
+  device_ownership_from_security_context = true
   drain_exec_sync_io_timeout = "10s"
   image_pull_with_sync_fs = true
   [plugins."io.containerd.grpc.v1.cri".cni]

@@ -43,6 +43,7 @@ export interface TestNodeOptions {
   evictionThresholds?: readonly Threshold[]
   /** Image archives that the worker loads at its start. */
   imageDirectory?: string
+  hardware?: WorkerOptions['hardware']
 }
 
 export function makeNodeDirectory(): string {
@@ -114,6 +115,7 @@ export class TestNode {
     this.worker = await startWorker({
       ...testWorkerOptions(this.directory, this.payload, this.log),
       runtimeEndpoint: this.#options.runtimeEndpoint,
+      hardware: this.#options.hardware,
       imageDirectory: this.#options.imageDirectory,
       evictionThresholds: this.#options.evictionThresholds ?? [],
       clock: this.#clock,

@@ -1,15 +1,32 @@
 import { chmod, chown, mkdir } from 'node:fs/promises'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
+import { pageSizeOf } from '../hardware/huge-pages.ts'
 import { wholeUnits } from '../pod/resources.ts'
+import { mount, mountFlags } from '../runtime/mount.ts'
 import { mountMemory } from './memory-folder.ts'
 
 export async function makeEmptyDirectory(directory: string, pod: Pod, medium = '', sizeLimit?: string): Promise<void> {
-  if (medium !== 'Memory' && medium !== '') throw new Error(`medium ${medium} is not supported yet`)
   const isMade = (await mkdir(directory, { recursive: true })) !== undefined
-  const size = wholeUnits(sizeLimit)
-  const isMounted = medium === 'Memory' && mountMemory(directory, size ? `mode=0777,size=${size}` : 'mode=0777')
+  const isMounted = medium !== '' && mountMedium(directory, pod, medium, wholeUnits(sizeLimit))
   if (!isMade && !isMounted) return
   const group = pod.spec!.securityContext?.fsGroup
   if (group !== undefined) await chown(directory, 0, group)
   await chmod(directory, group === undefined ? 0o777 : 0o2777)
+}
+
+/** False where it is mounted already. */
+function mountMedium(directory: string, pod: Pod, medium: string, sizeBytes: number | undefined): boolean {
+  const options = sizeBytes ? `mode=0777,size=${sizeBytes}` : 'mode=0777'
+  if (medium === 'Memory') return mountMemory(directory, options)
+  if (!/^HugePages(-|$)/.test(medium)) throw new Error(`medium ${medium} is not known: expected Memory or HugePages`)
+  if (isMountPoint(directory)) return false
+  mount(
+    'nodev',
+    directory,
+    'hugetlbfs',
+    mountFlags.noSuid | mountFlags.noDev,
+    `${options},pagesize=${pageSizeOf(medium, pod)}`,
+  )
+  return true
 }

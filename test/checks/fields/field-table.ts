@@ -3,7 +3,7 @@
  *
  *     PodSpec
  *       agent/worker/pod: hostNetwork hostUsers     acts; the code there reads it
- *       warns: resourceClaims                       the API tells who writes it that it does nothing
+ *       warns: windowsOptions                       the API tells who writes it that it does nothing
  *       refused: ...                                the API takes no object that has it
  *       note (why): ...                             means nothing to Skein, nor to upstream's own programs
  *       warns, as Kubernetes does nothing with it either: schedulingGroup

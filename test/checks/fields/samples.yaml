@@ -43,7 +43,6 @@ core-v1.LocalVolumeSource.fsType:
   spec:
     local: { path: /a, fsType: ext4 }
     nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: a, operator: Exists }] }] } }
-core-v1.PodSpec.resourceClaims: { kind: Pod, spec: { resourceClaims: [{ name: a, resourceClaimName: a }] } }
 core-v1.PodSpec.schedulingGroup: { kind: Pod, spec: { schedulingGroup: { podGroupName: a } } }
 core-v1.VolumeProjection.clusterTrustBundle:
   {
@@ -62,11 +61,6 @@ core-v1.VolumeProjection.podCertificate:
           },
         ],
     }
-core-v1.ResourceRequirements.claims:
-  kind: Pod
-  spec:
-    resourceClaims: [{ name: a, resourceClaimName: a }]
-    containers: [{ name: c, image: i, resources: { claims: [{ name: a }] } }]
 core-v1.Lifecycle.stopSignal:
   { kind: Pod, spec: { containers: [{ name: c, image: i, lifecycle: { stopSignal: SIGINT } }] } }
 core-v1.SecurityContext.windowsOptions:

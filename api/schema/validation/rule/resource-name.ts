@@ -23,7 +23,7 @@ export const isQuotaResource = (name: string) =>
 /** Kubernetes' own, not those of a device plugin. */
 const isNative = (name: string) => !name.includes('/') || name.includes('kubernetes.io/')
 
-function isExtended(name: string): boolean {
+export function isExtended(name: string): boolean {
   return !isNative(name) && !name.startsWith('requests.') && qualifiedName(`requests.${name}`).length === 0
 }
 

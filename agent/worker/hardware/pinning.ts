@@ -1,0 +1,131 @@
+import type { Container, Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { hasOwnResources } from '../../../api/schema/quota/pod-resources.ts'
+import { Room } from '../../../mesh/room/room.ts'
+import type { DeviceParts } from '../device/device-parts.ts'
+import { RejectionError } from '../pod/isolation.ts'
+import { milliCpu, wholeUnits } from '../pod/resources.ts'
+import { runtimeMessage } from '../runtime/connection.ts'
+import { ContainerState } from '../runtime/generated/cri/api_pb.ts'
+import { podLabels } from '../runtime/pod-state.ts'
+import { type Demand, maxNumaNodes } from './alignment.ts'
+import type { Holdings } from './holdings.ts'
+import { hugePagesIn } from './huge-pages.ts'
+import type { HardwareSettings } from './settings.ts'
+import { type Supply, takenOf } from './supply.ts'
+import { type Cpu, packCpus, type Topology } from './topology.ts'
+
+const call = { timeoutMs: 15_000 }
+
+/** Only pods whose every container says exactly what it needs. */
+const isPinnable = (pod: Pod) => pod.status?.qosClass === 'Guaranteed' && !hasOwnResources(pod)
+
+/** Kubernetes' static policies: processors that a container has for itself, and memory of certain NUMA nodes. */
+export class Pinning {
+  readonly #settings: HardwareSettings
+  readonly #holdings: Holdings
+  readonly #turn = new Room(1)
+  /** What running containers were last given, by their ids. */
+  #given = new Map<string, string>()
+
+  /** Throws when the settings do not suit the machine. */
+  constructor(
+    settings: HardwareSettings,
+    readonly topology: () => Topology,
+    holdings: Holdings,
+  ) {
+    this.#settings = settings
+    this.#holdings = holdings
+    const { cpus, numaNodes } = topology()
+    const { reservedCpus, pinsMemory, topologyPolicy } = settings
+    const ids = cpus.map(({ id }) => id)
+    if (reservedCpus.length >= ids.length || reservedCpus.some((id) => !ids.includes(id))) {
+      throw new Error(
+        `--reserved-cpus ${reservedCpus}: expected some, and not all, of this server's processors: ${ids}`,
+      )
+    }
+    if (numaNodes.length > maxNumaNodes && (pinsMemory || topologyPolicy !== 'none')) {
+      throw new Error(
+        `policies of memory and topology are for at most ${maxNumaNodes} NUMA nodes: start this server without them`,
+      )
+    }
+  }
+
+  /** The processors that containers can have for themselves. */
+  get supply(): Supply {
+    const { reservedCpus, cpuOptions, pinsCpus } = this.#settings
+    const partsOf = ({ id, siblings }: Cpu) => (cpuOptions.includes('full-pcpus-only') ? siblings : [id])
+    const cpus = this.topology().cpus.filter((cpu) => pinsCpus && !partsOf(cpu).some((id) => reservedCpus.includes(id)))
+    return {
+      units: cpus.map(({ id, numaNode }) => ({ id: String(id), isHealthy: true, numaNodes: [numaNode] })),
+      async prefer(free, included, count) {
+        const left = cpus.filter(({ id }) => free.includes(String(id)) && !included.includes(String(id)))
+        return packCpus(left, count - included.length).map(({ id }) => String(id))
+      },
+    }
+  }
+
+  /** Throws RejectionError for a part of a core where only whole ones are given. */
+  demandOf(pod: Pod, { resources: { limits = {} } = {} }: Container): Demand {
+    if (!isPinnable(pod)) return { pieces: [] }
+    const { pinsCpus, pinsMemory, cpuOptions } = this.#settings
+    const bytes = pinsMemory ? { memory: wholeUnits(limits.memory) ?? 0, ...hugePagesIn(limits) } : undefined
+    const count = (milliCpu(limits.cpu) ?? 0) / 1000
+    if (!pinsCpus || !Number.isInteger(count)) return { pieces: [], bytes }
+    const threads = Math.max(...this.topology().cpus.map(({ siblings }) => siblings.length))
+    if (cpuOptions.includes('full-pcpus-only') && count % threads !== 0) {
+      throw new RejectionError(
+        'SMTAlignmentError',
+        `this node gives whole cores of ${threads} threads, and ${count} are asked for`,
+      )
+    }
+    return { pieces: [{ resource: 'cpu', count, supply: this.supply }], bytes }
+  }
+
+  /** Why the pod cannot have what its object says now while it runs. */
+  resizeFault(wanted: Pod, sized: Pod): string | undefined {
+    const amounts = ({ spec }: Pod, name: string) =>
+      [...(spec!.initContainers ?? []), ...spec!.containers].map(({ resources }) => resources?.limits?.[name]).join()
+    const pinned = Object.entries({ cpu: this.#settings.pinsCpus, memory: this.#settings.pinsMemory })
+    const [changed] = pinned.find(([name, pins]) => pins && amounts(wanted, name) !== amounts(sized, name)) ?? []
+    if (!changed || !isPinnable(wanted)) return undefined
+    return `Resize is infeasible for Guaranteed Pods on a node with a static policy for ${changed}: make the pod anew`
+  }
+
+  /** Its own processors, or all that are nobody's own. Empty: any. */
+  setsOf(uid: string, container: string, { cpus } = this.topology()): { cpusetCpus: string; cpusetMems: string } {
+    const { pinsCpus, pinsMemory, cpuOptions, reservedCpus } = this.#settings
+    const own = (name: string) => [...takenOf(name, this.#holdings.ofContainer(uid, container))].join()
+    const taken = takenOf('cpu', this.#holdings.together().holdings)
+    const shared = cpus.map(({ id }) => id).filter((id) => !taken.has(String(id)))
+    const isKept = (id: number) => cpuOptions.includes('strict-cpu-reservation') && reservedCpus.includes(id)
+    // With no processor left the reserved ones have to do: an empty set would mean all.
+    const usable = shared.every(isKept) ? shared : shared.filter((id) => !isKept(id))
+    return { cpusetCpus: pinsCpus ? own('cpu') || usable.join() : '', cpusetMems: pinsMemory ? own('memory') : '' }
+  }
+
+  /** Moves running containers off processors that have become somebody's own, and back onto those that are free again. */
+  async enforce({ connection: { runtime }, log }: Pick<DeviceParts, 'connection' | 'log'>): Promise<void> {
+    if (!this.#settings.pinsCpus) return
+    const warn = (error: unknown) => log.warn('processors of a container not set', { error: runtimeMessage(error) })
+    const move = async () => {
+      const { containers } = await runtime.listContainers(
+        { filter: { state: { state: ContainerState.CONTAINER_RUNNING } } },
+        call,
+      )
+      const topology = this.topology()
+      const given = new Map<string, string>()
+      for (const { id, labels } of containers) {
+        const { cpusetCpus } = this.setsOf(labels[podLabels.uid] ?? '', labels[podLabels.container] ?? '', topology)
+        try {
+          if (this.#given.get(id) !== cpusetCpus)
+            await runtime.updateContainerResources({ containerId: id, linux: { cpusetCpus } }, call)
+          given.set(id, cpusetCpus)
+        } catch (error) {
+          warn(error)
+        }
+      }
+      this.#given = given
+    }
+    await this.#turn.run(move).catch(warn)
+  }
+}

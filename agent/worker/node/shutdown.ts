@@ -1,0 +1,93 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isCritical } from '../eviction/rank.ts'
+import type { WorkerParts } from '../parts.ts'
+import type { PodActor } from '../pod/pod-actor.ts'
+import type { PodSet } from '../pod/pod-set.ts'
+import { isAlive } from '../pod/state.ts'
+import { runtimeMessage } from '../runtime/connection.ts'
+import type { ShutdownGrace } from '../worker-options.ts'
+import { allowDelay, holdShutdown, isShuttingDown } from './shutdown-lock.ts'
+
+const retryMs = 10_000
+const checkMs = 100
+/** After each group's time, for the kill, the last status and the volumes; without a majority it passes in vain. */
+const settleMs = 5000
+
+const verdict = {
+  reason: 'Terminated',
+  message: 'Pod was terminated in response to imminent node shutdown.',
+  isDisruption: true,
+}
+
+/** Ordinary pods first, then the critical ones, which they may need to the last. */
+export async function endPods(
+  actors: PodActor[],
+  { totalMs, criticalMs }: ShutdownGrace,
+  clock: WorkerParts['clock'],
+): Promise<void> {
+  const until = async (isDone: () => boolean, ms: number) => {
+    for (const endMs = clock.monotonicMs() + ms; !isDone() && clock.monotonicMs() < endMs; ) await sleep(checkMs)
+  }
+  for (const areCritical of [false, true]) {
+    const group = actors.filter(({ pod }) => isCritical(pod) === areCritical)
+    const ms = areCritical ? criticalMs : totalMs - criticalMs
+    for (const actor of group) {
+      const ownMs = (actor.pod.spec!.terminationGracePeriodSeconds ?? 30) * 1000
+      actor.memory.verdict ??= { ...verdict, deadlineMs: clock.nowMs() + Math.min(ms, ownMs) }
+      actor.wake()
+    }
+    await until(() => !group.some(({ runtime }) => runtime.containers.some(isAlive)), ms)
+    await until(() => group.every(({ memory }) => memory.released), settleMs)
+  }
+}
+
+/** Before the server powers off or reboots, its pods end as if they were deleted, and are made anew elsewhere. */
+export class GracefulShutdown {
+  /** What keeps it from working. */
+  remarks: string[] = []
+  readonly #stopping = new AbortController()
+
+  /** @param tell has the node's status written */
+  constructor(
+    readonly parts: WorkerParts,
+    readonly podSet: PodSet,
+    readonly grace: ShutdownGrace,
+    readonly tell: () => void,
+  ) {}
+
+  start(): void {
+    void this.#watch()
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort()
+  }
+
+  async #watch(): Promise<void> {
+    const { signal } = this.#stopping
+    const { parts, grace } = this
+    while (!signal.aborted) {
+      try {
+        // A shutdown can be called off.
+        parts.isShuttingDown = await isShuttingDown()
+        if (!parts.isShuttingDown) {
+          await allowDelay(grace.totalMs + 2 * settleMs)
+          this.remarks = []
+          await holdShutdown(() => this.#prepare(), signal)
+        }
+      } catch (error) {
+        const remark = `this node cannot end its pods before a shutdown, for which it needs systemd-logind: ${runtimeMessage(error)}`
+        if (!parts.isShuttingDown) this.remarks = [remark]
+      }
+      await sleep(retryMs, undefined, { signal }).catch(() => {})
+    }
+  }
+
+  async #prepare(): Promise<void> {
+    const { parts } = this
+    parts.log.info('the server shuts down: its pods are ended')
+    parts.isShuttingDown = true
+    this.tell()
+    await endPods(this.podSet.all(), this.grace, parts.clock)
+  }
+}
