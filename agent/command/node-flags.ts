@@ -46,6 +46,10 @@ export function declareStartFlags(command: Command): void {
       '--api-address <address...>',
       "a free address of the servers' network at which one of them always serves the API, and names for it",
     )
+    .option(
+      '--allow-publish <what...>',
+      'names and TCP ports that sites behind NAT may publish through this public node, such as *.example.com or 2222',
+    )
     .option('--certificate-lifetime <duration>', 'how long serving certificates live (default: 365d)')
     .option(
       '--pod-manifest-path <path>',

@@ -2,6 +2,8 @@ import { isIP } from 'node:net'
 import { parseEndpoint, resolveEndpoints } from '../../mesh/swarm/endpoint.ts'
 import { globalAddress } from '../../mesh/swarm/open-node.ts'
 import { Rendezvous } from '../../mesh/swarm/rendezvous.ts'
+import { type Allowance, parseAllowance } from '../network/publish/allowance.ts'
+import { Entrance } from '../network/publish/entrance.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from './command.ts'
 import { untilSignal } from './signal.ts'
 
@@ -9,6 +11,7 @@ interface RendezvousFlags {
   listen: string
   address?: string
   with?: string[]
+  allowPublish?: string[]
 }
 
 const defaultPort = 49737
@@ -26,15 +29,25 @@ export const command: CommandModule<RendezvousFlags> = {
       )
       .option('--address <host>', 'how others reach this host, when it is behind a port-forward')
       .option('--with <host:port...>', 'other rendezvous, to be one DHT with them')
+      .option(
+        '--allow-publish <key=what...>',
+        'names and TCP ports that a cluster may publish here, such as KEY=*.example.com,2222; its key: skein publish key',
+      )
   },
   /** Serves until SIGTERM or SIGINT. */
   async run(flags, _args, context) {
     // Heard from the beginning: whoever reads that it serves may end it at once.
     const ended = untilSignal()
+    const allowed = flags.allowPublish?.map(allowanceOf)
     const rendezvous = await open(flags, context)
-    await ended
-    context.log.info('stopping')
-    await rendezvous.close()
+    try {
+      const entrance = allowed && (await openEntrance(flags, allowed, context))
+      await ended
+      context.log.info('stopping')
+      await entrance?.close()
+    } finally {
+      await rendezvous.close()
+    }
     return 0
   },
 }
@@ -56,6 +69,33 @@ async function open(flags: RendezvousFlags, { log }: CommandContext): Promise<Re
   } catch (error) {
     throw new CommandError((error as Error).message)
   }
+}
+
+function allowanceOf(text: string): [string, Allowance] {
+  const [, key, what = ''] = /^([0-9a-f]{64})=(.*)$/s.exec(text.toLowerCase()) ?? []
+  try {
+    if (key === undefined)
+      throw new RangeError(
+        `--allow-publish ${text}: expected KEY=NAMES,PORTS, with the key that skein publish key prints`,
+      )
+    return [key, parseAllowance(what)]
+  } catch (error) {
+    throw new CommandError((error as Error).message, usageStatus)
+  }
+}
+
+/** Nodes come to the TCP port of the same number. */
+function openEntrance(
+  flags: RendezvousFlags,
+  allowed: [string, Allowance][],
+  { log }: CommandContext,
+): Promise<Entrance> {
+  const listen = endpoint(flags.listen)
+  return Entrance.open({ listen, publicHost: listen.host, allowed, log: log.child('publish') }).catch(
+    (error: Error) => {
+      throw new CommandError(`--allow-publish needs TCP port ${listen.port} of ${listen.host}: ${error.message}`)
+    },
+  )
 }
 
 function endpoint(text: string): { host: string; port: number } {

@@ -92,6 +92,11 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./pool.ts'),
   },
   {
+    name: 'publish',
+    summary: 'have an application behind NAT reached through a public member or rendezvous',
+    load: () => import('./publish.ts'),
+  },
+  {
     name: 'recover',
     summary: 'when most voters are lost for good: go on from what this node has',
     load: () => import('./recover.ts'),

@@ -4,10 +4,14 @@ export interface ByteStream {
   on(event: 'end' | 'drain' | 'close' | 'error' | 'finish', listener: () => void): unknown
   write(bytes: Uint8Array): boolean
   end(nothing?: never): unknown
+  readonly readableEnded?: boolean
   pause(): unknown
   resume(): unknown
   destroy(): unknown
 }
+
+/** Of clients and pods: one that has vanished is noticed. */
+export const socketSettings = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 }
 
 /** Passes bytes both ways, each as fast as they are taken. A direction ends by itself; a stream that breaks takes the other along. */
 export function splice(one: ByteStream, other: ByteStream): void {
@@ -20,10 +24,13 @@ function pass(from: ByteStream, to: ByteStream): void {
   let hasFinished = false
   from.on('data', (bytes) => to.write(bytes as Uint8Array) || from.pause())
   to.on('drain', () => from.resume())
-  from.on('end', () => {
+  const end = () => {
     hasEnded = true
     to.end()
-  })
+  }
+  // A client may have said all while its way was looked for.
+  if (from.readableEnded) end()
+  else from.on('end', end)
   from.on('finish', () => {
     hasFinished = true
   })

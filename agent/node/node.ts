@@ -25,6 +25,7 @@ import { type News, news } from './part/news.ts'
 import { notify } from './part/notify.ts'
 import { payload, payloadRoom, unpacking } from './part/payload.ts'
 import { podStreams } from './part/pod-streams.ts'
+import { publishing } from './part/publishing.ts'
 import { recovery } from './part/recovery.ts'
 import { runtime } from './part/runtime.ts'
 import { snapshots } from './part/snapshots.ts'
@@ -78,6 +79,7 @@ const nodeParts = PartList.of<Beginning>()
   .with(payload)
   .with(network)
   .with(announcing)
+  .with(publishing)
   .with(loopDelay)
   .with(monitoring)
   .with(runtime)

@@ -5,6 +5,7 @@ import { type Endpoint, parseEndpoint, textOf } from '../../mesh/swarm/endpoint.
 import type { Dht } from '../../mesh/swarm/swarm-options.ts'
 import type { AuditRoom } from '../audit/audit-files.ts'
 import { type ApiAddress, parseApiAddress } from '../network/announce/api-address.ts'
+import { type Allowance, parseAllowance } from '../network/publish/allowance.ts'
 import { type Address, parseAddress } from '../recovery/destination/address.ts'
 import { hardByDefault, parseThreshold, type Threshold } from '../worker/eviction/thresholds.ts'
 import { type HardwareFlags, type HardwareSettings, hardwareSettings } from '../worker/hardware/settings.ts'
@@ -23,6 +24,8 @@ export interface NodeOptions {
   listen: Endpoint[]
   /** Where people reach the API of whichever node. */
   apiAddresses?: ApiAddress[]
+  /** What other nodes may publish through this one. */
+  publishAllowance?: Allowance
   /** An external CRI socket, instead of the runtime inside the executable. */
   runtimeEndpoint?: string
   /** Above the pods' cgroups; '' but where several nodes run on one machine. */
@@ -85,6 +88,7 @@ export interface NodeFlags extends HardwareFlags {
   nodeCidr?: string
   listen?: string[]
   apiAddress?: string[]
+  allowPublish?: string[]
   containerRuntimeEndpoint?: string
   cgroupRoot?: string
   podManifestPath?: string
@@ -124,6 +128,7 @@ export function nodeOptions(flags: NodeFlags, showsSecrets = false): NodeOptions
     },
     listen: listenAddresses(flags.listen ?? ['127.0.0.1:6443']),
     apiAddresses: flags.apiAddress?.flatMap((text) => text.split(',')).map(apiAddress),
+    publishAllowance: flags.allowPublish && allowance(flags.allowPublish),
     runtimeEndpoint: endpoint(flags.containerRuntimeEndpoint),
     cgroupRoot: cgroupRoot(flags.cgroupRoot ?? ''),
     ...(flags.podManifestPath !== undefined && {
@@ -231,6 +236,14 @@ function apiAddress(text: string): ApiAddress {
   throw new OptionError(
     `--api-address ${text}: expected a free address of the servers' network such as 192.168.1.10, or a name`,
   )
+}
+
+function allowance(texts: string[]): Allowance {
+  try {
+    return parseAllowance(texts.join())
+  } catch (error) {
+    throw new OptionError((error as Error).message)
+  }
 }
 
 function listenAddresses(texts: string[]): Endpoint[] {

@@ -39,7 +39,9 @@ const common = ['mesh/logger', 'mesh/clock', 'mesh/thread', 'mesh/removal', 'mes
 const cluster = ['api/client', 'api/schema', 'api/object', 'api/resource/figure.ts']
 
 /** How the leader and the nodes speak of the addresses that are announced. */
-const announced = ['address', 'announce/plan.ts', 'announce/api-address.ts'].map((name) => `agent/network/${name}`)
+const announced = ['address', 'announce/plan.ts', 'announce/api-address.ts', 'ingress/node-state.ts'].map(
+  (name) => `agent/network/${name}`,
+)
 
 /** Folders of api/, each with those before it as all that it may use of them. */
 const apiOrder = [

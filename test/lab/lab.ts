@@ -100,17 +100,17 @@ export class Lab {
     this.#serveRendezvous(name, host, `${address}:${port}`)
   }
 
-  /** Cuts its power for a while. */
-  async restartRendezvous(name: string, offMs: number): Promise<void> {
+  /** Cuts its power for a while; it starts again with these flags. */
+  async restartRendezvous(name: string, offMs: number, flags: string[] = []): Promise<void> {
     const { host, address, child } = this.#rendezvous.get(name)!
     child.kill('SIGKILL')
     await child.exited
     await Bun.sleep(offMs)
-    this.#serveRendezvous(name, host, address)
+    this.#serveRendezvous(name, host, address, flags)
   }
 
-  #serveRendezvous(name: string, host: Host, address: string): void {
-    const command = host.command([executable, 'rendezvous', '--listen', address])
+  #serveRendezvous(name: string, host: Host, address: string, flags: string[] = []): void {
+    const command = host.command([executable, 'rendezvous', '--listen', address, ...flags])
     const log = Bun.file(join(directoryOf(this.#name), `${name}.log`))
     const child = Bun.spawn(['setsid', ...command], { stdin: 'ignore', stdout: log, stderr: log })
     child.unref()

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { sourceTest } from '../address/private.ts'
-import { splice } from '../splice.ts'
+import { socketSettings, splice } from '../splice.ts'
 
 export interface SixRelay {
   address: string
@@ -24,12 +24,11 @@ export const openRelay = (relay: SixRelay): Promise<() => void> =>
 async function openTcp({ address, port, to, allowedFrom }: SixRelay): Promise<() => void> {
   const isAllowed = sourceTest(allowedFrom)
   const clients = new Set<Socket>()
-  const settings = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 }
-  const server = createServer(settings, (client) => {
+  const server = createServer(socketSettings, (client) => {
     if (clients.size >= maxClients || !isAllowed(client.remoteAddress)) return void client.destroy()
     clients.add(client)
     client.on('close', () => clients.delete(client))
-    splice(client, connect({ ...to, ...settings }))
+    splice(client, connect({ ...to, ...socketSettings }))
   })
   await once(server.listen(port, address), 'listening')
   return () => {

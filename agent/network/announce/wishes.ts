@@ -1,5 +1,6 @@
 import type { Service } from '../../../api/schema/generated/types/core-v1.ts'
 import { parseAddress } from '../address/address.ts'
+import { proxyStateOf } from '../ingress/node-state.ts'
 import { type NetworkAccess, readyNodes } from '../network-access.ts'
 import { isServedByNodes } from '../services/service-frontends.ts'
 import type { ApiAddress } from './api-address.ts'
@@ -17,11 +18,13 @@ export interface Served {
 export function servedOfPlan(
   plan: Plan,
   nodeName: string,
-  access: Pick<NetworkAccess, 'service' | 'slices'>,
+  access: Pick<NetworkAccess, 'service' | 'slices' | 'nodes'>,
 ): Served[] {
+  const proxy = proxyStateOf(access.nodes().find(({ metadata }) => metadata?.name === nodeName) ?? {})
   const isServedHere = (key: string) => {
     const service = access.service(key)
-    const keepsLocal = service?.spec?.externalTrafficPolicy === 'Local' && !isServedByNodes(service)
+    if (service && isServedByNodes(service)) return proxy.ports.length > 0
+    const keepsLocal = service?.spec?.externalTrafficPolicy === 'Local'
     return !keepsLocal || readyNodes(access.slices(key)).includes(nodeName)
   }
   return plan.addresses.flatMap(({ address, services, group }) => {

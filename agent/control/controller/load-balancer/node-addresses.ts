@@ -2,11 +2,12 @@ import { isEqualJson } from '../../../../api/object/json-value.ts'
 import { configmaps, nodes as nodesRef, services as servicesRef } from '../../../../api/schema/generated/resources.ts'
 import type { Node, Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import { isAddressed, networksAnnotation, planName } from '../../../network/announce/plan.ts'
+import { proxyStateOf } from '../../../network/ingress/node-state.ts'
 import type { ControlContext } from '../../loop/context.ts'
 import { type ControllerDefinition, type Watch, watch } from '../../loop/controller.ts'
 import { isDeleting, keyOf } from '../../object/meta.ts'
 import { nodesClass } from './kinds.ts'
-import { tellService } from './service-status.ts'
+import { type Outcome, tellService } from './service-status.ts'
 
 export const planKey = `kube-system/${planName}`
 
@@ -22,7 +23,7 @@ export const mayHaveNodes = ({ spec }: Service): boolean => [undefined, nodesCla
  * Who asks for the address of a node by `loadBalancerIP` has that one alone; no other address is given, since packets to it
  * would be anybody's.
  */
-export function nodeAddressesOf(service: Service, nodes: readonly Node[]): string[] {
+function nodeAddressesOf(service: Service, nodes: readonly Node[]): string[] {
   const { type, loadBalancerIP: asked } = service.spec ?? {}
   if (type !== 'LoadBalancer' || !mayHaveNodes(service)) return []
   const ready = nodes.filter((node) => isReady(node) && !isExcluded(node))
@@ -37,6 +38,19 @@ export function nodeAddressesOf(service: Service, nodes: readonly Node[]): strin
   return [...new Set(addresses.filter((address) => address !== undefined))].sort()
 }
 
+/** A service that is not there yet does not take the ports of all Ingresses, unless its class says that it shall. */
+export function outcomeAtNodes(service: Service, nodes: readonly Node[]): Outcome {
+  const addresses = nodeAddressesOf(service, nodes)
+  const hasAddress = (node: Node) => node.status?.addresses?.some(({ address }) => addresses.includes(address))
+  const wasFirst = !isAddressed(service) && service.status?.loadBalancer?.ingress?.length
+  if (wasFirst || addresses.length === 0 || service.spec?.loadBalancerClass === nodesClass) return { addresses }
+  const ofProxy = nodes.filter(hasAddress).flatMap((node) => proxyStateOf(node).ports)
+  const taken = service.spec?.ports?.find(({ protocol, port }) => protocol === 'TCP' && ofProxy.includes(port))
+  if (taken === undefined) return { addresses }
+  const message = `port ${taken.port} of the nodes serves Ingresses and Gateways: add a pool (skein pool add), choose another port, or take it from them by loadBalancerClass ${nodesClass}`
+  return { addresses: [], verdict: { status: 'False', reason: 'PortInUse', message } }
+}
+
 const isReady = ({ status }: Node): boolean =>
   status?.conditions?.some((c) => c.type === 'Ready' && c.status === 'True') ?? false
 
@@ -45,6 +59,7 @@ export function watchNodes(keys: () => string[]): Watch {
   const faceOf = (node: Node) => ({
     addresses: node.status?.addresses,
     isReady: isReady(node),
+    proxyPorts: proxyStateOf(node).ports,
     labels: node.metadata?.labels,
     networks: node.metadata?.annotations?.[networksAnnotation],
   })
@@ -77,8 +92,7 @@ export function nodeAddressController(
         const addresses = service.status?.loadBalancer?.ingress?.flatMap(({ ip }) => ip ?? []) ?? []
         if (isAddressed(service)) await tellService(service, { addresses }, writer, clock.nowMs())
       } else if (mayHaveNodes(service) || isAddressed(service)) {
-        const addresses = nodeAddressesOf(service, informers.of(nodesRef).list())
-        await tellService(service, { addresses }, writer, clock.nowMs())
+        await tellService(service, outcomeAtNodes(service, informers.of(nodesRef).list()), writer, clock.nowMs())
       }
       return undefined
     },

@@ -19,7 +19,7 @@ import { keyOf, nameOf, namespaceOf, uidOf } from '../../object/meta.ts'
 import { planOf } from './advertisement.ts'
 import { type Allocation, allocate, familyOfText } from './allocation.ts'
 import { advertisementsRef, poolClass, poolNamespaces, poolsRef } from './kinds.ts'
-import { mayHaveNodes, nodeAddressesOf, planKey, watchNodes } from './node-addresses.ts'
+import { mayHaveNodes, outcomeAtNodes, planKey, watchNodes } from './node-addresses.ts'
 import { type Pool, readPools, sizeOf } from './pool.ts'
 import { type Outcome, tellService, withCondition } from './service-status.ts'
 
@@ -60,9 +60,7 @@ export function poolController({ informers, clock }: ControlContext): Controller
       const note = (error: unknown) => isReason(error, 'NotFound') || failures.push(error)
       for (const service of services) {
         const allocation = allocations.get(service)
-        const outcome = allocation
-          ? outcomeOf(service, allocation, unheard)
-          : { addresses: nodeAddressesOf(service, nodes) }
+        const outcome = allocation ? outcomeOf(service, allocation, unheard) : outcomeAtNodes(service, nodes)
         await tellService(service, outcome, writer, clock.nowMs()).catch(note)
       }
       const before = told

@@ -1,0 +1,47 @@
+import { expect, test } from 'bun:test'
+import { publishAnnotation } from './annotations.ts'
+import type { Answer } from './line.ts'
+import { type Published, readPublications, statusOf } from './publication.ts'
+
+const metadataOf = (namespace: string, text?: string) => ({
+  name: 'web',
+  namespace,
+  ...(text !== undefined && { annotations: { [publishAnnotation]: text } }),
+})
+const ports = [{ name: 'ssh', port: 22 }, { port: 80 }, { port: 53, protocol: 'UDP' }]
+const service = (namespace: string, text: string): Published => ({
+  kind: 'Service',
+  object: { metadata: metadataOf(namespace, text), spec: { ports } },
+})
+const ingress = (namespace: string, host: string, text?: string): Published => ({
+  kind: 'Ingress',
+  object: { metadata: metadataOf(namespace, text), spec: { rules: [{ host }] } },
+})
+
+test.each<[Published[], string]>([
+  [[service('a', 'True')], '22>22 80>80'],
+  [[service('a', '2222:ssh, 80 Shop.example')], '2222>22 80>80 shop.example>proxy'],
+  [[service('a', '80,53')], '80>80 "53" leads to no TCP port'],
+  [[service('a', 'yes')], '"yes" cannot be published'],
+  [[service('a', '')], 'it has no host or TCP port'],
+  [[service('b', '80'), service('a', '80')], 'port 80 belongs to the service a/web'],
+  [[ingress('a', 'shop.example', 'true')], 'shop.example>proxy'],
+  [[ingress('a', '*.example', 'true')], '"*.example" cannot be published'],
+  [[ingress('b', 'office.example'), service('a', 'office.example')], 'office.example belongs to the namespace b'],
+])('case %#', (all, expected) => {
+  const { routes, faults } = readPublications(all, { slices: () => [] }).at(-1)!
+  expect([...routes.map(({ route, to }) => `${route}>${to?.port ?? 'proxy'}`), ...faults].join(' ')).toStartWith(
+    expected,
+  )
+})
+
+test('one entrance is enough; a failure is told when all have answered', () => {
+  const answers = new Map<string, Answer | undefined>()
+  expect(statusOf([22], answers)).toStartWith('there is no entrance')
+  answers.set('a', { routes: [], refusal: 'down' }).set('b', undefined)
+  expect(statusOf([22], answers)).toBeUndefined()
+  expect(statusOf([22], answers.set('b', { routes: [[22, 'taken']] }))).toBe(
+    'port 22 is not reached at a: down; nor at b: taken',
+  )
+  expect(statusOf([22], answers.set('b', { routes: [[22, '']] }))).toBe('reached: port 22 at b')
+})

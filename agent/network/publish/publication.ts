@@ -1,0 +1,124 @@
+/** From annotations to what is published, and at which nodes. Pure, and the same on every node. */
+import { keyOf } from '../../../api/client/reflector.ts'
+import type { Service, ServicePort } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Ingress } from '../../../api/schema/generated/types/networking-v1.ts'
+import { isHostName, plainName } from '../address/host-name.ts'
+import type { NetworkAccess } from '../network-access.ts'
+import { isPort, maxRoutes, type Route, routeText, wordsOf } from './allowance.ts'
+import { isOfPublishing, nodesAnnotation, publishAnnotation, reachedPrefix } from './annotations.ts'
+import type { Answer } from './line.ts'
+
+export type Published = { kind: 'Service'; object: Service } | { kind: 'Ingress'; object: Ingress }
+
+interface Wanted {
+  route: Route
+  /** Of a port: the service's, to which it leads. */
+  to?: ServicePort
+}
+
+export type Publication = Published & {
+  routes: Wanted[]
+  /** Those that offer it, sorted. */
+  nodes: string[]
+  faults: string[]
+}
+
+/** Of one object. */
+const maxWords = 100
+
+const hostsOf = ({ spec }: Ingress): string[] => [...new Set(spec?.rules?.flatMap(({ host }) => host || []))]
+
+/** Keys of the services whose pods answer. */
+export function servicesOf({ kind, object }: Published): string[] {
+  if (kind === 'Service') return [keyOf(object)]
+  const backends = object.spec?.rules?.flatMap(({ http }) => http?.paths.map(({ backend }) => backend) ?? []) ?? []
+  return [object.spec?.defaultBackend, ...backends].flatMap((backend) =>
+    backend?.service ? `${object.metadata!.namespace}/${backend.service.name}` : [],
+  )
+}
+
+/**
+ * `all`: every Ingress, and the Services that are annotated. A port is the oldest service's that asks for it; a name is the
+ * namespace's whose Ingress had it first, published or not.
+ */
+export function readPublications(all: readonly Published[], access: Pick<NetworkAccess, 'slices'>): Publication[] {
+  const age = ({ object }: Published) => `${object.metadata?.creationTimestamp} ${keyOf(object)}`
+  const sorted = all.toSorted((one, other) => (age(one) < age(other) ? -1 : 1))
+  const owners = new Map<Route, string>()
+  const claim = (route: Route, { object }: Published): string | undefined => {
+    const owner = isPort(route) ? `the service ${keyOf(object)}` : `the namespace ${object.metadata!.namespace}`
+    if (!owners.has(route)) owners.set(route, owner)
+    return owners.get(route) === owner
+      ? undefined
+      : `${routeText(route)} belongs to ${owners.get(route)}: choose another`
+  }
+  for (const one of sorted) if (one.kind === 'Ingress') for (const host of hostsOf(one.object)) claim(host, one)
+  let count = 0
+  return sorted
+    .filter(({ object }) => isOfPublishing(object))
+    .map((one) => {
+      const publication: Publication = { ...one, routes: [], nodes: nodesOf(one, access), faults: [] }
+      for (const wanted of wantedOf(one)) {
+        const fault = typeof wanted === 'string' ? wanted : claim(wanted.route, one)
+        if (fault) publication.faults.push(fault)
+        else if (++count > maxRoutes)
+          publication.faults.push(`a cluster publishes ${maxRoutes} names and ports at most`)
+        else publication.routes.push(wanted as Wanted)
+      }
+      return publication
+    })
+}
+
+/** Each, or what is wrong with it. */
+export function wantedOf({ kind, object }: Published): (Wanted | string)[] {
+  const text = (object.metadata?.annotations?.[publishAnnotation] ?? 'false').trim().toLowerCase()
+  if (text === 'false') return []
+  const ports =
+    kind === 'Service' ? (object.spec?.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP') : []
+  const everything = kind === 'Service' ? ports.map(({ port }) => `${port}:${port}`) : hostsOf(object)
+  const words = text === 'true' ? everything : wordsOf(text)
+  if (words.length === 0) return [`it has no host or TCP port to publish: name one in ${publishAnnotation}`]
+  if (words.length > maxWords) return [`one object publishes ${maxWords} names and ports at most`]
+  return words.map(plainName).map((word) => {
+    const quoted = JSON.stringify(word.slice(0, 100))
+    if (isHostName(word) && word.includes('.')) return { route: word }
+    const [, outer, inner] = /^(\d+)(?::(.+))?$/.exec(word) ?? []
+    const route = Number(outer)
+    if (kind === 'Ingress' || !isPort(route))
+      return `${quoted} cannot be published: name whole hosts such as shop.example.com, or of a service ports such as 2222:22`
+    const to = ports.find(
+      ({ name, port }) => [name, `${port}`].includes(inner ?? outer) || (!inner && ports.length === 1),
+    )
+    return to ? { route, to } : `${quoted} leads to no TCP port of the service: write PUBLIC:PORT`
+  })
+}
+
+/** A pod that ends goes on serving its clients. */
+function nodesOf(one: Published, access: Pick<NetworkAccess, 'slices'>): string[] {
+  const named = wordsOf(one.object.metadata?.annotations?.[nodesAnnotation])
+  const endpoints = servicesOf(one)
+    .flatMap((key) => access.slices(key))
+    .flatMap((slice) => slice.endpoints ?? [])
+  const serving = endpoints.filter(({ conditions }) => conditions?.ready !== false || conditions.serving)
+  return [...new Set(named.length > 0 ? named : serving.flatMap(({ nodeName }) => nodeName ?? []))].sort()
+}
+
+/** By what people call each entrance. Undefined while one that matters has not answered. */
+export function statusOf(
+  routes: readonly Route[],
+  answers: ReadonlyMap<string, Answer | undefined>,
+): string | undefined {
+  if (answers.size === 0) return 'there is no entrance: start a public member, or the rendezvous, with --allow-publish'
+  const reached: string[] = []
+  for (const route of routes) {
+    const said = [...answers].map(([at, answer]) => ({
+      at,
+      fault: answer?.refusal ?? answer?.routes.find(([one]) => one === route)?.[1],
+    }))
+    const places = said.filter(({ fault }) => fault === '').map(({ at }) => at)
+    if (places.length > 0) reached.push(`${routeText(route)} at ${places.join(' and ')}`)
+    else if (said.some(({ fault }) => fault === undefined)) return undefined
+    else return `${routeText(route)} is not reached ${said.map(({ at, fault }) => `at ${at}: ${fault}`).join('; nor ')}`
+  }
+  return reachedPrefix + reached.join(', ')
+}
