@@ -11,6 +11,8 @@ const maxClientsAnAddress = 512
 const maxFirstBytes = 32 * 1024
 const maxFirstReads = 256
 const namingMs = 10_000
+/** One that was told all, and neither ends nor speaks, would keep its place for ever. */
+const halfOpenMs = 60_000
 
 export interface Door {
   port: number
@@ -85,6 +87,7 @@ export class Doors {
     this.#clients.add(client)
     this.#count(address, 1)
     client.on('close', () => this.#clients.delete(client) && this.#count(address, -1))
+    client.on('finish', () => client.setTimeout(halfOpenMs, () => client.destroy()))
     const visit = { client: address, clientPort, port }
     if (isByName) this.#readName(client, visit)
     else this.#arrived(client.pause(), visit, Buffer.alloc(0))

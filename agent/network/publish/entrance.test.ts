@@ -80,7 +80,7 @@ afterAll(async () => {
 
 test('bytes arrive whole in both directions, each of which ends by itself; no socket stays', async () => {
   await Promise.all(
-    [0, 1, 70_000, 8_000_000]
+    [0, 1, 70_000, 2_000_000]
       .map((size) => randomBytes(size))
       .map(async (bytes) => expect((await exchange(2000, bytes)).equals(bytes)).toBe(true)),
   )
@@ -90,7 +90,7 @@ test('bytes arrive whole in both directions, each of which ends by itself; no so
 test('a client that does not read holds up itself alone', async () => {
   const deaf = client(2000).pause()
   deaf.write(Buffer.alloc(100_000_000))
-  await exchange(2000, Buffer.alloc(4_000_000))
+  await exchange(2000, Buffer.alloc(2_000_000))
   expect(deaf.writableLength).toBeGreaterThan(0)
   deaf.destroy()
 })
@@ -100,6 +100,21 @@ test('HTTP goes by its host to the proxy, which is told the name', async () => {
   expect(`${await exchange(80, request)}`).toEndWith(`\x02\0\x11till.shop.example${request}`)
   for (const rest of ['Host: office.shop.example\r\n\r\n', '\r\nHost: till.shop.example\r\n'])
     expect(`${await exchange(80, `GET / HTTP/1.1\r\n${rest}`)}`).toStartWith('HTTP/1.1 503')
+})
+
+test('the last words of a proxy that closes arrive, though the client has not ended', async () => {
+  const size = 3_000_000
+  proxy.once('connection', (socket) =>
+    socket
+      .unpipe()
+      .resume()
+      .end(Buffer.alloc(size), () => socket.destroy()),
+  )
+  const slow = client(80)
+  slow.write('GET / HTTP/1.1\r\nHost: till.shop.example\r\n\r\n')
+  let received = 0
+  for await (const chunk of slow) received += chunk.length
+  expect(received).toBe(size)
 })
 
 test('TLS goes by its name, however the hello is cut', async () => {

@@ -45,11 +45,14 @@ const keepAliveMs = 2000
 const silenceMs = 15_000
 /** More than a handshake has. */
 const maxStrangerBytes = 1024
+/** Clients' bytes wait while the line is full; answers and refusals do not. */
+const maxUnreadBytes = 4 * 1024 * 1024
 
 export class Line<Said, Heard> {
   readonly #socket: Socket
   readonly #stream: NoiseSecretStream
   readonly #session: TunnelSession
+  #unreadBytes = 0
   #reason: string | undefined
 
   constructor(socket: Socket, role: 'node' | 'entrance', keyPair: NoiseKeyPair, events: LineEvents<Heard>) {
@@ -76,7 +79,10 @@ export class Line<Said, Heard> {
     })
     stream.setKeepAlive(keepAliveMs)
     stream.on('error', ({ message }: Error) => this.close(message))
-    stream.on('drain', () => this.#session.drained())
+    stream.on('drain', () => {
+      this.#unreadBytes = 0
+      this.#session.drained()
+    })
     stream.on('data', (message) => this.#received(message as Buffer, events))
     void stream.opened.then((isOpened) => {
       isOpen = isOpened
@@ -110,7 +116,10 @@ export class Line<Said, Heard> {
   }
 
   #send(kind: number, bytes: Uint8Array): boolean {
-    return this.#stream.write(Buffer.concat([Uint8Array.of(kind), bytes]))
+    if (this.#stream.write(Buffer.concat([Uint8Array.of(kind), bytes]))) return true
+    this.#unreadBytes += bytes.length
+    if (this.#unreadBytes > maxUnreadBytes) this.close('it asks and does not read')
+    return false
   }
 
   #received(message: Buffer, events: LineEvents<Heard>): void {

@@ -181,7 +181,7 @@ export class Publisher {
   async #tell({ kind, object }: Publication, message: string | undefined): Promise<void> {
     const { client, events, clock, nodeName } = this.#options
     const { name = '', namespace, annotations = {} } = object.metadata!
-    if (message === undefined || message === (annotations[statusAnnotation] ?? '')) return
+    if (message === undefined || (message || undefined) === annotations[statusAnnotation]) return
     const isReached = message.startsWith(reachedPrefix)
     const reason = isReached ? 'Published' : 'NotPublished'
     if (kind === 'Service') {

@@ -69,11 +69,11 @@ test('MetalLB itself, once installed, has the services with the addresses that t
   await client.resource(customresourcedefinitions).create({ metadata: { name: 'bgppeers.metallb.io' }, spec })
   const labels = { app: 'metallb', component: 'controller' }
   const template = { metadata: { labels }, spec: { containers: [{ name: 'controller', image: 'metallb' }] } }
+  const deployment = { metadata: { name: 'controller', labels }, spec: { selector: { matchLabels: labels }, template } }
+  // That of a tenant stays to the end, and counts for nothing.
+  await client.resource(deployments, 'default').create(deployment)
   const installed = client.resource(deployments, 'kube-system')
-  await installed.create({
-    metadata: { name: 'controller', labels },
-    spec: { selector: { matchLabels: labels }, template },
-  })
+  await installed.create(deployment)
   await becomes('second', '192.168.1.241')
   await cluster.until('nothing is announced', () =>
     client

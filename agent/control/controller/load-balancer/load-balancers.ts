@@ -1,10 +1,14 @@
 import type { KubernetesObject } from '../../../../api/object/object.ts'
-import { customresourcedefinitions, deployments } from '../../../../api/schema/generated/resources.ts'
+import {
+  clusterrolebindings,
+  customresourcedefinitions,
+  deployments,
+} from '../../../../api/schema/generated/resources.ts'
 import type { Deployment } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { ControlContext, Loop } from '../../loop/context.ts'
 import { Controller } from '../../loop/controller.ts'
-import { nameOf } from '../../object/meta.ts'
-import { advertisementsRef, poolsRef } from './kinds.ts'
+import { nameOf, namespaceOf } from '../../object/meta.ts'
+import { advertisementsRef, poolNamespaces, poolsRef } from './kinds.ts'
 import { nodeAddressController } from './node-addresses.ts'
 
 /** Whether pools are ours to give out, and the class of the services that are left to MetalLB itself. */
@@ -42,10 +46,14 @@ export class LoadBalancers implements Loop {
 
   async start(): Promise<void> {
     const { informers } = this.#context
-    const followed = [informers.of(customresourcedefinitions), informers.of(deployments)]
+    const followed = [
+      informers.of(customresourcedefinitions),
+      informers.of(deployments),
+      informers.of(clusterrolebindings),
+    ]
     await Promise.all(followed.map((informer) => informer.synced()))
     const changed = (...objects: KubernetesObject[]) => {
-      if (objects.some((object) => isMetalLbController(object) || nameOf(object).endsWith(poolsRef.group))) this.#look()
+      if (objects.some((object) => isMetalLbController(object) || nameOf(object).includes('metallb'))) this.#look()
     }
     for (const informer of followed) informer.addHandler({ added: changed, updated: changed, deleted: changed })
     this.#look()
@@ -64,13 +72,24 @@ export class LoadBalancers implements Loop {
       const { status } = informers.of(customresourcedefinitions).get(`${resource}.${poolsRef.group}`) ?? {}
       return status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True') ?? false
     }
-    // Anybody can label a Deployment; MetalLB's definitions, more than ours, only an administrator installs.
-    const installed = isServed('bgppeers') ? informers.of(deployments).list().find(isMetalLbController) : undefined
+    const labelled = isServed('bgppeers') ? informers.of(deployments).list().filter(isMetalLbController) : []
+    const installed = labelled.find((deployment) => this.#isOfAdministrator(deployment))
     const hasPools = !installed && isServed(poolsRef.resource) && isServed(advertisementsRef.resource)
     const duty = { hasPools, othersClass: installed && classOf(installed) }
     if (Bun.deepEquals(duty, this.#duty)) return
     this.#duty = duty
     this.#changing = this.#changing.then(() => this.#run(duty))
+  }
+
+  /** Anybody can label a Deployment of their own, which must not take the addresses from all. */
+  #isOfAdministrator(deployment: Deployment): boolean {
+    const namespace = namespaceOf(deployment)
+    const name = deployment.spec?.template.spec?.serviceAccountName
+    const bound = this.#context.informers
+      .of(clusterrolebindings)
+      .list()
+      .flatMap(({ subjects }) => subjects ?? [])
+    return poolNamespaces.includes(namespace) || bound.some((one) => one.namespace === namespace && one.name === name)
   }
 
   async #run({ hasPools, othersClass }: Duty): Promise<void> {
