@@ -1,3 +1,4 @@
+import { Room } from '../../mesh/room/room.ts'
 import type { Revision } from '../../mesh/store/store.ts'
 import { AdminRefusal } from '../admin/admin-socket.ts'
 import type { ComparisonSpec, LoggedOperation, ObjectDiff, Scope } from './api/kinds.ts'
@@ -26,6 +27,8 @@ export interface LogAnswer {
 const maxLines = 10_000
 /** For who follows the log. */
 const lookAgainMs = 500
+/** However many follow, they take turns. */
+const looks = new Room(2)
 
 export async function log(inquiry: Inquiry, request: LogRequest): Promise<LogAnswer> {
   const { store } = inquiry
@@ -66,8 +69,8 @@ export async function* coming(
     const revision = Math.min(store.revision, seen + maxReadOperations - 2)
     const query = { before: revision + 1, after: seen, author, isAll, limit: maxLines }
     // A look has the view written, which an idle cluster is spared. The ranges are new each time: a kind may have its first object.
-    const isNew = store.durableRevision > seen
-    const found = isNew ? await describedLog(inquiry, { ...query, ranges: await rangesOf(inquiry, scope) }) : undefined
+    const look = async () => await describedLog(inquiry, { ...query, ranges: await rangesOf(inquiry, scope) })
+    const found = store.durableRevision > seen ? await looks.run(look) : undefined
     const isBehind = revision - seen === maxReadOperations - 2
     seen = Math.max(seen, revision)
     yield { operations: found?.operations.reverse() ?? [], revision: seen }

@@ -37,7 +37,11 @@ export async function assertKnown({ store, past, rights }: Inquiry, scope: Scope
   if (ranges?.length === 0) throw new AdminRefusal(`no object has labels that match ${scope.selector}`)
   // Which namespaces there were is not for everybody to know.
   if (ranges === undefined || !(rights.seesAll || scope.objects?.length)) return
-  if ((await past.before(store.revision + 1, 1, ranges)).length === 0) throw neverWas(scope)
+  for (const range of ranges) {
+    const [newest] = await past.before(store.revision + 1, 1, [range])
+    if (newest && (await rights.mayRead(range.from, newest.revision))) return
+  }
+  throw neverWas(scope)
 }
 
 export function neverWas({ objects = [], namespace }: Scope): AdminRefusal {

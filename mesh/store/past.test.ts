@@ -99,6 +99,22 @@ test('a value of then is read, also where what came later is no longer kept', as
   expect(await textAt('a/pods/shop/web-1', reported!)).toEqual(['1', false])
 })
 
+test('of a key that is older than the history, and was only reported on since, the last durable value stays', async () => {
+  const key = 'a/pods/shop/web-1'
+  const later = async (days: number) => {
+    await commit('busy', 'c', '1')
+    clock.ms += days * 1440 * minuteMs
+    await commit('busy', 'c', '2')
+    await store.retain()
+  }
+  await later(31)
+  await commit('gone', key, null)
+  await later(1)
+  expect((await past.valueAt(key, revisions.gone! - 1))?.value).toEqual(Buffer.from('1'))
+  await later(31)
+  expect(await past.before(store.revision, 9, [{ from: key, to: key }])).toEqual([])
+})
+
 test('a node tells of the past without a majority', async () => {
   const nodes = new TestNodes(mkdtempSync(join(root, 'nodes-')))
   try {

@@ -53,7 +53,7 @@ interface Row {
  */
 export class ViewCompaction {
   readonly #database: Database
-  readonly #statements: Record<'after' | 'before' | 'mark' | 'drop' | 'release', Statement>
+  readonly #statements: Record<'after' | 'before' | 'replacing' | 'mark' | 'drop' | 'release', Statement>
 
   constructor(database: Database) {
     this.#database = database
@@ -61,6 +61,9 @@ export class ViewCompaction {
     this.#statements = {
       after: query('SELECT revision, time FROM changes WHERE key=? AND revision>? ORDER BY revision LIMIT 1'),
       before: query('SELECT revision, kind FROM changes WHERE key=? AND revision<? ORDER BY revision DESC LIMIT 1'),
+      replacing: query(
+        `SELECT 1 FROM changes WHERE key=? AND revision>? AND revision<=? AND (kind=${durable} OR deleted=1) LIMIT 1`,
+      ),
       mark: query(`UPDATE changes SET kind=${pruned} WHERE key=? AND revision=?`),
       drop: query('DELETE FROM changes WHERE key=? AND revision=?'),
       release: query('UPDATE blocks SET live=live-1 WHERE block=?'),
@@ -108,7 +111,7 @@ export class ViewCompaction {
       for (const [at, row] of rows.entries()) {
         const next = rows[at + 1]
         if (row.revision > compacted || (next === undefined && !isLast)) continue
-        const isSuperseded = next?.key === row.key && next.revision <= compacted
+        const isSuperseded = next?.key === row.key && next.revision <= compacted && !this.#isLastDurable(row, compacted)
         if (isSuperseded || row.deleted === 1) this.#drop(row)
       }
     })()
@@ -145,6 +148,11 @@ export class ViewCompaction {
     } finally {
       waitForOthers(this.#database, true)
     }
+  }
+
+  /** It stays: once the transient changes after it are pruned, nothing else tells what its key was. */
+  #isLastDurable({ key, revision, kind }: Row, compacted: Revision): boolean {
+    return kind === durable && this.#statements.replacing.get(key, revision, compacted) === null
   }
 
   #pruneTransient(row: Row, beforeMs: number): boolean {

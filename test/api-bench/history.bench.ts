@@ -14,10 +14,9 @@ const logClock = { monotonicMs: () => systemClock.monotonicMs(), nowMs: () => Da
  * The older operations are rows of the view alone, which is all that is searched. A tenth is in the shop: of 200 objects that
  * changed all the time, and of pods that came and went.
  */
-function prepareView(file: string): void {
+function addOlder(file: string): void {
   using database = new ViewDatabase(file).database
-  database.run('PRAGMA journal_mode=OFF')
-  const timeMs = logClock.nowMs()
+  const timeMs = logClock.nowMs() - 3600_000
   const insert = (count: number, table: string, values: string) =>
     database.run(
       `WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i+1 FROM n LIMIT ${count}) INSERT INTO ${table} SELECT ${values} FROM n`,
@@ -29,10 +28,17 @@ function prepareView(file: string): void {
   changes('core/pods/other/job-', older * 0.9, 4, 'i')
   changes('core/pods/shop/job-', older * 0.02, 4, 'i*50')
   insert(older, 'blocks', `i-${older}, i+1, ${timeMs}, 0, 100, 1`)
+}
+
+function prepareView(file: string): void {
+  using database = new ViewDatabase(file).database
   database.run(`UPDATE position SET revision=${older}`)
 }
 
 const t = await startHistoryCluster({ isStill: true, logClock, prepareView })
+// Not before: a store that opens reads its newest operations.
+await t.store.past.first(0)
+addOlder(t.viewFile)
 const client = t.api.client('ann')
 const names = (count: number) => Array.from({ length: count }, (_, at) => `app-${at}`)
 const apps = client.resource(deployments, 'shop')
@@ -51,14 +57,18 @@ for (const name of names(1000)) await apps.patch(name, { spec: { replicas: 2 } }
 const figures: string[] = []
 async function measure(name: string, command: string, prepare = async (_turn: number) => {}): Promise<void> {
   const timesMs: number[] = []
+  const usedMs: number[] = []
   let lines = 0
   for (let turn = 0; turn < 5; turn++) {
     await prepare(turn)
+    const used = process.cpuUsage()
     const beginMs = performance.now()
     lines = (await t.told(...command.split(' '), '--log-level=error')).split('\n').length - 1
     timesMs.push(Math.round(performance.now() - beginMs))
+    const { user, system } = process.cpuUsage(used)
+    usedMs.push(Math.round((user + system) / 1000))
   }
-  console.log(`skein ${command}: ${lines} lines in ${timesMs.join(', ')} ms`)
+  console.log(`skein ${command}: ${lines} lines in ${timesMs.join(', ')} ms; processor ${usedMs.join(', ')} ms`)
   figures.push(`${name} ${timesMs.sort((a, b) => a - b)[2]} ms`)
 }
 

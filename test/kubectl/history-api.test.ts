@@ -254,7 +254,10 @@ test('nothing that came later is taken along, and no data unless that is said', 
     notes: [expect.stringContaining('kept/data came later, and stays')],
   })
   await reverse({ revision, deleteData: true })
-  await gone(`${claims}/data`)
+  const disk = '/api/v1/persistentvolumes/disk'
+  await until('it is released', async () => (await ask('admin', 'GET', disk)).status.phase === 'Released')
+  const saved = await write('PATCH', disk, { spec: { persistentVolumeReclaimPolicy: 'Retain' } })
+  expect(await obstacles({ revision: saved })).toContain('--delete-data')
 })
 
 test('a definition comes back with its objects, and those with what they owned', async () => {

@@ -40,7 +40,7 @@ export async function startHistoryCluster({ logClock: clock = systemClock, isSti
   const admin = serveAdmin(adminSocket, { ...historyAdmin(sources), ...reversalAdmin(sources) })
   const loops = isStill ? [] : await startLoops(t)
   return {
-    ...{ ...t, store, adminSocket, history: new RootHistory(sources) },
+    ...{ ...t, store, adminSocket, viewFile, history: new RootHistory(sources) },
     ...commandsOn(directory),
     /** kubectl as the admin; throws when it fails. */
     async must(...args: string[]): Promise<string> {

@@ -97,6 +97,12 @@ export class Plan {
     this.refuse(key, 'what it was is no longer kept on this node')
   }
 
+  /** One of many in a namespace. A pod is nearly always made again by its owner, and must not keep the rest away. */
+  missUnknown(key: string): void {
+    if (nameOf(key)!.resource === 'pods') this.note(key, 'is left out: what it was is no longer kept')
+    else this.refuseUnknown(key)
+  }
+
   note(key: string, text: string): void {
     this.notes.add(`${nameText(nameOf(key)!)} ${text}`)
   }

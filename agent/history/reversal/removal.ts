@@ -1,4 +1,4 @@
-import type { ApiObject } from '../../../api/object/object.ts'
+import { type ApiObject, valueAt } from '../../../api/object/object.ts'
 import type { Item } from '../../../api/resource/cache/item.ts'
 import type { ObjectName } from '../api/kinds.ts'
 import { controllerOf, isDerived, keyOf, keyOfOwner, living, nameOf } from '../stored-object.ts'
@@ -14,6 +14,10 @@ export const isDefaultAccount = ({ resource, name }: ObjectName) => resource ===
  * no history brings back.
  */
 export function guardRemovals(plan: Plan, data: 'deleted' | 'kept' | 'refused'): void {
+  for (const step of data === 'deleted' ? [] : plan.steps.values()) {
+    if (releasesData(step))
+      plan.refuse(step.key, "this change of it would delete a volume's data: --delete-data allows that")
+  }
   const removals = [...plan.steps.values()].filter(({ wanted }) => wanted === undefined)
   const holding = data === 'deleted' || removals.length === 0 ? new Set() : holdersOfData(plan)
   for (const step of removals) {
@@ -30,6 +34,18 @@ export function guardRemovals(plan: Plan, data: 'deleted' | 'kept' | 'refused'):
     }
   }
 }
+
+/** Changes after which a loop deletes data. */
+function releasesData({ name: { resource }, now, wanted }: Step): boolean {
+  if (!now?.spec || !wanted?.spec) return false
+  if (resource === 'statefulsets.apps') {
+    const whenScaled = valueAt(wanted.spec, ['persistentVolumeClaimRetentionPolicy', 'whenScaled'])
+    return whenScaled === 'Delete' && Number(wanted.spec.replicas) < Number(now.spec.replicas)
+  }
+  return resource === 'persistentvolumes' && now.status?.phase === 'Released' && isRetained(now) && !isRetained(wanted)
+}
+
+const isRetained = (volume: ApiObject) => volume.spec?.persistentVolumeReclaimPolicy === 'Retain'
 
 function contentsOf({ inquiry: { registry } }: Plan, { name: { resource, name } }: Step): Item[] {
   if (resource === definitions) return registry.cache.of(keyOf(name, '', '')).list()
@@ -55,7 +71,6 @@ function holdersOfData(plan: Plan): Set<string> {
     holders.add(keyOf('namespaces', '', namespace)).add(keyOf(definitions, '', resource))
     for (const owner of plan.present(key)?.metadata.ownerReferences ?? []) add(keyOfOwner(registry, namespace, owner))
   }
-  const isRetained = (volume: ApiObject | undefined) => volume?.spec?.persistentVolumeReclaimPolicy === 'Retain'
   for (const { key, object } of registry.cache.of(keyOf('persistentvolumes', '', '')).values()) {
     const claim = object.spec?.claimRef as { namespace?: string; name?: string } | undefined
     // The same undo may take the policy back.

@@ -51,7 +51,7 @@ export async function planRestore(inquiry: Inquiry, to: Moment, { objects = [], 
     const known = now ?? (before === 'unknown' ? undefined : before)
     if (known && isDerived(name, known)) {
       if (isNamed) plan.note(key, 'is left to the loop that makes it: restore its owner')
-    } else if (before === 'unknown') plan.refuseUnknown(key)
+    } else if (before === 'unknown') plan.missUnknown(key)
     else if (!isNamed && controllerOf(known)) {
       // Its controller decides what it is, as long as that is there.
       if (before && !now) owned.set(key, before)

@@ -110,6 +110,9 @@ function reviveClaim(plan: Plan, { key, name }: Step, claim: ApiObject): Path[] 
     return [...bindingAnnotations, ['spec', 'volumeName']]
   }
   if (now === undefined || !ref?.uid) return bindingAnnotations
+  if (now.spec?.persistentVolumeReclaimPolicy === 'Delete') {
+    plan.note(key, `gets volume ${volumeName}, which was about to be deleted: look whether its data is whole`)
+  }
   if (plan.inquiry.rights.may('update', { resource: 'persistentvolumes', namespace: '', name: volumeName })) {
     plan.add({ key: volumeKey, now, wanted: without(volume, claimIdentity) })
   } else plan.note(key, `waits until an administrator takes spec.claimRef.uid out of volume ${volumeName}`)

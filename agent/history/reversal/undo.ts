@@ -137,7 +137,7 @@ async function createWhatWentWith(plan: Plan, deleted: readonly Change[]): Promi
     }
     const ranges = resource === definitions ? [rangeBelow(keyOf(name, '', ''))] : await rangesOfNamespace(past, name)
     for await (const [key, object] of goneSince(ranges, change.first - 1)) {
-      if (object === 'unknown') plan.refuseUnknown(key)
+      if (object === 'unknown') plan.missUnknown(key)
       else if (object && !isDerived(nameOf(key)!, object)) plan.create(key, object)
     }
     if (resource === definitions) owners.push(change)

@@ -50,11 +50,16 @@ export async function deedOf({ past, registry }: Inquiry, operation: Outline, ke
 }
 
 /** Of one object before a revision, newest first, back to its creation or as far as it may be read. */
-export async function* deedsOf(inquiry: Inquiry, key: string, before: Revision): AsyncGenerator<Deed> {
+export async function* deedsOf(
+  inquiry: Inquiry,
+  key: string,
+  before: Revision,
+  isWanted = (_operation: Outline) => true,
+): AsyncGenerator<Deed> {
   const places = await inquiry.past.before(before, maxReadOperations, [{ from: key, to: key }])
   for await (const operation of outlinesAt(inquiry, places)) {
     if (!(await inquiry.rights.mayRead(key, operation.revision))) return
-    const deed = await deedOf(inquiry, operation, key)
+    const deed = isWanted(operation) ? await deedOf(inquiry, operation, key) : undefined
     if (deed) yield deed
     if (deed?.verb === 'created') return
   }

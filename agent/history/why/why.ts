@@ -1,6 +1,6 @@
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ExplanationSpec, ExplanationStatus, Sentence } from '../api/kinds.ts'
-import { isByLoop, Origins, type Outline, subjectsOf } from '../behind.ts'
+import { isByLoop, isReversal, Origins, type Outline, subjectsOf } from '../behind.ts'
 import { pastWithCauses } from '../causes.ts'
 import type { Inquiry } from '../inquiry.ts'
 import { neverWas, rangesOf } from '../scope.ts'
@@ -27,7 +27,9 @@ async function sentencesOf(inquiry: Inquiry, key: string): Promise<Sentence[]> {
   if (nameOf(key) === undefined) return []
   const isPod = nameOf(key)!.resource === 'pods'
   const newest = new Map<Deed['verb'], Deed>()
-  for await (const deed of deedsOf(inquiry, key, inquiry.store.revision + 1)) {
+  // The changes between its creation and its last one need not be compared.
+  const isWanted = (one: Outline) => !newest.has('changed') || isReversal(one) || /^create /.test(one.message ?? '')
+  for await (const deed of deedsOf(inquiry, key, inquiry.store.revision + 1, isWanted)) {
     if (!newest.has(deed.verb)) newest.set(deed.verb, deed)
   }
   const present = presentObject(inquiry.registry, key)
