@@ -16,6 +16,7 @@ test('defaults', () => {
     join: { token: undefined, replace: false },
     recoveryKeyFile: undefined,
     snapshots: { destinations: [] },
+    retention: {},
     auditRoom: { maxBytes: 20e6, maxBackups: 4, maxAgeDays: 0 },
     showsSecrets: false,
   })
