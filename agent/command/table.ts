@@ -42,6 +42,11 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./images.ts'),
   },
   {
+    name: 'ingress',
+    summary: "list the Ingresses and Gateways that are served, with what is wrong; print Gateway API's definitions",
+    load: () => import('./ingress.ts'),
+  },
+  {
     name: 'install',
     summary: 'run this node as a systemd service, now and at every boot',
     load: () => import('./install.ts'),

@@ -14,6 +14,7 @@ import { control } from './part/control.ts'
 import { diskHealth } from './part/disk-health.ts'
 import { entry } from './part/entry.ts'
 import { history, reversal } from './part/history.ts'
+import { ingress } from './part/ingress.ts'
 import { localApi } from './part/local-api.ts'
 import { loopDelay } from './part/loop-delay.ts'
 import { mesh } from './part/mesh.ts'
@@ -82,6 +83,7 @@ const nodeParts = PartList.of<Beginning>()
   .with(publishing)
   .with(loopDelay)
   .with(monitoring)
+  .with(ingress)
   .with(runtime)
   .with(news)
 

@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
+import { programDirectory } from '../network/ingress/haproxy/places.ts'
+import { endProxy } from '../network/ingress/haproxy/processes.ts'
 import { removeNetwork } from '../network/network.ts'
 import { networkOptions, workerOptions } from '../node/part-options.ts'
 import { openPayload, type Payload } from '../payload/payload.ts'
@@ -60,6 +62,7 @@ async function removeParts(options: NodeOptions, directory: DataDirectory, log: 
   const place = known ?? firstPlace(options)
   const addresses = clusterAddresses(place, place.nodeNumber)
   const sources = { options, place, directory, addresses, payload, log }
+  await endProxy(programDirectory(directory.network))
   await removeWorker({ ...workerOptions(sources), clock: systemClock })
   await removeNetwork(networkOptions(sources))
 }

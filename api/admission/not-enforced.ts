@@ -16,11 +16,20 @@ const partly: Record<string, ((object: ApiObject, view: ClusterView) => string |
       : `Skein makes no volumes for the provisioner ${provisioner}: claims of this class wait for one that runs in the cluster`,
 }
 
-/** As upstream, Skein leaves ingresses to a controller of the user's, who marks his by a class. */
+/** Charts name the class of a controller that may not be installed. The class `skein` is made when it is first needed. */
 function warnOfIngress({ object, view, context }: AdmissionRequest): void {
-  const isNamed = object?.metadata.annotations?.['kubernetes.io/ingress.class'] !== undefined
-  if (isNamed || view.list(ingressclasses).length > 0) return
-  context.warn('there is no IngressClass: an Ingress does nothing until an ingress controller runs in the cluster')
+  const name = object?.spec?.ingressClassName ?? object?.metadata.annotations?.['kubernetes.io/ingress.class']
+  const classes = view.list(ingressclasses)
+  if (!name) {
+    if (classes.every(({ spec }) => spec?.controller === 'skein.local/proxy')) return
+    context.warn(
+      'another ingress controller is installed and no IngressClass is the default: name one in ingressClassName',
+    )
+  } else if (name !== 'skein' && !classes.some(({ metadata }) => metadata.name === name)) {
+    context.warn(
+      `there is no IngressClass ${JSON.stringify(name)}: to have Skein serve this Ingress, name the class skein, or make that one with the controller skein.local/proxy`,
+    )
+  }
 }
 
 /** Says so in a Warning when such an object is created: silence would be a lie. */

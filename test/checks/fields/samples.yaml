@@ -18,8 +18,6 @@ smallest:
       names: { plural: cats, kind: Cat }
       scope: Namespaced
       versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]
-  Ingress:
-    { apiVersion: networking.k8s.io/v1, spec: { defaultBackend: { service: { name: web, port: { number: 80 } } } } }
   DeviceClass: { apiVersion: resource.k8s.io/v1, spec: {} }
   ResourceClaim: { apiVersion: resource.k8s.io/v1, spec: {} }
   ResourceClaimTemplate: { apiVersion: resource.k8s.io/v1, spec: { spec: {} } }

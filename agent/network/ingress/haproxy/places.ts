@@ -9,6 +9,11 @@ export const programDirectory = (network: string): string => join(network, 'prox
 /** In the proxy's directory: all that HAProxy sees of the machine's files once it runs. Only sockets lie there. */
 export const jailName = 'jail'
 
+export const passwordSocket = `${jailName}/passwords.sock`
+
+/** There for as long as something is served. */
+export const configurationName = 'haproxy.cfg'
+
 export const entryName = (port: number): string => `entry-${port}.sock`
 
 /**

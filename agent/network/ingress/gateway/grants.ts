@@ -1,0 +1,39 @@
+import type { KubernetesObject } from '../../../../api/object/object.ts'
+import { Refusal } from '../plan/checks.ts'
+import type { Objects } from '../plan/sources.ts'
+import { gatewayGroup, type Reference, referencegrants } from './kinds.ts'
+
+/**
+ * `namespace/name` of the Service or Secret that a reference names. Refuses one of another namespace that no ReferenceGrant
+ * there allows, without a word of whether it exists.
+ */
+export function grantedKey(
+  objects: Objects,
+  from: KubernetesObject,
+  to: Reference,
+  kind: 'Service' | 'Secret',
+): string {
+  if (to.group || (to.kind ?? kind) !== kind) {
+    const given = [to.kind, to.group].filter(Boolean).join('.')
+    throw new Refusal(
+      `${to.name} is a ${given}: name a ${kind}`,
+      kind === 'Secret' ? 'InvalidCertificateRef' : 'InvalidKind',
+    )
+  }
+  const own = from.metadata!.namespace!
+  const namespace = to.namespace || own
+  const key = `${namespace}/${to.name}`
+  if (namespace === own) return key
+  const isGranted = objects
+    .list(referencegrants, namespace)
+    .some(
+      ({ spec }) =>
+        spec?.from.some((one) => one.group === gatewayGroup && one.kind === from.kind && one.namespace === own) &&
+        spec.to.some((one) => one.group === '' && one.kind === kind && (one.name ?? to.name) === to.name),
+    )
+  if (isGranted) return key
+  throw new Refusal(
+    `the ${kind} ${key} is of another namespace: a ReferenceGrant there has to allow it to ${from.kind}s of ${own}`,
+    'RefNotPermitted',
+  )
+}

@@ -1,0 +1,84 @@
+import { keyOf } from '../../../../api/client/reflector.ts'
+import { namespaces } from '../../../../api/schema/generated/resources.ts'
+import { compileSelector } from '../../policy/selector.ts'
+import { attempt, checkedHost, Refusal } from '../plan/checks.ts'
+import { anyHost, byAge, commonHost, type HostOwners, nameOf } from '../plan/hosts.ts'
+import type { Objects, Sources } from '../plan/sources.ts'
+import { type Gateway, gatewayGroup, type ParentReference, type Route, routeKinds } from './kinds.ts'
+import type { PlannedGateway, PlannedListener } from './listeners.ts'
+import { RouteRules } from './rules.ts'
+
+/** A route that names a Gateway of ours. */
+export interface PlannedRoute {
+  route: Route
+  parents: { reference: ParentReference; refusal?: Refusal }[]
+  /** The first of what it names and cannot have. */
+  unresolved?: Refusal
+}
+
+/** Fills `attached` of the Gateways' listeners. */
+export function attachRoutes(
+  gateways: readonly PlannedGateway[],
+  sources: Sources,
+  owners: HostOwners,
+): PlannedRoute[] {
+  const byKey = new Map(gateways.map((planned) => [keyOf(planned.gateway), planned]))
+  const all = routeKinds.flatMap((kind) => sources.objects.list(kind)).sort(byAge)
+  return all.flatMap((route) => {
+    const rules = new RouteRules(route, sources)
+    const parents = (route.spec.parentRefs ?? []).flatMap((reference) => {
+      const { group = gatewayGroup, kind = 'Gateway', namespace = route.metadata!.namespace, name } = reference
+      const parent = group === gatewayGroup && kind === 'Gateway' && byKey.get(`${namespace}/${name}`)
+      if (!parent) return []
+      const refusal = attempt((): undefined => {
+        for (const { listener, hosts } of listenersFor(route, reference, parent, sources.objects)) {
+          listener.attached.set(route, { hosts, rules: rules.at(listener.spec) })
+          if (parent.isShared) for (const host of hosts) owners.claim(host, route)
+        }
+      })
+      // Its references are judged even where no listener takes it.
+      if (refusal) attempt(() => rules.at({ protocol: 'HTTP', port: 80 }))
+      return { reference, refusal }
+    })
+    return parents.length === 0 ? [] : { route, parents, unresolved: rules.unresolved }
+  })
+}
+
+function listenersFor(
+  route: Route,
+  { sectionName, port }: ParentReference,
+  { gateway, listeners }: PlannedGateway,
+  objects: Objects,
+) {
+  const refuse = (end: string, reason: string) => new Refusal(`no listener of the ${nameOf(gateway)} ${end}`, reason)
+  const named = listeners.filter(
+    ({ spec }) => (sectionName ?? spec.name) === spec.name && (port ?? spec.port) === spec.port,
+  )
+  if (named.length === 0) throw refuse('has this sectionName and port: mend parentRefs', 'NoMatchingParent')
+  const open = named.filter((listener) => allows(gateway, listener, route, objects))
+  if (open.length === 0) {
+    throw refuse(
+      `takes ${route.kind}s of ${route.metadata!.namespace}: see its protocol and allowedRoutes`,
+      'NotAllowedByListeners',
+    )
+  }
+  const wanted = route.spec.hostnames?.length ? route.spec.hostnames.map(checkedHost) : [anyHost]
+  const found = open
+    .map((listener) => ({
+      listener,
+      hosts: [...new Set(wanted.flatMap((host) => commonHost(host, listener.host) ?? []))],
+    }))
+    .filter(({ hosts }) => hosts.length > 0)
+  if (found.length === 0)
+    throw refuse('is for one of these hostnames: change them, or add a listener', 'NoMatchingListenerHostname')
+  return found
+}
+
+function allows(gateway: Gateway, { spec, kinds }: PlannedListener, route: Route, objects: Objects): boolean {
+  if (!kinds.includes(route.kind!)) return false
+  const { from = 'Same', selector } = spec.allowedRoutes?.namespaces ?? {}
+  const namespace = route.metadata!.namespace!
+  if (from === 'Same') return namespace === gateway.metadata!.namespace
+  if (from !== 'Selector' || !selector) return from === 'All'
+  return compileSelector(selector, false, () => {}).matches(objects.get(namespaces, namespace)?.metadata?.labels ?? {})
+}

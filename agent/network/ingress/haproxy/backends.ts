@@ -1,0 +1,96 @@
+import { digestOf, type Target, type Upstream } from '../plan/model.ts'
+import { cookieRule, sourceRules, treatmentRules } from './treatment.ts'
+import { duration, type Lines, section } from './words.ts'
+
+export interface Backend {
+  /** Its section, without servers. */
+  text: string
+  /** What follows each server's name, by that name. They come and go without a reload. */
+  servers: Map<string, string>
+}
+
+/** What the choice by weight counts in. */
+const luckRange = 1_000_000
+export const drawLuck = `set-var(txn.luck) rand(${luckRange})`
+
+/** A stream of gRPC may be silent for long. */
+const streamTimeoutMs = 3600_000
+/** A body has to fit one of HAProxy's buffers beside its headers to be sent twice. */
+const maxMirroredBytes = 16_384
+
+/** As with ingress-nginx, a pod's certificate is not checked. */
+const serverOptions: Record<Upstream['protocol'], string> = {
+  http: '',
+  h2c: ' proto h2',
+  https: ' ssl verify none sni var(txn.host)',
+  h2: ' ssl verify none sni var(txn.host) alpn h2',
+}
+
+/** The backends of a configuration. Each is named after what it does, so that equal targets share one. */
+export class Backends {
+  readonly all = new Map<string, Backend>()
+  longestTimeoutMs = 0
+  readonly #names = new Map<Target, string>()
+
+  nameOf(target: Target, mode: 'http' | 'tcp' = 'http'): string {
+    const name = this.#names.get(target) ?? (mode === 'http' ? this.#http(target) : this.#tcp(target))
+    this.#names.set(target, name)
+    return name
+  }
+
+  /** Lines that choose among targets by their weights where the condition holds, after `drawLuck`. */
+  choice(targets: readonly Target[], condition: string, mode: 'http' | 'tcp'): string[] {
+    const total = targets.reduce((sum, { weight }) => sum + weight, 0)
+    let below = 0
+    return targets.map((target) => {
+      below += target.weight
+      const luck = below < total ? ` { var(txn.luck) -m int lt ${Math.round((below / total) * luckRange)} }` : ''
+      return `use_backend ${this.nameOf(target, mode)} if ${condition}${luck}`
+    })
+  }
+
+  #http({ to, treatment }: Target): string {
+    const rules = treatmentRules(treatment)
+    if (typeof to === 'number') return this.#add([...rules, `http-request deny status ${to}`])
+    const { connectTimeoutMs, mirrors = [], sticky = to.sticky } = treatment
+    const answerTimeoutMs = treatment.answerTimeoutMs ?? (to.protocol.startsWith('h2') ? streamTimeoutMs : undefined)
+    this.longestTimeoutMs = Math.max(this.longestTimeoutMs, answerTimeoutMs ?? 0)
+    const lines = [
+      ...rules,
+      mirrors.length > 0 &&
+        `http-request wait-for-body time 1m if { req.hdr_val(content-length) 1:${maxMirroredBytes} }`,
+      ...mirrors.map(({ upstream, share }) => {
+        const mirror = this.nameOf({ weight: 1, to: upstream, treatment: {} })
+        return `http-request lua.mirror ${mirror} if { rand(${luckRange}) lt ${Math.round(share * luckRange)} }`
+      }),
+      sticky && cookieRule(sticky),
+      connectTimeoutMs !== undefined && `timeout connect ${duration(connectTimeoutMs)}`,
+      answerTimeoutMs !== undefined && `timeout server ${duration(answerTimeoutMs)}`,
+    ]
+    return this.#add(
+      lines,
+      to,
+      (endpoint) => serverOptions[to.protocol] + (sticky ? ` cookie ${digestOf(to.name + endpoint)}` : ''),
+    )
+  }
+
+  #tcp({ to, treatment }: Target): string {
+    const refuse = 'tcp-request content reject'
+    return typeof to === 'number'
+      ? this.#add(['mode tcp', refuse])
+      : this.#add(['mode tcp', ...sourceRules(treatment, refuse)], to)
+  }
+
+  #add(given: Lines, upstream?: Upstream, options = (_endpoint: string) => ''): string {
+    const lines = [...given, ...(upstream?.hasAffinity ? ['balance source', 'hash-type consistent'] : [])].filter(
+      Boolean,
+    )
+    const label = upstream?.name.replace(/[^a-z0-9-]/g, '_') ?? 'answer'
+    const name = `${label}_${digestOf(`${upstream?.protocol} ${lines.join('\n')}`)}`
+    if (!this.all.has(name)) {
+      const servers = new Map(upstream?.endpoints.map((endpoint) => [endpoint, endpoint + options(endpoint)]))
+      this.all.set(name, { text: section(`backend ${name}`, lines), servers })
+    }
+    return name
+  }
+}

@@ -1,0 +1,134 @@
+import { ingressPorts } from '../plan/ingresses.ts'
+import { type Certificate, digestOf } from '../plan/model.ts'
+import type { Plan } from '../plan/plan.ts'
+import actions from './actions.lua' with { type: 'text' }
+import { type Backend, Backends } from './backends.ts'
+import { Frontends, type Workshop } from './frontends.ts'
+import { jailName } from './places.ts'
+import { duration, section } from './words.ts'
+
+export interface Configuration {
+  /** All but the backends. It names the other files by their content, so that it changes when they do. */
+  head: string
+  backends: ReadonlyMap<string, Backend>
+  files: ReadonlyMap<string, string>
+}
+
+export interface Machine {
+  threads: number
+  hasIpv6: boolean
+  /** For TLS hosts that nobody gave one. */
+  standIn: Certificate
+}
+
+/** Debian and systemd give it to no user, so nobody but root can signal the process. */
+const userId = 65_533
+
+/** Pure. Paths are relative to the proxy's directory. */
+export function configure(
+  plan: Pick<Plan, 'ports' | 'challenges' | 'defaultCertificate'>,
+  machine: Machine,
+): Configuration {
+  const files = new Map<string, string>()
+  const keep = (name: string, text: string) => {
+    files.set(name, text)
+    return name
+  }
+  const backends = new Backends()
+  const workshop: Workshop = {
+    backends,
+    file(ending, lines) {
+      const text = `${lines.join('\n')}\n`
+      return keep(`${digestOf(text)}.${ending}`, text)
+    },
+    certificateFile: ({ id, pem }) => keep(`${id}.pem`, pem),
+    defaultCertificate: plan.defaultCertificate ?? machine.standIn,
+    hasIpv6: machine.hasIpv6,
+  }
+  const frontends = [...plan.ports].flatMap(([number, port]) =>
+    new Frontends(number, port, workshop).write(
+      number === ingressPorts.plain ? challengeRules(plan.challenges, workshop) : [],
+    ),
+  )
+  const head = [
+    globalSection(machine, workshop.file('lua', [actions])),
+    defaultsSection(backends.longestTimeoutMs),
+    ...frontends,
+    section('frontend mirror', [
+      `bind unix@${jailName}/mirror.sock mode 666`,
+      'http-request set-var(txn.to) req.fhdr(skein-mirror,1)',
+      'http-request del-header skein-mirror',
+      'use_backend %[var(txn.to)]',
+    ]),
+    section('backend no-route', [
+      'http-request return status 404 content-type text/plain string "no route for this host and path\\n"',
+    ]),
+  ].join('')
+  return { head, backends: backends.all, files }
+}
+
+export function configurationText({ head, backends }: Configuration): string {
+  const parts = [head]
+  for (const { text, servers } of backends.values()) {
+    parts.push(text)
+    for (const [name, rest] of servers) parts.push(`  server ${name} ${rest}\n`)
+  }
+  return parts.join('')
+}
+
+function challengeRules(challenges: Plan['challenges'], { file }: Workshop): string[] {
+  if (challenges.length === 0) return []
+  const answer = `path,map_str(${file(
+    'map',
+    challenges.map(([token, text]) => `/.well-known/acme-challenge/${token} ${text}`),
+  )})`
+  return [`http-request return status 200 content-type text/plain lf-string %[${answer}] if { ${answer} -m found }`]
+}
+
+function globalSection({ threads }: Machine, actionsFile: string): string {
+  return section('global', [
+    `chroot ${jailName}`,
+    `uid ${userId}`,
+    `gid ${userId}`,
+    `nbthread ${threads}`,
+    'fd-hard-limit 131072',
+    // A port is ours or somebody else's, never shared.
+    'noreuseport',
+    'stats socket "unix@$ADMIN_SOCKET" mode 600 level admin expose-fd listeners',
+    // After a reload busy clients are asked to connect anew, rather than cut off between two requests.
+    'close-spread-time 1s',
+    // For normalize-uri.
+    'expose-experimental-directives',
+    'tune.bufsize 32768',
+    'tune.maxrewrite 8192',
+    'ssl-default-bind-options ssl-min-ver TLSv1.2',
+    'ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20',
+    'ssl-load-extra-files none',
+    // Its client is not used, and would read the machine's authorities at every start.
+    'httpclient.ssl.verify none',
+    'httpclient.resolvers.disabled on',
+    `lua-load-per-thread ${actionsFile}`,
+  ])
+}
+
+function defaultsSection(longestTimeoutMs: number): string {
+  return section('defaults', [
+    'mode http',
+    'balance roundrobin',
+    // A pod whose node has lost its power stays an endpoint for a while: the next one is tried soon.
+    'timeout connect 1s',
+    'retries 3',
+    'option redispatch 1',
+    'timeout client-hs 30s',
+    'timeout http-request 30s',
+    'timeout http-keep-alive 75s',
+    `timeout client ${duration(Math.max(300_000, longestTimeoutMs))}`,
+    'timeout client-fin 30s',
+    'timeout server 60s',
+    // WebSockets may be silent; probes of TCP find the ends that are gone.
+    'timeout tunnel 24h',
+    'option tcpka',
+    ...['clitcpka-idle 60s', 'clitcpka-intvl 20s', 'clitcpka-cnt 6'],
+    ...['srvtcpka-idle 15s', 'srvtcpka-intvl 5s', 'srvtcpka-cnt 6'],
+  ])
+}

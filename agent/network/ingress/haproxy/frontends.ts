@@ -1,0 +1,226 @@
+import { anyHost } from '../plan/hosts.ts'
+import { answerWith, type Certificate, digestOf, type Port, type Site, type Stream } from '../plan/model.ts'
+import { type Backends, drawLuck } from './backends.ts'
+import { entryName, jailName } from './places.ts'
+import { keyEnd, noRoute, RouteTables } from './route-tables.ts'
+import { type Lines, section, word } from './words.ts'
+
+/** What all ports of a configuration share. */
+export interface Workshop {
+  backends: Backends
+  /** Adds a file, and gives its name. */
+  file(ending: string, lines: readonly string[]): string
+  certificateFile(certificate: Certificate): string
+  defaultCertificate: Certificate
+  hasIpv6: boolean
+}
+
+/** Each site's hosts with what they lead to. */
+type Leads = (site: Site) => Iterable<[host: string, lead: string]>
+
+/** What clients say of themselves is replaced: pods believe these headers. */
+const forwarding = (port: number, scheme: string) => [
+  'http-request del-header forwarded',
+  'http-request set-header x-forwarded-for %[src]',
+  'http-request set-header x-real-ip %[src]',
+  'http-request set-header x-forwarded-host %[req.fhdr(host)]',
+  `http-request set-header x-forwarded-proto ${scheme}`,
+  `http-request set-header x-forwarded-port ${port}`,
+]
+
+/** Routes are chosen by the path as pods will read it: else `/a/../admin` or `/%61dmin` would get past the rules of `/admin`. */
+const readingPath = [
+  'acl odd var(txn.odd) -m found',
+  `http-request set-var(txn.odd) bool(1) if { path -m reg ${word('%|/[./]')} }`,
+  // Without `strict`, HAProxy 3.0.11 decodes nothing where a condition follows.
+  'http-request normalize-uri percent-decode-unreserved strict if odd',
+  'http-request normalize-uri path-strip-dot if odd',
+  'http-request normalize-uri path-strip-dotdot full if odd',
+  'http-request set-var(txn.path) path',
+  'http-request set-var(txn.path) var(txn.path),url_dec,regsub(//+,/,g) if odd',
+  `http-request deny status 400 if odd { path -i -m reg ${word('%00|(/|%2f)\\.\\.?(/|%2f|$)')} }`,
+  'http-request set-var(txn.key) var(txn.path),hex',
+]
+
+/** The sections that serve one port. */
+export class Frontends {
+  readonly #number: number
+  readonly #isTls: boolean
+  readonly #sites: Site[]
+  readonly #hasAddresses: boolean
+  readonly #workshop: Workshop
+  readonly #sections: string[] = []
+
+  constructor(number: number, { isTls, sites }: Port, workshop: Workshop) {
+    this.#number = number
+    this.#isTls = isTls
+    this.#sites = [...sites.values()]
+    this.#hasAddresses = this.#sites.some(({ addresses }) => addresses)
+    this.#workshop = workshop
+  }
+
+  /** @param first rules that go before all routes */
+  write(first: Lines): string[] {
+    const needsSwitch = this.#hasAddresses || this.#sites.some(({ streams }) => streams.size > 0)
+    const binds =
+      this.#isTls && needsSwitch ? this.#switch() : this.#binds(this.#isTls ? this.#https(this.#sites[0]!) : '')
+    if (binds.length > 0)
+      this.#sections.push(section(`frontend http-${this.#number}`, [...binds, ...this.#routing(first)]))
+    return this.#sections
+  }
+
+  #binds(options: string): Lines {
+    return [
+      `bind 0.0.0.0:${this.#number} ${options}`,
+      this.#workshop.hasIpv6 && `bind :::${this.#number} v6only ${options}`,
+      `bind unix@${entryName(this.#number)} accept-proxy ${options}`,
+    ]
+  }
+
+  /** A certificate is shown for the hosts that it was given for, whichever names it has itself. */
+  #https({ certificates }: Site): string {
+    const { certificateFile, defaultCertificate, file } = this.#workshop
+    const lines = (certificates.get(anyHost) ?? [defaultCertificate])
+      .slice(0, 1)
+      .map((one) => `${certificateFile(one)} *`)
+    for (const [host, given] of certificates) {
+      // Of several for one host, each is for those of its own names that lie there.
+      const namesOf = ({ names }: Certificate) =>
+        names.filter((name) => !certificates.has(name) && host.startsWith('*') && name.endsWith(host.slice(1)))
+      for (const one of given) {
+        const filters = [...(host === anyHost ? [] : [host]), ...(given.length > 1 ? namesOf(one) : [])]
+        lines.push(...filters.map((filter) => `${certificateFile(one)} ${filter}`))
+      }
+    }
+    return `ssl crt-list ${file('list', lines)} alpn h2,http/1.1`
+  }
+
+  #routing(first: Lines): Lines {
+    const tables = new RouteTables(this.#workshop.backends)
+    const findHost = this.#lookUp('http-request', ({ hosts }) =>
+      [...hosts].map(([host, { rules, fallback }]) => [host, tables.add(rules, fallback)]),
+    )
+    const { choices } = tables
+    const paths = this.#workshop.file('map', tables.paths)
+    const findPath = (field: number) =>
+      `http-request set-var(txn.to) var(txn.lead),field(${field},:),concat(-,txn.key,${keyEnd}),map_beg(${paths},${noRoute})`
+    const found = 'use_backend %[var(txn.to),field(1,:)]'
+    const choosing = [
+      'acl choose var(txn.lead) -m end :choose',
+      'http-request allow unless choose',
+      'http-request set-var(txn.own) var(txn.lead),field(1,:)',
+      'http-request set-var(txn.fallback) var(txn.lead),field(2,:)',
+      `http-request ${drawLuck}`,
+      `${found} unless choose`,
+    ]
+    return [
+      'http-request set-var(txn.host) req.fhdr(host),host_only,rtrim(.)',
+      'http-request deny status 421 if { fc_pp_authority -m len gt 0 } !{ fc_pp_authority,strcmp(txn.host) eq 0 }',
+      'http-request deny status 405 if METH_CONNECT',
+      ...first,
+      ...readingPath,
+      ...forwarding(this.#number, this.#isTls ? 'https' : 'http'),
+      ...findHost,
+      findPath(1),
+      tables.hasFallbacks && `${findPath(2)} if { var(txn.to) -m str ${noRoute} }`,
+      ...(choices.length > 0 ? choosing.concat(choices) : []),
+      found,
+      'default_backend no-route',
+    ]
+  }
+
+  /** Rules that set `txn.lead` by the address that was called and by `txn.host`: a name before a star, a longer star first. */
+  #lookUp(when: string, leads: Leads): Lines {
+    const { file } = this.#workshop
+    const maps = { name: [] as string[], label: [] as string[], star: [] as string[], any: [] as string[] }
+    const addresses: string[] = []
+    for (const [index, site] of this.#sites.entries()) {
+      const id = site.addresses ? `@${index}` : '@nodes'
+      const end = this.#hasAddresses ? id : ''
+      addresses.push(...(site.addresses ?? []).map((address) => `${address} ${id}`))
+      for (const [host, lead] of leads(site)) {
+        if (host === anyHost) maps.any.push(`any${end} ${lead}`)
+        else if (host.startsWith('*')) maps.star.push(`${host.slice(1)}${end} ${lead}`)
+        else if (host.startsWith('?')) maps.label.push(`${host.slice(2)}${end} ${lead}`)
+        else maps.name.push(`${host}${end} ${lead}`)
+      }
+    }
+    maps.star.sort((one, other) => other.indexOf(' ') - one.indexOf(' '))
+    const withSite = this.#hasAddresses ? ',concat(,txn.site)' : ''
+    const steps = [
+      { lines: maps.name, key: 'var(txn.host)', by: 'str' },
+      { lines: maps.label, key: 'var(txn.host),field(2,.,0)', by: 'str' },
+      { lines: maps.star, key: 'var(txn.host)', by: 'end' },
+      { lines: maps.any, key: 'str(any)', by: 'str' },
+    ].filter(({ lines }) => lines.length > 0)
+    return [
+      // `dst` is the address from before the node's rules translated it.
+      this.#hasAddresses && `${when} set-var(txn.site) dst,map_ip(${file('map', addresses)},@nodes)`,
+      ...steps.map(
+        ({ lines, key, by }, index) =>
+          `${when} set-var(txn.lead) ${key}${withSite},map_${by}(${file('map', lines)})${index > 0 ? ' unless { var(txn.lead) -m found }' : ''}`,
+      ),
+    ]
+  }
+
+  /** Reads the name in a client's hello, and hands the connection on. Gives the binds at which HTTPS arrives then. */
+  #switch(): string[] {
+    const binds: string[] = []
+    const choices: string[] = []
+    const when = 'tcp-request content'
+    const findHost = this.#lookUp(when, (site) => {
+      const leads = new Map<string, string>()
+      if (site.hosts.size > 0) {
+        const { backend, bind } = this.#innerSocket(site.name)
+        binds.push(`${bind} ${this.#https(site)}`)
+        for (const host of [anyHost, ...site.hosts.keys()]) leads.set(host, backend)
+      }
+      for (const [host, stream] of site.streams) leads.set(host, this.#stream(`${site.name} ${host}`, stream, choices))
+      return leads
+    })
+    this.#sections.push(
+      section(`frontend tls-${this.#number}`, [
+        'mode tcp',
+        ...this.#binds(''),
+        'tcp-request inspect-delay 10s',
+        `${when} reject unless { req.ssl_hello_type 1 }`,
+        `${when} set-var(txn.host) req.ssl_sni,lower`,
+        `${when} reject if { fc_pp_authority -m len gt 0 } !{ fc_pp_authority,strcmp(txn.host) eq 0 }`,
+        ...findHost,
+        `${when} ${drawLuck}`,
+        ...choices,
+        'use_backend %[var(txn.lead)]',
+      ]),
+    )
+    return binds
+  }
+
+  #stream(place: string, { targets, certificates }: Stream, choices: string[]): string {
+    const { backends, certificateFile, file } = this.#workshop
+    if (certificates.length > 0 && targets.length > 0) {
+      const { backend, bind } = this.#innerSocket(place)
+      const lines = [
+        'mode tcp',
+        `${bind} ssl crt-list ${file('list', certificates.map(certificateFile))}`,
+        `tcp-request content ${drawLuck}`,
+      ]
+      this.#sections.push(section(`frontend behind-${backend}`, [...lines, ...backends.choice(targets, 'TRUE', 'tcp')]))
+      return backend
+    }
+    if (targets.length <= 1) return backends.nameOf(targets[0] ?? answerWith(500), 'tcp')
+    const lead = `weighted-${choices.length}`
+    choices.push(...backends.choice(targets, `{ var(txn.lead) -m str ${lead} }`, 'tcp'))
+    return lead
+  }
+
+  /**
+   * From one frontend to another, with the client's address and what it may ask for. Named after its purpose, since the
+   * process before a reload may still connect to it.
+   */
+  #innerSocket(purpose: unknown): { backend: string; bind: string } {
+    const backend = `in-${digestOf(JSON.stringify([this.#number, purpose])).slice(0, 16)}`
+    const server = `server inner unix@/${backend}.sock send-proxy-v2 set-proxy-v2-tlv-fmt(0x02) %[fc_pp_authority]`
+    this.#sections.push(section(`backend ${backend}`, ['mode tcp', server]))
+    return { backend, bind: `bind unix@${jailName}/${backend}.sock mode 666 accept-proxy` }
+  }
+}

@@ -1,0 +1,168 @@
+import { chmod, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { unpackProxy } from '../../../payload/proxy-program.ts'
+import { type Configuration, configurationText } from './configuration.ts'
+import { configurationName, jailName, passwordSocket } from './places.ts'
+import { leastBusy, proxyProcesses, signal } from './processes.ts'
+import { command, Servers } from './servers.ts'
+
+export interface HaproxyOptions {
+  directory: string
+  program: string
+  payload?: { path(name: string): string }
+  log: Logger
+}
+
+/** HAProxy would not start with a configuration; the one before goes on. */
+export class NotLoaded extends Error {
+  /** Somebody else listens there. */
+  readonly ports: number[]
+  /** Digests of patterns and ids of certificates. */
+  readonly culprits: string[]
+
+  constructor(complaints: string, text: string) {
+    const alerts =
+      complaints
+        .split('\n')
+        .filter((line) => line.startsWith('[ALERT]'))
+        .join('\n') || complaints
+    super(`HAProxy does not start: ${alerts.split('\n')[0]!.slice(0, 400)}`)
+    const found = (pattern: RegExp) => [...alerts.matchAll(pattern)].map(([, part]) => part!)
+    const lines = text.split('\n')
+    const blamed = found(/haproxy\.cfg:(\d+)/g).map((number) => lines[Number(number) - 1] ?? '')
+    this.ports = alerts.includes('cannot bind')
+      ? blamed.flatMap((line) => /^ {2}bind (?:0\.0\.0\.0|::):(\d+)/.exec(line)?.[1] ?? []).map(Number)
+      : []
+    const patterns = blamed.flatMap((line) => line.split(' # ')[1] ?? [])
+    // An alert about a pattern quotes it, and so says whatever its author likes.
+    this.culprits = patterns.length > 0 ? patterns : found(/\b([0-9a-f]{24})\.pem/g)
+  }
+}
+
+const pidName = 'haproxy.pid'
+/** Processes of earlier configurations that still carry connections; beyond it the one with the fewest is ended. */
+const maxRetired = 64
+
+/**
+ * This node's HAProxy. A new configuration is a new process, which is handed the listening sockets of the one before; that
+ * one carries its connections to their end. All go on while the agent is away. One call at a time.
+ */
+export class Haproxy {
+  reloads = 0
+  readonly #options: HaproxyOptions
+  #command: string[] | undefined
+  #loaded: { pid: number; head: string; servers: Servers } | undefined
+  /** Undefined until those of an earlier agent were looked for. */
+  #pids: number[] | undefined
+  #written = new Set<string>()
+
+  constructor(options: HaproxyOptions) {
+    this.#options = options
+  }
+
+  /** True once when the process has ended by itself. */
+  async hasDied(): Promise<boolean> {
+    const loaded = this.#loaded
+    if (!loaded || (await proxyProcesses(this.#options.program, [loaded.pid])).length > 0) return false
+    if (loaded !== this.#loaded) return false
+    this.#loaded = undefined
+    return true
+  }
+
+  /** Resolves when new connections are served by it. Rejects with NotLoaded, or with what the disk said. */
+  async apply(configuration: Configuration): Promise<void> {
+    if (this.#loaded?.head === configuration.head) {
+      try {
+        return await this.#loaded.servers.change(configuration)
+      } catch (error) {
+        this.#options.log.warn('the proxy did not take a change of pods, and is started anew', { error: String(error) })
+        this.#loaded = undefined
+      }
+    }
+    await this.#reload(configuration)
+  }
+
+  /** Gives up all ports; open connections go on to their end. */
+  async close(): Promise<void> {
+    await this.#retire()
+    this.#loaded = undefined
+    await this.#keepOnly(new Set(), '')
+  }
+
+  async #reload(configuration: Configuration): Promise<void> {
+    const { directory, program } = this.#options
+    const words = await this.prepare()
+    this.#pids ??= await proxyProcesses(program)
+    const text = configurationText(configuration)
+    for (const [name, content] of configuration.files) {
+      if (!this.#written.has(name)) await writeFile(join(directory, name), content, { mode: 0o600 })
+      this.#written.add(name)
+    }
+    await writeFile(join(directory, configurationName), text, { mode: 0o600 })
+    // Each process has its own, so that no command gets to the one before.
+    const adminSocket = `admin-${crypto.randomUUID().slice(0, 8)}.sock`
+    const before = await this.#answeringSocket()
+    const child = Bun.spawn(
+      [...words, '-D', '-f', configurationName, '-p', pidName, ...(before ? ['-x', before] : [])],
+      {
+        cwd: directory,
+        env: { ADMIN_SOCKET: adminSocket, OPENSSL_CONF: '/dev/null' },
+        stdio: ['ignore', 'ignore', 'pipe'],
+        timeout: 120_000,
+      },
+    )
+    const [complaints, exitCode] = await Promise.all([child.stderr.text(), child.exited])
+    if (exitCode !== 0) throw new NotLoaded(complaints, text)
+    const pid = Number(await readFile(join(directory, pidName), 'utf8'))
+    await this.#retire()
+    this.#pids.push(pid)
+    this.#loaded = { pid, head: configuration.head, servers: new Servers(join(directory, adminSocket), configuration) }
+    this.reloads++
+    await this.#keepOnly(new Set([...configuration.files.keys(), configurationName, adminSocket]), configuration.head)
+  }
+
+  /** Makes the directories and unpacks the program, once; gives its command. */
+  async prepare(): Promise<string[]> {
+    if (this.#command) return this.#command
+    const { directory, program, payload } = this.#options
+    if (!payload)
+      throw new Error('this skein carries no HAProxy (built with SKEIN_PAYLOAD=none): install an ingress controller')
+    await mkdir(join(directory, jailName), { recursive: true, mode: 0o700 })
+    await chmod(join(directory, jailName), 0o711)
+    this.#command = await unpackProxy(payload, program)
+    return this.#command
+  }
+
+  /** Of the process that has the ports, whichever agent started it. */
+  async #answeringSocket(): Promise<string | undefined> {
+    const { directory } = this.#options
+    for (const name of await readdir(directory)) {
+      if (name.startsWith('admin-') && (await command(join(directory, name), ['show version']).catch(() => '')))
+        return name
+    }
+    return undefined
+  }
+
+  async #retire(): Promise<void> {
+    const { program, log } = this.#options
+    this.#pids = await proxyProcesses(program, this.#pids)
+    signal(this.#pids, 'SIGUSR1')
+    if (this.#pids.length <= maxRetired) return
+    log.warn(
+      `connections of more than ${maxRetired} earlier configurations are open: those of the least used one are closed`,
+    )
+    signal([await leastBusy(this.#pids.slice(0, -1))], 'SIGTERM')
+  }
+
+  /** A key lies on the disk no longer than it is served. */
+  async #keepOnly(names: Set<string>, head: string): Promise<void> {
+    const { directory } = this.#options
+    this.#written = names
+    // There is none before the first start.
+    for (const name of await readdir(directory, { recursive: true }).catch(() => [])) {
+      if (names.has(name) || name === jailName || name === passwordSocket || head.includes(`unix@${name} `)) continue
+      await rm(join(directory, name), { force: true })
+    }
+  }
+}

@@ -1,0 +1,96 @@
+import { entryOf, type PathMatch, type Rule, type ValueMatch } from '../plan/model.ts'
+import type { Backends } from './backends.ts'
+import { hex, patternMark, regex, word } from './words.ts'
+
+/** Follows a request's path in its key, so that "ends here" and "a segment ends here" are prefixes too. */
+export const keyEnd = '2F.'
+/** Ranks of fallback rules begin here. */
+const fallbackRank = 10_000_000
+export const noRoute = `no-route:${2 * fallbackRank}`
+
+const fetches: Record<ValueMatch['of'], (name: string) => string> = {
+  method: () => 'method',
+  header: (name) => `req.fhdr(${word(name)})`,
+  query: (name) => `url_param(${word(name)}),url_dec(1)`,
+  cookie: (name) => `req.cook(${word(name)})`,
+}
+
+/**
+ * The rules of one port. Most ask for a path alone: those are lines of a map, in which the longest prefix is found at once
+ * however many there are. The others are tried in turn for requests of their hosts, where they outrank what the map found.
+ */
+export class RouteTables {
+  /** `TABLE-KEY BACKEND:RANK` */
+  readonly paths: string[] = []
+  readonly #backends: Backends
+  readonly #tables = new Map<Rule[], { id: string; hasChoices: boolean }>()
+  readonly #choices = { own: [] as string[], fallback: [] as string[] }
+  readonly #conditions = new Map<string, string>()
+  hasFallbacks = false
+
+  constructor(backends: Backends) {
+    this.#backends = backends
+  }
+
+  /** The lines of the frontend for rules that are not in the map. */
+  get choices(): string[] {
+    const declared = [...this.#conditions].map(([test, name]) => `acl ${name} ${test}`)
+    return [...declared, ...this.#choices.own, ...this.#choices.fallback]
+  }
+
+  /** What a host leads to: `TABLE:FALLBACK`, and `:choose` where the map alone does not decide. */
+  add(rules: Rule[], fallback: Rule[]): string {
+    this.hasFallbacks ||= fallback.length > 0
+    const tables = [this.#table(rules, 'own'), this.#table(fallback, 'fallback')]
+    return tables.map(({ id }) => id).join(':') + (tables.some(({ hasChoices }) => hasChoices) ? ':choose' : '')
+  }
+
+  #table(rules: Rule[], level: 'own' | 'fallback') {
+    if (rules.length === 0) return { id: 'none', hasChoices: false }
+    return entryOf(this.#tables, rules, () => {
+      const table = { id: `t${this.#tables.size}`, hasChoices: false }
+      const [keys, lengths] = [new Set<string>(), new Set<number>()]
+      for (const [index, rule] of rules.entries()) {
+        const rank = index + (level === 'own' ? 0 : fallbackRank)
+        const key = keyOf(rule.path)
+        // A rule before it takes all that it would; so among those that are left the longest key is the first.
+        if (lengths.values().some((length) => keys.has(key.slice(0, length)))) continue
+        if (rule.path.kind !== 'pattern' && rule.values.length === 0 && rule.targets.length === 1) {
+          keys.add(key)
+          lengths.add(key.length)
+          this.paths.push(`${table.id}-${key} ${this.#backends.nameOf(rule.targets[0]!)}:${rank}`)
+          continue
+        }
+        table.hasChoices = true
+        const tests = [
+          `var(txn.${level}) -m str ${table.id}`,
+          `var(txn.to),field(2,:) -m int gt ${rank}`,
+          ...testsOf(rule, key),
+        ]
+        const names = tests.map((test) => entryOf(this.#conditions, test, () => `c${this.#conditions.size}`))
+        this.#choices[level].push(...this.#backends.choice(rule.targets, names.join(' '), 'http'))
+      }
+      return table
+    })
+  }
+}
+
+/** What the keys of all requests that match begin with: the decoded path, in hex. */
+function keyOf({ kind, value }: PathMatch): string {
+  if (kind === 'pattern') return ''
+  const path = value.replace(/%2f/gi, '/').replace(/\/+/g, '/')
+  const key = path.replace(/%([0-9a-fA-F]{2})|[^%]+|%/g, (text, byte?: string) => byte?.toUpperCase() ?? hex(text))
+  if (kind === 'exact') return key + keyEnd
+  return kind === 'prefix' && !path.endsWith('/') ? `${key}2F` : key
+}
+
+function testsOf({ path, values }: Rule, key: string): string[] {
+  const matching = (pattern: string) => `-m reg ${regex(pattern)} ${patternMark(pattern)}`
+  const equal = (value: string) => (value === '' ? '-m len 0' : `-m str -- ${word(value)}`)
+  return [
+    path.kind === 'pattern' ? `var(txn.path) ${matching(path.value)}` : `var(txn.key),concat(${keyEnd}) -m beg ${key}`,
+    ...values.map(
+      ({ of, name, value, isPattern }) => `${fetches[of](name)} ${isPattern ? matching(value) : equal(value)}`,
+    ),
+  ]
+}

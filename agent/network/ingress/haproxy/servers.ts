@@ -1,0 +1,61 @@
+import { connect } from 'node:net'
+import type { Configuration } from './configuration.ts'
+
+/** So many fit a buffer of HAProxy's. */
+const commandsAtOnce = 40
+
+/** Sends commands to a running HAProxy, and gives what it answered. */
+export function command(socketPath: string, commands: readonly string[]): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let answer = ''
+    const socket = connect(socketPath, () => socket.write(`${commands.join(';')}\n`))
+    socket.setTimeout(10_000, () => socket.destroy(new Error('HAProxy does not answer')))
+    socket.on('data', (bytes) => {
+      answer += bytes
+    })
+    socket.on('error', reject).on('close', () => resolve(answer))
+  })
+}
+
+/** The servers of a running HAProxy: pods come and go without a reload. */
+export class Servers {
+  readonly #socket: string
+  #active: Map<string, string>
+  /** They get no new requests, and are removed once their last one has ended. */
+  readonly #resting = new Set<string>()
+
+  constructor(socket: string, loaded: Configuration) {
+    this.#socket = socket
+    this.#active = serversOf(loaded)
+  }
+
+  /** For a configuration with the same backends. Rejects where HAProxy did not do all of it. */
+  async change(configuration: Configuration): Promise<void> {
+    const wanted = serversOf(configuration)
+    const commands: string[] = []
+    for (const [name, rest] of wanted) {
+      if (this.#active.has(name)) continue
+      if (!this.#resting.delete(name)) commands.push(`add server ${name} ${rest}`)
+      commands.push(`set server ${name} state ready`)
+    }
+    const gone = [...this.#active.keys()].filter((name) => !wanted.has(name))
+    commands.push(...gone.map((name) => `set server ${name} state maint`))
+    if (commands.length === 0) return
+    for (let at = 0; at < commands.length; at += commandsAtOnce) {
+      const answer = await command(this.#socket, commands.slice(at, at + commandsAtOnce))
+      const complaint = answer.replaceAll('New server registered.', '').trim()
+      if (complaint) throw new Error(complaint)
+    }
+    this.#active = wanted
+    for (const name of this.#resting) {
+      if ((await command(this.#socket, [`del server ${name}`])).includes('Server deleted')) this.#resting.delete(name)
+    }
+    for (const name of gone) this.#resting.add(name)
+  }
+}
+
+function serversOf({ backends }: Configuration): Map<string, string> {
+  const all = new Map<string, string>()
+  for (const [backend, { servers }] of backends) for (const [name, rest] of servers) all.set(`${backend}/${name}`, rest)
+  return all
+}

@@ -1,0 +1,69 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { ingressclasses, ingresses } from '../../../api/schema/generated/resources.ts'
+import { controllerName, hasOurStatus, isOurIngress, ownClassName } from './classes.ts'
+import { FollowedObjects } from './followed-objects.ts'
+import { gatewayclasses, gateways } from './gateway/kinds.ts'
+import { configurationName, proxyDirectory } from './haproxy/places.ts'
+import type { IngressOptions, NodeProxy } from './node-proxy.ts'
+
+/** Waits for the first Ingress or Gateway that is ours; nothing else of the proxy is loaded or followed before. */
+export class IngressWatch {
+  /** Once it was asked for. */
+  proxy: NodeProxy | undefined
+  readonly #options: IngressOptions
+  readonly #objects: FollowedObjects
+  #looking: Promise<void> | undefined
+  #term: number | undefined
+  #isStopped = false
+
+  constructor(options: IngressOptions) {
+    this.#options = options
+    this.#objects = new FollowedObjects(options.client, options.network.slices, options.log)
+    this.#objects.follow(ingresses)
+    this.#objects.follow(ingressclasses)
+    this.#objects.followCustom(gatewayclasses, gateways)
+    this.#objects.changed = () => {
+      this.#looking ??= this.#look()
+    }
+    this.#looking = this.#look()
+  }
+
+  /** The term in which this node leads, and so writes statuses; undefined while it does not. */
+  lead(term: number | undefined): void {
+    this.#term = term
+    this.proxy?.lead(term)
+  }
+
+  /** HAProxy goes on. */
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    const stopped = this.proxy?.stop()
+    this.#objects.stop()
+    await Promise.all([stopped, this.#looking])
+  }
+
+  async #look(): Promise<void> {
+    await this.#objects.synced()
+    if (!this.#isAskedFor()) {
+      this.#looking = undefined
+      return
+    }
+    const { NodeProxy } = await import('./node-proxy.ts')
+    if (this.#isStopped) return
+    this.proxy = new NodeProxy(this.#options, this.#objects)
+    this.proxy.lead(this.#term)
+  }
+
+  #isAskedFor(): boolean {
+    const objects = this.#objects
+    const classes = objects.list(ingressclasses)
+    return (
+      objects.list(ingresses).some((ingress) => isOurIngress(ingress, classes) || hasOurStatus(ingress)) ||
+      objects.list(gatewayclasses).some(({ spec }) => spec?.controllerName === controllerName) ||
+      objects.list(gateways).some(({ spec }) => spec?.gatewayClassName === ownClassName) ||
+      // The last route may have gone while the agent was away.
+      existsSync(join(proxyDirectory(this.#options.directory.run), configurationName))
+    )
+  }
+}

@@ -1,0 +1,274 @@
+import { availableParallelism, networkInterfaces } from 'node:os'
+import { join } from 'node:path'
+import type { Client } from '../../../api/client/client.ts'
+import {
+  configmaps,
+  ingresses,
+  namespaces,
+  nodes,
+  pods,
+  secrets,
+  services,
+} from '../../../api/schema/generated/resources.ts'
+import type { Clock } from '../../../mesh/clock/clock.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { NetworkAccess } from '../network-access.ts'
+import type { FollowedObjects } from './followed-objects.ts'
+import { backendtlspolicies, gatewayGroup, referencegrants, routeKinds } from './gateway/kinds.ts'
+import { configure, type Machine } from './haproxy/configuration.ts'
+import { Haproxy, NotLoaded } from './haproxy/haproxy.ts'
+import { servePasswords } from './haproxy/password-server.ts'
+import { passwordSocket, programDirectory, proxyDirectory } from './haproxy/places.ts'
+import { type ProxyState, runsProxy, stateAnnotation } from './node-state.ts'
+import { certificateIn } from './plan/certificates.ts'
+import { digestOf } from './plan/model.ts'
+import { challengesName, makePlan, type Plan } from './plan/plan.ts'
+import { claimedPorts, hasIpv6, isFree, ownPods } from './ports.ts'
+import { changesPlan } from './relevance.ts'
+import { Rounds } from './rounds.ts'
+import { type Overview, overviewOf } from './status/overview.ts'
+import { Reporter } from './status/reporter.ts'
+
+export interface IngressOptions {
+  client: Client
+  network: Pick<NetworkAccess, 'slices' | 'followServices' | 'admit'>
+  nodeName: string
+  serviceCidr: string
+  /** Where the node itself listens. */
+  reservedPorts: readonly number[]
+  /** Of the node's data directory. */
+  directory: { run: string; network: string }
+  payload?: { path(name: string): string }
+  /** A certificate that nobody trusts, with its key, as PEM. */
+  makeStandIn(): Promise<string>
+  clock: Clock
+  log: Logger
+}
+
+const maxThreads = 8
+const maxUnloadable = 10_000
+/** A port has to be free at so many looks in a row, a second apart: its program may only be restarting. */
+const freeLooks = 10
+/** Certificates expire, and events are forgotten, without a change of any object. */
+const replanMs = 10 * 60_000
+
+/** Keeps this node's HAProxy as the cluster's Ingresses and Gateways ask. */
+export class NodeProxy {
+  readonly #options: IngressOptions
+  readonly #objects: FollowedObjects
+  readonly #haproxy: Haproxy
+  readonly #rounds: Rounds
+  /** Apart from the rounds: routes are served though no majority takes a write. */
+  readonly #telling: Rounds
+  readonly #unloadable = new Set<string>()
+  /** Ports of other programs, with how often each was found free since. */
+  readonly #busy = new Map<number, number>()
+  #machine: Machine | undefined
+  #plan: Plan | undefined
+  #used: Plan['used'] = new Set()
+  #plannedMs = 0
+  #state: ProxyState = { ports: [], taken: [] }
+  #failure: string | undefined
+  #reporter: Reporter | undefined
+  #passwords: { stop(): Promise<void> } | undefined
+  /** Of the plan before too, which is served until the reload is done. */
+  #passwordFiles: Plan['passwords'] = new Map()
+  #looks: ReturnType<typeof setInterval> | undefined
+
+  constructor(options: IngressOptions, objects: FollowedObjects) {
+    this.#options = options
+    this.#objects = objects
+    const { directory, payload, nodeName, log } = options
+    this.#haproxy = new Haproxy({
+      directory: proxyDirectory(directory.run),
+      program: programDirectory(directory.network),
+      payload,
+      log,
+    })
+    this.#rounds = new Rounds(
+      () => this.#round(),
+      ({ message }) => {
+        if (this.#failure === undefined) log.error('routes cannot be put in force', { error: message })
+        this.#failure = message
+        this.#telling.ask()
+      },
+    )
+    this.#telling = new Rounds(
+      () => this.#tell(),
+      ({ message }) => log.debug('others are not told of the proxy yet', { error: message }),
+    )
+    for (const ref of [services, namespaces, nodes]) objects.follow(ref)
+    objects.follow(secrets, { fieldSelector: 'type!=helm.sh/release.v1' })
+    objects.follow(configmaps, { namespace: 'kube-system', fieldSelector: `metadata.name=${challengesName}` })
+    objects.follow(pods, { fieldSelector: 'spec.hostNetwork=true' })
+    objects.follow(ownPods, { fieldSelector: `spec.nodeName=${nodeName}` })
+    objects.followCustom(...routeKinds, referencegrants, backendtlspolicies)
+    options.network.followServices((key) => {
+      if (this.#used.has(`services ${key}`)) this.#rounds.ask()
+    })
+    objects.changed = (ref, object, before) => {
+      if (changesPlan(this.#used, ref, object, before)) this.#rounds.ask()
+      else if (ref === ingresses || ref.group === gatewayGroup) this.#reporter?.report(this.#plan)
+    }
+    this.#rounds.ask()
+  }
+
+  get reloads(): number {
+    return this.#haproxy.reloads
+  }
+
+  get remarks(): string[] {
+    const taken = this.#state.taken.map(
+      ({ port, by }) => `routes are not served at port ${port} of this node: ${by} has it`,
+    )
+    return this.#failure ? [...taken, `routes cannot be put in force on this node: ${this.#failure}`] : taken
+  }
+
+  overview(): Overview[] {
+    return this.#plan ? overviewOf(this.#plan, this.#objects) : []
+  }
+
+  lead(term: number | undefined): void {
+    if (term === this.#reporter?.term || this.#rounds.isStopped) return
+    // What it still writes is refused: its term is over.
+    void this.#reporter?.stop()
+    this.#reporter = term === undefined ? undefined : new Reporter(term, this.#options, this.#objects)
+    this.#reporter?.report(this.#plan)
+  }
+
+  async stop(): Promise<void> {
+    // Writes are not waited for: without a majority they take long, and nothing depends on them.
+    void this.#telling.stop()
+    void this.#reporter?.stop()
+    await this.#rounds.stop()
+    clearInterval(this.#looks)
+    await this.#passwords?.stop()
+  }
+
+  async #round(): Promise<void> {
+    await this.#objects.synced()
+    await this.#readCertificates()
+    while (!this.#rounds.isStopped) {
+      const plan = this.#makePlan()
+      try {
+        await this.#serve(plan)
+      } catch (error) {
+        if (error instanceof NotLoaded && this.#learn(error)) continue
+        throw error
+      } finally {
+        // The other nodes may serve it, whatever is wrong here.
+        this.#plan = plan
+      }
+      this.#failure = undefined
+      this.#telling.ask()
+      return
+    }
+  }
+
+  /** Ahead of the plan, which would hold the main loop for a second with a thousand new ones. */
+  async #readCertificates(): Promise<void> {
+    let sinceMs = performance.now()
+    for (const secret of this.#objects.list(secrets)) {
+      if (secret.data?.['tls.crt']) certificateIn(secret)
+      if (performance.now() - sinceMs < 5) continue
+      await new Promise(setImmediate)
+      sinceMs = performance.now()
+    }
+  }
+
+  #makePlan(): Plan {
+    const { nodeName, serviceCidr, reservedPorts, clock } = this.#options
+    const hostAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
+    const plan = makePlan(this.#objects, {
+      nodeName,
+      serviceCidr,
+      reservedPorts,
+      hostAddresses,
+      unloadable: this.#unloadable,
+      nowMs: clock.nowMs(),
+    })
+    this.#used = plan.used
+    this.#plannedMs = performance.now()
+    return plan
+  }
+
+  /** False where HAProxy's complaint names nothing that the next try could leave out. */
+  #learn({ ports, culprits }: NotLoaded): boolean {
+    const isNew = ports.some((port) => !this.#busy.has(port)) || culprits.some((id) => !this.#unloadable.has(id))
+    for (const port of ports) this.#busy.set(port, 0)
+    for (const id of culprits) this.#unloadable.add(id)
+    return isNew
+  }
+
+  async #serve(plan: Plan): Promise<void> {
+    const { nodeName, directory } = this.#options
+    const wanted = runsProxy(this.#objects.get(nodes, nodeName))
+      ? [...plan.ports].sort(([one], [other]) => one - other)
+      : []
+    const holders = claimedPorts(this.#objects, nodeName)
+    for (const port of this.#busy.keys()) if (!holders.has(port)) holders.set(port, 'another program')
+    const ports = new Map(wanted.filter(([port]) => !holders.has(port)))
+    if (ports.size === 0) await this.#haproxy.close()
+    else {
+      this.#machine ??= await this.#describeMachine()
+      await this.#haproxy.prepare()
+      this.#passwordFiles = new Map([...(this.#plan?.passwords ?? []), ...plan.passwords])
+      if (plan.passwords.size > 0) {
+        this.#passwords ??= servePasswords(
+          join(proxyDirectory(directory.run), passwordSocket),
+          () => this.#passwordFiles,
+        )
+      }
+      await this.#haproxy.apply(configure({ ...plan, ports }, this.#machine))
+    }
+    // As NodePorts and load balancers do, which are forwarded.
+    this.#options.network.admit(
+      'proxy',
+      [...ports.keys()].map((port) => ({ protocol: 'tcp', port })),
+    )
+    const taken = wanted.flatMap(([port]) => (holders.has(port) ? { port, by: holders.get(port)! } : []))
+    this.#state = { ports: [...ports.keys()], taken }
+    if (this.#unloadable.size > maxUnloadable) this.#unloadable.clear()
+    if (plan.ports.size > 0) this.#looks ??= setInterval(() => void this.#look(), 1000)
+    else {
+      clearInterval(this.#looks)
+      this.#looks = undefined
+      this.#busy.clear()
+    }
+  }
+
+  async #describeMachine(): Promise<Machine> {
+    const pem = await this.#options.makeStandIn()
+    return {
+      threads: Math.min(maxThreads, availableParallelism()),
+      hasIpv6: hasIpv6(),
+      standIn: { id: digestOf(pem), pem, names: [] },
+    }
+  }
+
+  /** For what no event tells. */
+  async #look(): Promise<void> {
+    for (const [port, looks] of this.#busy) {
+      this.#busy.set(port, isFree(port) ? looks + 1 : 0)
+      if (looks < freeLooks) continue
+      this.#busy.delete(port)
+      this.#rounds.ask()
+    }
+    if (performance.now() - this.#plannedMs > replanMs) this.#rounds.ask()
+    if (!(await this.#haproxy.hasDied())) return
+    this.#options.log.warn('the proxy has ended, and is started again')
+    this.#state = { ...this.#state, ports: [] }
+    this.#rounds.ask()
+  }
+
+  async #tell(): Promise<void> {
+    const { client, nodeName } = this.#options
+    this.#reporter?.report(this.#plan)
+    const node = this.#objects.get(nodes, nodeName)
+    const text = this.#state.ports.length + this.#state.taken.length > 0 ? JSON.stringify(this.#state) : null
+    if (!node || (node.metadata?.annotations?.[stateAnnotation] ?? null) === text) return
+    await client
+      .resource(nodes)
+      .patch(nodeName, { metadata: { annotations: { [stateAnnotation]: text } } }, { type: 'merge' })
+  }
+}

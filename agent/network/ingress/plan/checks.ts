@@ -1,0 +1,79 @@
+/**
+ * What people's text has to be like to get into a plan. The API has checked much of it, but annotations are any text, and
+ * Gateway API's definitions are whichever somebody installed.
+ */
+import type { Cors, HeaderChanges } from '../gateway/kinds.ts'
+
+/** Why something cannot be served: a sentence, and a reason as conditions and events have it. */
+export class Refusal extends Error {
+  constructor(
+    message: string,
+    readonly reason = 'UnsupportedValue',
+  ) {
+    super(message)
+  }
+}
+
+/** What `make` gives, or why it refused. */
+export function attempt<T>(make: () => T): T | Refusal {
+  try {
+    return make()
+  } catch (error) {
+    if (error instanceof Refusal) return error
+    throw error
+  }
+}
+
+export const quoted = (text: string): string => JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}...` : text)
+
+export function checkedHost(host: string): string {
+  if (host.length <= 253 && /^(\*\.)?[a-z0-9][a-z0-9.-]*$/.test(host)) return host
+  throw new Refusal(`${quoted(host)} is no host name`)
+}
+
+/** Of a header, a cookie or a query's parameter. */
+export function checkedName(name: string): string {
+  if (name.length <= 256 && /^\w[\w.-]*$/.test(name)) return name
+  throw new Refusal(`the name ${quoted(name)} may have letters, digits, "_", "." and "-" only`)
+}
+
+export function checkedText(text: string, maxBytes = 4096): string {
+  if (Buffer.byteLength(text) > maxBytes) throw new Refusal(`${quoted(text)} is longer than ${maxBytes} bytes`)
+  if (/[^\t -~\u0080-\uffff]/.test(text)) throw new Refusal(`${quoted(text)} has a line break or control character`)
+  return text
+}
+
+export function checkedPath(path: string): string {
+  if (path.startsWith('/')) return checkedText(path, 1024)
+  throw new Refusal(`the path ${quoted(path)} does not begin with "/"`)
+}
+
+export function checkedNumber(value: number, least: number, most: number): number {
+  if (Number.isInteger(value) && value >= least && value <= most) return value
+  throw new Refusal(`a whole number from ${least} to ${most} is expected`)
+}
+
+export function checkedRedirect(status: number): number {
+  if ([301, 302, 303, 307, 308].includes(status)) return status
+  throw new Refusal('the status of a redirect is 301, 302, 303, 307 or 308')
+}
+
+/** They say where a message ends: who changes them could put words into the next answer on a client's connection. */
+const framing = new Set(['content-length', 'transfer-encoding', 'connection', 'upgrade'])
+
+export function checkedHeaders(changes: HeaderChanges): HeaderChanges {
+  const given = [...(changes.set ?? []), ...(changes.add ?? [])]
+  for (const { value } of given) checkedText(value)
+  for (const name of [...given.map(({ name }) => name), ...(changes.remove ?? [])]) {
+    if (framing.has(checkedName(name).toLowerCase())) throw new Refusal(`the header ${name} is the proxy's own to set`)
+  }
+  return changes
+}
+
+export function checkedCors(cors: Cors): Cors {
+  for (const list of [cors.allowOrigins, cors.allowMethods, cors.allowHeaders, cors.exposeHeaders]) {
+    checkedText(list?.join(', ') ?? '')
+  }
+  checkedNumber(cors.maxAge ?? 0, 0, 2 ** 31)
+  return cors
+}

@@ -1,0 +1,229 @@
+import type { HTTPIngressPath, Ingress, IngressBackend } from '../../../../api/schema/generated/types/networking-v1.ts'
+import { type Canary, type IngressWishes, ingressWishes } from './annotations.ts'
+import { checkedHost, checkedPath, quoted, Refusal } from './checks.ts'
+import { anyHost, type HostOwners, nameOf, widerHosts } from './hosts.ts'
+import {
+  answerWith,
+  byPrecedence,
+  entryOf,
+  everyPath,
+  type PathMatch,
+  type Ports,
+  type Rule,
+  type Site,
+  siteOf,
+  type Target,
+} from './model.ts'
+import type { Sources } from './sources.ts'
+
+export const ingressPorts = { plain: 80, tls: 443 }
+
+/** All that Ingresses say of one host. */
+interface Gathered {
+  /** By path, with who asked first. */
+  paths: Map<string, { ingress: Ingress; rule: Rule; hasCanary?: boolean }>
+  /** Of canaries. */
+  switches: Rule[]
+  fallback?: Rule[]
+}
+
+const ruleHosts = ({ spec }: Ingress) => (spec?.rules ?? []).flatMap(({ host }) => host || [])
+const tlsHosts = (ingress: Ingress) =>
+  (ingress.spec?.tls ?? []).flatMap(({ hosts }) => (hosts?.length ? hosts : ruleHosts(ingress)))
+const starOf = (host: string) => widerHosts(host)[1] ?? anyHost
+/** An Ingress's star stands for one label. */
+const patternOf = (host: string) => host.replace('*.', '?.')
+
+/** Puts Ingresses on ports 80 and 443 of the nodes' addresses, beside what Gateways have there. */
+export class IngressPlanner {
+  readonly #sources: Sources
+  readonly #owners: HostOwners
+  readonly #ingresses: readonly Ingress[]
+  readonly #hosts = new Map<string, Gathered>()
+  /** `namespace host` of all `tls` entries. */
+  readonly #secured = new Set<string>()
+
+  /** @param ingresses the oldest first */
+  constructor(ingresses: readonly Ingress[], sources: Sources, owners: HostOwners) {
+    this.#ingresses = ingresses
+    this.#sources = sources
+    this.#owners = owners
+    for (const ingress of ingresses) {
+      for (const host of ruleHosts(ingress)) owners.claim(host, ingress)
+      for (const host of tlsHosts(ingress)) this.#secured.add(`${ingress.metadata!.namespace} ${host}`)
+    }
+  }
+
+  addTo(ports: Ports): void {
+    if (this.#ingresses.length === 0) return
+    const [plain, secure] = [siteOf(ports, ingressPorts.plain, false), siteOf(ports, ingressPorts.tls, true)]
+    const all = this.#ingresses.map((ingress) => ({ ingress, wishes: ingressWishes(ingress, this.#sources) }))
+    // A canary needs the Ingress that it takes from, whichever is older.
+    all.sort((one, other) => Number(!!one.wishes.canary) - Number(!!other.wishes.canary))
+    for (const { ingress, wishes } of all) {
+      if (!wishes.passesTls) this.#addCertificates(ingress, secure)
+      for (const { host, http } of ingress.spec?.rules?.length ? ingress.spec.rules : [{}]) {
+        this.#sources.orTell(ingress, () => {
+          const name = host ? this.#ownHost(host, ingress) : anyHost
+          if (wishes.passesTls) this.#passThrough(ingress, wishes, name, http?.paths[0]?.backend, secure)
+          this.#addHost(ingress, wishes, name, http?.paths ?? [])
+        })
+      }
+    }
+    // What no rule of a host takes does not go to the default backend of another Ingress, which may be another tenant's.
+    for (const [host, { paths, switches, fallback }] of this.#hosts) {
+      const own = [...switches, ...[...paths.values()].map(({ rule }) => rule)].sort(byPrecedence)
+      for (const { hosts } of [plain, secure]) {
+        const ofGateway = hosts.get(host)
+        const rules = ofGateway ? [...ofGateway.rules, ...own].sort(byPrecedence) : own
+        hosts.set(patternOf(host), { rules, fallback: fallback ?? ofGateway?.fallback ?? [] })
+      }
+    }
+  }
+
+  #ownHost(host: string, ingress: Ingress): string {
+    const refusal = this.#owners.refusal(checkedHost(host), ingress)
+    if (refusal) throw new Refusal(refusal, 'HostConflict')
+    return host
+  }
+
+  #addCertificates(ingress: Ingress, site: Site): void {
+    const sources = this.#sources
+    const { namespace, name } = ingress.metadata!
+    for (const { hosts, secretName } of ingress.spec?.tls ?? []) {
+      const key = `${namespace}/${secretName || `${name}-skein-tls`}`
+      const certificate = sources.orTell(ingress, () => sources.certificate(key, ingress))
+      if (!certificate) continue
+      const named = hosts?.length ? hosts : ruleHosts(ingress)
+      if (named.length === 0)
+        sources.tell(ingress, new Refusal(`the Secret ${key} is for no host: name one in "hosts"`))
+      // A star's certificate is for this Ingress's own hosts, whoever else has one for the same star.
+      for (const host of [...named, ...ruleHosts(ingress).filter((host) => named.includes(starOf(host)))]) {
+        sources.orTell(ingress, () => {
+          const [served] = entryOf(site.certificates, this.#ownHost(host, ingress), () => [certificate])
+          if (host.startsWith('*')) return
+          if (served?.id !== certificate.id) {
+            throw new Refusal(
+              `${host} has another certificate already, so the Secret ${key} is not used for it`,
+              'HostConflict',
+            )
+          }
+          if (!certificate.leaf.checkHost(host)) {
+            throw new Refusal(
+              `the certificate in the Secret ${key} does not name ${host}: browsers will warn`,
+              'WrongCertificate',
+            )
+          }
+        })
+      }
+    }
+  }
+
+  #passThrough(
+    ingress: Ingress,
+    wishes: IngressWishes,
+    host: string,
+    first: IngressBackend | undefined,
+    site: Site,
+  ): void {
+    const backend = first ?? ingress.spec?.defaultBackend
+    if (host === anyHost || !backend)
+      throw new Refusal('TLS is passed through by its host name: give each rule a host and a backend')
+    entryOf(site.streams, patternOf(host), () => ({
+      targets: [this.#target(ingress, wishes, host, backend)],
+      certificates: [],
+    }))
+  }
+
+  #addHost(ingress: Ingress, wishes: IngressWishes, host: string, paths: HTTPIngressPath[]): void {
+    const gathered = entryOf(this.#hosts, host, () => ({ paths: new Map(), switches: [] }))
+    const add = (path: PathMatch, target: Target, written: string) => {
+      const key = `${path.kind} ${path.value}`
+      const first = gathered.paths.get(key)
+      const place = `the path ${quoted(written)} of ${host === anyHost ? 'any host' : host}`
+      if (wishes.canary) {
+        if (!first || first.hasCanary || first.ingress.metadata!.namespace !== ingress.metadata!.namespace) {
+          throw new Refusal(
+            `a canary needs an Ingress of its namespace that serves ${place} and has no canary yet`,
+            'PathConflict',
+          )
+        }
+        first.hasCanary = true
+        gathered.switches.push(...divide(first.rule, target, wishes.canary))
+      } else if (first) {
+        throw new Refusal(
+          `${place} is served by ${nameOf(first.ingress)} already: remove one of the two`,
+          'PathConflict',
+        )
+      } else gathered.paths.set(key, { ingress, rule: { path, values: [], targets: [target] } })
+    }
+    for (const given of paths) {
+      this.#sources.orTell(ingress, () => {
+        const path = this.#pathMatch(given, wishes)
+        const target = this.#target(ingress, wishes, host, given.backend)
+        const to = wishes.rewriteTo
+        if (to && to !== given.path) {
+          target.treatment.path =
+            path.kind === 'pattern'
+              ? { kind: 'pattern', pattern: path.value, to }
+              : { kind: 'whole', to: to.replace(/\$\d/g, '') }
+        }
+        const { sticky } = target.treatment
+        // Else the cookies of two Services of one host would replace each other.
+        if (sticky && path.kind !== 'pattern') target.treatment.sticky = { ...sticky, path: sticky.path ?? path.value }
+        add(path, target, given.path || '/')
+      })
+    }
+    if (wishes.canary) return
+    const backend = ingress.spec?.defaultBackend
+    if (backend) {
+      const fallback = [{ path: everyPath, values: [], targets: [this.#target(ingress, wishes, host, backend)] }]
+      gathered.fallback ??= fallback
+      // It is for requests that match no rule at all, too.
+      entryOf(this.#hosts, anyHost, () => ({ paths: new Map(), switches: [] })).fallback ??= fallback
+    }
+    if (wishes.appRoot && wishes.appRoot !== '/') {
+      const treatment = { redirect: { status: 302, location: wishes.appRoot } }
+      add({ ...everyPath, kind: 'exact' }, { ...answerWith(500), treatment }, '/')
+    }
+  }
+
+  #pathMatch({ path, pathType }: HTTPIngressPath, { usesPatterns }: IngressWishes): PathMatch {
+    const value = checkedPath(path || '/')
+    const { length } = value
+    if (pathType === 'Exact') return { kind: 'exact', value, length }
+    if (usesPatterns && /[$(*+?[\\^{|]/.test(value))
+      return { kind: 'pattern', value: this.#sources.pattern(value, 'begin'), length }
+    if (value === '/') return everyPath
+    if (pathType !== 'Prefix') return { kind: 'begin', value, length }
+    return { kind: 'prefix', value: value.replace(/\/$/, ''), length }
+  }
+
+  #target(ingress: Ingress, wishes: IngressWishes, host: string, { service }: IngressBackend): Target {
+    if (wishes.isClosed) return answerWith(503)
+    const { namespace } = ingress.metadata!
+    const upstream = this.#sources.orTell(ingress, () => {
+      if (!service)
+        throw new Refusal('a backend is a "resource", and only Services are served: name one', 'InvalidKind')
+      return this.#sources.upstream(ingress, `${namespace}/${service.name}`, service.port?.name || service.port?.number)
+    })
+    const hasTls = [host, starOf(host)].some((name) => this.#secured.has(`${namespace} ${name}`))
+    return {
+      weight: 1,
+      to: upstream ? { ...upstream, protocol: wishes.protocol ?? upstream.protocol } : 503,
+      treatment: { ...wishes.treatment, forcesTls: wishes.treatment.forcesTls || (hasTls && wishes.prefersTls) },
+    }
+  }
+}
+
+/** Gives the canary its share of a rule, under the rule's own protections, and returns the rules for its switches. */
+function divide(rule: Rule, { to }: Target, { weight, total, switches }: Canary): Rule[] {
+  const main = rule.targets[0]!
+  if (typeof main.to === 'number' || typeof to === 'number') return []
+  const canary = { ...main, to: { ...to, protocol: main.to.protocol } }
+  rule.targets = [
+    { ...main, weight: total - weight },
+    { ...canary, weight },
+  ].filter((target) => target.weight > 0)
+  return switches.map(({ when, isOn }) => ({ path: rule.path, values: [when], targets: [isOn ? canary : main] }))
+}

@@ -1,0 +1,53 @@
+import { configmaps, ingressclasses, ingresses } from '../../../../api/schema/generated/resources.ts'
+import type { Ingress } from '../../../../api/schema/generated/types/networking-v1.ts'
+import { isOurIngress } from '../classes.ts'
+import { type PlannedGateway, planGateways } from '../gateway/listeners.ts'
+import { attachRoutes, type PlannedRoute } from '../gateway/routes.ts'
+import { addGateways } from '../gateway/sites.ts'
+import { attempt, Refusal } from './checks.ts'
+import { byAge, HostOwners } from './hosts.ts'
+import { IngressPlanner, ingressPorts } from './ingresses.ts'
+import { type Certificate, type Ports, type Problem, siteOf } from './model.ts'
+import { type Objects, type PlanFacts, Sources } from './sources.ts'
+
+/** The ConfigMap with the answers to ACME's pending challenges, by token. */
+export const challengesName = 'skein-acme-challenges'
+
+/** What the proxy shall do, and what to tell those who asked for it. */
+export interface Plan {
+  ports: Ports
+  challenges: [token: string, answer: string][]
+  /** For hosts that have none. */
+  defaultCertificate?: Certificate
+  passwords: Sources['passwords']
+  used: ReadonlySet<string>
+  ingresses: Ingress[]
+  gateways: PlannedGateway[]
+  routes: PlannedRoute[]
+  problems: Problem[]
+}
+
+/** Pure. What is wrong with one object costs that object alone. */
+export function makePlan(objects: Objects, facts: PlanFacts): Plan {
+  const sources = new Sources(objects, facts)
+  const owners = new HostOwners()
+  const classes = objects.list(ingressclasses)
+  const ours = objects
+    .list(ingresses)
+    .filter((ingress) => isOurIngress(ingress, classes))
+    .sort(byAge)
+  const planner = new IngressPlanner(ours, sources, owners)
+  const gateways = planGateways(sources)
+  const routes = attachRoutes(gateways, sources, owners)
+  const ports: Ports = new Map()
+  addGateways(ports, gateways, sources, owners)
+  planner.addTo(ports)
+  const challenges = Object.entries(objects.get(configmaps, `kube-system/${challengesName}`)?.data ?? {}).filter(
+    (pair) => pair.every((text) => text.length <= 512 && /^[\w.-]+$/.test(text)),
+  )
+  if (challenges.length > 0 && ports.size + gateways.length > 0) siteOf(ports, ingressPorts.plain, false)
+  const given = attempt(() => sources.certificate('kube-system/skein-default-certificate'))
+  const defaultCertificate = given instanceof Refusal ? undefined : given
+  const { passwords, used, problems } = sources
+  return { ports, challenges, defaultCertificate, passwords, used, ingresses: ours, gateways, routes, problems }
+}

@@ -1,0 +1,49 @@
+import { keyOf } from '../../../../api/client/reflector.ts'
+import type { KubernetesObject } from '../../../../api/object/object.ts'
+import { anyHost } from '../plan/hosts.ts'
+import { ingressPorts } from '../plan/ingresses.ts'
+import type { Plan } from '../plan/plan.ts'
+import type { Objects } from '../plan/sources.ts'
+import { Proxies } from './addresses.ts'
+import { gatewayAddresses, problemsOf } from './verdicts.ts'
+
+/** An Ingress, Gateway or route, as `skein ingress` shows it. */
+export interface Overview {
+  kind: string
+  /** With its namespace. */
+  name: string
+  hosts: string[]
+  /** None for a route: they are its Gateway's. */
+  addresses: string[]
+  problems: string[]
+}
+
+export function overviewOf(plan: Plan, objects: Objects): Overview[] {
+  const proxies = new Proxies(objects)
+  const problems = Map.groupBy(problemsOf(plan, proxies), ({ object }) => object)
+  const row = (object: KubernetesObject, addresses: string[], hosts = [anyHost]): Overview => ({
+    kind: object.kind!,
+    name: keyOf(object),
+    hosts: [...new Set(hosts)],
+    addresses,
+    problems: problems.get(object)?.map(({ message }) => message) ?? [],
+  })
+  const shared = proxies.addresses(Object.values(ingressPorts))
+  return [
+    ...plan.ingresses.map((ingress) =>
+      row(
+        ingress,
+        shared,
+        ingress.spec?.rules?.map(({ host }) => host || anyHost),
+      ),
+    ),
+    ...plan.gateways.map((one) =>
+      row(
+        one.gateway,
+        gatewayAddresses(one, proxies),
+        one.listeners.map(({ host }) => host),
+      ),
+    ),
+    ...plan.routes.map(({ route }) => row(route, [], route.spec.hostnames)),
+  ]
+}

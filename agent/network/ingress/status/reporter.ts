@@ -1,0 +1,97 @@
+import type { Client } from '../../../../api/client/client.ts'
+import { EventRecorder } from '../../../../api/client/event/event-recorder.ts'
+import { isReason } from '../../../../api/object/api-error.ts'
+import { timestamp } from '../../../../api/object/time.ts'
+import type { Clock } from '../../../../mesh/clock/clock.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { fieldManager } from '../classes.ts'
+import type { FollowedObjects } from '../followed-objects.ts'
+import type { Problem } from '../plan/model.ts'
+import type { Plan } from '../plan/plan.ts'
+import { Rounds } from '../rounds.ts'
+import { Proxies } from './addresses.ts'
+import { classWrites, serviceWrites, type Write } from './own-objects.ts'
+import { Statuses } from './statuses.ts'
+import { problemsOf } from './verdicts.ts'
+
+const writesAtOnce = 16
+/** Events are kept for an hour. */
+const repeatMs = 45 * 60_000
+
+/** Writes what a plan means into statuses and events, for one term of this node as the leader. */
+export class Reporter {
+  readonly term: number
+  readonly #client: Client
+  readonly #clock: Clock
+  readonly #objects: FollowedObjects
+  readonly #events: EventRecorder
+  readonly #rounds: Rounds
+  #plan: Plan | undefined
+  /** When each problem that there still is was last told. */
+  #toldMs = new Map<string, number>()
+
+  constructor(
+    term: number,
+    { client, clock, log }: { client: Client; clock: Clock; log: Logger },
+    objects: FollowedObjects,
+  ) {
+    this.term = term
+    this.#client = client.fenced(term)
+    this.#clock = clock
+    this.#objects = objects
+    this.#events = new EventRecorder(this.#client, clock, log)
+    this.#rounds = new Rounds(
+      () => this.#round(this.#plan!),
+      ({ message }) => log.warn('statuses of routes are not all written yet', { error: message }),
+    )
+  }
+
+  report(plan: Plan | undefined): void {
+    this.#plan = plan
+    if (plan) this.#rounds.ask()
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.#rounds.stop(), this.#events.stop()])
+  }
+
+  async #round(plan: Plan): Promise<void> {
+    const objects = this.#objects
+    const proxies = new Proxies(objects)
+    this.#tell(problemsOf(plan, proxies))
+    const now = timestamp(this.#clock.nowMs())
+    const statuses = new Statuses(plan, objects, proxies, now).due().map(
+      ({ ref, object, status }): Write =>
+        (client) => {
+          const changed = JSON.parse(JSON.stringify({ ...object, status }))
+          return client
+            .resource(objects.served(ref), object.metadata?.namespace)
+            .updateStatus(changed, { fieldManager })
+        },
+    )
+    const writes = [...classWrites(plan, objects), ...serviceWrites(plan, objects, proxies), ...statuses]
+    let failure: unknown
+    const note = (error: unknown) => {
+      // The change that was quicker brings the next round.
+      if (!(['Conflict', 'NotFound', 'AlreadyExists'] as const).some((reason) => isReason(error, reason)))
+        failure = error
+    }
+    for (let at = 0; at < writes.length && !this.#rounds.isStopped; at += writesAtOnce) {
+      await Promise.all(writes.slice(at, at + writesAtOnce).map((write) => write(this.#client).catch(note)))
+    }
+    if (failure) throw failure
+  }
+
+  #tell(problems: readonly Problem[]): void {
+    const nowMs = this.#clock.monotonicMs()
+    const told = new Map<string, number>()
+    for (const problem of problems) {
+      const key = `${problem.object.metadata?.uid} ${problem.message}`
+      const lastMs = told.get(key) ?? this.#toldMs.get(key)
+      const isDue = lastMs === undefined || nowMs - lastMs > repeatMs
+      if (isDue) this.#events.record({ ...problem, type: 'Warning', component: fieldManager })
+      told.set(key, isDue ? nowMs : lastMs)
+    }
+    this.#toldMs = told
+  }
+}
