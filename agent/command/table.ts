@@ -87,6 +87,11 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./pack.ts'),
   },
   {
+    name: 'page',
+    summary: 'show the cluster in a browser: prints a link that signs in once',
+    load: () => import('./page.ts'),
+  },
+  {
     name: 'rendezvous',
     summary: 'on a public host: where nodes behind NAT meet; no member of any cluster, needs no key',
     load: () => import('./rendezvous.ts'),

@@ -24,6 +24,7 @@ import { networkAddress } from './part/network-address.ts'
 import { networkLinks } from './part/network-links.ts'
 import { type News, news } from './part/news.ts'
 import { notify } from './part/notify.ts'
+import { page } from './part/page.ts'
 import { payload, payloadRoom, unpacking } from './part/payload.ts'
 import { podStreams } from './part/pod-streams.ts'
 import { publishing } from './part/publishing.ts'
@@ -76,6 +77,7 @@ const nodeParts = PartList.of<Beginning>()
   .with(unpacking)
   .with(networkAddress)
   .with(api)
+  .with(page)
   .with(reversal)
   .with(payload)
   .with(network)

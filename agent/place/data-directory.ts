@@ -14,6 +14,9 @@ export interface DataDirectory {
   /** What `skein notify` has told whom. */
   notified: string
   servingCertificate: string
+  /** Where the page is served; there while it is. */
+  page: string
+  pageCertificate: string
   operationsLog: string
   view: string
   /** There from `skein recover` until the start that does it. */
@@ -55,6 +58,8 @@ export function dataDirectoryAt(root: string): DataDirectory {
     peers: below('identity', 'peers.json'),
     notified: below('identity', 'notified.json'),
     servingCertificate: below('identity', 'serving.json'),
+    page: below('identity', 'page.json'),
+    pageCertificate: below('identity', 'page-serving.json'),
     operationsLog: below('operations'),
     view: below('view', 'view.sqlite'),
     recoveryOrder: below('view', 'recover.json'),

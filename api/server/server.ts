@@ -21,6 +21,7 @@ import { Backends } from './front/backends.ts'
 import { AwaitedHeads } from './front/early-heads.ts'
 import { InputHolds } from './front/input-holds.ts'
 import { type ServingCertificate, TlsFront, type TlsFrontOptions } from './front/tls-front.ts'
+import { Gateway } from './gateway.ts'
 import { Handler, type HandlerOptions } from './handler.ts'
 import type { HealthCheck } from './health.ts'
 import { InFlight } from './in-flight.ts'
@@ -73,6 +74,8 @@ export interface ApiServer {
   remarks(): string[]
   /** One request without a socket, as this caller (of a client certificate; undefined: none). */
   handle(request: Request, user: UserInfo | undefined): Promise<Response>
+  /** For the visitors of the page. */
+  gateway: Gateway
   /** Another certificate for connections from now on; open ones go on. Throws when it is damaged. */
   serve(serving: ServingCertificate): void
   stop(): Promise<void>
@@ -124,7 +127,8 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     monitoring.serve(serving)
   }
   const remarks = () => (audit?.problem === undefined ? [] : [audit.problem])
-  return { ports: fronts.map((front) => front.port), metrics, monitoring, remarks, handle, serve, stop }
+  const gateway = new Gateway(handler)
+  return { ports: fronts.map((front) => front.port), metrics, monitoring, remarks, handle, gateway, serve, stop }
 }
 
 function listenOn(options: TlsFrontOptions): TlsFront {

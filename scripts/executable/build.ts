@@ -8,6 +8,7 @@ import { archivePath, distributePayload, fetchPackages, type PayloadFacts } from
 import { debianNames, type Target } from '../payload/packages.ts'
 import { missingFixes } from '../payload/security.ts'
 import { embedPlugin } from './embed.ts'
+import { embedPagePlugin } from './embed-page.ts'
 
 const root = join(import.meta.dir, '../..')
 const dist = join(root, 'dist')
@@ -88,7 +89,7 @@ async function compile({ target, outfile }: BuildOrder, payload: PayloadFacts | 
         __dirname: '"/skein"',
         __filename: '"/skein/bundle.js"',
       },
-      plugins: [embedPlugin({ root, dist, target, payload })],
+      plugins: [embedPlugin({ root, dist, target, payload }), await embedPagePlugin(dist)],
       compile: {
         target: `bun-${target}`,
         outfile: fresh,

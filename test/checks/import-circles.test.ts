@@ -9,7 +9,7 @@ const arrowsOf = (imports: Record<string, string[]>): Arrow[] =>
 
 test('no two files of the product import each other, for a type neither', () => {
   const files = sourceFiles().filter(
-    (file) => /^(agent|api|mesh|scripts)\/.*\.c?ts$/.test(file) && !file.endsWith('.d.ts') && !isOfTests(file),
+    (file) => /^(agent|api|mesh|scripts)\/.*\.c?tsx?$/.test(file) && !file.endsWith('.d.ts') && !isOfTests(file),
   )
   expect(files.length).toBeGreaterThan(500)
   const circles = importCircles(files.flatMap((file) => readArrows(file, readSource(file))))

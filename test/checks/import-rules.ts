@@ -9,14 +9,25 @@ export const areas = ['agent', 'api', 'mesh', 'scripts', 'test', 'package.json']
  */
 export const compiledPackages = [
   '@bufbuild/protobuf',
+  '@codemirror/autocomplete',
+  '@codemirror/commands',
+  '@codemirror/lang-yaml',
+  '@codemirror/language',
+  '@codemirror/lint',
+  '@codemirror/state',
+  '@codemirror/view',
   '@connectrpc/connect',
   '@connectrpc/connect-node',
   '@hyperswarm/secret-stream',
+  '@lezer/highlight',
   '@peculiar/x509',
+  '@xterm/addon-fit',
+  '@xterm/xterm',
   'b4a',
   'blind-relay',
   'cbor-x',
   'commander',
+  'diff',
   'elysia',
   'hypercore',
   'hypercore-storage',
@@ -25,11 +36,13 @@ export const compiledPackages = [
   'jose',
   'nodemailer',
   'pino',
+  'preact',
   're2js',
   'reflect-metadata',
   'sorted-btree',
   'ssh2',
   'streamx',
+  'yaml',
 ]
 
 /** What any part may use of the mesh: interfaces without a word of consensus or storage in them. */
@@ -76,6 +89,12 @@ export const importRules: readonly ImportRule[] = [
   {
     from: 'agent/network/certificates',
     to: [...common, ...cluster, 'agent/network/ingress', 'mesh/identity/certificate.ts'],
+  },
+  // What runs in a browser.
+  { from: 'agent/page/model', to: ['api/object', 'api/schema'] },
+  {
+    from: 'agent/page/browser',
+    to: ['api/object', 'api/schema', 'agent/page/protocol.ts', 'agent/page/model', 'agent/history/api/kinds.ts'],
   },
   { from: 'api', to: ofApi },
   ...apiOrder.map((from, place) => ({ from, to: [...ofApi, ...apiOrder.slice(0, place)] })),

@@ -11,7 +11,7 @@ function check(file: string, source: string): string[] {
 }
 
 test('imports go one way: agent -> api -> mesh/store, agent -> mesh', () => {
-  const files = sourceFiles().filter((file) => /\.(ts|cts)$/.test(file) && !file.endsWith('.d.ts'))
+  const files = sourceFiles().filter((file) => /\.(tsx?|cts)$/.test(file) && !file.endsWith('.d.ts'))
   expect(files.length).toBeGreaterThan(50)
   expect(files.flatMap((file) => check(file, readSource(file)))).toEqual([])
 })
@@ -19,7 +19,7 @@ test('imports go one way: agent -> api -> mesh/store, agent -> mesh', () => {
 test('the product imports the packages that are meant to be in it, and no tool of ours', () => {
   const { devDependencies } = JSON.parse(readSource('package.json')) as { devDependencies: Record<string, string> }
   const files = sourceFiles().filter(
-    (file) => /^(?:agent|api|mesh)\/.*\.c?ts$/.test(file) && !ofTests.test(file) && !file.includes('/testing/'),
+    (file) => /^(?:agent|api|mesh)\/.*\.c?tsx?$/.test(file) && !ofTests.test(file) && !file.includes('/testing/'),
   )
   const packageOf = (target: string) => Object.keys(devDependencies).find((name) => `${target}/`.startsWith(`${name}/`))
   const arrows = files.flatMap((file) => readArrows(file, readSource(file)))

@@ -31,7 +31,7 @@ test('the top level holds what the architecture names, and nothing else', () => 
 
 test(`no file has more than ${longestFile} lines, but for generated ones`, () => {
   const long = sourceFiles()
-    .filter((file) => /\.(ts|cts|sh|proto)$|^scripts\/[^./]+$/.test(file) && !file.includes('/generated/'))
+    .filter((file) => /\.(tsx?|cts|css|sh|proto)$|^scripts\/[^./]+$/.test(file) && !file.includes('/generated/'))
     .map((file) => ({ file, lines: readSource(file).split('\n').length - 1 }))
     .filter(({ lines }) => lines > longestFile)
   expect(long).toEqual([])

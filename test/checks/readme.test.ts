@@ -11,7 +11,7 @@ const documents = [
   'README.md',
   'CONTRIBUTING.md',
   'CHANGELOG.md',
-  ...sourceFiles().filter((file) => file.startsWith('docs/')),
+  ...sourceFiles().filter((file) => file.startsWith('docs/') && file.endsWith('.md')),
 ]
 const startsNode = ['start', 'install', 'uninstall']
 

@@ -18,3 +18,7 @@ test('Biome finds nothing to format or to mend', async () => {
 test('the types are right (tsc --noEmit, strict)', async () => {
   expect(await run(process.execPath, 'node_modules/.bin/tsc', '--noEmit', '--pretty', 'false')).toBe('')
 }, 300_000)
+
+test("the page's types are right, which are those of a browser", async () => {
+  expect(await run(process.execPath, 'node_modules/.bin/tsc', '-p', 'agent/page/browser', '--pretty', 'false')).toBe('')
+}, 300_000)

@@ -72,7 +72,7 @@ export const api = part({
       await server.stop()
     }
     const certifyApi = (hosts: string[]) => renewal.cover(hosts)
-    const gives = { certifyApi, apiMonitoring: server.monitoring }
+    const gives = { apiGateway: server.gateway, certifyApi, apiMonitoring: server.monitoring }
     return { gives, stop, status: () => ({ remarks: server.remarks() }) }
   },
 })

@@ -1,0 +1,38 @@
+import { texts } from './texts.ts'
+
+const numbers = new Intl.NumberFormat(texts.language, { maximumFractionDigits: 1 })
+const moments = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'medium' })
+const clocks = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
+
+export const numberText = (value: number): string => numbers.format(value)
+
+const timeText = (form: Intl.DateTimeFormat) => (time: string) =>
+  Number.isNaN(Date.parse(time)) ? time : form.format(new Date(time))
+
+export const momentText = timeText(moments)
+export const dayText = timeText(new Intl.DateTimeFormat(texts.language, { dateStyle: 'full' }))
+export const clockText = timeText(clocks)
+
+export function ageText(ms: number): string {
+  const seconds = Math.max(0, Math.floor(ms / 1000))
+  if (seconds < 120) return texts.units.seconds(seconds)
+  if (seconds < 7200) return texts.units.minutes(Math.floor(seconds / 60))
+  const hours = Math.floor(seconds / 3600)
+  return hours < 48 ? texts.units.hours(hours) : texts.units.days(Math.floor(hours / 24))
+}
+
+/** In the units that people write in manifests. */
+export const amountText = {
+  cpu: (cores: number) => (cores < 1 ? `${Math.round(cores * 1000)}m` : numberText(cores)),
+  memory(bytes: number) {
+    const mebibytes = bytes / 2 ** 20
+    if (mebibytes >= 1024) return `${numberText(mebibytes / 1024)}Gi`
+    return `${numberText(mebibytes < 10 ? mebibytes : Math.round(mebibytes))}Mi`
+  },
+}
+
+/** Whether the text has every word that was typed. */
+export function matcher(typed: string): (text: string) => boolean {
+  const words = typed.toLowerCase().split(' ').filter(Boolean)
+  return (text) => words.every((word) => text.toLowerCase().includes(word))
+}

@@ -1,0 +1,127 @@
+import { useState } from 'preact/hooks'
+import { type ExplanationStatus, historyPath, type Operation } from '../../../history/api/kinds.ts'
+import type { Kind } from '../cluster/kinds.ts'
+import { askApi } from '../cluster/request.ts'
+import { clockText, dayText, matcher } from '../format.ts'
+import { useAnswer, useLive } from '../live.ts'
+import { chosenNamespace } from '../route.ts'
+import { texts } from '../texts.ts'
+import { Button, Check, Search } from '../widget/controls.tsx'
+import { Card, Empty, Failure, Heading } from '../widget/layout.tsx'
+import { Changes } from './changes.tsx'
+import { askHistory, type HistoryScope, useTimeline } from './operations.ts'
+import { Reversal, type Wish } from './reversal.tsx'
+
+const words = texts.history
+
+interface EntryProps {
+  operation: Operation['spec']
+  scope: HistoryScope
+  wish(wish: Wish): void
+}
+
+function Details({ operation: { revision, object, session, message }, scope, wish }: EntryProps) {
+  const { value, error } = useAnswer(() => askApi<Operation>(`${historyPath}/operations/${revision}`), [])
+  const namespace = scope.namespace || object?.namespace || undefined
+  const restored = scope.object ?? (namespace && words.namespace(namespace))
+  const undo = { title: words.undoTitle(message), verb: words.undo, spec: { revision }, isOfCommand: Boolean(session) }
+  const spec = { to: { revision }, namespace, objects: scope.object ? [scope.object] : undefined }
+  return (
+    <div class="stack">
+      <Failure error={error} />
+      <Changes changes={value?.status?.changes ?? []} />
+      <div class="row">
+        <Button act={() => wish(undo)}>{words.undoThis}</Button>
+        {restored && (
+          <Button act={() => wish({ title: words.restoreTitle(restored, revision), verb: words.restore, spec })}>
+            {words.restoreToHere}
+          </Button>
+        )}
+      </div>
+    </div>
+  )
+}
+
+function Entry(props: EntryProps) {
+  const { revision, time, user, tool, commit, message, reason, loops } = props.operation
+  const [isOpen, setOpen] = useState(false)
+  const about = [user, tool, commit, loops && words.loops(loops), texts.actions.revision(revision)]
+  return (
+    <details class="operation" onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>
+        <time dateTime={time}>{clockText(time)}</time>
+        <span>
+          <b>{message}</b> {reason && <q>{reason}</q>}
+          <small>{about.filter(Boolean).join(' · ')}</small>
+        </span>
+      </summary>
+      {isOpen && <Details {...props} />}
+    </details>
+  )
+}
+
+function Timeline(scope: HistoryScope) {
+  const [withLoops, setWithLoops] = useState(false)
+  const [filter, setFilter] = useState('')
+  const [wished, wish] = useState<Wish>()
+  const { operations, hasOlder, isLoading, error, showOlder } = useTimeline(scope, withLoops)
+  const found = operations.filter(({ message, user, reason, tool }) =>
+    matcher(filter)([message, user, reason, tool].join(' ')),
+  )
+  return (
+    <>
+      <div class="row">
+        <Search label={texts.common.filter} value={filter} set={setFilter} />
+        <Check label={words.withLoops} value={withLoops} set={setWithLoops} />
+      </div>
+      <Failure error={error} />
+      {[...Map.groupBy(found, ({ time }) => dayText(time))].map(([day, own]) => (
+        <Card key={day} title={day}>
+          {own.map((operation) => (
+            <Entry key={operation.revision} {...{ operation, scope, wish }} />
+          ))}
+        </Card>
+      ))}
+      {found.length === 0 && !error && (
+        <Empty isLoading={isLoading}>{filter ? texts.common.noMatch : words.none}</Empty>
+      )}
+      {hasOlder && <Button act={showOlder}>{words.older}</Button>}
+      {wished && <Reversal {...wished} close={() => wish(undefined)} />}
+    </>
+  )
+}
+
+export function History() {
+  return (
+    <>
+      <Heading title={texts.views.history} />
+      <Timeline namespace={useLive(chosenNamespace)} />
+    </>
+  )
+}
+
+type Named = { metadata: { namespace?: string; name?: string; resourceVersion?: string } }
+
+/** Why an object is as it is, and what was done to it; also of one that is gone. */
+export function ObjectHistory({ kind, object: { metadata } }: { kind: Kind; object: Named }) {
+  const scope = { namespace: metadata.namespace, object: `${kind.id}/${metadata.name}` }
+  const { value, error } = useAnswer(
+    () => askHistory<ExplanationStatus>('Explanation', scope),
+    [metadata.resourceVersion],
+  )
+  return (
+    <>
+      <Card title={words.why}>
+        <div class="stack why">
+          {error?.message}
+          {value?.sentences.map(({ text, depth }) => (
+            <p key={text} class={depth > 0 ? 'cause' : ''}>
+              {text}
+            </p>
+          ))}
+        </div>
+      </Card>
+      <Timeline {...scope} />
+    </>
+  )
+}

@@ -1,0 +1,57 @@
+import { useState } from 'preact/hooks'
+import type { ReversalSpec, ReversalStatus } from '../../../history/api/kinds.ts'
+import { useAnswer } from '../live.ts'
+import { texts } from '../texts.ts'
+import { Check } from '../widget/controls.tsx'
+import { Confirm } from '../widget/dialog.tsx'
+import { Empty, Failure } from '../widget/layout.tsx'
+import { Changes, nameText } from './changes.tsx'
+import { askHistory } from './operations.ts'
+
+const words = texts.history
+
+export interface Wish {
+  title: string
+  verb: string
+  spec: ReversalSpec
+  /** The operation may be one of several of a command. */
+  isOfCommand?: boolean
+}
+
+/** An undo or a restore: shows the dry run, and does just what that has shown. */
+export function Reversal({ spec: wished, isOfCommand, ...dialog }: Wish & { close(): void }) {
+  const [command, setCommand] = useState(false)
+  const [reason, setReason] = useState('')
+  const spec = { ...wished, ...(command && { command }) }
+  const { value: plan, error } = useAnswer(() => askHistory<ReversalStatus>('Reversal', spec, 'All'), [command])
+  const act = async () => {
+    const done = await askHistory<ReversalStatus>('Reversal', {
+      ...spec,
+      digest: plan!.digest,
+      reason: reason || undefined,
+    })
+    if (done.revision === undefined) throw new Error(done.obstacles[0]?.message ?? texts.editor.noChange)
+    return words.done(done.message)
+  }
+  const isPossible = plan?.obstacles.length === 0 && plan.changes.length > 0
+  return (
+    <Confirm {...dialog} act={isPossible ? act : undefined} isWide>
+      <input aria-label={words.reason} placeholder={words.reason} onInput={(e) => setReason(e.currentTarget.value)} />
+      {isOfCommand && <Check label={words.wholeCommand} value={command} set={setCommand} />}
+      <Failure error={error} />
+      {plan?.obstacles.map((obstacle) => (
+        <Failure key={obstacle} error={{ message: `${nameText(obstacle)}: ${obstacle.message}` }} />
+      ))}
+      {plan?.notes.map((note) => (
+        <p key={note} class="note warn">
+          {note}
+        </p>
+      ))}
+      {plan?.changes.length ? (
+        <Changes changes={plan.changes} />
+      ) : (
+        !error && <Empty isLoading={!plan}>{texts.editor.noChange}</Empty>
+      )}
+    </Confirm>
+  )
+}

@@ -1,0 +1,40 @@
+import { render } from 'preact'
+import type { SessionFacts } from '../protocol.ts'
+import { askNode, forgetIfOver, sessionSecret } from './cluster/request.ts'
+import { connect } from './cluster/streams.ts'
+import { chosenNamespace, route } from './route.ts'
+import { Shell } from './shell.tsx'
+import { texts } from './texts.ts'
+import { SignInView, signIn } from './view/sign-in.tsx'
+
+async function firstView() {
+  const [view, link] = route.value
+  try {
+    if (view === 'link' && link) {
+      history.replaceState(null, '', '#/')
+      route.set([])
+      await signIn({ link }).catch((error) => {
+        // Who opens their link a second time is signed in still.
+        if (!sessionSecret.value) throw error
+      })
+    }
+    if (!sessionSecret.value) return <SignInView />
+    const session = await askNode<SessionFacts>('/session')
+    connect()
+    return <Shell session={session} />
+  } catch (error) {
+    forgetIfOver(error)
+    return <SignInView failure={error as Error} />
+  }
+}
+
+document.documentElement.lang = texts.language
+void firstView().then((view) => {
+  render(view, document.body)
+  // Nothing that one session has seen is left for the next.
+  sessionSecret.follow(() => {
+    chosenNamespace.set('')
+    location.reload()
+  })
+  route.follow(() => route.value[0] === 'link' && location.reload())
+})

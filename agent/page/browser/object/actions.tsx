@@ -1,0 +1,110 @@
+import type { ComponentType } from 'preact'
+import { useState } from 'preact/hooks'
+import { isAmong, nodes, pathOf, rollingKinds } from '../cluster/kinds.ts'
+import { askApi, patch } from '../cluster/request.ts'
+import { clusterNowMs } from '../cluster/streams.ts'
+import { useAnswer } from '../live.ts'
+import { texts } from '../texts.ts'
+import { Button, Count } from '../widget/controls.tsx'
+import { Confirm } from '../widget/dialog.tsx'
+import { Failure } from '../widget/layout.tsx'
+import { Drain } from './drain.tsx'
+import { RollBack } from './roll-back.tsx'
+import { type Deed, type DeedName, framed, type Subject } from './subject.ts'
+
+const words = texts.actions
+/** What takes other things with it: its name has to be typed. */
+const weighty = [
+  ...['namespaces', 'nodes', 'persistentvolumes', 'persistentvolumeclaims'],
+  'customresourcedefinitions.apiextensions.k8s.io',
+]
+
+const pathTo = ({ kind, object }: Subject) => pathOf(kind, object.metadata)
+
+function Scale(deed: Deed) {
+  const path = `${pathTo(deed)}/scale`
+  const { value, error } = useAnswer(() => askApi<{ spec: { replicas?: number } }>(path), [])
+  const [typed, setTyped] = useState<string>()
+  const replicas = typed ?? String(value ? (value.spec.replicas ?? 0) : (deed.object.spec?.replicas ?? ''))
+  return (
+    <Confirm {...framed('scale', deed, () => patch(path, { spec: { replicas: Number(replicas) } }))}>
+      <Count label={words.replicas} min={0} value={replicas} set={setTyped} />
+      <Failure error={error} />
+    </Confirm>
+  )
+}
+
+function Restart(deed: Deed) {
+  const restart = async () => {
+    if (deed.object.spec?.paused) throw new Error(words.paused)
+    const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date(clusterNowMs.value).toISOString() }
+    await patch(pathTo(deed), { spec: { template: { metadata: { annotations } } } })
+  }
+  return <Confirm {...framed('restart', deed, restart)}>{words.restartMeans}</Confirm>
+}
+
+const cordoning = (name: 'cordon' | 'uncordon') => (deed: Deed) => (
+  <Confirm {...framed(name, deed, () => patch(pathTo(deed), { spec: { unschedulable: name === 'cordon' } }))}>
+    {words[`${name}Means`]}
+  </Confirm>
+)
+
+function Delete(deed: Deed) {
+  // The one that was seen when the question was put, and not another that has taken its name since.
+  const [{ uid, name = '' }] = useState(deed.object.metadata)
+  const [typed, setTyped] = useState('')
+  const isWeighty = weighty.includes(deed.kind.id)
+  const body = { apiVersion: 'v1', kind: 'DeleteOptions', propagationPolicy: 'Background', preconditions: { uid } }
+  const remove = () => askApi(pathTo(deed), { method: 'DELETE', body })
+  return (
+    <Confirm {...framed('delete', deed, !isWeighty || typed.trim() === name ? remove : undefined)} look="danger">
+      <p>{words.deleteMeans(deed.kind.kind)}</p>
+      {isWeighty && (
+        <label class="stack">
+          {words.typeName(name)}
+          <input onInput={(event) => setTyped(event.currentTarget.value)} />
+        </label>
+      )}
+    </Confirm>
+  )
+}
+
+const dialogs: Record<DeedName, ComponentType<Deed>> = {
+  ...{ scale: Scale, restart: Restart, rollBack: RollBack, drain: Drain, delete: Delete },
+  ...{ cordon: cordoning('cordon'), uncordon: cordoning('uncordon') },
+}
+
+async function may({ kind: { group, resource }, object }: Subject, verb: string, subresource?: string) {
+  const { namespace, name } = object.metadata
+  const apiVersion = 'authorization.k8s.io/v1'
+  const spec = { resourceAttributes: { group, resource, subresource, namespace, name, verb } }
+  const body = { apiVersion, kind: 'SelfSubjectAccessReview', spec }
+  return (await askApi<{ status: { allowed: boolean } }>(`/apis/${apiVersion}/selfsubjectaccessreviews`, { body }))
+    .status.allowed
+}
+
+/** What can be done to it, as far as the rights of who has signed in go. */
+export function Actions(subject: Subject) {
+  const { kind, object } = subject
+  const [open, setOpen] = useState<DeedName>()
+  const { value: [mayScale, mayPatch, mayDelete] = [] } = useAnswer(
+    () =>
+      Promise.all([kind.isScalable && may(subject, 'patch', 'scale'), may(subject, 'patch'), may(subject, 'delete')]),
+    [],
+  )
+  const names: DeedName[] = mayScale ? ['scale'] : []
+  if (mayPatch && isAmong(rollingKinds, kind)) names.push('restart', 'rollBack')
+  if (mayPatch && kind.id === nodes.id) names.push(object.spec?.unschedulable ? 'uncordon' : 'cordon', 'drain')
+  if (mayDelete && kind.verbs.includes('delete')) names.push('delete')
+  const Open = open && dialogs[open]
+  return (
+    <>
+      {names.map((name, place) => (
+        <Button key={place} act={() => setOpen(name)}>
+          {texts.deeds[name].verb}
+        </Button>
+      ))}
+      {Open && <Open {...subject} close={() => setOpen(undefined)} />}
+    </>
+  )
+}

@@ -1,0 +1,23 @@
+import { Live, remembered } from './live.ts'
+
+function readRoute(): string[] {
+  try {
+    return location.hash.split('/').slice(1).map(decodeURIComponent)
+  } catch {
+    // A damaged link leads to the first view.
+    return []
+  }
+}
+
+/** The parts of the address behind `#/`. Anybody can send a browser to one, so none does more than show. */
+export const route = new Live(readRoute())
+addEventListener('hashchange', () => route.set(readRoute()))
+
+export const linkTo = (...parts: string[]): string => `#/${parts.map(encodeURIComponent).join('/')}`
+
+/** `kind`: its id, such as `deployments.apps`. */
+export const linkToObject = (kind: string, named: { namespace?: string; name?: string }, ...tab: string[]): string =>
+  linkTo('object', kind, named.namespace || '-', named.name ?? '', ...tab)
+
+/** Empty: all of them. */
+export const chosenNamespace = remembered('namespace')

@@ -1,0 +1,171 @@
+/** The frame around every view. */
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import type { SessionFacts } from '../protocol.ts'
+import { useCollection } from './cluster/collection.ts'
+import { discover, namespaces, servedKinds } from './cluster/kinds.ts'
+import { askNode, sessionSecret } from './cluster/request.ts'
+import { disconnection } from './cluster/streams.ts'
+import { History } from './history/history.tsx'
+import { remembered, useAnswer, useLive } from './live.ts'
+import { ObjectView } from './object/object.tsx'
+import { chosenNamespace, linkTo, route } from './route.ts'
+import { texts } from './texts.ts'
+import { EventList, KindList, Kinds } from './view/kinds.tsx'
+import { Mesh } from './view/mesh.tsx'
+import { Overview } from './view/overview.tsx'
+import { Palette } from './view/palette.tsx'
+import { Workloads } from './view/workloads.tsx'
+import { Choice } from './widget/controls.tsx'
+import { notice } from './widget/dialog.tsx'
+import { Icon } from './widget/icon.tsx'
+import { Contained, Empty, Failure, loadedLate } from './widget/layout.tsx'
+
+const Create = loadedLate<object>(async () => (await import('./editor/edit.tsx')).Create)
+const views = { overview: Overview, mesh: Mesh, workloads: Workloads, history: History, kinds: Kinds }
+type ViewName = keyof typeof views
+
+/** Empty: as the system has it. */
+const theme = remembered('theme')
+const showTheme = () => document.documentElement.setAttribute('data-theme', theme.value)
+theme.follow(showTheme)
+showTheme()
+
+function switchTheme(): void {
+  const other = matchMedia('(prefers-color-scheme: dark)').matches ? 'light' : 'dark'
+  theme.set(theme.value === other ? '' : other)
+}
+
+const signOut = () => askNode('/session', { method: 'DELETE' }).finally(() => sessionSecret.set(''))
+
+function View({ parts: [view = '', id = '', namespace = '-', name = '', tab] }: { parts: string[] }) {
+  const kinds = useLive(servedKinds)
+  const kind = kinds.find((served) => served.id === id)
+  const isOfKind = view === 'list' || view === 'object'
+  // A kind that is not known may have been defined since.
+  const { value, error } = useAnswer(async () => (kinds.length === 0 || (isOfKind && !kind) ? discover() : kinds), [])
+  if (view === 'create') return <Create />
+  if (!isOfKind) {
+    const Plain = Object.hasOwn(views, view) ? views[view as ViewName] : Overview
+    return <Plain />
+  }
+  if (!kind) return error ? <Failure error={error} /> : <Empty isLoading={!value}>{texts.kinds.unknown(id)}</Empty>
+  if (view === 'list') return id === 'events' ? <EventList /> : <KindList kind={kind} />
+  return <ObjectView {...{ kind, name, tab }} namespace={kind.isNamespaced ? namespace : undefined} />
+}
+
+function NamespaceChoice({ user }: SessionFacts) {
+  const chosen = useLive(chosenNamespace)
+  const { rows, error } = useCollection(namespaces, {})
+  const isConfined = error?.code === 403
+  const set = (name: string) => chosenNamespace.set(name.trim())
+  // Who may not list the namespaces hardly may see into all of them.
+  useEffect(() => {
+    if (isConfined && chosen === '') set(user.startsWith('system:serviceaccount:') ? user.split(':')[2]! : 'default')
+  }, [isConfined])
+  const label = texts.common.namespace
+  const all = texts.shell.allNamespaces
+  if (isConfined) {
+    return (
+      <input aria-label={label} placeholder={all} defaultValue={chosen} onChange={(e) => set(e.currentTarget.value)} />
+    )
+  }
+  const options = [...new Set([...rows.map(({ object }) => object.metadata.name!), chosen])].filter(Boolean)
+  return <Choice {...{ label, set, options, all }} value={chosen} />
+}
+
+function Navigation({ session, parts: [view, id] }: { session: SessionFacts; parts: string[] }) {
+  return (
+    <nav class="side" aria-label={texts.shell.navigation}>
+      <p class="brand">
+        <Icon name="skein" />
+        <span>
+          <b>{session.cluster}</b>
+          <small>{texts.shell.servedBy(session.node)}</small>
+        </span>
+      </p>
+      {(Object.keys(views) as ViewName[]).map((name) => (
+        <a key={name} href={linkTo(name)} aria-current={(view || 'overview') === name && 'page'}>
+          <Icon name={name} />
+          {texts.views[name]}
+        </a>
+      ))}
+      <div class="often">
+        {Object.entries(texts.oftenUsed).map(([kind, title]) => (
+          <a key={kind} href={linkTo('list', kind)} aria-current={id === kind && 'page'}>
+            {title}
+          </a>
+        ))}
+      </div>
+      <small class="who">{texts.shell.signedInAs(session.user)}</small>
+    </nav>
+  )
+}
+
+function Toolbar({ session }: { session: SessionFacts }) {
+  const [isJumping, setJumping] = useState(false)
+  useLayoutEffect(() => {
+    const onKey = (event: KeyboardEvent) => {
+      const isTyping = (event.target as Element).closest('input, select, textarea, [contenteditable]') !== null
+      const isJump = event.key === 'k' && (event.ctrlKey || event.metaKey)
+      if (event.defaultPrevented || !(isJump || (event.key === '/' && !isTyping))) return
+      event.preventDefault()
+      const filter = document.querySelector<HTMLElement>('main input[type=search]')
+      if (isJump || !filter) setJumping(true)
+      else filter.focus()
+    }
+    addEventListener('keydown', onKey)
+    return () => removeEventListener('keydown', onKey)
+  }, [])
+  const named = (label: string) => ({ class: 'button plain', title: label, 'aria-label': label })
+  return (
+    <header class="top">
+      <NamespaceChoice {...session} />
+      <button type="button" class="button jump" onClick={() => setJumping(true)}>
+        <Icon name="search" />
+        <span>{texts.palette.title}</span>
+        <kbd>{texts.palette.keys}</kbd>
+      </button>
+      <a {...named(texts.editor.createTitle)} href={linkTo('create')}>
+        <Icon name="add" />
+      </a>
+      <button type="button" {...named(texts.shell.theme)} onClick={switchTheme}>
+        <Icon name="theme" />
+      </button>
+      <button type="button" {...named(texts.shell.signOut)} onClick={signOut}>
+        <Icon name="leave" />
+      </button>
+      {isJumping && <Palette close={() => setJumping(false)} />}
+    </header>
+  )
+}
+
+function Messages() {
+  const [lost, told] = [useLive(disconnection), useLive(notice)]
+  return (
+    <div class="messages" role="status">
+      {lost && <p class="note bad">{lost}</p>}
+      {told && <p class="note good">{told}</p>}
+    </div>
+  )
+}
+
+export function Shell({ session }: { session: SessionFacts }) {
+  const parts = useLive(route)
+  const main = useRef<HTMLElement>(null)
+  // The tabs of one object are one view.
+  const place = parts.slice(0, 4).join('/')
+  // Keyboards and screen readers go on in the new view, as after a page was loaded.
+  useLayoutEffect(() => main.current!.focus(), [place])
+  return (
+    <div class="shell">
+      <Navigation {...{ session, parts }} />
+      <Toolbar session={session} />
+      <main key={place} ref={main} tabIndex={-1}>
+        <Contained>
+          <View parts={parts} />
+        </Contained>
+      </main>
+      <Messages />
+    </div>
+  )
+}

@@ -1,0 +1,128 @@
+import { useState } from 'preact/hooks'
+import type { MeshLink, MeshNode, MeshView } from '../../protocol.ts'
+import { useMesh } from '../cluster/mesh.ts'
+import { numberText } from '../format.ts'
+import { linkToObject } from '../route.ts'
+import { texts } from '../texts.ts'
+import { Card, Empty, Failure, Heading } from '../widget/layout.tsx'
+import { type Column, Table } from '../widget/table.tsx'
+import { NodeTable } from './node-table.tsx'
+
+const words = texts.mesh
+/** With more nodes, figures stand only at the links of the one that is pointed at. */
+const maxLabelled = 4
+/** With more, nodes are drawn small. */
+const maxLarge = 10
+
+const latency = ({ roundTripMs }: MeshLink) => (roundTripMs === undefined ? '' : `${numberText(roundTripMs)} ms`)
+const loss = (link: MeshLink) => (link.loss === undefined ? '' : `${numberText(link.loss * 100)} %`)
+const Way = ({ way }: Pick<MeshLink, 'way'>) => <span class={`way ${way}`}>{words.ways[way]}</span>
+
+/** On a ring in the order of their names, so that each keeps its place. In hundredths of the map. */
+function placesOf(nodes: MeshNode[]): Map<string, { x: number; y: number }> {
+  const angles = nodes.map((_, index) => (2 * Math.PI * index) / nodes.length)
+  const lowest = Math.max(...angles.map((angle) => 1 - Math.cos(angle)))
+  const placeAt = (angle: number) => ({
+    x: 50 + 50 * Math.sin(angle),
+    y: lowest === 0 ? 50 : (100 * (1 - Math.cos(angle))) / lowest,
+  })
+  return new Map(nodes.map(({ name }, index) => [name, placeAt(angles[index]!)]))
+}
+
+function MeshMap({ nodes, links }: MeshView) {
+  const [pointed, point] = useState('')
+  const places = placesOf(nodes)
+  const shown = links.filter(({ from, to }) => pointed === '' || from === pointed || to === pointed)
+  const at = ({ x, y }: { x: number; y: number }) => ({ left: `${x}%`, top: `${y}%` })
+  const line = ({ from, to, way }: MeshLink) => {
+    const [a, b] = [places.get(from)!, places.get(to)!]
+    return <line key={`${from} ${to}`} class={way} x1={`${a.x}%`} y1={`${a.y}%`} x2={`${b.x}%`} y2={`${b.y}%`} />
+  }
+  const label = (link: MeshLink) => {
+    const [a, b] = [places.get(link.from)!, places.get(link.to)!]
+    // Diagonals cross in their middles.
+    const share = nodes.length > 3 ? 0.35 : 0.5
+    return (
+      <span
+        class="figure"
+        aria-hidden="true"
+        style={at({ x: a.x + share * (b.x - a.x), y: a.y + share * (b.y - a.y) })}
+      >
+        {[latency(link) || words.ways[link.way], ...(link.loss ? [loss(link)] : [])].join(' · ')}
+      </span>
+    )
+  }
+  const member = ({ name, role, answers }: MeshNode) => {
+    const [enter, leave] = [() => point(name), () => point('')]
+    return (
+      <a
+        key={name}
+        class={`member ${answers ? role : 'silent'}`}
+        href={linkToObject('nodes', { name })}
+        style={at(places.get(name)!)}
+        {...{ onMouseEnter: enter, onFocus: enter, onMouseLeave: leave, onBlur: leave }}
+      >
+        <b>{name}</b> <small>{answers ? words.roles[role] : words.states.silent}</small>
+      </a>
+    )
+  }
+  return (
+    <div class={`map ${nodes.length > maxLarge ? 'crowded' : ''}`}>
+      <div>
+        <svg aria-hidden="true">{shown.map(line)}</svg>
+        {(pointed !== '' || nodes.length <= maxLabelled) && shown.map(label)}
+        {nodes.map(member)}
+      </div>
+    </div>
+  )
+}
+
+const columns: Column<MeshLink & { key: string }>[] = [
+  { title: words.between, width: 26, value: ({ from, to }) => `${from} – ${to}` },
+  { title: words.way, width: 22, value: ({ way }) => way, show: Way },
+  { title: words.roundTrip, width: 16, value: ({ roundTripMs = 0 }) => roundTripMs, show: latency },
+  { title: words.loss, width: 10, isMinor: true, value: (link) => link.loss ?? 0, show: loss },
+  { title: words.detail, width: 36, isMinor: true, value: ({ detail = '' }) => detail },
+]
+
+function quorumText(nodes: MeshNode[]): string {
+  const voters = nodes.filter(({ role }) => role !== 'learner')
+  const answering = voters.filter(({ answers }) => answers).length
+  const spare = answering - (Math.floor(voters.length / 2) + 1)
+  const leader = nodes.find(({ role }) => role === 'leader')?.name
+  return [words.leads(leader), words.voters(answering, voters.length), words.spare(spare)].join(' ')
+}
+
+export function Mesh() {
+  const { view, error } = useMesh()
+  const links = view?.links.map((link) => ({ ...link, key: `${link.from} ${link.to}` })) ?? []
+  return (
+    <>
+      <Heading title={texts.views.mesh}>
+        <p role="status">{view && quorumText(view.nodes)}</p>
+      </Heading>
+      <Failure error={error} />
+      {!error && (
+        <Card>
+          {view ? <MeshMap {...view} /> : <Empty isLoading />}
+          <p class="legend">
+            {(Object.keys(words.ways) as MeshLink['way'][]).map((way) => (
+              <Way key={way} way={way} />
+            ))}
+          </p>
+        </Card>
+      )}
+      {links.length > 0 && (
+        <Card>
+          <Table
+            label={words.links}
+            items={links}
+            columns={columns}
+            link={({ to }) => linkToObject('nodes', { name: to })}
+          />
+        </Card>
+      )}
+      {view && <NodeTable />}
+    </>
+  )
+}

@@ -1,0 +1,84 @@
+import { useMemo, useState } from 'preact/hooks'
+import { useCollection } from '../cluster/collection.ts'
+import { nodes, pods, servedKinds, services, workloadKinds } from '../cluster/kinds.ts'
+import { matcher } from '../format.ts'
+import { useLive } from '../live.ts'
+import { chosenNamespace, linkTo, linkToObject } from '../route.ts'
+import { texts } from '../texts.ts'
+import { Dialog } from '../widget/dialog.tsx'
+import { Empty } from '../widget/layout.tsx'
+import { namesOf } from './kinds.tsx'
+
+const searchedKinds = [...workloadKinds, nodes, services, pods]
+const maxShown = 9
+
+function useDestinations() {
+  const namespace = useLive(chosenNamespace)
+  const kinds = useLive(servedKinds)
+  const lists = searchedKinds.map((kind) => useCollection(kind, { namespace, asTable: kind === pods }))
+  return useMemo(() => {
+    const objects = searchedKinds.flatMap(({ id, kind }, index) =>
+      lists[index]!.rows.map(({ object: { metadata } }) => {
+        const detail = [kind, metadata.namespace].filter(Boolean).join(' · ')
+        return { title: metadata.name!, detail, words: `${metadata.name} ${detail}`, link: linkToObject(id, metadata) }
+      }),
+    )
+    return [
+      ...Object.entries(texts.views).map(([view, title]) => ({ title, detail: '', words: title, link: linkTo(view) })),
+      ...kinds.map((kind) => ({
+        title: kind.kind,
+        detail: kind.id,
+        words: namesOf(kind),
+        link: linkTo('list', kind.id),
+      })),
+      ...objects,
+    ]
+  }, [kinds, ...lists])
+}
+
+/** To any view, kind, workload, service, node or pod by a few letters of its name. */
+export function Palette({ close }: { close(): void }) {
+  const [{ typed, chosen }, setState] = useState({ typed: '', chosen: 0 })
+  const fits = matcher(typed)
+  const fitting = useDestinations().filter(({ words }) => fits(words))
+  const exact = fitting.filter(({ words }) => ` ${words} `.toLowerCase().includes(` ${typed.toLowerCase()} `))
+  const found = [...new Set([...exact, ...fitting])].slice(0, maxShown)
+  const onKeyDown = (event: KeyboardEvent) => {
+    const step = { ArrowDown: 1, ArrowUp: found.length - 1, Enter: 0 }[event.key]
+    if (step === undefined || found.length === 0) return
+    event.preventDefault()
+    if (event.key === 'Enter') document.getElementById(`destination-${chosen}`)?.click()
+    else setState({ typed, chosen: (chosen + step) % found.length })
+  }
+  return (
+    <Dialog title={texts.palette.title} close={close}>
+      <div class="palette stack">
+        <input
+          role="combobox"
+          aria-label={texts.palette.hint}
+          aria-expanded={found.length > 0}
+          aria-controls="destinations"
+          aria-activedescendant={found[chosen] && `destination-${chosen}`}
+          placeholder={texts.palette.hint}
+          onInput={(event) => setState({ typed: event.currentTarget.value, chosen: 0 })}
+          onKeyDown={onKeyDown}
+        />
+        <div id="destinations" role="listbox" aria-label={texts.palette.title}>
+          {found.map(({ title, detail, link }, index) => (
+            <a
+              key={link}
+              id={`destination-${index}`}
+              role="option"
+              aria-selected={index === chosen}
+              href={link}
+              onClick={close}
+            >
+              {title} <small>{detail}</small>
+            </a>
+          ))}
+        </div>
+        {found.length === 0 && <Empty>{texts.common.noMatch}</Empty>}
+      </div>
+    </Dialog>
+  )
+}

@@ -1,0 +1,41 @@
+import { toneOf } from '../../model/workload.ts'
+import type { Row } from '../cluster/collection.ts'
+import { linkToObject } from '../route.ts'
+import { texts } from '../texts.ts'
+
+const maxShown = 24
+
+const isWell = ({ cells }: Row) => cells.Status === 'Running'
+
+function PodChip(pod: Row) {
+  const { object, cells } = pod
+  return (
+    <a key={pod.key} class={`badge ${toneOf(cells.Status ?? '')}`} href={linkToObject('pods', object.metadata)}>
+      {object.metadata.name}
+      {!isWell(pod) && ` · ${cells.Status}`}
+    </a>
+  )
+}
+
+/** What runs where: each node with its pods, those that are not well first. */
+export function Placement({ pods }: { pods: Row[] }) {
+  const going = pods
+    .filter(({ cells }) => cells.Status !== 'Completed')
+    .sort((a, b) => Number(isWell(a)) - Number(isWell(b)))
+  const byNode = Map.groupBy(going, ({ cells }) => cells.Node ?? '')
+  return (
+    <div class="placement">
+      {[...byNode]
+        .sort(([a], [b]) => a.localeCompare(b))
+        .map(([name, own]) => (
+          <section key={name} class="card">
+            <h2>{name ? <a href={linkToObject('nodes', { name })}>{name}</a> : texts.workloads.unplaced}</h2>
+            <div class="row">
+              {own.slice(0, maxShown).map(PodChip)}
+              {own.length > maxShown && <small>{texts.common.more(own.length - maxShown)}</small>}
+            </div>
+          </section>
+        ))}
+    </div>
+  )
+}

@@ -1,0 +1,80 @@
+/** What hurts, and what to do. Pure. */
+import { conditionsOf, holds, toneOf } from '../../model/workload.ts'
+import type { MeshNode } from '../../protocol.ts'
+import type { Row } from '../cluster/collection.ts'
+import type { Workload } from '../cluster/workloads.ts'
+import { linkTo, linkToObject } from '../route.ts'
+import { texts } from '../texts.ts'
+
+export interface Problem {
+  tone: 'bad' | 'warn'
+  what: string
+  advice: string
+  link: string
+}
+
+const words = texts.problems
+
+export function nodeProblems(members: MeshNode[], nodes: Row[]): Problem[] {
+  const silent = members.filter(({ answers }) => !answers).map(({ name }) => name)
+  const found = silent.map(
+    (name): Problem => ({ tone: 'bad', what: words.silent(name), advice: words.silentAdvice, link: linkTo('mesh') }),
+  )
+  const remarks = members.flatMap(({ name, remarks }) => remarks.map((remark) => ({ name, remark })))
+  for (const [what, said] of Map.groupBy(remarks, ({ remark }) => remark)) {
+    found.push({ tone: 'warn', what, advice: words.saidBy(said.map(({ name }) => name)), link: linkTo('mesh') })
+  }
+  for (const { object } of nodes) {
+    const name = object.metadata.name!
+    if (silent.includes(name)) continue
+    const link = linkToObject('nodes', { name })
+    if (!holds(object, 'Ready')) found.push({ tone: 'bad', what: words.notReady(name), advice: words.askNode, link })
+    for (const { type, status, message = '' } of conditionsOf(object)) {
+      const isPressed = type.endsWith('Pressure') && status === 'True'
+      if (isPressed) found.push({ tone: 'bad', what: `${name}: ${type}`, advice: words.pressure(message), link })
+    }
+    if (object.spec?.unschedulable)
+      found.push({ tone: 'warn', what: words.cordoned(name), advice: words.uncordon, link })
+  }
+  return found
+}
+
+const statusOf = ({ cells }: Row) => cells.Status ?? ''
+const isAiling = (pod: Row) => toneOf(statusOf(pod)) === 'bad' || statusOf(pod) === 'Pending'
+
+/** Leads to where the reason can be read. */
+function adviceOn(pod: Row): Pick<Problem, 'advice' | 'link'> {
+  const status = statusOf(pod)
+  const at = (advice: string, ...tab: string[]) => ({
+    advice: `${status}: ${advice}`,
+    link: linkToObject('pods', pod.object.metadata, ...tab),
+  })
+  if (status.includes('Image')) return at(words.image)
+  if (status.includes('OOM')) return at(words.memory)
+  if (status.includes('Config')) return at(words.configuration)
+  if (status.includes('CrashLoop') || status === 'Error') return at(words.crash, 'logs')
+  return at(status === 'Pending' ? words.pending : words.seeEvents)
+}
+
+export function workloadProblems(workloads: Workload[], pods: Row[]): Problem[] {
+  const found: Problem[] = []
+  for (const { kind, object, rollout, pods: own } of workloads) {
+    const { state, ready, wanted } = rollout
+    const ailing = own.find(isAiling)
+    const isHindered = ailing && ['rolling', 'running', 'paused'].includes(state)
+    if (!isHindered && !['down', 'short', 'stuck', 'failed'].includes(state)) continue
+    const name = `${kind.kind} ${object.metadata.namespace}/${object.metadata.name}`
+    const short = ready < wanted ? words.short(name, ready, wanted) : words.hindered(name)
+    found.push({
+      tone: ready === 0 ? 'bad' : 'warn',
+      what: state === 'failed' ? words.failed(name) : short,
+      ...(ailing ? adviceOn(ailing) : { advice: words.seePods, link: linkToObject(kind.id, object.metadata) }),
+    })
+  }
+  const owned = new Set(workloads.flatMap((workload) => workload.pods))
+  const others = pods.filter((pod) => !owned.has(pod) && isAiling(pod))
+  for (const alike of Map.groupBy(others, statusOf).values()) {
+    found.push({ tone: 'warn', what: words.pods(alike[0]!.key, alike.length - 1), ...adviceOn(alike[0]!) })
+  }
+  return found
+}

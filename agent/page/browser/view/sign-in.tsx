@@ -1,0 +1,68 @@
+import { useState } from 'preact/hooks'
+import { provenText, type SignIn } from '../../protocol.ts'
+import { askNode, sessionSecret } from '../cluster/request.ts'
+import { useAttempt } from '../live.ts'
+import { texts } from '../texts.ts'
+import { Button, Form } from '../widget/controls.tsx'
+import { Icon } from '../widget/icon.tsx'
+import { Card, Failure } from '../widget/layout.tsx'
+
+const words = texts.signIn
+const maxKubeconfigBytes = 4 * 1024 * 1024
+
+export async function signIn(body: SignIn): Promise<void> {
+  sessionSecret.set((await askNode<{ secret: string }>('/session', { body })).secret)
+}
+
+async function signInByKubeconfig(file: File): Promise<void> {
+  if (file.size > maxKubeconfigBytes) throw new Error(words.noKubeconfig)
+  const { credentialsIn, signWith } = await import('../../model/kubeconfig.ts')
+  const credentials = credentialsIn(new Uint8Array(await file.arrayBuffer()))
+  if (typeof credentials === 'string') throw new Error(words[credentials])
+  if ('token' in credentials) return signIn(credentials)
+  const { challenge } = await askNode<{ challenge: string }>('/session/challenge', { method: 'POST' })
+  const signature = await signWith(credentials.keyPem, provenText(location.origin, challenge)).catch(() => undefined)
+  if (!signature) throw new Error(words.unusableKey)
+  await signIn({ certificate: credentials.certificate, challenge, signature })
+}
+
+export function SignInView({ failure }: { failure?: Error }) {
+  const { isBusy, error, attempt } = useAttempt()
+  const [token, setToken] = useState('')
+  const choose = (input: HTMLInputElement) => {
+    const file = input.files?.[0]
+    if (file) attempt(() => signInByKubeconfig(file))
+    // So that the same file can be chosen again, once it is mended.
+    input.value = ''
+  }
+  return (
+    <main class="sign-in">
+      <h1 class="brand">
+        <Icon name="skein" />
+        {words.title}
+      </h1>
+      <Failure error={error ?? failure} />
+      <Card title={words.byLink}>
+        <div class="stack">
+          <p>{words.linkAdvice}</p>
+          <pre class="code">sudo skein page</pre>
+        </div>
+      </Card>
+      <Card title={words.byKubeconfig}>
+        <label class="stack">
+          {words.kubeconfigAdvice}
+          <input type="file" onChange={(event) => choose(event.currentTarget)} />
+        </label>
+      </Card>
+      <Card title={words.byToken}>
+        {/* A terminal breaks a token into lines. */}
+        <Form class="row" submit={() => attempt(() => signIn({ token: token.replace(/\s/g, '') }))}>
+          <input type="password" required aria-label={words.token} onInput={(e) => setToken(e.currentTarget.value)} />
+          <Button look="primary" isBusy={isBusy}>
+            {words.submit}
+          </Button>
+        </Form>
+      </Card>
+    </main>
+  )
+}

@@ -1,0 +1,59 @@
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import { Live, useAttempt } from '../live.ts'
+import { texts } from '../texts.ts'
+import { Button, Form, type Look } from './controls.tsx'
+import { Failure, type Parent } from './layout.tsx'
+
+/** What was just done, shown and read aloud for a moment. */
+export const notice = new Live('')
+let noticeTimer: number | undefined
+
+export function announce(text: string): void {
+  notice.set(text)
+  clearTimeout(noticeTimer)
+  noticeTimer = setTimeout(() => notice.set(''), 5000)
+}
+
+type DialogProps = Parent<{ title: string; isWide?: boolean; close(): void }>
+
+/** The browser's own: it holds the focus, closes at Escape, and gives the focus back. */
+export function Dialog({ title, isWide, close, children }: DialogProps) {
+  const element = useRef<HTMLDialogElement>(null)
+  useLayoutEffect(() => {
+    const dialog = element.current!
+    dialog.showModal()
+    return () => dialog.close()
+  }, [])
+  return (
+    <dialog closedby="any" ref={element} class={isWide ? 'dialog wide' : 'dialog'} aria-label={title} onCancel={close}>
+      <h2>{title}</h2>
+      {children}
+    </dialog>
+  )
+}
+
+interface Deed {
+  verb: string
+  look?: Look
+  /** Gives what is announced. Absent: there is nothing to do, or not yet. */
+  act?(): Promise<string>
+}
+
+/** Asks before something is changed, and stays open with the server's words if that is refused. */
+export function Confirm({ verb, look = 'primary', act, children, ...dialog }: DialogProps & Deed) {
+  const { isBusy, error, attempt } = useAttempt()
+  return (
+    <Dialog {...dialog}>
+      <Form class="stack" submit={() => act && attempt(() => act().then(announce).then(dialog.close))}>
+        {children}
+        <Failure error={error} />
+        <div class="row end">
+          <Button act={dialog.close}>{texts.common.cancel}</Button>
+          <Button look={look} isBusy={isBusy || !act}>
+            {verb}
+          </Button>
+        </div>
+      </Form>
+    </Dialog>
+  )
+}

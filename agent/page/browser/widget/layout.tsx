@@ -1,0 +1,75 @@
+import type { ComponentChildren, ComponentType } from 'preact'
+import { useEffect, useErrorBoundary } from 'preact/hooks'
+import { useAnswer } from '../live.ts'
+import { texts } from '../texts.ts'
+
+export type Parent<Props = unknown> = Props & { children?: ComponentChildren }
+
+/** A view's title, which is the tab's too; its children stand at the right. */
+export function Heading({ title, above, children }: Parent<{ title: string; above?: ComponentChildren }>) {
+  useEffect(() => {
+    document.title = texts.shell.tabTitle(title)
+  }, [title])
+  return (
+    <div class="heading">
+      <div>
+        {above && <p class="muted">{above}</p>}
+        <h1>{title}</h1>
+      </div>
+      <div class="row">{children}</div>
+    </div>
+  )
+}
+
+export function Card({ title, children }: Parent<{ title?: string }>) {
+  return (
+    <section class="card">
+      {title && <h2>{title}</h2>}
+      {children}
+    </section>
+  )
+}
+
+export type Fact = [name: string, value: ComponentChildren]
+
+/** Those without a value are left out. */
+export function Facts({ facts }: { facts: Fact[] }) {
+  const isTold = ([, value]: Fact) => (Array.isArray(value) ? value.length > 0 : value || value === 0)
+  return (
+    <dl class="facts">
+      {facts.filter(isTold).map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
+  )
+}
+
+export function Failure({ error }: { error?: { message: string } }) {
+  return error ? (
+    <p class="note bad" role="alert">
+      {error.message}
+    </p>
+  ) : null
+}
+
+export function Empty({ isLoading, children }: Parent<{ isLoading?: boolean }>) {
+  return <p class="empty">{isLoading ? texts.common.loading : (children ?? texts.common.nothing)}</p>
+}
+
+/** An object of a shape that nobody foresaw costs its own view, and not the page. */
+export function Contained({ children }: Parent) {
+  const [error] = useErrorBoundary()
+  return error ? <Failure error={{ message: texts.shell.cannotShow(String(error)) }} /> : children
+}
+
+/** A component whose code is fetched when it is first shown. */
+export function loadedLate<Props extends object>(load: () => Promise<ComponentType<Props>>) {
+  return (props: Props) => {
+    const { value: Loaded, error } = useAnswer(load, [])
+    if (error) return <Failure error={{ message: texts.shell.cannotLoad }} />
+    return Loaded ? <Loaded {...props} /> : <Empty isLoading />
+  }
+}

@@ -1,0 +1,43 @@
+import type { MeshLink, MeshNode, MeshView } from '../protocol.ts'
+import type { NodeReport } from './report.ts'
+
+export interface Heard {
+  name: string
+  /** The newest; absent where none has come. */
+  report?: NodeReport
+  /** It has told of itself, and then stopped to. */
+  isSilent?: boolean
+}
+
+const linkOf = (from: Heard, to: Heard) => from.report?.links.find(({ node }) => node === to.name)
+
+/** The whole mesh, of what its nodes tell. Who leads and who answers is as this node sees it. Pure. */
+export function meshView(own: Heard, others: readonly Heard[]): MeshView {
+  const all = [own, ...others].sort((a, b) => (a.name < b.name ? -1 : 1))
+  const answering = new Set(all.filter((node) => node === own || (!node.isSilent && linkOf(own, node)?.way)))
+  const quorum = own.report?.quorum
+  const nodes = all.map((node): MeshNode => {
+    const { name, report } = node
+    const answers = answering.has(node)
+    const role = answers && quorum?.leader === name ? 'leader' : quorum?.voters.includes(name) ? 'voter' : 'learner'
+    return { name, role, answers, version: report?.version, remarks: (answers && report?.remarks) || [] }
+  })
+  const links = all.flatMap((from, index) => all.slice(index + 1).flatMap((to) => between(from, to, answering) ?? []))
+  return { nodes, links }
+}
+
+/** Undefined where neither end tells. */
+function between(from: Heard, to: Heard, answering: Set<Heard>): MeshLink | undefined {
+  const told = (answering.has(from) && linkOf(from, to)) || (answering.has(to) && linkOf(to, from))
+  if (!told) return undefined
+  const ends = { from: from.name, to: to.name }
+  if (!told.way || !answering.has(from) || !answering.has(to)) return { ...ends, way: 'down', detail: told.lastError }
+  const overUdp = isBehindNat(from, to) && isBehindNat(to, from) ? 'punched' : 'direct'
+  const roundTripMs = told.rttMs === undefined ? undefined : Math.round(told.rttMs * 10) / 10
+  return { ...ends, way: told.way === 'udp' ? overUdp : told.way, roundTripMs, loss: told.loss, detail: told.via }
+}
+
+function isBehindNat(node: Heard, seenBy: Heard): boolean {
+  const seenAt = linkOf(seenBy, node)?.host
+  return seenAt !== undefined && node.report !== undefined && !node.report.addresses.includes(seenAt)
+}

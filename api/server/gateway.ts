@@ -1,0 +1,115 @@
+import { unauthorized } from '../auth/authenticator.ts'
+import { notAllowed } from '../auth/authorizer.ts'
+import { type ClientCertificate, outdated, userAt } from '../auth/certificate-user.ts'
+import { badRequest, statusOf } from '../object/status.ts'
+import type { UserInfo } from '../object/user.ts'
+import { toApiError } from '../resource/store-error.ts'
+import type { Handler } from './handler.ts'
+import type { ByteStream, ExecSession } from './pod/pod-streams.ts'
+import type { Call } from './request/call.ts'
+import { isPodStream, parseRequest, readRequest } from './request/request-info.ts'
+import { forwardedPorts } from './stream/channel-forward.ts'
+import { execOptions, streamTarget } from './stream/target.ts'
+
+/** What somebody has shown. It is judged anew at each request, as on a connection of their own. */
+export interface Visitor {
+  token?: string
+  certificate?: ClientCertificate
+  /** Where they are, for the audit log. */
+  address: string
+}
+
+/** A stream into a pod; `leave` once, when it is over. */
+type Admitted<Stream> = { stream: Stream; leave(): void }
+type Target = Awaited<ReturnType<typeof streamTarget>>
+
+/**
+ * The API for another server of this process that has visitors of its own. They pass the same authentication, rights,
+ * admission and audit as all who come by TLS. Paths have their query; refusals are thrown as ApiError.
+ */
+export class Gateway {
+  readonly #handler: Handler
+
+  constructor(handler: Handler) {
+    this.#handler = handler
+  }
+
+  /** Here a refusal is an answer like any other. */
+  fetch(visitor: Visitor, path: string, init: RequestInit = {}): Promise<Response> {
+    return this.#handler.handle(requestOf(visitor, path, init), this.#certified(visitor), undefined, visitor.address)
+  }
+
+  /** Who the visitor is now. */
+  async identify(visitor: Visitor): Promise<UserInfo> {
+    const user = await this.#handler.serving.authenticator.authenticate(headersOf(visitor), this.#certified(visitor))
+    if (user === outdated || !user.groups.includes('system:authenticated')) throw unauthorized()
+    return user
+  }
+
+  /** Throws unless this stream could be begun now. Does nothing else, and leaves no trace. */
+  assertAllowed(user: UserInfo, path: string): void {
+    const info = parseRequest('GET', path)
+    const attributes = { ...info, user, verb: isPodStream(info) ? 'create' : info.verb }
+    const { allowed, reason } = this.#handler.serving.authorizer.authorize(attributes)
+    if (!allowed) throw notAllowed(attributes, reason)
+  }
+
+  exec(visitor: Visitor, path: string): Promise<Admitted<ExecSession>> {
+    return this.#admit(visitor, path, 'exec', ({ query }, { pod, ref }) =>
+      this.#handler.serving.podStreams.exec(ref, { ...execOptions(query, pod), command: query.getAll('command') }),
+    )
+  }
+
+  /** Gives the way to make connections: as with kubectl, many are one request. */
+  portForward(visitor: Visitor, path: string): Promise<Admitted<() => Promise<ByteStream>>> {
+    return this.#admit(visitor, path, 'portforward', async ({ query }, { ref }) => {
+      const [port] = forwardedPorts(query)
+      return () => this.#handler.serving.podStreams.portForward(ref, port!)
+    })
+  }
+
+  async #admit<Stream>(
+    visitor: Visitor,
+    path: string,
+    subresource: string,
+    start: (call: Call, target: Target) => Promise<Stream>,
+  ): Promise<Admitted<Stream>> {
+    const { serving } = this.#handler
+    const request = requestOf(visitor, path, { method: 'POST' })
+    const info = readRequest(request)
+    // Rights are for what the path says, so it has to say what is done.
+    if (!isPodStream(info) || info.subresource !== subresource) throw badRequest(`not a path of pods/${subresource}`)
+    let leave = () => {}
+    try {
+      const call = await this.#handler.admit(request, info, this.#certified(visitor), undefined, visitor.address)
+      const left = serving.inFlight.enter('stream')
+      leave = info.trail?.until(left) ?? left
+      const stream = await start(call, await streamTarget(serving, call))
+      await info.trail?.respond(101, true)
+      return { stream, leave }
+    } catch (error) {
+      leave()
+      const refusal = toApiError(error)
+      info.trail?.answers(statusOf(refusal))
+      await info.trail?.respond(refusal.code)
+      throw refusal
+    }
+  }
+
+  #certified({ certificate }: Visitor): UserInfo | undefined {
+    return userAt(certificate, this.#handler.serving.clock.nowMs())
+  }
+}
+
+function headersOf({ token }: Visitor, others?: RequestInit['headers']): Headers {
+  const headers = new Headers(others)
+  if (token !== undefined) headers.set('authorization', `Bearer ${token}`)
+  return headers
+}
+
+function requestOf(visitor: Visitor, path: string, init: RequestInit): Request {
+  const address = `https://localhost${path}`
+  // With `..` in it, a path would be one thing to `assertAllowed` and another to the handler.
+  if (!path.startsWith('/') || URL.parse(address)?.href !== address) throw badRequest('the path is not in plain form')
+  return new Request(address, { ...init, headers: headersOf(visitor, init.headers) })
+}
