@@ -79,6 +79,10 @@ export class RaftChannel implements Transport {
     peer.channel.send(datagram)
   }
 
+  queuedBytes(to: PeerKey): number {
+    return this.#peers.get(to)?.channel.queuedBytes ?? 0
+  }
+
   receive(deliver: (from: PeerKey, datagram: Uint8Array) => void): void {
     this.#deliver = deliver
   }

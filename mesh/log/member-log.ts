@@ -162,6 +162,7 @@ export class MemberLog implements CommittedLog {
       id: options.id,
       clock: options.clock,
       send: (to, datagram) => options.transport.send(to, encodeDatagram(datagram)),
+      queuedBytes: (to) => options.transport.queuedBytes?.(to) ?? 0,
       proposeHere: (payload) => this.#held.propose(payload),
       assertOpen: () => this.#assertOpen(),
     })

@@ -4,6 +4,8 @@ import type { NodeId } from '../raft/entry.ts'
 export interface Transport {
   /** Never blocks and never throws; what cannot be sent is dropped. The bytes are the transport's from here on. */
   send(to: NodeId, datagram: Uint8Array): void
+  /** Bytes that were sent to a node and are not yet on their way. Absent: nothing waits. */
+  queuedBytes?(to: NodeId): number
   /** `from` is the peer at the other end of the link, proved by its key. */
   receive(deliver: (from: NodeId, datagram: Uint8Array) => void): void
   /** `lost`: nothing will come from this peer until the link to it is there again. Absent: that is not known. */

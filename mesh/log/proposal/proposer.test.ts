@@ -110,3 +110,29 @@ test('once a leader may have taken it nobody says that nothing was written', asy
   expect(await outcome('unknown', 'closed')).toBe('Unknown')
   expect(await outcome('closed')).toBe('Unknown')
 })
+
+test('a slow link gets no heap of proposals: they wait their turn, and who gives up knows that nothing was written', async () => {
+  const size = 40_000
+  const inLink: number[] = []
+  const sent: number[] = []
+  const proposer = new Proposer({
+    ...{ id: 'me', clock: systemClock, proposeHere: async () => 'unknown', assertOpen() {}, askAgainMs: 5 },
+    queuedBytes: () => inLink.length * size,
+    send(_, datagram) {
+      if (datagram.kind !== 'proposal') return
+      inLink.push(datagram.number)
+      sent.push(datagram.payload[0]!)
+    },
+  })
+  proposer.leadershipChanged('leader')
+  const propose = (name: number, timeoutMs = deadlineMs) => proposer.propose(new Uint8Array(size).fill(name), timeoutMs)
+  const patient = [1, 2, 3, 4].map((name) => propose(name))
+  expect(await propose(5, 30).catch((error: StoreError) => error.code)).toBe('NoQuorum')
+  expect(sent).toEqual([1, 2])
+  const carrying = setInterval(() => {
+    for (const number of inLink.splice(0)) proposer.answered(number, 'committed')
+  }, 1)
+  await Promise.all(patient)
+  clearInterval(carrying)
+  expect(sent).toEqual([1, 2, 3, 4])
+})

@@ -7,11 +7,14 @@ import { StoreError } from '../../store/store.ts'
 import { maxWaitingBytes, maxWaitingProposals } from '../committed-log.ts'
 import type { Fate } from '../driver/raft-driver.ts'
 import type { Datagram, Outcome } from './datagram.ts'
+import { Outbox } from './outbox.ts'
 
 interface ProposerOptions {
   id: NodeId
   clock: Clock
   send(to: NodeId, datagram: Datagram): void
+  /** What waits in the link to a node; absent: nothing ever does. */
+  queuedBytes?(to: NodeId): number
   /** At this node itself, which leads. */
   proposeHere(payload: Uint8Array): Promise<Fate>
   /** Throws when the log is closed or has failed. */
@@ -34,9 +37,11 @@ export class Proposer {
   #forwards = Math.floor(Math.random() * 2 ** 48)
   readonly #forwarded = new Map<number, { leader: NodeId; settle: (outcome: Outcome) => void }>()
   readonly #leaderChanged = new Bell()
+  readonly #outbox: Outbox
 
   constructor(options: ProposerOptions) {
     this.#options = options
+    this.#outbox = new Outbox(options.queuedBytes ?? (() => 0))
   }
 
   /** What was sent to the last leader is not waited for any longer. */
@@ -113,13 +118,17 @@ export class Proposer {
     const number = ++this.#forwards
     let asked = 0
     let timer: ReturnType<typeof setTimeout>
+    const send = () => {
+      asked++
+      this.#options.send(leader, { kind: 'proposal', number, payload })
+    }
     // It or the answer may be lost with a link. By the number a leader that is only late knows that it has it: `ForwardedProposals`.
     const ask = () => {
       const leftMs = deadlineMs - this.#options.clock.monotonicMs()
-      if (leftMs <= 0 || this.#isClosed()) return resolve('unknown')
+      if (leftMs <= 0 || this.#isClosed()) return resolve(asked === 0 ? 'not committed' : 'unknown')
       timer = setTimeout(ask, Math.min(leftMs, this.#options.askAgainMs ?? defaultAskAgainMs))
-      asked++
-      this.#options.send(leader, { kind: 'proposal', number, payload })
+      // A link that is still at work has lost nothing.
+      if (asked === 0 || !this.#options.queuedBytes?.(leader)) this.#outbox.add(leader, send)
     }
     // The answer that it was committed may be the one that was lost.
     const settle = (outcome: Outcome) => resolve(asked > 1 && isInVain(outcome) ? 'unknown' : outcome)
@@ -127,6 +136,7 @@ export class Proposer {
     ask()
     return promise.finally(() => {
       clearTimeout(timer)
+      this.#outbox.remove(send)
       this.#forwarded.delete(number)
     })
   }
