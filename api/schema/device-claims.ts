@@ -11,6 +11,9 @@ export const extendedClaimAnnotation = 'resource.kubernetes.io/extended-resource
 /** Before the name of any DeviceClass, it makes an extended resource. */
 export const classResourcePrefix = 'deviceclass.resource.kubernetes.io/'
 
+export const isExtendedClaim = ({ metadata }: ResourceClaim): boolean =>
+  metadata?.annotations?.[extendedClaimAnnotation] === 'true'
+
 /** Undefined: still to be made of its template. Null: none is needed. */
 export function deviceClaimName({ status }: Pod, entry: PodResourceClaim): string | null | undefined {
   if (entry.resourceClaimName) return entry.resourceClaimName

@@ -21,7 +21,7 @@ export const built = {
 
 export const isBuilt = () => Object.values(built).every((path) => existsSync(path))
 
-const go = (...args: string[]) =>
+export const go = (...args: string[]) =>
   output(['go', '-C', source, ...args], { env: { CGO_ENABLED: '0' }, timeoutMs: buildMs })
 
 /** Makes what is missing. Needs root, Go and debootstrap, and says so. */

@@ -1,6 +1,8 @@
 import { forbidden } from '../../object/status.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
-import type { ResourceQuota } from '../../schema/generated/types/core-v1.ts'
+import { deviceclasses, pods } from '../../schema/generated/resources.ts'
+import type { Pod, ResourceQuota } from '../../schema/generated/types/core-v1.ts'
+import type { DeviceClass } from '../../schema/generated/types/resource-v1.ts'
 import { type Amounts, addTo, amountsOf, growth, textsOf } from '../../schema/quota/amounts.ts'
 import type { Measure } from '../../schema/quota/measure.ts'
 import { isCountedBy } from '../../schema/quota/measures.ts'
@@ -36,8 +38,12 @@ export function chargedQuotas(request: AdmissionRequest, measure: Measure, quota
   }
   const limited = limitedResources.in(view)
   if (known.length === 0 && limited.length === 0) return charged
-  const usage = measure.usageOf(object!, view.nowMs)
-  const more = current ? growth(usage, measure.usageOf(current, view.nowMs)) : usage
+  const around = {
+    deviceClass: (one: string) => view.get(deviceclasses, '', one)?.object as DeviceClass | undefined,
+    pod: (namespace: string, one: string) => view.get(pods, namespace, one)?.object as Pod | undefined,
+  }
+  const usage = measure.usageOf(object!, view.nowMs, around)
+  const more = current ? growth(usage, measure.usageOf(current, view.nowMs, around)) : usage
   const lacking = uncovered(limited, definition, { measure, object: object!, more }, quotas, covered)
   if (lacking) throw refuse(lacking)
   for (const quota of known) {

@@ -1,5 +1,6 @@
 import type { ApiObject } from '../../object/object.ts'
-import type { ScopedResourceSelectorRequirement } from '../generated/types/core-v1.ts'
+import type { Pod, ScopedResourceSelectorRequirement } from '../generated/types/core-v1.ts'
+import type { DeviceClass } from '../generated/types/resource-v1.ts'
 import type { Amounts } from './amounts.ts'
 
 /** What a request does to an object. */
@@ -10,11 +11,18 @@ export interface Write {
   current: ApiObject | undefined
 }
 
+export interface Surroundings {
+  deviceClass(name: string): DeviceClass | undefined
+  pod(namespace: string, name: string): Pod | undefined
+}
+
 /** How objects of one kind count towards the limits of a quota. Source: k8s.io/apiserver/pkg/quota/v1, Evaluator. */
 export interface Measure {
   /** Whether they count towards a limit of this name. */
   tracks(limit: string): boolean
-  usageOf(object: ApiObject, nowMs: number): Amounts
+  usageOf(object: ApiObject, nowMs: number, around?: Surroundings): Amounts
+  /** What an object uses depends on others. */
+  looksAround?: boolean
   /** Whether a write may change what the object uses; others are let through unseen. */
   concerns(write: Write): boolean
   /** Whether an object uses something else than before though no write was charged: it ended, for one. */

@@ -3,6 +3,7 @@ import type { PersistentVolumeClaim, Service } from '../generated/types/core-v1.
 import type { ResourceClaim } from '../generated/types/resource-v1.ts'
 import { parseQuantity, type Quantity } from '../quantity.ts'
 import { type Amounts, addTo, count, raiseTo, type Sum } from './amounts.ts'
+import { classResourceUsage } from './class-resources.ts'
 import { type Measure, selects } from './measure.ts'
 
 const isWrittenItself: Measure['concerns'] = ({ subresource }) => subresource === ''
@@ -84,17 +85,24 @@ const mostDevices = 32
 
 /** Source: k8s.io/kubernetes/pkg/quota/v1/evaluator/core/resource_claims.go. */
 export const deviceClaimMeasure: Measure = {
-  tracks: (limit) => limit === 'count/resourceclaims.resource.k8s.io' || limit.endsWith(devices),
+  tracks: (limit) =>
+    limit === 'count/resourceclaims.resource.k8s.io' ||
+    limit.endsWith(devices) ||
+    (limit.startsWith('requests.') && limit.includes('/')),
+  looksAround: true,
   concerns: isWrittenItself,
-  usageOf(object) {
-    const { spec } = object as unknown as ResourceClaim
+  usageOf(object, _, around) {
+    const claim = object as unknown as ResourceClaim
+    const byClass: Sum = new Map()
     const usage: Sum = new Map([['count/resourceclaims.resource.k8s.io', count(1)]])
-    for (const { exactly, firstAvailable = [] } of spec.devices?.requests ?? []) {
+    for (const { exactly, firstAvailable = [] } of claim.spec.devices?.requests ?? []) {
       // Of alternatives the most that may be taken of each class.
       const most: Sum = new Map()
       for (const one of exactly ? [exactly] : firstAvailable) raiseTo(most, devicesOf(one))
-      addTo(usage, most)
+      addTo(byClass, most)
     }
+    for (const [name, amount] of byClass) usage.set(name + devices, amount)
+    if (around) addTo(usage, classResourceUsage(claim, byClass, around))
     return usage
   },
 }
@@ -102,5 +110,5 @@ export const deviceClaimMeasure: Measure = {
 function devicesOf(request: { deviceClassName: string; allocationMode?: string; count?: number }): Amounts {
   const { deviceClassName, allocationMode, count: wanted = 0 } = request
   const amount = allocationMode === 'All' ? mostDevices : allocationMode === 'ExactCount' ? wanted : 0
-  return new Map([[deviceClassName + devices, count(amount)]])
+  return new Map([[deviceClassName, count(amount)]])
 }

@@ -2,7 +2,12 @@ import type { ObjectKey, WorkQueue } from '../../../../api/client/informer.ts'
 import { createWorkQueue } from '../../../../api/client/work-queue.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
 import type { ApiObject, KubernetesObject } from '../../../../api/object/object.ts'
-import { customresourcedefinitions, resourcequotas } from '../../../../api/schema/generated/resources.ts'
+import {
+  customresourcedefinitions,
+  deviceclasses,
+  pods,
+  resourcequotas,
+} from '../../../../api/schema/generated/resources.ts'
 import type { ResourceQuota } from '../../../../api/schema/generated/types/core-v1.ts'
 import { type Amounts, addTo, amountsOf, count, type Sum, textsOf } from '../../../../api/schema/quota/amounts.ts'
 import type { Measure } from '../../../../api/schema/quota/measure.ts'
@@ -139,6 +144,13 @@ export class QuotaUsage implements Loop {
   }
 
   #usageOf(measure: Measure, object: ApiObject, nowMs: number): Amounts {
+    if (measure.looksAround) {
+      const { informers } = this.#context
+      return measure.usageOf(object, nowMs, {
+        deviceClass: (name) => informers.of(deviceclasses).get(name),
+        pod: (namespace, name) => informers.of(pods).get(`${namespace}/${name}`),
+      })
+    }
     // That of what is being deleted depends on the time.
     if (object.metadata.deletionTimestamp !== undefined) return measure.usageOf(object, nowMs)
     let usage = this.#usages.get(object)

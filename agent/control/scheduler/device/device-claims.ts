@@ -1,6 +1,6 @@
 import type { Informer } from '../../../../api/client/informer.ts'
 import { timestamp } from '../../../../api/object/time.ts'
-import { extendedClaimAnnotation } from '../../../../api/schema/device-claims.ts'
+import { isExtendedClaim } from '../../../../api/schema/device-claims.ts'
 import { deviceclasses, resourceclaims, resourceslices } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { DeviceClass, ResourceClaim, ResourceSlice } from '../../../../api/schema/generated/types/resource-v1.ts'
@@ -137,7 +137,6 @@ export class DeviceClaims {
 
   /** Claims for extended resources, of an attempt that did not come to its end. */
   #leftOf(pod: Pod): ResourceClaim[] {
-    const isExtended = ({ metadata }: ResourceClaim) => metadata?.annotations?.[extendedClaimAnnotation] === 'true'
-    return this.#claims.list(namespaceOf(pod)).filter((claim) => isExtended(claim) && isControlledBy(claim, pod))
+    return this.#claims.list(namespaceOf(pod)).filter((claim) => isExtendedClaim(claim) && isControlledBy(claim, pod))
   }
 }

@@ -1,4 +1,4 @@
-import { deviceClaimName, isReservedFor } from '../../../../api/schema/device-claims.ts'
+import { deviceClaimName, isExtendedClaim, isReservedFor } from '../../../../api/schema/device-claims.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ResourceClaim } from '../../../../api/schema/generated/types/resource-v1.ts'
 import { isControlledBy, isDeleting, keyFor, keyOf, nameOf, namespaceOf } from '../../object/meta.ts'
@@ -58,6 +58,8 @@ export class PodNeeds {
       const claim = state.claim(key)
       if (!claim) return `could not find ResourceClaim "${key}"`
       if (isDeleting(claim)) return `resourceclaim "${nameOf(claim)}" is being deleted`
+      // Quotas take it for paid by its owner.
+      if (isExtendedClaim(claim)) return `ResourceClaim ${key} stands for the extended resources of a pod`
       if (entry.resourceClaimTemplateName && !isControlledBy(claim, pod)) {
         return `ResourceClaim ${key} was not created for pod ${keyOf(pod)} (pod is not owner)`
       }

@@ -1,0 +1,33 @@
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { writeImageArchive } from '../fixtures/images/archive.ts'
+import { TestRegistry } from '../fixtures/registry/registry.ts'
+import { built, go } from './programs.ts'
+
+const repository = 'e2e-test-images/sample-device-plugin'
+
+/** Adds Kubernetes' sample of a device plugin to the images of its tests, once they are built. */
+export async function addDevicePluginImage(): Promise<void> {
+  if (existsSync(join(built.images, 'docker/registry/v2/repositories', repository, '_manifests'))) return
+  const scratch = mkdtempSync(join(tmpdir(), 'skein-device-plugin-'))
+  const [root, archive] = [join(scratch, 'root'), join(scratch, 'image.tar')]
+  const registry = await TestRegistry.start(5095, { storage: built.images })
+  try {
+    mkdirSync(join(root, 'tmp'), { recursive: true })
+    await go(
+      'build',
+      '-ldflags',
+      '-s -w',
+      '-o',
+      join(root, 'plugin'),
+      'k8s.io/kubernetes/test/images/sample-device-plugin',
+    )
+    const image = { name: `registry.k8s.io/${repository}:1.7`, layers: [root], config: { Entrypoint: ['/plugin'] } }
+    writeImageArchive(archive, image, join(scratch, 'layout'))
+    await registry.push(archive)
+  } finally {
+    await registry.remove()
+    rmSync(scratch, { recursive: true, force: true })
+  }
+}
