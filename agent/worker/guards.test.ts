@@ -3,6 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'n
 import { join } from 'node:path'
 import { persistentvolumeclaims, persistentvolumes, pods } from '../../api/schema/generated/resources.ts'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
+import { writeImageArchive } from '../../test/fixtures/images/archive.ts'
 import { until, untilEqual } from '../../test/lab/until.ts'
 import { seccompDirectory } from './pod/seccomp.ts'
 import { testOnNode } from './test/namespace.ts'
@@ -181,6 +182,35 @@ testOnNode('what a worker refuses, and what it takes along', import.meta.path, {
       containers: [shell('id -u; id -g')],
     })
     expect(await node.logs(pod, 'main')).toBe('0\n3000\n')
+  })
+
+  test.each([
+    ['Merge', [0, 7, 50]],
+    ['Strict', [0, 7]],
+  ])('groups that an image gives its user, by the policy %s: %j', async (supplementalGroupsPolicy, groups) => {
+    const name = supplementalGroupsPolicy.toLowerCase()
+    const [image, folder] = [`skein.local/${name}:1`, join(node.directory, name)]
+    const plain = await node.ended(`${name}-image`, {
+      volumes: [{ name: 'root', hostPath: { path: join(folder, 'root'), type: 'DirectoryOrCreate' } }],
+      containers: [
+        shell('cp -a /bin /etc /new; echo staff:x:50:root >>/new/etc/group', {
+          volumeMounts: [{ name: 'root', mountPath: '/new' }],
+        }),
+      ],
+    })
+    expect(plain.status!.phase).toBe('Succeeded')
+    writeImageArchive(
+      join(folder, 'tar'),
+      { name: image, layers: [join(folder, 'root')], config: { Env: ['PATH=/bin'] } },
+      join(folder, 'layout'),
+    )
+    await node.worker.importImages(join(folder, 'tar'))
+    const pod = await node.ended(name, {
+      securityContext: { supplementalGroups: [7], supplementalGroupsPolicy },
+      containers: [shell('id -G', { image })],
+    })
+    expect((await node.logs(pod, 'main')).trim()).toBe(groups.join(' '))
+    expect(statusOf(pod)!.user!.linux!.supplementalGroups!.toSorted((a, b) => a - b)).toEqual(groups)
   })
 
   test('a pod whose memory is bounded as a whole gets no more', async () => {

@@ -183,7 +183,9 @@ export class NodeDevices {
     if (!this.#holdings.all.has(uid)) return undefined
     const counted = this.#holdings.ofContainer(uid, container.name).map(({ resource, ids }) => {
       const units = this.supplyOf(resource)?.units
-      const healthOf = (id: string) => (units?.find((unit) => unit.id === id)?.isHealthy ? 'Healthy' : 'Unhealthy')
+      // Its plugin has not spoken since the agent started.
+      const otherwise = units?.length === 0 && !isOfServer(resource) ? 'Unknown' : 'Unhealthy'
+      const healthOf = (id: string) => (units?.find((unit) => unit.id === id)?.isHealthy ? 'Healthy' : otherwise)
       return { name: resource, resources: units ? ids.map((id) => ({ resourceID: id, health: healthOf(id) })) : [] }
     })
     const claimed = claimsOfContainer(pod, container, this.#holdings).map(({ title = '', devices }) => {

@@ -29,7 +29,7 @@ export async function endPods(
     for (const endMs = clock.monotonicMs() + ms; !isDone() && clock.monotonicMs() < endMs; ) await sleep(checkMs)
   }
   for (const areCritical of [false, true]) {
-    const group = actors.filter(({ pod }) => isCritical(pod) === areCritical)
+    const group = actors.filter(({ pod, claim }) => claim && isCritical(pod) === areCritical)
     const ms = areCritical ? criticalMs : totalMs - criticalMs
     for (const actor of group) {
       const ownMs = (actor.pod.spec!.terminationGracePeriodSeconds ?? 30) * 1000

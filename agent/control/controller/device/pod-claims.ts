@@ -77,6 +77,8 @@ export function podDeviceClaimsController({ informers }: ControlContext): Contro
           'FailedResourceClaimCreation',
           `PodResourceClaim ${entry.name}: ${messageOf(error)}`,
         )
+        // A template that comes wakes its pods.
+        if (!templates.get(keyFor(namespaceOf(pod), entry.resourceClaimTemplateName!))) return
         throw error
       }
     }
