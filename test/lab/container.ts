@@ -91,6 +91,22 @@ export class Container {
     for (const part of ['root', 'changes', 'work', 'data/images']) await mkdir(join(folder, part), { recursive: true })
     for (const image of images) await output(['cp', '--reflink=auto', image, join(this.dataDirectory, 'images')])
     await output(['chmod', '-R', 'go-rwx', this.dataDirectory])
+    await this.#boot()
+  }
+
+  /** Of its first process, as this machine counts. */
+  get pid(): number {
+    return this.#pid
+  }
+
+  /** As after a power cut: its files stay; processes, mounts and network are new. No unit starts by itself. */
+  async reboot(): Promise<void> {
+    await this.#halt()
+    await this.#boot()
+  }
+
+  async #boot(): Promise<void> {
+    const folder = this.#folder
     for (const path of this.#cgroups()) makeCgroup(path)
     const enter = this.#cgroups().map((path) => `echo $$ > ${path}/cgroup.procs`)
     const namespaces = ['--mount', '--pid', '--fork', '--kill-child', '--uts', '--ipc', '--net', '--cgroup']
@@ -128,11 +144,16 @@ export class Container {
 
   /** Ends all that runs there, and removes its files. */
   async remove(): Promise<void> {
+    await this.#halt()
+    await rm(this.#folder, { recursive: true, force: true })
+  }
+
+  async #halt(): Promise<void> {
     // The first process of its namespace: the others end with it. One that is not known yet ends with the outer one.
     if (this.#outer?.exitCode === null) process.kill(this.#pid || this.#outer.pid, 'SIGKILL')
     await this.#outer?.exited
     for (const path of this.#cgroups()) removeCgroups(path)
-    await rm(this.#folder, { recursive: true, force: true })
+    this.#pid = 0
   }
 }
 
