@@ -14,6 +14,7 @@ export function statusText(status: NodeStatus): string {
   if (status.history !== undefined) rows.push(['history', 'kept', historyText(status.history)])
   if (upkeep !== undefined) rows.push(['upkeep', upkeep.freeBytes > 0 ? 'ok' : 'full', upkeepText(upkeep)])
   if (status.snapshots !== undefined) rows.push(['snapshots', ...statusRow(status.snapshots)])
+  if (status.apiAddresses !== undefined) rows.push(['api address', 'shared', status.apiAddresses.join(', ')])
   for (const link of links) rows.push([`link ${link.node}`, link.state, linkText(link)])
   for (const pull of pulls) rows.push([`image ${pull.image}`, 'pulling', pullText(pull)])
   const widths = [0, 1].map((column) => Math.max(...rows.map((row) => row[column]!.length)))

@@ -1,4 +1,4 @@
-import { type Address, contains, parseAddress, parseCidr } from './address.ts'
+import { type Address, contains, parseCidr } from './address.ts'
 
 /** RFC 1918, RFC 6598 (carriers and overlays), link-local, loopback; and the same of IPv6. */
 const privateNetworks = [
@@ -13,15 +13,3 @@ const notForHosts = ['0.0.0.0/8', '127.0.0.0/8', '224.0.0.0/3', '::/8', 'fe80::/
 
 /** Whether a host can be given the address for others to reach it there. */
 export const isForHosts = (address: Address): boolean => !notForHosts.some((network) => contains(network, address))
-
-/** Tells whether a client, as its socket names it, is of one of these networks. Without any: everybody is. */
-export function sourceTest(networks: readonly string[] = []): (client: string | undefined) => boolean {
-  const ranges = networks
-    .map((text) => text.trim())
-    .filter(Boolean)
-    .map(parseCidr)
-  return (client = '') => {
-    const address = parseAddress(client)
-    return ranges.length === 0 || (address !== undefined && ranges.some((range) => contains(range, address)))
-  }
-}

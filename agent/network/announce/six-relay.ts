@@ -1,7 +1,7 @@
 /** Pods have IPv4 alone, and the kernel translates nothing between the families: what comes to an IPv6 address is passed on here. */
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
-import { sourceTest } from '../address/private.ts'
+import { sourceTest } from '../services/source-ranges.ts'
 import { socketSettings, splice } from '../splice.ts'
 
 export interface SixRelay {

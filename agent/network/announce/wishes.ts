@@ -3,6 +3,7 @@ import { parseAddress } from '../address/address.ts'
 import { proxyStateOf } from '../ingress/node-state.ts'
 import { type NetworkAccess, readyNodes } from '../network-access.ts'
 import { isServedByNodes } from '../services/service-frontends.ts'
+import { sourceRangesOf } from '../services/source-ranges.ts'
 import type { ApiAddress } from './api-address.ts'
 import type { PlacedWish } from './devices.ts'
 import type { Plan } from './plan.ts'
@@ -36,7 +37,8 @@ export function servedOfPlan(
 }
 
 function relaysOf(address: string, service: Service | undefined): SixRelay[] {
-  const { ports = [], clusterIP: host, loadBalancerSourceRanges: allowedFrom } = service?.spec ?? {}
+  const { ports = [], clusterIP: host } = service?.spec ?? {}
+  const allowedFrom = service && sourceRangesOf(service)
   return ports.flatMap(({ protocol, port }): SixRelay[] => {
     if (protocol === 'SCTP' || !host) return []
     return [{ address, protocol: protocol === 'UDP' ? 'udp' : 'tcp', port, to: { host, port }, allowedFrom }]

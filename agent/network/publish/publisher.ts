@@ -15,6 +15,7 @@ import type { NetworkAccess } from '../network-access.ts'
 import { OrderedThread } from '../ordered-thread.ts'
 import type { Frontend } from '../services/frontend.ts'
 import { chooseEndpoints } from '../services/service-frontends.ts'
+import { sourceRangesOf } from '../services/source-ranges.ts'
 import { type Allowance, isPort, namePorts, type Route } from './allowance.ts'
 import { entranceAnnotation, nodesAnnotation, reachedPrefix, statusAnnotation } from './annotations.ts'
 import type { LinesOrder, LinesReport } from './lines.worker.ts'
@@ -134,7 +135,7 @@ export class Publisher {
 
   #targetsOf({ kind, object, routes }: Publication): [Route, Target][] {
     const { access, nodeName } = this.#options
-    const allowedFrom = kind === 'Service' ? object.spec?.loadBalancerSourceRanges : undefined
+    const allowedFrom = kind === 'Service' ? sourceRangesOf(object) : undefined
     return routes.map(({ route, to }) => {
       const { local = [], cluster = [] } = to
         ? chooseEndpoints(access.slices(keyOf(object)), to, { family: 'IPv4', nodeName })

@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net'
 import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
 import type { Duplex } from 'streamx'
-import { sourceTest } from '../address/private.ts'
+import { sourceTest } from '../services/source-ranges.ts'
 import { socketSettings, splice } from '../splice.ts'
 import type { Route } from './allowance.ts'
 import { type Answer, Line, type Offer, type Visit } from './line.ts'

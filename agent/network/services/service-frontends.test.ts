@@ -208,3 +208,28 @@ describe('hostPorts', () => {
     ['without an address', pod({}, {})],
   ])('a pod %s has none', (_, one) => expect(hostPortFrontends(one, facts)).toEqual([]))
 })
+
+describe('at an address of a pool', () => {
+  const condition = { type: 'skein.local/Addressed', status: 'True', reason: '', message: '', lastTransitionTime: '' }
+  const status = { loadBalancer: { ingress: [{ ip: '192.168.1.240' }] }, conditions: [condition] }
+  const spec = { type: 'LoadBalancer', clusterIP: '10.43.0.7', ports: [{ name: 'http', port: 80 }] }
+  const reached = (service: Service, endpoints = [here, there]) =>
+    addresses(
+      serviceFrontends({ spec, status, ...service }, [sliceOf(endpoints)], {
+        ...facts,
+        silentNodes: new Set(['two']),
+      }).at(-1)!.endpoints,
+    )
+
+  test('pods of a silent node are passed over, unless they are the last or have clients of their own', () => {
+    expect(reached({})).toEqual(here.addresses)
+    expect(reached({}, [there])).toEqual(there.addresses)
+    expect(reached({ spec: { ...spec, sessionAffinity: 'ClientIP' } })).toHaveLength(2)
+  })
+
+  test("services of kube-system alone may lead to the node's own ports", () => {
+    const labels = { 'skein.local/served-by-nodes': 'true' }
+    expect(reached({ metadata: { namespace: 'kube-system', labels } }, [])).toEqual(['10.44.0.1'])
+    expect(reached({ metadata: { namespace: 'shop', labels } }, [])).toEqual([])
+  })
+})

@@ -3,6 +3,7 @@ import type { EndpointSlice, Endpoint as SliceEndpoint } from '../../../api/sche
 import { addressOf, contains, familyOf, formatCidr, parseAddress, parseCidr } from '../address/address.ts'
 import { isAddressed } from '../announce/plan.ts'
 import type { Endpoint, Frontend, NodeFacts, Protocol } from './frontend.ts'
+import { sourceRangesOf } from './source-ranges.ts'
 
 const protocols: Record<string, Protocol> = { TCP: 'tcp', UDP: 'udp', SCTP: 'sctp' }
 /** What `sessionAffinityConfig.clientIP.timeoutSeconds` is when absent. */
@@ -119,8 +120,8 @@ function balancedAddresses({ spec, status }: Service, facts: NodeFacts): string[
  * Whom `loadBalancerSourceRanges` lets ask at those addresses; undefined: everybody. What a node sends to an address that
  * is its own comes from that address.
  */
-function allowedSources({ spec }: Service, balanced: string[], facts: NodeFacts): string[] | undefined {
-  const given = (spec?.loadBalancerSourceRanges ?? []).map((range) => range.trim()).filter(Boolean)
+function allowedSources(service: Service, balanced: string[], facts: NodeFacts): string[] | undefined {
+  const given = sourceRangesOf(service)
   if (given.length === 0) return undefined
   const ranges = given.map(parseCidr).filter(({ address }) => familyOf(address) === facts.family)
   const isNodeAllowed =
