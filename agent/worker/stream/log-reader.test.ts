@@ -72,6 +72,17 @@ test('rotated files are read too: all of them, a tail, since a time, and in the 
   expect(await read({ follow: true, isRunning: async () => false })).toBe('a\nb\nc\nd\ne\n')
 })
 
+test('a tail does not grow by what is written while it is read', async () => {
+  writeFileSync(file, line(1, 'early').repeat(10_000))
+  let text = ''
+  const reading = { file, follow: false, timestamps: false, tailLines: 9000, isRunning: async () => true }
+  for await (const chunk of readLog(reading)) {
+    if (text === '') appendFileSync(file, line(2, 'late'))
+    text += Buffer.from(chunk)
+  }
+  expect(text.length).toBe('early\n'.length * 9000)
+})
+
 test('follows over rotation, and ends after the container', async () => {
   writeFileSync(file, line(1, 'one'))
   let running = true

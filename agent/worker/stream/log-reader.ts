@@ -64,14 +64,18 @@ async function* readBatches(reading: LogReading, cancelled: AbortSignal): AsyncG
   // Seen to be rotated at the last read: what the runtime wrote while it changed files is still to be read.
   let isRotated = false
   try {
-    const start = await startOf(files, reading.tailLines)
+    const sizes = await Promise.all(files.map(async (file) => (await file.stat()).size))
+    const start = await startOf(files, sizes, reading.tailLines)
+    // What is written from now on is for those who follow: a tail would get longer by it.
+    const lastBytes = reading.follow ? Number.POSITIVE_INFINITY : sizes.at(-1)!
     let { position } = start
     for (const skipped of files.splice(0, start.index)) await skipped.close()
     handle = files.shift()!
     let rest: Buffer = Buffer.alloc(0)
     while (!cancelled.aborted) {
       const running = !reading.follow || (await reading.isRunning())
-      const { buffer, bytesRead } = await handle.read(Buffer.alloc(chunkBytes), 0, chunkBytes, position)
+      const length = files.length > 0 ? chunkBytes : Math.min(chunkBytes, lastBytes - position)
+      const { buffer, bytesRead } = await handle.read(Buffer.alloc(chunkBytes), 0, length, position)
       if (bytesRead > 0) {
         position += bytesRead
         const bytes =
@@ -146,12 +150,12 @@ async function openNext(handle: FileHandle, file: string): Promise<FileHandle> {
 }
 
 /** In which of the files, and where in it, the last `lines` lines begin. */
-async function startOf(files: readonly FileHandle[], lines: number | undefined) {
+async function startOf(files: readonly FileHandle[], sizes: readonly number[], lines: number | undefined) {
   if (lines === undefined) return { index: 0, position: 0 }
   const block = Buffer.alloc(chunkBytes)
   let found = 0
   for (const [index, handle] of [...files.entries()].reverse()) {
-    const { size } = await handle.stat()
+    const size = sizes[index]!
     if (found === lines) return { index, position: size }
     for (let end = size; end > 0; end -= chunkBytes) {
       const from = Math.max(0, end - chunkBytes)
