@@ -88,6 +88,14 @@ test(
     const flags = [
       ...['-test.v', '-test.timeout=2h', '-test.parallel=8', '--gateway-class=skein', '--cleanup-base-resources=false'],
       ...['--conformance-profiles=GATEWAY-HTTP,GATEWAY-GRPC,GATEWAY-TLS', `--report-output=${results}/report.yaml`],
+      // A report is not written without them.
+      ...[
+        '--organization=skein',
+        '--project=skein',
+        '--url=https://skein.invalid',
+        '--version=source',
+        '--contact=nobody',
+      ],
       ...(one ? [`--run-test=${one}`] : []),
     ]
     const log = Bun.file(join(results, 'log'))

@@ -10,7 +10,9 @@ export const fieldManager = 'skein-proxy'
 /** Whether the addresses in its status are those that we wrote. */
 export const hasOurStatus = ({ metadata, status }: Ingress): boolean =>
   (status?.loadBalancer?.ingress?.length ?? 0) > 0 &&
-  (metadata?.managedFields ?? []).some(({ manager }) => manager === fieldManager)
+  (metadata?.managedFields ?? []).some(
+    ({ manager, fieldsV1 }) => manager === fieldManager && JSON.stringify(fieldsV1 ?? {}).includes('"f:ingress"'),
+  )
 
 /**
  * One without a class is of the default class. Where there is none, it stays with whoever serves it, and a new one is ours

@@ -1,8 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { readdirSync } from 'node:fs'
 import { connect } from 'node:net'
+import { connect as connectTls } from 'node:tls'
 import { configmaps, ingressclasses, ingresses, nodes } from '../../../api/schema/generated/resources.ts'
 import { until, untilEqual } from '../../../test/lab/until.ts'
+import { hasOurStatus } from './classes.ts'
 import { entrySocket, programDirectory, proxyDirectory } from './haproxy/places.ts'
 import { endProxy } from './haproxy/processes.ts'
 import { ingressOf, nodeAddress, otherAddress, ProxyLab } from './test/proxy-lab.ts'
@@ -16,6 +18,17 @@ afterAll(() => lab.close())
 
 const own = () => lab.client.resource(ingresses, 'default')
 const addressesOf = async (name: string) => (await own().get(name)).status?.loadBalancer?.ingress
+
+/** Asks for a host on a connection of 192.0.2.7 that was let through for first.test. */
+async function published(host: string, port = 80): Promise<string> {
+  const plain = connect(entrySocket(lab.options.directory.run, port))
+  const header = Buffer.from('0d0a0d0a000d0a515549540a21110019c0000207000000000400005002000a', 'hex')
+  await new Promise((resolve) => plain.write(Buffer.concat([header, Buffer.from('first.test')]), resolve))
+  const socket =
+    port === 80 ? plain : connectTls({ socket: plain, servername: 'first.test', rejectUnauthorized: false })
+  socket.write(`GET / HTTP/1.0\r\nhost: ${host}\r\n\r\n`)
+  return (await socket.toArray()).join('')
+}
 
 test("nothing runs for another controller's Ingress; the first of ours opens the ports, and the pod sees the client", async () => {
   await own().create(ingressOf('foreign', { className: 'nginx' }))
@@ -104,13 +117,6 @@ test("ACME's tokens are answered before redirects; a published connection is for
     'abc.def',
   )
   expect(await lab.who('http://first.test/.well-known/acme-challenge/other')).toBe('one')
-  const published = async (host: string) => {
-    const socket = connect(entrySocket(lab.options.directory.run, 80))
-    // PROXY, version 2: from 192.0.2.7, with the authority first.test.
-    const header = Buffer.from('0d0a0d0a000d0a515549540a21110019c0000207000000000400005002000a', 'hex')
-    socket.write(Buffer.concat([header, Buffer.from(`first.testGET / HTTP/1.0\r\nhost: ${host}\r\n\r\n`)]))
-    return (await socket.toArray()).join('')
-  }
   expect(await published('first.test')).toContain('"x-real-ip":"192.0.2.7"')
   expect(await published('secure.test')).toContain(' 421 ')
 })
@@ -190,6 +196,53 @@ test('annotations: rewrites, redirects, timeouts, addresses; what does nothing i
   expect(await Promise.all(urls.map((url) => lab.who(`http://${url}`)))).toEqual([504, 'one', 403, 308])
 })
 
+test('no value of an annotation or path keeps other routes from being served', async () => {
+  const keys = [
+    ...['rewrite-target', 'app-root', 'upstream-vhost', 'x-forwarded-prefix', 'permanent-redirect', 'proxy-body-size'],
+    ...[
+      'proxy-read-timeout',
+      'proxy-connect-timeout',
+      'session-cookie-name',
+      'session-cookie-path',
+      'session-cookie-max-age',
+    ],
+    ...['cors-allow-origin', 'cors-allow-methods', 'cors-allow-headers', 'cors-expose-headers', 'cors-max-age'],
+  ]
+  const values = [
+    '',
+    '0',
+    'if',
+    '9'.repeat(400),
+    '*'.repeat(4096),
+    '*'.repeat(253),
+    '/'.repeat(1024),
+    'a\nb',
+    '/\\ "\'#%[$9ä',
+    '$request_uri',
+  ]
+  // HAProxy quotes a pattern that it refuses: this one reads like a complaint about each of its first lines.
+  const quoting = `/( cannot bind ${Array.from({ length: 60 }, (_, line) => `haproxy.cfg:${line}`).join(' ')}`
+  const odd = values.map((value, index) =>
+    lab.ingress(`odd${index}`, {
+      paths: ['/(.*)', `/x${value}`, quoting].map((path) => [path, 'ImplementationSpecific', 'one']),
+      annotations: {
+        affinity: 'cookie',
+        'enable-cors': 'true',
+        ...Object.fromEntries(keys.map((key) => [key, value])),
+      },
+    }),
+  )
+  const huge = lab.ingress('huge', {
+    paths: Array.from({ length: 200 }, (_, index) => [`/${index}`, 'Prefix', 'one']),
+    annotations: { 'denylist-source-range': Array(1000).fill('192.0.2.1').join() },
+  })
+  await Promise.all([...odd, huge])
+  expect(await lab.told('huge', 'UnsupportedValue')).toContain('too large')
+  expect(lab.watch.proxy!.remarks).toEqual([])
+  expect(await lab.who('http://first.test/')).toBe('one')
+  for (const index of values.keys()) await own().delete(`odd${index}`)
+})
+
 test('a body that is announced as larger than its limit is refused', async () => {
   await lab.ingress('small', { annotations: { 'proxy-body-size': '100K' } })
   expect((await lab.ask('http://small.test/', '-d', 'x'.repeat(102_400))).bodyBytes).toBe(102_400)
@@ -264,6 +317,8 @@ test('TLS is passed through beside hosts whose TLS ends here, and spoken to a po
   ])
   expect(await lab.who('https://through.test/', ...lab.trusting('through.test'))).toBe('tls')
   expect(await lab.who('http://again.test/')).toBe('tls')
+  expect(await published('first.test', 443)).toContain('"x-real-ip":"192.0.2.7"')
+  expect(await published('secure.test', 443)).toContain(' 421 ')
   expect((await lab.ask('https://secure.test/', ...lab.trusting('secure.test'))).headers?.['x-real-ip']).toBe(
     otherAddress,
   )
@@ -299,6 +354,8 @@ test('a controller that is installed later gets what is its own; with the last I
     { type: 'merge' },
   )
   await untilEqual('its status is given up', () => addressesOf('first'), undefined)
+  const theirs = { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } }
+  expect(hasOurStatus(await own().updateStatus({ ...(await own().get('first')), status: theirs }))).toBe(false)
   await own().delete('clear')
   await lab.answers(0, 'http://clear.test/')
   await until(

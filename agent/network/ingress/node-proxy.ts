@@ -15,12 +15,12 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { NetworkAccess } from '../network-access.ts'
 import type { FollowedObjects } from './followed-objects.ts'
 import { backendtlspolicies, gatewayGroup, referencegrants, routeKinds } from './gateway/kinds.ts'
-import { configure, type Machine } from './haproxy/configuration.ts'
+import { type Configuration, configure, type Machine, withClosed, withEndpoints } from './haproxy/configuration.ts'
 import { Haproxy, NotLoaded } from './haproxy/haproxy.ts'
 import { servePasswords } from './haproxy/password-server.ts'
 import { passwordSocket, programDirectory, proxyDirectory } from './haproxy/places.ts'
 import { type ProxyState, runsProxy, stateAnnotation } from './node-state.ts'
-import { certificateIn } from './plan/certificates.ts'
+import { readCertificates } from './plan/certificates.ts'
 import { digestOf } from './plan/model.ts'
 import { challengesName, makePlan, type Plan } from './plan/plan.ts'
 import { claimedPorts, hasIpv6, isFree, ownPods } from './ports.ts'
@@ -63,6 +63,10 @@ export class NodeProxy {
   readonly #unloadable = new Set<string>()
   /** Ports of other programs, with how often each was found free since. */
   readonly #busy = new Map<number, number>()
+  /** Whose pods have changed: the most frequent change by far, and one that needs no new plan. */
+  readonly #movedServices = new Set<string>()
+  #needsPlan = true
+  #served: Configuration | undefined
   #machine: Machine | undefined
   #plan: Plan | undefined
   #used: Plan['used'] = new Set()
@@ -90,6 +94,7 @@ export class NodeProxy {
       ({ message }) => {
         if (this.#failure === undefined) log.error('routes cannot be put in force', { error: message })
         this.#failure = message
+        this.#needsPlan = true
         this.#telling.ask()
       },
     )
@@ -104,13 +109,15 @@ export class NodeProxy {
     objects.follow(ownPods, { fieldSelector: `spec.nodeName=${nodeName}` })
     objects.followCustom(...routeKinds, referencegrants, backendtlspolicies)
     options.network.followServices((key) => {
-      if (this.#used.has(`services ${key}`)) this.#rounds.ask()
+      if (!this.#used.has(`services ${key}`)) return
+      this.#movedServices.add(key)
+      this.#rounds.ask()
     })
     objects.changed = (ref, object, before) => {
-      if (changesPlan(this.#used, ref, object, before)) this.#rounds.ask()
+      if (changesPlan(this.#used, ref, object, before)) this.#replan()
       else if (ref === ingresses || ref.group === gatewayGroup) this.#reporter?.report(this.#plan)
     }
-    this.#rounds.ask()
+    this.#replan()
   }
 
   get reloads(): number {
@@ -118,10 +125,13 @@ export class NodeProxy {
   }
 
   get remarks(): string[] {
-    const taken = this.#state.taken.map(
-      ({ port, by }) => `routes are not served at port ${port} of this node: ${by} has it`,
-    )
-    return this.#failure ? [...taken, `routes cannot be put in force on this node: ${this.#failure}`] : taken
+    return [
+      ...this.#state.taken.map(({ port, by }) => `routes are not served at port ${port} of this node: ${by} has it`),
+      ...this.#unloadableOf(this.#served)
+        .slice(0, 3)
+        .map((name) => `the route ${name} answers 503: HAProxy refuses one of its annotations or filters`),
+      ...(this.#failure ? [`routes cannot be put in force on this node: ${this.#failure}`] : []),
+    ]
   }
 
   overview(): Overview[] {
@@ -145,10 +155,27 @@ export class NodeProxy {
     await this.#passwords?.stop()
   }
 
+  #replan(): void {
+    this.#needsPlan = true
+    this.#rounds.ask()
+  }
+
   async #round(): Promise<void> {
+    const moved = [...this.#movedServices].map((key) => this.#plan?.upstreamsNow(key))
+    this.#movedServices.clear()
+    if (this.#needsPlan || !moved.every((upstreams) => upstreams !== undefined)) return this.#planAndServe()
+    this.#served &&= withEndpoints(this.#served, moved.flat())
+    if (this.#served) await this.#haproxy.apply(this.#served)
+  }
+
+  async #planAndServe(): Promise<void> {
     await this.#objects.synced()
-    await this.#readCertificates()
-    while (!this.#rounds.isStopped) {
+    await readCertificates(this.#objects.list(secrets))
+    for (;;) {
+      // A definition may have come meanwhile, whose objects would seem to be gone.
+      await this.#objects.synced()
+      if (this.#rounds.isStopped) return
+      this.#needsPlan = false
       const plan = this.#makePlan()
       try {
         await this.#serve(plan)
@@ -162,17 +189,6 @@ export class NodeProxy {
       this.#failure = undefined
       this.#telling.ask()
       return
-    }
-  }
-
-  /** Ahead of the plan, which would hold the main loop for a second with a thousand new ones. */
-  async #readCertificates(): Promise<void> {
-    let sinceMs = performance.now()
-    for (const secret of this.#objects.list(secrets)) {
-      if (secret.data?.['tls.crt']) certificateIn(secret)
-      if (performance.now() - sinceMs < 5) continue
-      await new Promise(setImmediate)
-      sinceMs = performance.now()
     }
   }
 
@@ -208,6 +224,7 @@ export class NodeProxy {
     const holders = claimedPorts(this.#objects, nodeName)
     for (const port of this.#busy.keys()) if (!holders.has(port)) holders.set(port, 'another program')
     const ports = new Map(wanted.filter(([port]) => !holders.has(port)))
+    this.#served = undefined
     if (ports.size === 0) await this.#haproxy.close()
     else {
       this.#machine ??= await this.#describeMachine()
@@ -219,7 +236,9 @@ export class NodeProxy {
           () => this.#passwordFiles,
         )
       }
-      await this.#haproxy.apply(configure({ ...plan, ports }, this.#machine))
+      const configuration = configure({ ...plan, ports }, this.#machine)
+      this.#served = withClosed(configuration, this.#unloadableOf(configuration))
+      await this.#haproxy.apply(this.#served)
     }
     // As NodePorts and load balancers do, which are forwarded.
     this.#options.network.admit(
@@ -237,6 +256,10 @@ export class NodeProxy {
     }
   }
 
+  #unloadableOf(configuration: Configuration | undefined): string[] {
+    return [...this.#unloadable].filter((name) => configuration?.backends.has(name))
+  }
+
   async #describeMachine(): Promise<Machine> {
     const pem = await this.#options.makeStandIn()
     return {
@@ -252,13 +275,13 @@ export class NodeProxy {
       this.#busy.set(port, isFree(port) ? looks + 1 : 0)
       if (looks < freeLooks) continue
       this.#busy.delete(port)
-      this.#rounds.ask()
+      this.#replan()
     }
-    if (performance.now() - this.#plannedMs > replanMs) this.#rounds.ask()
+    if (performance.now() - this.#plannedMs > replanMs) this.#replan()
     if (!(await this.#haproxy.hasDied())) return
     this.#options.log.warn('the proxy has ended, and is started again')
     this.#state = { ...this.#state, ports: [] }
-    this.#rounds.ask()
+    this.#replan()
   }
 
   async #tell(): Promise<void> {

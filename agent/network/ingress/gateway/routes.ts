@@ -31,16 +31,24 @@ export function attachRoutes(
       const parent = group === gatewayGroup && kind === 'Gateway' && byKey.get(`${namespace}/${name}`)
       if (!parent) return []
       const refusal = attempt((): undefined => {
-        for (const { listener, hosts } of listenersFor(route, reference, parent, sources.objects)) {
+        const found = listenersFor(route, reference, parent, sources.objects)
+        rules.reserve(found.length, found.flatMap(({ hosts }) => hosts).length)
+        for (const { listener, hosts } of found) {
           listener.attached.set(route, { hosts, rules: rules.at(listener.spec) })
           if (parent.isShared) for (const host of hosts) owners.claim(host, route)
         }
       })
-      // Its references are judged even where no listener takes it.
-      if (refusal) attempt(() => rules.at({ protocol: 'HTTP', port: 80 }))
       return { reference, refusal }
     })
-    return parents.length === 0 ? [] : { route, parents, unresolved: rules.unresolved }
+    if (parents.length === 0) return []
+    // Its references are judged even where no listener takes it.
+    if (parents.every(({ refusal }) => refusal)) {
+      attempt(() => {
+        rules.reserve(1, 1)
+        rules.at({ protocol: 'HTTP', port: 80 })
+      })
+    }
+    return { route, parents, unresolved: rules.unresolved }
   })
 }
 

@@ -8,6 +8,7 @@ import {
   checkedPath,
   checkedRedirect,
   checkedText,
+  checkSize,
   quoted,
   Refusal,
 } from '../plan/checks.ts'
@@ -51,12 +52,27 @@ export class RouteRules {
   readonly #isGrpc: boolean
   /** gRPC's clients read 503 as UNAVAILABLE. */
   readonly #failure: number
+  #ways = 0
+  #settingsBytes = 0
 
   constructor(route: Route, sources: Sources) {
     this.#route = route
     this.#sources = sources
     this.#isGrpc = route.kind === 'GRPCRoute'
     this.#failure = this.#isGrpc ? 503 : 500
+  }
+
+  /** Before it is attached to further listeners, with so many hosts among them. */
+  reserve(listeners: number, hosts: number): void {
+    for (const { matches = [], filters = [], backendRefs = [] } of this.#route.spec.rules ?? []) {
+      const [times, backends] = [matches.length || 1, backendRefs.length || 1]
+      const [ofMatches, ofFilters, ofBackends] = [matches, filters, backendRefs].map(
+        (part) => JSON.stringify(part).length,
+      ) as [number, number, number]
+      this.#ways += hosts * times * backends
+      this.#settingsBytes += hosts * ofMatches + listeners * times * (backends * ofFilters + ofBackends)
+    }
+    checkSize(this.#ways, this.#settingsBytes)
   }
 
   at(entrance: Entrance): Rule[] {

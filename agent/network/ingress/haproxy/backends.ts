@@ -5,8 +5,9 @@ import { duration, type Lines, section } from './words.ts'
 export interface Backend {
   /** Its section, without servers. */
   text: string
-  /** What follows each server's name, by that name. They come and go without a reload. */
-  servers: Map<string, string>
+  upstream?: Upstream
+  /** What follows a server's address. */
+  options(endpoint: string): string
 }
 
 /** What the choice by weight counts in. */
@@ -87,10 +88,7 @@ export class Backends {
     )
     const label = upstream?.name.replace(/[^a-z0-9-]/g, '_') ?? 'answer'
     const name = `${label}_${digestOf(`${upstream?.protocol} ${lines.join('\n')}`)}`
-    if (!this.all.has(name)) {
-      const servers = new Map(upstream?.endpoints.map((endpoint) => [endpoint, endpoint + options(endpoint)]))
-      this.all.set(name, { text: section(`backend ${name}`, lines), servers })
-    }
+    this.all.set(name, { text: section(`backend ${name}`, lines), upstream, options })
     return name
   }
 }

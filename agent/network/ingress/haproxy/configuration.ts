@@ -1,5 +1,5 @@
 import { ingressPorts } from '../plan/ingresses.ts'
-import { type Certificate, digestOf } from '../plan/model.ts'
+import { type Certificate, digestOf, type Upstream } from '../plan/model.ts'
 import type { Plan } from '../plan/plan.ts'
 import actions from './actions.lua' with { type: 'text' }
 import { type Backend, Backends } from './backends.ts'
@@ -67,11 +67,30 @@ export function configure(
   return { head, backends: backends.all, files }
 }
 
+/** The same, but that backends which HAProxy would not load serve nobody: a gap in the checks costs one route, not all. */
+export function withClosed(configuration: Configuration, names: readonly string[]): Configuration {
+  const backends = new Map(configuration.backends)
+  for (const name of names) backends.set(name, { text: section(`backend ${name}`, []), options: () => '' })
+  return { ...configuration, backends }
+}
+
+/** The same, but for the endpoints of these upstreams. */
+export function withEndpoints(configuration: Configuration, changed: readonly Upstream[]): Configuration {
+  const byName = new Map(changed.map((upstream) => [upstream.name, upstream]))
+  const backends = new Map(configuration.backends)
+  for (const [name, backend] of backends) {
+    const upstream = backend.upstream && byName.get(backend.upstream.name)
+    if (upstream) backends.set(name, { ...backend, upstream })
+  }
+  return { ...configuration, backends }
+}
+
 export function configurationText({ head, backends }: Configuration): string {
   const parts = [head]
-  for (const { text, servers } of backends.values()) {
+  for (const { text, upstream, options } of backends.values()) {
     parts.push(text)
-    for (const [name, rest] of servers) parts.push(`  server ${name} ${rest}\n`)
+    for (const endpoint of upstream?.endpoints ?? [])
+      parts.push(`  server ${endpoint} ${endpoint}${options(endpoint)}\n`)
   }
   return parts.join('')
 }

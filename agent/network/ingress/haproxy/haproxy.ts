@@ -17,26 +17,25 @@ export interface HaproxyOptions {
 /** HAProxy would not start with a configuration; the one before goes on. */
 export class NotLoaded extends Error {
   /** Somebody else listens there. */
-  readonly ports: number[]
-  /** Digests of patterns and ids of certificates. */
-  readonly culprits: string[]
+  readonly ports: number[] = []
+  /** Digests of patterns, ids of certificates, names of backends. */
+  readonly culprits: string[] = []
 
   constructor(complaints: string, text: string) {
-    const alerts =
-      complaints
-        .split('\n')
-        .filter((line) => line.startsWith('[ALERT]'))
-        .join('\n') || complaints
-    super(`HAProxy does not start: ${alerts.split('\n')[0]!.slice(0, 400)}`)
-    const found = (pattern: RegExp) => [...alerts.matchAll(pattern)].map(([, part]) => part!)
+    const alerts = complaints.split('\n').filter((line) => line.startsWith('[ALERT]'))
+    super(`HAProxy does not start: ${(alerts[0] ?? complaints).slice(0, 400)}`)
     const lines = text.split('\n')
-    const blamed = found(/haproxy\.cfg:(\d+)/g).map((number) => lines[Number(number) - 1] ?? '')
-    this.ports = alerts.includes('cannot bind')
-      ? blamed.flatMap((line) => /^ {2}bind (?:0\.0\.0\.0|::):(\d+)/.exec(line)?.[1] ?? []).map(Number)
-      : []
-    const patterns = blamed.flatMap((line) => line.split(' # ')[1] ?? [])
-    // An alert about a pattern quotes it, and so says whatever its author likes.
-    this.culprits = patterns.length > 0 ? patterns : found(/\b([0-9a-f]{24})\.pem/g)
+    for (const alert of alerts) {
+      // The first place that it names: further on it may quote a pattern, and so say whatever its author likes.
+      const number = Number(/haproxy\.cfg:(\d+)/.exec(alert)?.[1])
+      const line = lines[number - 1] ?? ''
+      const title = lines.findLast((one, index) => index < number && !one.startsWith(' '))
+      const port = /^ {2}bind (?:0\.0\.0\.0|::):(\d+)/.exec(line)?.[1]
+      const culprit = line.startsWith('  bind ') ? /([0-9a-f]{24})\.pem/.exec(alert)?.[1] : line.split(' # ')[1]
+      if (culprit) this.culprits.push(culprit)
+      else if (title?.startsWith('backend ')) this.culprits.push(title.slice('backend '.length))
+      else if (port && alert.includes('cannot bind')) this.ports.push(Number(port))
+    }
   }
 }
 

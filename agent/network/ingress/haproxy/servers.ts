@@ -56,6 +56,8 @@ export class Servers {
 
 function serversOf({ backends }: Configuration): Map<string, string> {
   const all = new Map<string, string>()
-  for (const [backend, { servers }] of backends) for (const [name, rest] of servers) all.set(`${backend}/${name}`, rest)
+  for (const [backend, { upstream, options }] of backends) {
+    for (const endpoint of upstream?.endpoints ?? []) all.set(`${backend}/${endpoint}`, endpoint + options(endpoint))
+  }
   return all
 }

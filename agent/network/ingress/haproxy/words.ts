@@ -9,7 +9,7 @@ const escaped = (text: string, sign: string) => hex(text).replace(/../g, `${sign
 export const word = (text: string): string => text.replace(/[^\w./-]+/g, (part) => escaped(part, '\\x')) || '""'
 
 /** For where HAProxy expands `%[...]`, with which text could read other requests' data and the environment. */
-export const literal = (text: string): string => (text === '' ? '""' : `%[bin(${hex(text)})]`)
+export const literal = (text: string): string => (text === '' ? '%[str()]' : `%[bin(${hex(text)})]`)
 
 /** With percent signs for all that has no place in the path of a URL. */
 export const urlText = (text: string): string => text.replace(/[^\w!$%&'()*+,./:=?@~-]+/g, (part) => escaped(part, '%'))

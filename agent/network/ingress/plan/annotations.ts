@@ -3,7 +3,16 @@ import type { Ingress } from '../../../../api/schema/generated/types/networking-
 import { formatAddress, parseAddress } from '../../address/address.ts'
 import type { Cors } from '../gateway/kinds.ts'
 import { AnnotationReader, count, flag, list, nginx, oneOf, sameSite, traefik } from './annotation-reader.ts'
-import { checkedName, checkedNumber, checkedPath, checkedRedirect, checkedText, quoted, Refusal } from './checks.ts'
+import {
+  checkedName,
+  checkedNumber,
+  checkedOrigins,
+  checkedPath,
+  checkedRedirect,
+  checkedText,
+  quoted,
+  Refusal,
+} from './checks.ts'
 import type { Redirect, StickyCookie, Treatment, Upstream, ValueMatch } from './model.ts'
 import { passwordFile } from './password-file.ts'
 import type { Sources } from './sources.ts'
@@ -84,7 +93,8 @@ export function ingressWishes(ingress: Ingress, sources: Sources): IngressWishes
 function requestTreatment(reader: AnnotationReader): Treatment {
   const timeoutMs = (name: string) => reader.read(`${nginx}proxy-${name}-timeout`, milliseconds)
   const set = Object.entries({ 'upstream-vhost': 'host', 'x-forwarded-prefix': 'x-forwarded-prefix' }).flatMap(
-    ([key, name]) => reader.read(nginx + key, (text) => ({ name, value: withoutVariables(text) })) ?? [],
+    ([key, name]) =>
+      reader.read(nginx + key, (text) => (text ? { name, value: withoutVariables(text) } : undefined)) ?? [],
   )
   // What these ask for is so anyway.
   for (const key of ['proxy-buffering', 'proxy-request-buffering']) reader.read(nginx + key, oneOf('off'))
@@ -157,13 +167,14 @@ function redirect(reader: AnnotationReader, kind: string, usual: number): Redire
 /** With ingress-nginx's defaults. */
 function cors(reader: AnnotationReader): Cors | undefined {
   if (!reader.read(`${nginx}enable-cors`, flag)) return undefined
-  const listed = (name: string, usual: string) => {
+  const listed = (name: string, usual: string, checked = (items: string[]) => items) => {
     const key = `${nginx}cors-${name}`
     return (
-      reader.read(key, (text) => list(withoutVariables(list(text).join()))) ?? (reader.bad.has(key) ? [] : list(usual))
+      reader.read(key, (text) => checked(list(withoutVariables(list(text).join())))) ??
+      (reader.bad.has(key) ? [] : list(usual))
     )
   }
-  const allowOrigins = listed('allow-origin', '*')
+  const allowOrigins = listed('allow-origin', '*', checkedOrigins)
   return {
     allowOrigins,
     allowMethods: listed('allow-methods', 'GET,PUT,POST,DELETE,PATCH,OPTIONS'),

@@ -21,6 +21,17 @@ export function certificateIn(secret: Secret): ReadCertificate | string {
   return known.get(secret)!
 }
 
+/** Ahead of a plan, which would hold the main loop for a second with a thousand new ones. */
+export async function readCertificates(secrets: readonly Secret[]): Promise<void> {
+  let sinceMs = performance.now()
+  for (const secret of secrets) {
+    if (secret.data?.['tls.crt']) certificateIn(secret)
+    if (performance.now() - sinceMs < 5) continue
+    await new Promise(setImmediate)
+    sinceMs = performance.now()
+  }
+}
+
 function read(secret: Secret): ReadCertificate | string {
   const blocks = secretText(secret, 'tls.crt').split(begin).slice(1)
   if (blocks.length > maxChain) return `has more than ${maxChain} certificates in tls.crt: keep the chain alone`

@@ -70,10 +70,26 @@ export function checkedHeaders(changes: HeaderChanges): HeaderChanges {
   return changes
 }
 
+export function checkedOrigins(origins: string[]): string[] {
+  if (origins.length > 64) throw new Refusal('there are more than 64 origins')
+  return origins.map((origin) => checkedText(origin, 253))
+}
+
+const maxWays = 4096
+const maxSettingsBytes = 2 * 1024 * 1024
+
+/** A small object can multiply out to a configuration that would hold up every node. */
+export function checkSize(ways: number, settingsBytes: number): void {
+  const advice = 'it is too large to be served: divide it, since its hosts, paths and backends multiply to more than'
+  if (ways > maxWays) throw new Refusal(`${advice} ${maxWays} routes`)
+  if (settingsBytes > maxSettingsBytes) throw new Refusal(`${advice} 2 MiB of settings`)
+}
+
 export function checkedCors(cors: Cors): Cors {
   for (const list of [cors.allowOrigins, cors.allowMethods, cors.allowHeaders, cors.exposeHeaders]) {
     checkedText(list?.join(', ') ?? '')
   }
+  checkedOrigins(cors.allowOrigins ?? [])
   checkedNumber(cors.maxAge ?? 0, 0, 2 ** 31)
   return cors
 }

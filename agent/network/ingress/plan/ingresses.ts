@@ -1,6 +1,6 @@
 import type { HTTPIngressPath, Ingress, IngressBackend } from '../../../../api/schema/generated/types/networking-v1.ts'
 import { type Canary, type IngressWishes, ingressWishes } from './annotations.ts'
-import { checkedHost, checkedPath, quoted, Refusal } from './checks.ts'
+import { checkedHost, checkedPath, checkSize, quoted, Refusal } from './checks.ts'
 import { anyHost, type HostOwners, nameOf, widerHosts } from './hosts.ts'
 import {
   answerWith,
@@ -28,8 +28,11 @@ interface Gathered {
 }
 
 const ruleHosts = ({ spec }: Ingress) => (spec?.rules ?? []).flatMap(({ host }) => host || [])
-const tlsHosts = (ingress: Ingress) =>
-  (ingress.spec?.tls ?? []).flatMap(({ hosts }) => (hosts?.length ? hosts : ruleHosts(ingress)))
+function tlsHosts(ingress: Ingress): string[] {
+  const entries = ingress.spec?.tls ?? []
+  const named = entries.flatMap(({ hosts }) => hosts ?? [])
+  return entries.every(({ hosts }) => hosts?.length) ? named : [...named, ...ruleHosts(ingress)]
+}
 const starOf = (host: string) => widerHosts(host)[1] ?? anyHost
 /** An Ingress's star stands for one label. */
 const patternOf = (host: string) => host.replace('*.', '?.')
@@ -61,6 +64,7 @@ export class IngressPlanner {
     // A canary needs the Ingress that it takes from, whichever is older.
     all.sort((one, other) => Number(!!one.wishes.canary) - Number(!!other.wishes.canary))
     for (const { ingress, wishes } of all) {
+      if (!this.#sources.orTell(ingress, () => isOfBearableSize(ingress, wishes))) continue
       if (!wishes.passesTls) this.#addCertificates(ingress, secure)
       for (const { host, http } of ingress.spec?.rules?.length ? ingress.spec.rules : [{}]) {
         this.#sources.orTell(ingress, () => {
@@ -90,15 +94,17 @@ export class IngressPlanner {
   #addCertificates(ingress: Ingress, site: Site): void {
     const sources = this.#sources
     const { namespace, name } = ingress.metadata!
+    const own = ruleHosts(ingress)
+    const byStar = Map.groupBy(own, starOf)
     for (const { hosts, secretName } of ingress.spec?.tls ?? []) {
       const key = `${namespace}/${secretName || `${name}-skein-tls`}`
       const certificate = sources.orTell(ingress, () => sources.certificate(key, ingress))
       if (!certificate) continue
-      const named = hosts?.length ? hosts : ruleHosts(ingress)
+      const named = hosts?.length ? hosts : own
       if (named.length === 0)
         sources.tell(ingress, new Refusal(`the Secret ${key} is for no host: name one in "hosts"`))
       // A star's certificate is for this Ingress's own hosts, whoever else has one for the same star.
-      for (const host of [...named, ...ruleHosts(ingress).filter((host) => named.includes(starOf(host)))]) {
+      for (const host of [...named, ...named.flatMap((star) => byStar.get(star)?.splice(0) ?? [])]) {
         sources.orTell(ingress, () => {
           const [served] = entryOf(site.certificates, this.#ownHost(host, ingress), () => [certificate])
           if (host.startsWith('*')) return
@@ -168,6 +174,8 @@ export class IngressPlanner {
               ? { kind: 'pattern', pattern: path.value, to }
               : { kind: 'whole', to: to.replace(/\$\d/g, '') }
         }
+        // cert-manager's solver is asked before there is a certificate.
+        if (given.path?.startsWith('/.well-known/acme-challenge')) target.treatment.forcesTls = false
         const { sticky } = target.treatment
         // Else the cookies of two Services of one host would replace each other.
         if (sticky && path.kind !== 'pattern') target.treatment.sticky = { ...sticky, path: sticky.path ?? path.value }
@@ -214,6 +222,14 @@ export class IngressPlanner {
       treatment: { ...wishes.treatment, forcesTls: wishes.treatment.forcesTls || (hasTls && wishes.prefersTls) },
     }
   }
+}
+
+function isOfBearableSize({ spec }: Ingress, wishes: IngressWishes): true {
+  const rules = spec?.rules ?? []
+  const ways = rules.reduce((sum, { http }) => sum + (http?.paths.length ?? 1), 0)
+  const secured = (spec?.tls ?? []).reduce((sum, { hosts }) => sum + (hosts?.length || rules.length), 0)
+  checkSize(Math.max(ways, secured), ways * JSON.stringify(wishes).length)
+  return true
 }
 
 /** Gives the canary its share of a rule, under the rule's own protections, and returns the rules for its switches. */

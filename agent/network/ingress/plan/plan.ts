@@ -21,6 +21,7 @@ export interface Plan {
   defaultCertificate?: Certificate
   passwords: Sources['passwords']
   used: ReadonlySet<string>
+  upstreamsNow: Sources['upstreamsNow']
   ingresses: Ingress[]
   gateways: PlannedGateway[]
   routes: PlannedRoute[]
@@ -49,5 +50,17 @@ export function makePlan(objects: Objects, facts: PlanFacts): Plan {
   const given = attempt(() => sources.certificate('kube-system/skein-default-certificate'))
   const defaultCertificate = given instanceof Refusal ? undefined : given
   const { passwords, used, problems } = sources
-  return { ports, challenges, defaultCertificate, passwords, used, ingresses: ours, gateways, routes, problems }
+  const upstreamsNow = (key: string) => sources.upstreamsNow(key)
+  return {
+    upstreamsNow,
+    ports,
+    challenges,
+    defaultCertificate,
+    passwords,
+    used,
+    ingresses: ours,
+    gateways,
+    routes,
+    problems,
+  }
 }

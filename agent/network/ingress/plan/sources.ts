@@ -92,6 +92,18 @@ export class Sources {
     return found.upstream
   }
 
+  /** The Service's upstreams with the endpoints that they have by now; undefined where that takes a new plan. */
+  upstreamsNow(key: string): Upstream[] | undefined {
+    const service = this.objects.get(services, key)
+    const upstreams: Upstream[] = []
+    for (const port of service?.spec?.ports?.filter((port) => this.#upstreams.has(port)) ?? []) {
+      const { upstream, remarks } = this.#resolve(key, service!, port)
+      if (remarks.join() !== this.#upstreams.get(port)!.remarks.join()) return undefined
+      upstreams.push(upstream)
+    }
+    return upstreams
+  }
+
   #resolve(key: string, service: Service, port: ServicePort) {
     const { nodeName } = this.facts
     const zone = this.objects.get(nodes, nodeName)?.metadata?.labels?.['topology.kubernetes.io/zone']
