@@ -116,6 +116,16 @@ test('a new LoadBalancer service does not take port 80 from the Ingresses', asyn
   await until('it is told', async () => (await shop.kubectl(['describe', 'service', 'late'])).includes('PortInUse'))
 })
 
+test("with a pool in the shop, that service and the Ingresses have an address each for the shop's own clients", async () => {
+  await shop.ask('pool', 'add', 'shop', '192.168.2.240/30')
+  for (const object of ['service/late', 'ingress/office'])
+    await until(object, async () => {
+      const address = await shop.kubectl(['get', object, '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}'])
+      const curl = ['curl', '-sm5', '--noproxy', '*', '-H', 'Host: office.example.com', `http://${address}/`]
+      return address.startsWith('192.168.2.24') && (await router.run(curl)).stdout.startsWith('shop')
+    })
+})
+
 test('what is taken back is gone', async () => {
   await publish('remove', 'service/web')
   for (const at of [atRendezvous, atMember]) await untilEqual(at, () => get(at, 'http://any:2222/'), '')

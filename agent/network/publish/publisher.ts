@@ -45,6 +45,8 @@ export interface PublisherOptions {
 const [lookMs, gatherMs] = [2000, 50]
 const publishedCondition = 'skein.local/Published'
 
+/** The change that came between is looked at next. */
+const isOvertaken = (error: unknown) => isReason(error, 'NotFound') || isReason(error, 'Conflict')
 const nameOf = ({ metadata }: Node): string => metadata!.name!
 const isReady = ({ status }: Node) => status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True')
 
@@ -159,8 +161,7 @@ export class Publisher {
           await this.#tell(publication, this.#statusOf(publication, serving !== undefined))
       }),
     )
-    for (const result of results)
-      if (result.status === 'rejected' && !isReason(result.reason, 'NotFound')) throw result.reason
+    for (const result of results) if (result.status === 'rejected' && !isOvertaken(result.reason)) throw result.reason
   }
 
   /** '' of what is not to be published; undefined while it is not known. */
@@ -183,6 +184,8 @@ export class Publisher {
     const { client, events, clock, nodeName } = this.#options
     const { name = '', namespace, annotations = {} } = object.metadata!
     if (message === undefined || (message || undefined) === annotations[statusAnnotation]) return
+    // It is the answer to this state of the object, and to no later one.
+    let { resourceVersion } = object.metadata!
     const isReached = message.startsWith(reachedPrefix)
     const reason = isReached ? 'Published' : 'NotPublished'
     if (kind === 'Service') {
@@ -193,12 +196,12 @@ export class Publisher {
         lastTransitionTime: timestamp(clock.nowMs()),
       }
       const conditions = [{ type: publishedCondition, ...(message === '' ? { $patch: 'delete' } : state) }]
-      await client
-        .resource(services, namespace)
-        .patch(name, { status: { conditions } }, { type: 'strategic' }, 'status')
+      const patch = { metadata: { resourceVersion }, status: { conditions } }
+      const patched = await client.resource(services, namespace).patch(name, patch, { type: 'strategic' }, 'status')
+      resourceVersion = patched.metadata?.resourceVersion
     }
     const all = kind === 'Service' ? client.resource(services, namespace) : client.resource(ingresses, namespace)
-    await all.patch(name, annotated(statusAnnotation, message), { type: 'merge' })
+    await all.patch(name, annotated(statusAnnotation, message, resourceVersion), { type: 'merge' })
     if (message !== '')
       events.record({
         object,
@@ -211,6 +214,6 @@ export class Publisher {
   }
 }
 
-const annotated = (name: string, value: string | undefined) => ({
-  metadata: { annotations: { [name]: value || null } },
+const annotated = (name: string, value: string | undefined, resourceVersion?: string) => ({
+  metadata: { ...(resourceVersion && { resourceVersion }), annotations: { [name]: value || null } },
 })
