@@ -20,6 +20,8 @@ const maxKeptBytes = { [controlLane]: 1024 * 1024, [bulkLane]: 3 * 1024 * 1024 }
  * what a control message may find before it.
  */
 const maxUnsentBytes = { [controlLane]: 256 * 1024, [bulkLane]: 64 * 1024 - maxPayloadBytes } as const
+/** Of what control sends, bulk may send this much however full the way is: a node that proposes much has to ask for operations too. */
+const bulkShare = 1 / 8
 /**
  * Round trips' worth that may be on its way in a transport that tells what waits in it, and sees to the path itself:
  * what comes behind a lost packet is acknowledged late.
@@ -49,6 +51,7 @@ export class Session {
   readonly #send = [new SendLane(controlLane, maxKeptBytes[0]), new SendLane(bulkLane, maxKeptBytes[1])] as const
   readonly #receive = [new ReceiveLane(), new ReceiveLane()] as const
   readonly #window = new BulkWindow()
+  #owedToBulkBytes = 0
   #dueBytes = 0
   #acknowledgeAtMs: number | undefined
 
@@ -131,17 +134,27 @@ export class Session {
   }
 
   #take(waiting: Waiting, nowMs: number): DataFrame | undefined {
-    if (waiting.bytes < maxUnsentBytes[controlLane]) {
-      const frame = this.#send[controlLane].take()
-      if (frame !== undefined) return frame
-    }
-    if (waiting.bytes >= maxUnsentBytes[bulkLane]) return undefined
+    if (waiting.bytes >= maxUnsentBytes[controlLane]) return undefined
+    const owed = this.#owedToBulkBytes >= maxPayloadBytes ? this.#takeBulk(waiting, nowMs) : undefined
+    const frame = owed ?? this.#takeControl()
+    return frame ?? (waiting.bytes < maxUnsentBytes[bulkLane] ? this.#takeBulk(waiting, nowMs) : undefined)
+  }
+
+  #takeControl(): DataFrame | undefined {
+    const frame = this.#send[controlLane].take()
+    const owedBytes = this.#owedToBulkBytes + (frame?.payload.length ?? 0) * bulkShare
+    this.#owedToBulkBytes = Math.min(owedBytes, 2 * maxPayloadBytes)
+    return frame
+  }
+
+  #takeBulk(waiting: Waiting, nowMs: number): DataFrame | undefined {
     const lane = this.#send[bulkLane]
     const limitBytes = this.#window.limitBytes(waiting.isAll ? tellingRoundTrips : 1, waiting.roundTripMs)
     if (lane.inFlightBytes >= limitBytes) return undefined
     const frame = lane.take()
     if (frame === undefined) this.#window.starved()
     else this.#window.sent(frame.payload.length, nowMs)
+    this.#owedToBulkBytes = Math.max(0, this.#owedToBulkBytes - (frame?.payload.length ?? 0))
     return frame
   }
 }
