@@ -285,7 +285,10 @@ export class PodExecutor {
   async #release(): Promise<void> {
     const { parts, pod, memory } = this.#context
     const uid = pod.metadata!.uid!
-    await parts.hardware.release(uid)
+    await parts.hardware.release(uid).catch((error: unknown) => {
+      this.#context.event('Warning', 'FailedUnprepareDynamicResources', runtimeMessage(error))
+      throw error
+    })
     await parts.volumes.release(uid).catch((error: unknown) => {
       if (error instanceof SetupError) this.#context.event('Warning', 'FailedUnmount', error.message)
       throw error

@@ -22,6 +22,18 @@ function statusDiffers(current: PodStatus = {}, wanted: PodStatus): boolean {
   return false
 }
 
+/**
+ * A status that is made while another is being written does not know its times. Were its own written, each write would
+ * bring a status with the times of the one before, without end.
+ */
+function withKnownTimes(current: PodStatus = {}, wanted: PodStatus): PodStatus {
+  const conditions = wanted.conditions?.map((condition) => {
+    const known = current.conditions?.find(({ type, status }) => type === condition.type && status === condition.status)
+    return { ...condition, lastTransitionTime: known?.lastTransitionTime ?? condition.lastTransitionTime }
+  })
+  return { ...wanted, conditions, startTime: current.startTime ?? wanted.startTime }
+}
+
 function plain(value: unknown): unknown {
   return value === undefined ? undefined : JSON.parse(JSON.stringify(value))
 }
@@ -111,7 +123,7 @@ export class StatusWriter implements PodRecord {
 
   async #run(): Promise<void> {
     while (this.#wanted && !this.#stopped) {
-      const wanted = this.#wanted
+      const wanted = withKnownTimes(this.#pod.status, this.#wanted)
       this.#wanted = undefined
       if (!statusDiffers(this.#pod.status, wanted)) continue
       const { namespace, name } = this.#pod.metadata!
