@@ -117,11 +117,11 @@ test("an edit is refused at its field; mended, its dry run is shown, and others'
   await visit.go(`${web}/yaml`)
   await visit.retype('replicas: 2', 'replicas: -1')
   await visit.click('Review changes')
-  await visit.sees('greater than or equal to 0', '.cm-line:has-text("replicas: -1") + .fault')
+  await visit.sees('replicas: -1', '[data-fault*="greater than or equal to 0"]')
   await visit.retype('replicas: -1', 'replikas: 3')
   await visit.sees('replikas', '.cm-lintRange-warning')
   await visit.click('Review changes')
-  await visit.sees('unknown field', '.cm-line:has-text("replikas") + .fault')
+  await visit.sees('replikas', '[data-fault="unknown field"]')
   await visit.retype('replikas', 'repli')
   await visit.page.getByRole('option', { name: 'replicas' }).click()
   await visit.page.keyboard.type('3')
@@ -312,6 +312,17 @@ test("a node's death is seen, and its return", async () => {
   await victim.ready()
   await visit.go('mesh')
   await visit.sees('3 of 3 voters answer')
+})
+
+test('without a majority somebody can still sign in, and see what there is', async () => {
+  const others = cluster.servers.slice(1)
+  await Promise.all(others.map((other) => other.end('SIGKILL')))
+  const own = await Visit.open(browser, await pageLink(server))
+  await own.sees('nothing can be written before a majority does')
+  await own.go('workloads')
+  await own.sees('nginx:1')
+  await own.close()
+  await Promise.all(others.map((other) => other.up()))
 })
 
 test("the page tells of its own node's end, is served again after the restart, and can be closed", async () => {

@@ -34,7 +34,7 @@ async function tour(browser: Browser, server: Server): Promise<void> {
   await visit.go('object/deployments.apps/shop/web/yaml')
   await visit.retype('replicas: 3', 'replicas: -3')
   await visit.click('Review changes')
-  await visit.sees('must be', '.fault')
+  await visit.sees('replicas', '[data-fault]')
   await shoot(visit, 'editor')
   const small = await Visit.open(browser, await pageLink(server), { ...phone, reducedMotion: 'reduce' })
   await small.sees('shop/receipts')

@@ -29,6 +29,7 @@ const maxLineLength = 1024 * 1024
 export class MeshWatch {
   readonly #peers = new Map<string, Peer>()
   #watchers = 0
+  #told = { shape: '', looksAgo: 0 }
   #newest: Uint8Array | undefined
   #next: Promise<Uint8Array> | undefined
 
@@ -70,9 +71,13 @@ export class MeshWatch {
       const peer = this.#peers.get(key) ?? { isAsked: false, quietLooks: 0 }
       this.#peers.set(key, peer)
       if (!peer.isAsked) void this.#ask(key, peer)
-      return { name, report: peer.report, isSilent: peer.report !== undefined && peer.quietLooks > silentLooks }
+      return { name, report: peer.report, isSilent: peer.report !== undefined && peer.quietLooks >= silentLooks }
     })
     const view = meshView({ name: nodeName, report: await ownReport() }, heard)
+    // Figures change all the time, and links grow with the square of the nodes: of many they are told less often.
+    const shape = JSON.stringify([view.nodes, view.links.map(({ way }) => way)])
+    if (this.#newest && shape === this.#told.shape && ++this.#told.looksAgo < others.length / 2) return this.#newest
+    this.#told = { shape, looksAgo: 0 }
     this.#newest = Buffer.from(`${JSON.stringify(view)}\n`)
     return this.#newest
   }

@@ -108,4 +108,5 @@ test('a drain knows what would be lost', () => {
   const scratch = { containers: [], volumes: [{ name: 'a', emptyDir: {} }] }
   const pods = [{}, of('DaemonSet'), of('ReplicaSet'), { ...of('ReplicaSet'), spec: scratch }]
   expect(pods.map(drainFate)).toEqual(['isLost', 'stays', 'moves', 'losesData'])
+  expect(drainFate({ metadata: { deletionTimestamp: 'now' }, status: { phase: 'Failed' } })).toBe('moves')
 })

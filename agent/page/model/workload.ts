@@ -110,7 +110,10 @@ export function toneOf(status: string): Tone {
 export function drainFate({ metadata, spec, status }: Pod): 'stays' | 'moves' | 'losesData' | 'isLost' {
   const owner = metadata?.ownerReferences?.find(({ controller }) => controller)
   const isOver = status?.phase === 'Succeeded' || status?.phase === 'Failed'
-  if (isOver || owner?.kind === 'DaemonSet' || metadata?.annotations?.['kubernetes.io/config.mirror']) return 'stays'
+  if (owner?.kind === 'DaemonSet' || metadata?.annotations?.['kubernetes.io/config.mirror']) return 'stays'
+  // One that was evicted is over a while before it is gone, and is waited for.
+  if (metadata?.deletionTimestamp) return 'moves'
+  if (isOver) return 'stays'
   if (!owner) return 'isLost'
   return spec?.volumes?.some(({ emptyDir }) => emptyDir) ? 'losesData' : 'moves'
 }

@@ -221,7 +221,7 @@ describe('rights', () => {
   test('are those of who signed in, and what is open ends with them', async () => {
     const revoke = await allow('cy')
     const secret = await sessionOf('cy')
-    expect(await statusOf(`/kubernetes${core}/pods`, secret)).toBe(200)
+    expect(await (await ask(`/kubernetes${core}/pods`, secret)).json()).toMatchObject({ kind: 'PodList' })
     expect(await statusOf('/kubernetes/api/v1/pods', secret)).toBe(403)
     const tab = openTab(secret, [
       { id: 1, kind: 'read', path: `${core}/pods?watch=true` },

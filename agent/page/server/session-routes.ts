@@ -101,5 +101,11 @@ export async function passOn(gateway: Gateway, visitor: Visitor, request: Reques
   const headers = { ...only(request.headers, ['accept', 'content-type', 'content-length']), 'user-agent': 'skein-page' }
   const answer = await gateway.fetch(visitor, path, { method, body, signal, headers })
   const told = only(answer.headers, ['content-type', 'warning', 'retry-after'])
-  return new Response(answer.body, { status: answer.status, headers: told })
+  // Lists are most of what goes to a phone, and their rows are much alike.
+  const isCompressed = info.verb === 'list' && request.headers.get('accept-encoding')?.includes('gzip')
+  if (isCompressed) told['content-encoding'] = 'gzip'
+  return new Response(isCompressed ? answer.body?.pipeThrough(new CompressionStream('gzip')) : answer.body, {
+    status: answer.status,
+    headers: told,
+  })
 }

@@ -36,6 +36,7 @@ export function send(message: BrowserMessage): void {
 
 /** Connects, and again whenever the connection is lost. */
 export function connect(): void {
+  if (sessionSecret.value === '') return
   const own = new WebSocket(`${location.origin.replace('http', 'ws')}/streams`, [streamsProtocol, sessionSecret.value])
   socket = own
   own.binaryType = 'arraybuffer'

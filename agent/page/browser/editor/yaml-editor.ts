@@ -3,7 +3,7 @@ import { yaml } from '@codemirror/lang-yaml'
 import { syntaxHighlighting } from '@codemirror/language'
 import { lintKeymap } from '@codemirror/lint'
 import { StateEffect, StateField } from '@codemirror/state'
-import { Decoration, type DecorationSet, EditorView, keymap, lineNumbers, WidgetType } from '@codemirror/view'
+import { Decoration, type DecorationSet, EditorView, keymap, lineNumbers } from '@codemirror/view'
 import { classHighlighter } from '@lezer/highlight'
 import { styleNonce } from '../style/nonce.ts'
 import { texts } from '../texts.ts'
@@ -12,16 +12,6 @@ import { schemaHelp } from './schema-help.ts'
 export interface PlacedFault {
   from: number
   message: string
-}
-
-class FaultNote extends WidgetType {
-  constructor(private readonly message: string) {
-    super()
-  }
-
-  toDOM(): HTMLElement {
-    return Object.assign(document.createElement('div'), { className: 'fault bad', textContent: this.message })
-  }
 }
 
 const setNotes = StateEffect.define<DecorationSet>()
@@ -36,13 +26,13 @@ const notes = StateField.define<DecorationSet>({
 /** Writes each refusal below its line, and goes to the first. */
 export function showFaults(view: EditorView, faults: PlacedFault[]): void {
   const { doc } = view.state
-  const ranges = faults.map(({ from, message }) =>
-    Decoration.widget({ widget: new FaultNote(message), block: true, side: 1 }).range(
-      doc.lineAt(Math.min(from, doc.length)).to,
-    ),
+  const byLine = Map.groupBy(faults, ({ from }) => doc.lineAt(Math.min(from, doc.length)).from)
+  // Drawn by the style sheet: the key End would go past a widget of the editor, into the next line.
+  const ranges = [...byLine].map(([from, own]) =>
+    Decoration.line({ attributes: { 'data-fault': own.map(({ message }) => message).join('\n') } }).range(from),
   )
   view.dispatch({ effects: setNotes.of(Decoration.set(ranges, true)) })
-  const anchor = ranges[0]?.from
+  const anchor = ranges[0] && doc.lineAt(ranges[0].from).to
   if (anchor === undefined) return
   view.dispatch({ selection: { anchor }, effects: EditorView.scrollIntoView(anchor, { y: 'center' }) })
   view.focus()
