@@ -28,9 +28,9 @@ const targets = new Map([[2222, { endpoints: [{ address: host, port: 8080 }] }]]
 await new Promise<void>((resolve) => new SiteLine(listen, keyPair, resolve).offer({ targets, proxyEntries: new Map() }))
 
 for (const [count, sizeBytes] of [
-  [50, 10_000_000],
-  [5000, 100],
-  [5000, 100],
+  [20, 10_000_000],
+  [2000, 100],
+  [2000, 100],
 ] as const) {
   answer = Buffer.alloc(sizeBytes)
   const before = process.cpuUsage()
