@@ -3,7 +3,7 @@ import type { Attributes } from '../object/access-attributes.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../resource/admission.ts'
 import { checkDeviceRights } from './device-rights.ts'
 import { checkEscalation, type EscalationAuthorizer } from './rbac-escalation.ts'
-import { checkSigner, checkSubject } from './signer-rights.ts'
+import { checkPodRequest, checkSigner, checkSubject } from './signer-rights.ts'
 
 /** Rights that a request needs beyond those for its path. What this process writes itself is trusted. */
 export function rights(authorizer: EscalationAuthorizer): AdmissionPlugin {
@@ -16,6 +16,7 @@ export function rights(authorizer: EscalationAuthorizer): AdmissionPlugin {
       if (definition.group === 'certificates.k8s.io') {
         checkSigner(authorizer, request)
         checkSubject(request)
+        checkPodRequest(request)
       }
       if (definition.group === 'resource.k8s.io') checkDeviceRights(authorizer, request)
       checkEscalation(authorizer, request, object)

@@ -7,22 +7,46 @@ import { forbidden } from '../object/status.ts'
 import type { AdmissionRequest } from '../resource/admission.ts'
 
 /**
- * Who approves or signs a certificate request must be allowed to for its signer, by name or as `domain/*`.
+ * Who approves or signs a request, or writes a trust bundle, must be allowed to for its signer, by name or as `domain/*`.
  * Upstream: plugin/pkg/admission/certificates.
  */
 export function checkSigner(authorizer: Authorizer, request: AdmissionRequest): void {
-  const { definition, subresource, object, current, context, name, operation } = request
-  if (definition.resource !== 'certificatesigningrequests' || operation !== 'UPDATE') return
-  if (subresource !== 'approval' && subresource !== 'status') return
-  const isSame = isEqualJson(object?.status ?? {}, current?.status ?? {})
-  if (subresource === 'status' && isSame) return
-  const verb = subresource === 'approval' ? 'approve' : 'sign'
-  const signerName = String(current?.spec?.signerName ?? '')
+  const { definition, object, current, context, name } = request
+  const verb = verbOf(request)
+  if (verb === undefined) return
+  const signerName = String((current ?? object)?.spec?.signerName ?? '')
   const ways = [signerName, `${signerName.split('/')[0]}/*`]
   const of = { user: context.user, verb, isResource: true, group: 'certificates.k8s.io', version: '*', path: '' }
   const signer = { ...of, resource: 'signers', subresource: '', namespace: '' }
   if (ways.some((way) => authorizer.authorize({ ...signer, name: way }).allowed)) return
-  throw forbidden(definition, name, `user not permitted to ${verb} requests with signerName "${signerName}"`)
+  throw forbidden(
+    definition,
+    name,
+    `user not permitted to ${verb} ${verb === 'attest' ? 'for' : 'requests with'} signerName "${signerName}"`,
+  )
+}
+
+function verbOf({ definition, subresource, object, current, operation }: AdmissionRequest): string | undefined {
+  if (definition.resource === 'clustertrustbundles') return object?.spec?.signerName ? 'attest' : undefined
+  if (operation !== 'UPDATE') return undefined
+  if (subresource === 'approval') return 'approve'
+  return subresource === 'status' && !isEqualJson(object?.status ?? {}, current?.status ?? {}) ? 'sign' : undefined
+}
+
+/** Signers believe what the request for a pod's certificate says, and nodes the first answer. */
+export function checkPodRequest({ definition, operation, object, current, name, context }: AdmissionRequest): void {
+  if (definition.resource !== 'podcertificaterequests') return
+  if (operation === 'CREATE' && !context.user.groups.includes(privilegedGroup)) {
+    throw forbidden(
+      definition,
+      name,
+      'only nodes of Skein ask for the certificates of pods: give the pod a podCertificate volume',
+    )
+  }
+  const isAnswered = ((current?.status?.conditions ?? []) as unknown[]).length > 0
+  if (isAnswered && !isEqualJson(object?.status, current?.status)) {
+    throw forbidden(definition, name, 'status is immutable after PodCertificateRequest is issued, denied, or failed')
+  }
 }
 
 const clientSigner = 'kubernetes.io/kube-apiserver-client'

@@ -4,14 +4,9 @@ import type { Strategy, WriteContext } from '../resource/definition.ts'
 import type { Container, PodSpec } from '../schema/generated/types/core-v1.ts'
 
 const containerLists = ['containers', 'initContainers', 'ephemeralContainers'] as const
-const projections = ['clusterTrustBundle', 'podCertificate'] as const
 
 function hasStopSignal(spec: PodSpec): boolean {
   return containerLists.some((list) => spec[list]?.some((one: Container) => one.lifecycle?.stopSignal !== undefined))
-}
-
-function isProjected(spec: PodSpec, name: (typeof projections)[number]): boolean {
-  return Boolean(spec.volumes?.some((one) => one.projected?.sources?.some((source) => source[name] !== undefined)))
 }
 
 /**
@@ -29,17 +24,7 @@ export function dropDisabledFields(
     delete spec.schedulingGroup
     warn(`${path}.schedulingGroup: pods are scheduled one by one (ignored)`)
   }
-  // What has one of them already keeps it, and may change it.
-  for (const name of projections) {
-    if (!isProjected(spec, name) || (before && isProjected(before, name))) continue
-    for (const [i, { projected }] of (spec.volumes ?? []).entries()) {
-      for (const [j, source] of (projected?.sources ?? []).entries()) {
-        if (source[name] === undefined) continue
-        delete source[name]
-        warn(`${path}.volumes[${i}].projected.sources[${j}].${name}: there are none (ignored)`)
-      }
-    }
-  }
+  // What has one already keeps it, and may change it.
   if (!hasStopSignal(spec) || (before && hasStopSignal(before))) return
   for (const list of containerLists) {
     for (const [i, { lifecycle }] of (spec[list] ?? []).entries()) {

@@ -135,6 +135,11 @@ export function builtInStrategies(ranges: ServiceRanges): Map<string, Strategy> 
   add('apiextensions.k8s.io/customresourcedefinitions', customResourceDefinitionStrategy)
   add('batch/cronjobs', withPodTemplate('spec', 'jobTemplate', 'spec', 'template'))
   add('certificates.k8s.io/certificatesigningrequests', certificateRequestStrategy)
+  add('certificates.k8s.io/clustertrustbundles', { fields: atPaths('spec.signerName') })
+  add('certificates.k8s.io/podcertificaterequests', {
+    fields: atPaths('spec.signerName', 'spec.podName', 'spec.nodeName'),
+    ttlMs: hourMs / 2,
+  })
   for (const name of madeByUpdate) add(name, { isMadeByUpdate: true })
   for (const name of replacedByVersion) add(name, { needsVersion: true })
   for (const name of withFixedMetadata) add(name, { keptByStatus: ['labels', 'annotations'] })

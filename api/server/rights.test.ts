@@ -34,6 +34,12 @@ async function wronglyAnswered(questions: readonly Question[]): Promise<string[]
   const work = async (line: HttpLine) => {
     for (const question of left) {
       const { user, method, path, answer } = question
+      // Served here, and off in the kube-apiserver that was asked. What that one forbids is still compared.
+      if (
+        answer === '404' &&
+        decodeURIComponent(path.replace(/%(?![0-7][\da-f])/gi, '%25')).includes('/certificates.k8s.io/v1beta1')
+      )
+        continue
       const got = await answerTo(line, question, [])
       // Bun straightens a path before it is read: what refuses it may be another.
       const isAlike = isStraight(path) ? got === answer : (got === 'through') === (answer === 'through')

@@ -30,6 +30,8 @@ export const servedGroupVersions: GroupVersion[] = [
   api('autoscaling', 'v1'),
   api('batch', 'v1'),
   api('certificates.k8s.io', 'v1'),
+  // Not by default upstream: the kinds behind certificates as volumes.
+  api('certificates.k8s.io', 'v1beta1'),
   api('networking.k8s.io', 'v1'),
   api('policy', 'v1'),
   { ...api('rbac.authorization.k8s.io', 'v1', 'api/rbac/v1'), file: 'rbac-v1' },

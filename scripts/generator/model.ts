@@ -37,6 +37,7 @@ const specialForms: Record<string, SpecialForm> = {
   'k8s.io.api.authentication.v1.ExtraValue': 'stringList',
   'k8s.io.api.authorization.v1.ExtraValue': 'stringList',
   'k8s.io.api.certificates.v1.ExtraValue': 'stringList',
+  'k8s.io.api.certificates.v1beta1.ExtraValue': 'stringList',
 }
 
 export interface Field {

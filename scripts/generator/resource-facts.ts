@@ -149,6 +149,8 @@ for (const version of ['v2', 'v1']) {
 namespaced('batch/v1', 'cronjobs', 'CronJob', { short: ['cj'], categories: all, sub: ['status'] })
 namespaced('batch/v1', 'jobs', 'Job', { categories: all, sub: ['status'] })
 
+cluster('certificates.k8s.io/v1beta1', 'clustertrustbundles', 'ClusterTrustBundle')
+namespaced('certificates.k8s.io/v1beta1', 'podcertificaterequests', 'PodCertificateRequest', { sub: ['status'] })
 cluster('certificates.k8s.io/v1', 'certificatesigningrequests', 'CertificateSigningRequest', {
   short: ['csr'],
   sub: ['approval', 'status'],

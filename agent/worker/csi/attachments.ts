@@ -2,11 +2,11 @@ import { Code } from '@connectrpc/connect'
 import { attachmentName, uniqueVolumeName } from '../../../api/object/attached-volume.ts'
 import { nodes, volumeattachments } from '../../../api/schema/generated/resources.ts'
 import type { CSIDriverSpec, VolumeAttachment } from '../../../api/schema/generated/types/storage-v1.ts'
+import { Turns } from '../../../mesh/room/turns.ts'
 import type { DriverOptions } from '../volume/drivers.ts'
 import { localObject } from '../volume/local-object.ts'
 import { SetupError } from '../volume/setup-error.ts'
 import type { MountRecords } from './records.ts'
-import { Turns } from './turns.ts'
 import type { Use } from './use.ts'
 
 /**
@@ -26,7 +26,7 @@ export class Attachments {
   /** Makes `volumesInUse` what the records say. Asks a majority: while this node was away, its volumes may have gone to another. */
   report() {
     const { client, nodeName } = this.#options
-    return this.#writes.take('', async () => {
+    return this.#writes.run('', async () => {
       const node = await client.resource(nodes).get(nodeName)
       const used = this.#records.all().filter(({ isAttachable }) => isAttachable)
       const volumesInUse = [...new Set(used.map(uniqueVolumeName))].sort()

@@ -4,6 +4,7 @@ import { uniqueVolumeName } from '../../../api/object/attached-volume.ts'
 import { csidrivers } from '../../../api/schema/generated/resources.ts'
 import type { CSIVolumeSource, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { CSIDriverSpec } from '../../../api/schema/generated/types/storage-v1.ts'
+import { Turns } from '../../../mesh/room/turns.ts'
 import type { DriverOptions } from '../volume/drivers.ts'
 import { giveToGroup } from '../volume/group-ownership.ts'
 import { localObject } from '../volume/local-object.ts'
@@ -16,7 +17,6 @@ import { expand, hasGrownElsewhere, waitsForNode } from './expansion.ts'
 import { Mounter, type Mounting } from './mounter.ts'
 import type { NodeDrivers } from './node-drivers.ts'
 import type { MountRecord, MountRecords } from './records.ts'
-import { Turns } from './turns.ts'
 import { inlineUse, isBlock, isGroupedByNode, lifecycleOf, pathsOf, type Use } from './use.ts'
 
 export interface CsiParts extends DriverOptions {
@@ -73,7 +73,7 @@ export class CsiVolumes {
     const key = keyOf(use.pod.metadata!.uid!, use.name)
     const path = this.#parts.kubelet.onHost(pathsOf(use).targetPath)
     try {
-      if (!this.#mounted.has(key)) await this.#turns.take(uniqueVolumeName(use.source), () => this.#setUp(use, path))
+      if (!this.#mounted.has(key)) await this.#turns.run(uniqueVolumeName(use.source), () => this.#setUp(use, path))
     } catch (error) {
       if (!(error instanceof SetupError)) throw new Error(driverMessage(error))
       // The scheduler learns the driver's limit before the next pod comes.
@@ -99,7 +99,7 @@ export class CsiVolumes {
       await records.remove(record)
     }
     const results = await Promise.allSettled(
-      records.of(uid).map((one) => this.#turns.take(uniqueVolumeName(one), () => giveBack(one))),
+      records.of(uid).map((one) => this.#turns.run(uniqueVolumeName(one), () => giveBack(one))),
     )
     await attachments.report()
     for (const result of results) if (result.status === 'rejected') throw result.reason
@@ -146,7 +146,7 @@ export class CsiVolumes {
     const { use, record } = mounted
     const ask = async (reason: string, step: string, work: (driver: Driver) => Promise<void>) => {
       try {
-        await this.#turns.take(
+        await this.#turns.run(
           uniqueVolumeName(record),
           async () => this.#mounted.has(key) && drivers.use(record.driver, work),
         )

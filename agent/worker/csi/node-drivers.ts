@@ -3,11 +3,11 @@ import { managedAttachAnnotation } from '../../../api/object/attached-volume.ts'
 import { csinodes, nodes } from '../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
 import type { CSINodeDriver } from '../../../api/schema/generated/types/storage-v1.ts'
+import { Turns } from '../../../mesh/room/turns.ts'
 import type { Plugin } from '../plugin/plugin-registry.ts'
 import type { NodeInfo } from '../runtime/generated/plugin/csi_pb.ts'
 import { localObject } from '../volume/local-object.ts'
 import { call, type Driver, withDriver } from './driver.ts'
-import { Turns } from './turns.ts'
 
 const idsAnnotation = 'csi.volume.kubernetes.io/nodeid'
 
@@ -61,7 +61,7 @@ export class NodeDrivers {
   async #announce(name: string, endpoint: string | undefined): Promise<void> {
     const info = endpoint ? await withDriver(endpoint, ({ node }) => node.nodeGetInfo({}, call)) : undefined
     if (info?.nodeId === '') throw new Error(`driver ${name} names no id for this node`)
-    await this.#writes.take('', async () => {
+    await this.#writes.run('', async () => {
       const node = await this.#client.resource(nodes).get(this.#nodeName, { resourceVersion: '0' })
       await this.#label(node, name, info)
       await this.#list(node, name, info && entryOf(name, info))

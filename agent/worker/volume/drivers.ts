@@ -4,6 +4,7 @@ import type { Client } from '../../../api/client/client.ts'
 import type { EventSink } from '../../../api/client/event/event-sink.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { PodCertificates } from '../certificate/pod-certificates.ts'
 import type { Csi } from '../csi/csi.ts'
 import type { KubeletDirectory } from '../plugin/kubelet-directory.ts'
 import { unmountNfs } from './nfs.ts'
@@ -30,6 +31,7 @@ export class VolumeDrivers {
   wake: (uid: string) => void = () => {}
   readonly #options: DriverOptions
   #csi: Promise<Csi> | undefined
+  #certificates: Promise<PodCertificates> | undefined
   #isStopped = false
 
   constructor(options: DriverOptions) {
@@ -42,15 +44,24 @@ export class VolumeDrivers {
     return this.#csi
   }
 
+  certificates(): Promise<PodCertificates> {
+    if (this.#isStopped) throw new Error('the worker was stopped')
+    this.#certificates ??= import('../certificate/pod-certificates.ts').then(
+      ({ PodCertificates }) => new PodCertificates(this.#options, (uid) => this.wake(uid)),
+    )
+    return this.#certificates
+  }
+
   /** Throws while something of the pod's is not given back. */
   async release(uid: string): Promise<void> {
     const { directory, kubelet } = this.#options
+    await this.#certificates?.then((certificates) => certificates.forget(uid))
     await unmountNfs(kubelet.path, uid)
     if (existsSync(join(directory, uid, csiRecordsFile))) await (await this.csi()).volumes.release(uid)
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true
-    await (await this.#csi)?.stop()
+    for (const begun of [this.#certificates, this.#csi]) await (await begun)?.stop()
   }
 }

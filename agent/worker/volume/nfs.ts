@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { isIPv6 } from 'node:net'
 import { join } from 'node:path'
 import type { NFSVolumeSource } from '../../../api/schema/generated/types/core-v1.ts'
-import { Turns } from '../csi/turns.ts'
+import { Turns } from '../../../mesh/room/turns.ts'
 import { isMounted, removeMountPoint, runWaiting } from './mount-point.ts'
 
 const timeoutMs = 60_000
@@ -15,7 +15,7 @@ export const nfsFolder = (kubelet: string, uid: string): string =>
 
 /** Mounts a share unless it is there. By the host's mount.nfs; without one the kernel does it alone. */
 export function mountNfs(source: NFSVolumeSource, options: readonly string[], target: string): Promise<void> {
-  return turns.take(target, () => mountShare(source, options, target))
+  return turns.run(target, () => mountShare(source, options, target))
 }
 
 async function mountShare(

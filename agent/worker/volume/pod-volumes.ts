@@ -7,6 +7,7 @@ import type {
   Pod,
   ProjectedVolumeSource,
   Volume,
+  VolumeProjection,
 } from '../../../api/schema/generated/types/core-v1.ts'
 import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
@@ -154,7 +155,7 @@ export class PodVolumes {
     if (configMap) return this.#dataFiles(pod, 'configmap', { ...configMap, name: configMap.name ?? '' })
     if (secret) return this.#dataFiles(pod, 'secret', { ...secret, name: secret.secretName ?? '' })
     if (downwardAPI) return downwardFiles(pod, downwardAPI.items ?? [], downwardAPI.defaultMode ?? 0o644, fields)
-    return projected && this.#projectedFiles(pod, projected, fields)
+    return projected && this.#projectedFiles(pod, volume.name, projected, fields)
   }
 
   async #dataFiles(
@@ -175,26 +176,50 @@ export class PodVolumes {
     return dataFiles(kind, object, { ...source, namespace, defaultMode: source.defaultMode ?? 0o644 })
   }
 
-  async #projectedFiles(pod: Pod, projected: ProjectedVolumeSource, fields: FieldContext): Promise<VolumeFile[]> {
+  async #projectedFiles(
+    pod: Pod,
+    name: string,
+    projected: ProjectedVolumeSource,
+    fields: FieldContext,
+  ): Promise<VolumeFile[]> {
     const defaultMode = projected.defaultMode ?? 0o644
     const files = new Map<string, VolumeFile>()
-    for (const source of projected.sources ?? []) {
-      const { configMap, secret, downwardAPI, serviceAccountToken: token } = source
+    for (const [index, source] of (projected.sources ?? []).entries()) {
+      const { configMap, secret, downwardAPI } = source
       let own: VolumeFile[]
       if (configMap)
         own = await this.#dataFiles(pod, 'configmap', { ...configMap, name: configMap.name ?? '', defaultMode })
       else if (secret) own = await this.#dataFiles(pod, 'secret', { ...secret, name: secret.name ?? '', defaultMode })
       else if (downwardAPI) own = downwardFiles(pod, downwardAPI.items ?? [], defaultMode, fields)
-      else if (token) {
-        const content = Buffer.from(await this.#options.tokens.get(pod, token))
-        // Nobody else needs to read it where it is known who does.
+      else {
+        // Nobody else needs to read them where it is known who does.
         const uid = onlyUser(pod)
-        const isPrivate = uid !== undefined || pod.spec!.securityContext?.fsGroup !== undefined
-        own = [{ path: token.path, content, mode: isPrivate ? 0o600 : defaultMode, uid }]
-      } else throw new Error(`projections of type ${Object.keys(source).join()} are not supported yet`)
+        const mode = uid !== undefined || pod.spec!.securityContext?.fsGroup !== undefined ? 0o600 : defaultMode
+        const texts = await this.#credentials(pod, `${name}.${index}`, source)
+        own = texts.flatMap(([path, text]) => (path ? { path, content: Buffer.from(text), mode, uid } : []))
+      }
       for (const file of own) files.set(file.path, file)
     }
     return [...files.values()]
+  }
+
+  /** None for a source that is empty, as those are of which an earlier release has dropped the field. */
+  async #credentials(
+    pod: Pod,
+    id: string,
+    source: VolumeProjection,
+  ): Promise<[path: string | undefined, text: string][]> {
+    const { serviceAccountToken: token, clusterTrustBundle: bundle, podCertificate } = source
+    if (token) return [[token.path, await this.#options.tokens.get(pod, token)]]
+    if (bundle) return [[bundle.path, await (await this.drivers.certificates()).anchors(pod, bundle)]]
+    if (!podCertificate) return []
+    const { key, chain } = await (await this.drivers.certificates()).credential(pod, id, podCertificate)
+    const { credentialBundlePath, keyPath, certificateChainPath } = podCertificate
+    return [
+      [credentialBundlePath, key + chain],
+      [keyPath, key],
+      [certificateChainPath, chain],
+    ]
   }
 
   async #claimPath(pod: Pod, own: Volume): Promise<VolumePath> {

@@ -4,6 +4,7 @@ import type { APIService } from '../../schema/generated/types/apiregistration-v1
 import type { HorizontalPodAutoscaler as HorizontalPodAutoscalerV1 } from '../../schema/generated/types/autoscaling-v1.ts'
 import type * as autoscaling from '../../schema/generated/types/autoscaling-v2.ts'
 import type { CertificateSigningRequest } from '../../schema/generated/types/certificates-v1.ts'
+import type { ClusterTrustBundle, PodCertificateRequest } from '../../schema/generated/types/certificates-v1beta1.ts'
 import type * as networking from '../../schema/generated/types/networking-v1.ts'
 import type { RuntimeClass } from '../../schema/generated/types/node-v1.ts'
 import type { PodDisruptionBudget } from '../../schema/generated/types/policy-v1.ts'
@@ -101,6 +102,19 @@ const signingRequest = printer<CertificateSigningRequest>(
       seconds === undefined ? '<none>' : humanDuration(seconds * 1000),
       words.join(','),
     ]
+  },
+)
+
+const trustBundle = printer<ClusterTrustBundle>(columnsOf('Name', 'SignerName'), (o) => [
+  nameOf(o),
+  orNone(o.spec?.signerName),
+])
+
+const podRequest = printer<PodCertificateRequest>(
+  columnsOf('Name', 'PodName', 'ServiceAccountName', 'NodeName', 'SignerName', 'State'),
+  (o) => {
+    const { podName = '', serviceAccountName = '', nodeName = '', signerName = '' } = o.spec ?? {}
+    return [nameOf(o), podName, serviceAccountName, nodeName, signerName, o.status?.conditions?.[0]?.type ?? 'Pending']
   },
 )
 
@@ -206,6 +220,8 @@ export const policyPrinters: Record<string, Printer> = {
   'autoscaling/HorizontalPodAutoscaler': autoscaler,
   'autoscaling/v1/HorizontalPodAutoscaler': autoscalerV1,
   'certificates.k8s.io/CertificateSigningRequest': signingRequest,
+  'certificates.k8s.io/ClusterTrustBundle': trustBundle,
+  'certificates.k8s.io/PodCertificateRequest': podRequest,
   'networking.k8s.io/NetworkPolicy': networkPolicy,
   'networking.k8s.io/Ingress': ingress,
   'networking.k8s.io/IngressClass': ingressClass,

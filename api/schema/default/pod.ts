@@ -132,6 +132,9 @@ export const podDefaults: Record<string, Defaulter> = {
   'core-v1.ServiceAccountTokenProjection': ((projection: core.ServiceAccountTokenProjection) => {
     projection.expirationSeconds ??= 3600
   }) as Defaulter,
+  'certificates-v1beta1.PodCertificateRequestSpec': ((spec: { maxExpirationSeconds?: number }) => {
+    spec.maxExpirationSeconds ??= 86_400
+  }) as Defaulter,
   'core-v1.ObjectFieldSelector': ((selector: core.ObjectFieldSelector) => {
     selector.apiVersion ||= 'v1'
   }) as Defaulter,

@@ -34,6 +34,8 @@ autoscaling/v2 horizontalpodautoscalers HorizontalPodAutoscaler Namespaced hpa a
 autoscaling/v1 horizontalpodautoscalers HorizontalPodAutoscaler Namespaced hpa all create,delete,deletecollection,get,list,patch,update,watch status:autoscaling/v1/HorizontalPodAutoscaler:get+patch+update
 batch/v1 cronjobs CronJob Namespaced cj all create,delete,deletecollection,get,list,patch,update,watch status:batch/v1/CronJob:get+patch+update
 batch/v1 jobs Job Namespaced - all create,delete,deletecollection,get,list,patch,update,watch status:batch/v1/Job:get+patch+update
+certificates.k8s.io/v1beta1 clustertrustbundles ClusterTrustBundle Cluster - - create,delete,deletecollection,get,list,patch,update,watch -
+certificates.k8s.io/v1beta1 podcertificaterequests PodCertificateRequest Namespaced - - create,delete,deletecollection,get,list,patch,update,watch status:certificates.k8s.io/v1beta1/PodCertificateRequest:get+patch+update
 certificates.k8s.io/v1 certificatesigningrequests CertificateSigningRequest Cluster csr - create,delete,deletecollection,get,list,patch,update,watch approval:certificates.k8s.io/v1/CertificateSigningRequest:get+patch+update,status:certificates.k8s.io/v1/CertificateSigningRequest:get+patch+update
 networking.k8s.io/v1 ingressclasses IngressClass Cluster - - create,delete,deletecollection,get,list,patch,update,watch -
 networking.k8s.io/v1 ingresses Ingress Namespaced ing - create,delete,deletecollection,get,list,patch,update,watch status:networking.k8s.io/v1/Ingress:get+patch+update

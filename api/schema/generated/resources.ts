@@ -10,6 +10,7 @@ import type * as autoscalingV1 from './types/autoscaling-v1.ts'
 import type * as autoscalingV2 from './types/autoscaling-v2.ts'
 import type * as batchV1 from './types/batch-v1.ts'
 import type * as certificatesV1 from './types/certificates-v1.ts'
+import type * as certificatesV1beta1 from './types/certificates-v1beta1.ts'
 import type * as coordinationV1 from './types/coordination-v1.ts'
 import type * as coreV1 from './types/core-v1.ts'
 import type * as discoveryV1 from './types/discovery-v1.ts'
@@ -301,6 +302,22 @@ export const certificatesigningrequests: ResourceRef<certificatesV1.CertificateS
   resource: 'certificatesigningrequests',
   kind: 'CertificateSigningRequest',
   namespaced: false,
+}
+
+export const clustertrustbundles: ResourceRef<certificatesV1beta1.ClusterTrustBundle> = {
+  group: 'certificates.k8s.io',
+  version: 'v1beta1',
+  resource: 'clustertrustbundles',
+  kind: 'ClusterTrustBundle',
+  namespaced: false,
+}
+
+export const podcertificaterequests: ResourceRef<certificatesV1beta1.PodCertificateRequest> = {
+  group: 'certificates.k8s.io',
+  version: 'v1beta1',
+  resource: 'podcertificaterequests',
+  kind: 'PodCertificateRequest',
+  namespaced: true,
 }
 
 export const ingressclasses: ResourceRef<networkingV1.IngressClass> = {

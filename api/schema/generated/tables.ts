@@ -2137,6 +2137,71 @@ CertificateSigningRequestStatus
 ExtraValue form=stringList
  items 1 []string e
 `,
+'certificates-v1beta1': `
+CertificateSigningRequest kind
+ metadata 1 meta-v1.ObjectMeta e
+ spec 2 .CertificateSigningRequestSpec r
+ status 3 .CertificateSigningRequestStatus e
+CertificateSigningRequestCondition
+ type 1 string r go=RequestConditionType
+ status 6 string - go=v1.ConditionStatus
+ reason 2 string e
+ message 3 string e
+ lastUpdateTime 4 meta-v1.Time e
+ lastTransitionTime 5 meta-v1.Time e
+CertificateSigningRequestList kind
+ metadata 1 meta-v1.ListMeta e
+ items 2 [].CertificateSigningRequest r
+CertificateSigningRequestSpec
+ request 1 bytes r
+ signerName 7 string pe
+ expirationSeconds 8 int32 pe
+ usages 5 []string e go=KeyUsage list=atomic
+ username 2 string e
+ uid 3 string e
+ groups 4 []string e list=atomic
+ extra 6 {}.ExtraValue e
+CertificateSigningRequestStatus
+ conditions 1 [].CertificateSigningRequestCondition e list=map keys=type
+ certificate 2 bytes e
+ClusterTrustBundle kind
+ metadata 1 meta-v1.ObjectMeta e
+ spec 2 .ClusterTrustBundleSpec r
+ClusterTrustBundleList kind
+ metadata 1 meta-v1.ListMeta e
+ items 2 [].ClusterTrustBundle r
+ClusterTrustBundleSpec
+ signerName 1 string e
+ trustBundle 2 string r
+ExtraValue form=stringList
+ items 1 []string e
+PodCertificateRequest kind
+ metadata 1 meta-v1.ObjectMeta e
+ spec 2 .PodCertificateRequestSpec r
+ status 3 .PodCertificateRequestStatus e
+PodCertificateRequestList kind
+ metadata 1 meta-v1.ListMeta e
+ items 2 [].PodCertificateRequest r
+PodCertificateRequestSpec
+ signerName 1 string r
+ podName 2 string r
+ podUID 3 string r go=types.UID
+ serviceAccountName 4 string r
+ serviceAccountUID 5 string r go=types.UID
+ nodeName 6 string r go=types.NodeName
+ nodeUID 7 string r go=types.UID
+ maxExpirationSeconds 8 int32 pe default=86400
+ pkixPublicKey 9 bytes -
+ proofOfPossession 10 bytes -
+ stubPKCS10Request 12 bytes r
+ unverifiedUserAnnotations 11 {}string e
+PodCertificateRequestStatus
+ conditions 1 []meta-v1.Condition e list=map keys=type patch=merge key=type
+ certificateChain 2 string e
+ notBefore 4 meta-v1.Time pe
+ beginRefreshAt 5 meta-v1.Time pe
+ notAfter 6 meta-v1.Time pe
+`,
 'networking-v1': `
 HTTPIngressPath
  path 1 string e

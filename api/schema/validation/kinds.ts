@@ -23,7 +23,9 @@ import {
 import { validateAutoscaler } from './autoscaling/autoscaler.ts'
 import { validateCronJob, validateNewCronJob } from './batch/cron-job.ts'
 import { validateJob, validateJobUpdate } from './batch/job.ts'
+import { validatePodRequest, validatePodRequestStatus } from './certificates/pod-request.ts'
 import { anyName, validateSigningRequest } from './certificates/signing-request.ts'
+import { validateTrustBundle } from './certificates/trust-bundle.ts'
 import { validateLease } from './coordination/lease.ts'
 import { validateConfigMap } from './core/config-map.ts'
 import { validateEndpoints } from './core/endpoints.ts'
@@ -195,6 +197,16 @@ export const rules: Record<string, Rules> = {
     name: anyName,
     validate: validateSigningRequest,
     update: immutable('spec.request', 'spec.signerName', 'spec.usages'),
+  },
+  'certificates.k8s.io/ClusterTrustBundle': {
+    name: anyName,
+    validate: validateTrustBundle,
+    update: immutable('spec.signerName'),
+  },
+  'certificates.k8s.io/PodCertificateRequest': {
+    create: validatePodRequest,
+    update: immutable('spec'),
+    status: validatePodRequestStatus,
   },
   'apiregistration.k8s.io/APIService': { name: pathSegment, validate: validateApiService },
 }

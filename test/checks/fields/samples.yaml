@@ -42,23 +42,10 @@ core-v1.LocalVolumeSource.fsType:
     local: { path: /a, fsType: ext4 }
     nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: a, operator: Exists }] }] } }
 core-v1.PodSpec.schedulingGroup: { kind: Pod, spec: { schedulingGroup: { podGroupName: a } } }
-core-v1.VolumeProjection.clusterTrustBundle:
-  {
-    kind: Pod,
-    spec: { volumes: [{ name: v, projected: { sources: [{ clusterTrustBundle: { name: a, path: a } }] } }] },
-  }
-core-v1.VolumeProjection.podCertificate:
-  kind: Pod
-  spec:
-    {
-      volumes:
-        [
-          {
-            name: v,
-            projected: { sources: [{ podCertificate: { signerName: a.com/b, keyType: ED25519, keyPath: a } }] },
-          },
-        ],
-    }
+certificates-v1beta1.PodCertificateRequestSpec.pkixPublicKey:
+  { kind: PodCertificateRequest, apiVersion: certificates.k8s.io/v1beta1, spec: { pkixPublicKey: YQ== } }
+certificates-v1beta1.PodCertificateRequestSpec.proofOfPossession:
+  { kind: PodCertificateRequest, apiVersion: certificates.k8s.io/v1beta1, spec: { proofOfPossession: YQ== } }
 core-v1.Lifecycle.stopSignal:
   { kind: Pod, spec: { containers: [{ name: c, image: i, lifecycle: { stopSignal: SIGINT } }] } }
 core-v1.SecurityContext.windowsOptions:

@@ -1,5 +1,5 @@
 /** Requests for certificates (PKCS #10): who signs such a request has the key that it is for. */
-import { createPublicKey, verify } from 'node:crypto'
+import { createPublicKey, type KeyObject, verify } from 'node:crypto'
 import { pemBlocks } from './pem.ts'
 
 /** By the object identifier, in hexadecimal. Undefined as hash: the key's own. */
@@ -19,15 +19,21 @@ const algorithms: Record<string, { hash: string | undefined }> = {
 export function wrongRequest(text: string): string | undefined {
   const [block] = pemBlocks(text)
   if (block?.type !== 'CERTIFICATE REQUEST') return 'PEM block type must be CERTIFICATE REQUEST'
+  const key = requestedKey(block.bytes)
+  return typeof key === 'string' ? key : undefined
+}
+
+/** The key that has signed a request in DER, or what is wrong with it. */
+export function requestedKey(der: Buffer): KeyObject | string {
   try {
-    const [info, algorithm, signature] = childrenOf(block.bytes)
+    const [info, algorithm, signature] = childrenOf(der)
     const [, , publicKey] = childrenOf(info!)
     const known = algorithms[contentOf(childrenOf(algorithm!)[0]!).toString('hex')]
     if (!known) return 'x509: cannot verify signature: algorithm unimplemented'
     const key = createPublicKey({ key: publicKey!, format: 'der', type: 'spki' })
     // A string of bits begins with the number of those that are unused.
     const isSigned = verify(known.hash, info!, key, contentOf(signature!).subarray(1))
-    return isSigned ? undefined : 'x509: signature does not fit the key'
+    return isSigned ? key : 'x509: signature does not fit the key'
   } catch {
     return 'asn1: structure error: this is no certificate request'
   }

@@ -40,7 +40,7 @@ export function validateSigningRequest({ spec }: CertificateSigningRequest, erro
 const maxDomainBytes = 253
 const maxNameBytes = maxDomainBytes + 1 + 253 + 63 + 1
 
-function validateSignerName(name: string, path: string, errors: FieldErrors): void {
+export function validateSignerName(name: string, path: string, errors: FieldErrors): void {
   if (name === '') {
     errors.required(path)
     return

@@ -1,5 +1,6 @@
 /** Volumes of pods. Upstream: ValidateVolumes of pkg/apis/core/validation. */
 import type * as core from '../../generated/types/core-v1.ts'
+import { validateCertificateSource } from '../certificates/projection.ts'
 import { validateDriverName } from '../rule/driver-name.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 import { dnsLabel, dnsSubdomain, relativePath, unreservedPath } from '../rule/format.ts'
@@ -132,6 +133,10 @@ function validateProjected(source: core.ProjectedVolumeSource, path: string, err
       validateOwnFile(file, `${at}.downwardAPI`, errors)
       claim(file.path, file.path)
     }
+    validateCertificateSource(projection, at, errors, (place, field) => {
+      validateFilePath(place, field, errors)
+      claim(place, place)
+    })
     const token = projection.serviceAccountToken
     if (token) validateToken(token, `${at}.serviceAccountToken`, `${path}.path`, errors)
     if (Object.values(projection).filter((one) => one !== undefined).length > 1) {
