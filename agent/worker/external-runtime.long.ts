@@ -3,6 +3,7 @@ import { mkdtempSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pods } from '../../api/schema/generated/resources.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
+import { unpackContainerd2 } from '../../test/fixtures/containerd-2.ts'
 import { makeImages } from '../../test/fixtures/images/make.ts'
 import { openPayload } from '../payload/payload.ts'
 import { Images } from './image/images.ts'
@@ -22,9 +23,9 @@ import { isReady, shell, statusOf } from './test/pod.ts'
 import { startWorker } from './worker.ts'
 
 testInNamespace(
-  'a container runtime that is there already',
+  'a container runtime that is there already: containerd 2',
   import.meta.path,
-  { fetch: () => makeImages(['busybox', 'nginx']) },
+  { fetch: () => [makeImages(['busybox', 'nginx']), unpackContainerd2()] },
   () => {
     const log = testLogger()
     const directory = makeNodeDirectory()
@@ -38,7 +39,10 @@ testInNamespace(
       prepareNamespace()
       const payload = await openPayload({ directory: join(directory, 'payload'), log })
       const { cniConfiguration } = testWorkerOptions(directory, payload, log)
-      const options = { payload, cniConfiguration, clock: systemClock, log }
+      const programs = unpackContainerd2()
+      const path = (name: string) =>
+        ['bin', 'bin/containerd'].includes(name) ? join(programs, name) : payload.path(name)
+      const options = { payload: { ...payload, path }, cniConfiguration, clock: systemClock, log }
       runtime = await openRuntime(options, join(outside, 'data'), outsideState, readHostFacts(outside))
       await loadPauseImage(runtime)
       const images = new Images(runtime.connection, runtime.registry, systemClock, log)
@@ -74,6 +78,22 @@ testInNamespace(
       expect(limit.output).toBe(`${64 << 20}\n`)
       const { containers } = await runtime.connection.runtime.listContainers({})
       expect(containers.map(({ id }) => `containerd://${id}`)).toEqual([statusOf({ status })!.containerID!])
+    })
+
+    test('it says its cgroup driver, and has images as volumes and strict groups', async () => {
+      expect((await runtime.connection.runtime.version({})).runtimeVersion).toMatch(/^v?2\./)
+      const asked = { runtimeEndpoint: runtime.connection.socketPath, cniConfiguration: '', clock: systemClock, log }
+      const cgroupDriver = runtime.facts.cgroupDriver === 'systemd' ? 'cgroupfs' : 'systemd'
+      const opened = await openRuntime(asked, outside, outsideState, { ...runtime.facts, cgroupDriver })
+      await opened.close(false)
+      expect(opened.facts.cgroupDriver).toBe(runtime.facts.cgroupDriver)
+      const pod = await node.ended('strict', {
+        securityContext: { supplementalGroupsPolicy: 'Strict', runAsUser: 5, runAsGroup: 6, supplementalGroups: [7] },
+        volumes: [{ name: 'v', image: { reference: 'skein.local/busybox:1' } }],
+        containers: [shell('id -G; ls /v/bin/busybox', { volumeMounts: [{ name: 'v', mountPath: '/v' }] })],
+      })
+      expect(await node.logs(pod, 'main')).toBe('6 7\n/v/bin/busybox\n')
+      await node.remove('strict')
     })
 
     test('the end of the worker touches nothing in it, and the next one finds its pods', async () => {

@@ -109,7 +109,16 @@ testInNamespace(
     test('images that no container uses go when it is nearly full, and no other does', async () => {
       const clock = { ...systemClock, aheadMs: 0, nowMs: () => Date.now() + clock.aheadMs }
       const connection = connectRuntime(join(stateDirectoryOf(directory), 'containerd.sock'))
-      const collector = new ImageCollector(connection, disk, clock, node.log)
+      const collector = new ImageCollector({
+        connection,
+        dataDirectory: disk,
+        clock,
+        client: node.client,
+        log: node.log,
+        nodeName: '',
+        pods: () => [],
+        isKept: () => false,
+      })
       const present = async () => {
         const { images } = await connection.images.listImages({})
         return images.flatMap(({ repoTags }) => repoTags)

@@ -8,6 +8,7 @@ import { wakeConcerned } from './hardware/wake.ts'
 import { ImageCollector } from './image/image-collector.ts'
 import type { PullStatus } from './image/images.ts'
 import { importImages, loadImages } from './image/import.ts'
+import { imageFilePage } from './image/integrity/image-integrity.ts'
 import type { NodeRegistration } from './node/registration.ts'
 import type { GracefulShutdown } from './node/shutdown.ts'
 import type { WorkerParts } from './parts.ts'
@@ -23,6 +24,7 @@ import { WorkerPages } from './stats/pages.ts'
 import { endLeftCommands } from './stream/exec.ts'
 import { LogRotation } from './stream/log-rotation.ts'
 import { localPodStreams } from './stream/pod-streams.ts'
+import { ImageMounts } from './volume/image-mounts.ts'
 import { LocalPathProvisioner } from './volume/local-path.ts'
 import { SourceWatch, usesObject, type VolumeSourceHandler } from './volume/source-watch.ts'
 import { StorageLimits } from './volume/storage-limits.ts'
@@ -53,6 +55,7 @@ export class NodeWorker implements Worker {
   readonly podStreams: PodStreams
   readonly #given: NodeWorkerParts
   readonly #podSet: PodSet
+  readonly #images: ImageCollector
   readonly #companions: Companion[]
   readonly #staticPods: StaticPods | undefined
   #shutdown: GracefulShutdown | undefined
@@ -64,11 +67,12 @@ export class NodeWorker implements Worker {
     this.#podSet = new PodSet(parts, podInformer)
     const { dataDirectory, podManifestPath } = options
     const pages = new WorkerPages(parts, this.#podSet, podInformer, dataDirectory)
-    this.#companions = [pages, ...companions(given, this.#podSet)]
+    this.#images = imageCollector(given, this.#podSet)
+    this.#companions = [pages, ...companions(given, this.#podSet, this.#images)]
     this.#staticPods = podManifestPath ? new StaticPods(parts, this.#podSet, podInformer, podManifestPath) : undefined
     this.podStreams = {
       ...localPodStreams(runtime.connection, this.#podSet, { stateDirectory, clock: options.clock }),
-      nodePage: (_, path) => pages.page(path),
+      nodePage: (_, path) => (path.startsWith(imageFilePage) && this.#images.integrity?.file(path)) || pages.page(path),
     }
   }
 
@@ -106,7 +110,8 @@ export class NodeWorker implements Worker {
     wakeConcerned(this.pods, this.#given.parts.hardware.holdings)
   }
 
-  importImages(file: string): Promise<string[]> {
+  async importImages(file: string): Promise<string[]> {
+    await this.#images.beforeImport(file)
     return importImages(this.#given.parts, file)
   }
 
@@ -125,7 +130,7 @@ export class NodeWorker implements Worker {
   }
 
   get remarks(): string[] {
-    return [this.#staticPods, this.#shutdown].flatMap((part) => part?.remarks ?? [])
+    return [this.#staticPods, this.#shutdown, this.#images.integrity].flatMap((part) => part?.remarks ?? [])
   }
 
   stop(): Promise<void> {
@@ -178,8 +183,23 @@ function volumeDrivers({ volumes: { drivers }, plugins }: WorkerParts, podSet: P
   return { start() {}, stop: () => drivers.stop() }
 }
 
-function companions({ options, parts, runtime, stateDirectory }: NodeWorkerParts, podSet: PodSet): Companion[] {
-  const { client, clock, dataDirectory, log, nodeName } = options
+function imageCollector({ options, parts, runtime }: NodeWorkerParts, podSet: PodSet): ImageCollector {
+  const { dataDirectory, pageOfNode } = options
+  const hasLayers = runtime.containerd !== undefined && runtime.snapshotter === 'overlayfs'
+  return new ImageCollector({
+    ...{ ...parts, dataDirectory, pageOfNode },
+    pods: () => podSet.all(),
+    isKept: (id) => parts.pullRecords.isImported(id),
+    mounts: hasLayers ? new ImageMounts(runtime.connection, 'overlayfs') : undefined,
+  })
+}
+
+function companions(
+  { options, parts, runtime, stateDirectory }: NodeWorkerParts,
+  podSet: PodSet,
+  images: ImageCollector,
+): Companion[] {
+  const { client, dataDirectory, log, nodeName } = options
   const { connection } = runtime
   const volumeSourceChanged: VolumeSourceHandler = (kind, namespace, name) => {
     for (const actor of podSet.all()) if (usesObject(actor.pod, kind, namespace, name)) actor.refreshVolumes()
@@ -197,7 +217,6 @@ function companions({ options, parts, runtime, stateDirectory }: NodeWorkerParts
     },
     async stop() {},
   }
-  const images = new ImageCollector(connection, dataDirectory, clock, log, (id) => parts.pullRecords.isImported(id))
   const thresholds = options.evictionThresholds ?? hardByDefault.map((text) => parseThreshold(text))
   return [
     leftCommands,

@@ -64,6 +64,8 @@ export interface WorkerOptions {
   podStatus?: (pod: Pod, status: PodStatus | undefined) => void
   /** Resolves once the network holds a pod to its policies, after its address was told: no container starts before. */
   policiesStand?: (pod: Pod) => Promise<void>
+  /** Asks the worker of another node. */
+  pageOfNode?: PodStreams['nodePage']
   /** Ends the start; once the worker is there, only `stop` does. */
   signal?: AbortSignal
   log: Logger
@@ -76,7 +78,7 @@ export interface Worker {
   importImages(file: string): Promise<string[]>
   /** What `skein status` says of it. */
   status(): WorkerStatus
-  /** What is wrong with this node's own manifests, one sentence each. */
+  /** What is wrong with this node's own manifests and its images, one sentence each. */
   readonly remarks: string[]
   /** Image pulls under way, for `skein status`. */
   pulls(): Promise<PullStatus[]>

@@ -128,7 +128,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
       directory: join(dataDirectory, 'pods'),
       ...{ client, kubelet, events, nodeName, clock, log },
       tokens: new ServiceAccountTokens(client, clock),
-      images: runtime.containerd && new ImageMounts(connection, facts.snapshotter),
+      images: runtime.snapshotter ? new ImageMounts(connection, runtime.snapshotter) : undefined,
     }),
     events,
     prober: new Prober(connection),

@@ -109,6 +109,10 @@ export class TestedCluster {
     }
   }
 
+  get servers(): readonly Server[] {
+    return this.#servers
+  }
+
   async close(): Promise<void> {
     this.#registry?.kill()
     await this.#registry?.exited

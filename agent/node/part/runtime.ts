@@ -29,6 +29,7 @@ export const runtime = part({
       clockSkewMs: () => consensus.status.skewMs,
       live: () => consensus.live(),
       tellsPrivateApart: () => consensus.status.featureLevel >= timeSetLevel,
+      pageOfNode: (nodeName, path) => node.podStreams.nodePage(nodeName, path),
       signal: node.signal,
       podStatus: node.podStatus,
       policiesStand: node.policiesStand,

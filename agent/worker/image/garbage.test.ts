@@ -1,10 +1,10 @@
 import { expect, test } from 'bun:test'
-import { imagesToRemove, type KnownImage } from './garbage.ts'
+import { imagesToRemove, type KnownImage, previousReleases } from './garbage.ts'
 
 const gigabyte = 1e9
 const nowMs = 1e12
 const image = (id: string, rest: Partial<KnownImage> = {}): KnownImage => ({
-  ...{ id, sizeBytes: 10 * gigabyte, pinned: false, firstSeenMs: nowMs - 3600_000, lastUsedMs: 0 },
+  ...{ id, sizeBytes: 10 * gigabyte, repositories: [], pinned: false, firstSeenMs: nowMs - 3600_000, lastUsedMs: 0 },
   ...rest,
 })
 const disk = (usedPercent: number) => ({
@@ -31,4 +31,12 @@ test('not used for longest first; used, pinned and young ones stay', () => {
   ]
   expect(imagesToRemove(images, new Set(['used']), disk(99.9), nowMs)).toEqual(['never', 'long ago'])
   expect(imagesToRemove(images, new Set(['used', 'never', 'long ago']), disk(99.9), nowMs)).toEqual(['recent'])
+})
+
+test('the previous release is the one last used of a repository that a pod names', () => {
+  const images = [1, 3, 2, 0].map((lastUsedMs) => image(`till ${lastUsedMs}`, { lastUsedMs, repositories: ['till'] }))
+  images.push(image('gone', { lastUsedMs: 4, repositories: ['gone'] }), image('unused', { repositories: ['new'] }))
+  expect([...previousReleases(images, new Set(['till 3']), ['till', 'new'])]).toEqual(['till 2'])
+  // The next release cannot be pulled.
+  expect([...previousReleases(images, none, ['till'])]).toEqual(['till 3'])
 })

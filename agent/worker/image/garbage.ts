@@ -8,6 +8,7 @@ const minAgeMs = 2 * 60_000
 export interface KnownImage {
   id: string
   sizeBytes: number
+  repositories: readonly string[]
   /** The runtime keeps it for itself (pause), or nobody could pull it again. */
   pinned: boolean
   firstSeenMs: number
@@ -43,4 +44,16 @@ export function imagesToRemove(
     excessBytes -= sizeBytes
   }
   return removed
+}
+
+/** Ids of what a rollback needs, maybe without a way to the registry: of each repository the image that was used before. */
+export function previousReleases(
+  images: readonly KnownImage[],
+  inUse: ReadonlySet<string>,
+  repositories: readonly string[],
+): Set<string> {
+  const former = images
+    .filter(({ id, lastUsedMs }) => lastUsedMs > 0 && !inUse.has(id))
+    .sort((a, b) => b.lastUsedMs - a.lastUsedMs)
+  return new Set(repositories.flatMap((name) => former.find((image) => image.repositories.includes(name))?.id ?? []))
 }

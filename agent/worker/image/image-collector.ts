@@ -1,80 +1,187 @@
-import { statfs } from 'node:fs/promises'
-import type { Clock } from '../../../mesh/clock/clock.ts'
-import type { Logger } from '../../../mesh/logger/logger.ts'
-import { type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
-import { imagesToRemove, type KnownImage } from './garbage.ts'
+import { readFile, rename, statfs, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { WorkerParts } from '../parts.ts'
+import type { PodActor } from '../pod/pod-actor.ts'
+import { repositoryOf } from '../pod/pull-access.ts'
+import { allContainers, imageVolumes } from '../pod/state.ts'
+import { runtimeMessage } from '../runtime/connection.ts'
+import type { Image } from '../runtime/generated/cri/api_pb.ts'
+import type { ImageMounts } from '../volume/image-mounts.ts'
+import type { WorkerOptions } from '../worker-options.ts'
+import { readImageArchive } from './archive.ts'
+import { imagesToRemove, type KnownImage, previousReleases } from './garbage.ts'
+import { ImageIntegrity } from './integrity/image-integrity.ts'
+import { formatReference, parseReference } from './reference.ts'
 
 const intervalMs = 60_000
-const callTimeoutMs = 60_000
+const call = { timeoutMs: 60_000 }
 
-/** Removes images that no container uses when the disk fills. */
+export interface CollectorOptions
+  extends Pick<WorkerParts, 'connection' | 'client' | 'nodeName' | 'clock' | 'log'>,
+    Pick<WorkerOptions, 'dataDirectory' | 'pageOfNode'> {
+  pods(): Pick<PodActor, 'pod' | 'runtime' | 'memory'>[]
+  /** Whether an image stays although nothing uses it. */
+  isKept(id: string): boolean
+  /** Absent where the files of images are not for this node to look after. */
+  mounts?: ImageMounts
+}
+
+/** With all defaults, as the runtime lists them. */
+const fullNames = (containers: readonly { image?: string }[]): string[] =>
+  containers.flatMap(({ image = '' }) => {
+    const reference = parseReference(image)
+    return reference ? formatReference(reference.digest ? { ...reference, tag: undefined } : reference) : []
+  })
+
+const namesOf = ({ repoTags, repoDigests }: Image) => [...repoTags, ...repoDigests]
+const idsOf = (images: readonly Image[], names: readonly string[]) =>
+  images.filter((image) => namesOf(image).some((name) => names.includes(name))).map(({ id }) => id)
+
+/** Removes images that no pod uses when the disk fills, or when they are damaged. */
 export class ImageCollector {
-  readonly #connection: RuntimeConnection
-  readonly #directory: string
-  readonly #clock: Clock
-  readonly #log: Logger
-  readonly #known = new Map<string, KnownImage>()
+  readonly integrity: ImageIntegrity | undefined
+  readonly #options: CollectorOptions
+  readonly #stopping = new AbortController()
+  #known = new Map<string, KnownImage>()
+  /** When images were last used, by id, as the agent before this one knew it. */
+  #usedBefore: Record<string, number> | undefined
+  #savedUse = ''
   #timer: ReturnType<typeof setInterval> | undefined
-  #running: Promise<void> | undefined
+  readonly #running = new Map<string, Promise<unknown>>()
 
-  readonly #isKept: (id: string) => boolean
-
-  /**
-   * @param directory lies on the file system that holds the images
-   * @param isKept whether an image stays although nothing uses it
-   */
-  constructor(
-    connection: RuntimeConnection,
-    directory: string,
-    clock: Clock,
-    log: Logger,
-    isKept: (id: string) => boolean = () => false,
-  ) {
-    this.#isKept = isKept
-    this.#connection = connection
-    this.#directory = directory
-    this.#clock = clock
-    this.#log = log
+  constructor(options: CollectorOptions) {
+    this.#options = options
+    const { mounts } = options
+    this.integrity = mounts && new ImageIntegrity({ ...options, mounts, signal: this.#stopping.signal })
   }
 
   start(): void {
     this.#timer = setInterval(() => {
-      this.#running ??= this.collect()
-        .catch((error: unknown) => this.#log.debug('images not collected', { error: runtimeMessage(error) }))
-        .finally(() => {
-          this.#running = undefined
-        })
+      // Each by itself: a full disk does not wait for a file from another site.
+      for (const job of ['collect', 'verify'] as const) {
+        if (this.#running.has(job)) continue
+        const failed = (error: unknown) =>
+          this.#options.log.debug('images not looked at', { job, error: runtimeMessage(error) })
+        this.#running.set(
+          job,
+          this[job]()
+            .catch(failed)
+            .finally(() => this.#running.delete(job)),
+        )
+      }
     }, intervalMs)
   }
 
   async stop(): Promise<void> {
     clearInterval(this.#timer)
-    await this.#running
+    this.#stopping.abort()
+    await Promise.all(this.#running.values())
   }
 
   /** Looks once, and removes what has to go; all that may when the node is short of disk. */
   async collect({ isShort = false } = {}): Promise<void> {
-    const nowMs = this.#clock.nowMs()
-    const options = { timeoutMs: callTimeoutMs }
-    const [{ images }, { containers }, { blocks, bavail, bsize }] = await Promise.all([
-      this.#connection.images.listImages({}, options),
-      this.#connection.runtime.listContainers({}, options),
-      statfs(this.#directory),
-    ])
-    const inUse = new Set(containers.flatMap(({ imageRef, imageId }) => [imageRef, imageId]))
-    const present = new Set(images.map(({ id }) => id))
-    for (const id of this.#known.keys()) if (!present.has(id)) this.#known.delete(id)
-    for (const { id, size, pinned } of images) {
-      const before = this.#known.get(id)
-      const lastUsedMs = inUse.has(id) ? nowMs : (before?.lastUsedMs ?? 0)
-      const firstSeenMs = before?.firstSeenMs ?? nowMs
-      const isPinned = pinned || this.#isKept(id)
-      this.#known.set(id, { id, sizeBytes: Number(size), pinned: isPinned, firstSeenMs, lastUsedMs })
-    }
+    const { dataDirectory, clock, pods, isKept } = this.#options
+    const { images, inUse } = await this.#list()
+    await this.#note(images, inUse)
+    const wanted = fullNames(pods().flatMap(({ pod }) => [...allContainers(pod), ...imageVolumes(pod)]))
+    const known = [...this.#known.values()]
+    const staying = inUse.union(previousReleases(known, inUse, wanted.map(repositoryOf)))
+    const { blocks, bavail, bsize } = await statfs(dataDirectory)
     const disk = { capacityBytes: blocks * bsize, availableBytes: bavail * bsize }
-    for (const id of imagesToRemove([...this.#known.values()], inUse, disk, nowMs, isShort)) {
-      await this.#connection.images.removeImage({ image: { image: id } }, options)
-      this.#log.info('unused image removed, the disk is nearly full', { image: id })
+    for (const id of imagesToRemove(known, staying, disk, clock.nowMs(), isShort))
+      await this.#remove(id, 'the disk is nearly full')
+    await this.#removeDamaged(
+      images.map(({ id }) => id).filter((id) => !isKept(id)),
+      inUse,
+    )
+  }
+
+  /** See ImageIntegrity. */
+  async verify(): Promise<void> {
+    if (this.integrity === undefined) return
+    const { images } = await this.#options.connection.images.listImages({}, call)
+    const failing = this.#options.pods().flatMap(({ pod, runtime, memory }) => {
+      // A program that is an empty file may end with 0.
+      const ended = runtime.containers.filter(
+        ({ state, exitCode, attempt }) => state === 'exited' && (exitCode !== 0 || attempt > 1),
+      )
+      const failed = allContainers(pod).filter(
+        ({ name }) => memory.failures.has(name) || ended.some((one) => one.name === name),
+      )
+      return failed.length > 0 ? [...failed, ...imageVolumes(pod)] : []
+    })
+    await this.integrity.look(
+      images.filter(({ pinned }) => !pinned),
+      new Set(idsOf(images, fullNames(failing))),
+    )
+  }
+
+  /** The runtime unpacks nothing that it has, however damaged. */
+  async beforeImport(archive: string): Promise<void> {
+    if (!this.integrity?.remarks.length) return
+    const names = (await readImageArchive(archive)).map(({ name }) => name)
+    const { images, inUse } = await this.#list()
+    await this.#removeDamaged(idsOf(images, names), inUse)
+  }
+
+  async #list(): Promise<{ images: Image[]; inUse: Set<string> }> {
+    const { connection, pods } = this.#options
+    const [{ images }, { containers }] = await Promise.all([
+      connection.images.listImages({}, call),
+      connection.runtime.listContainers({}, call),
+    ])
+    const volumes = fullNames(pods().flatMap(({ pod, memory }) => (memory.released ? [] : imageVolumes(pod))))
+    return {
+      images,
+      inUse: new Set([
+        ...containers.flatMap(({ imageRef, imageId }) => [imageRef, imageId]),
+        ...idsOf(images, volumes),
+      ]),
     }
+  }
+
+  async #note(images: readonly Image[], inUse: ReadonlySet<string>): Promise<void> {
+    const { dataDirectory, clock, isKept } = this.#options
+    const file = join(dataDirectory, 'image-use.json')
+    this.#usedBefore ??= await readFile(file, 'utf8')
+      .then(JSON.parse)
+      .catch(() => ({}))
+    const nowMs = clock.nowMs()
+    const known = images.map((image): KnownImage => {
+      const { id, size, pinned } = image
+      const { firstSeenMs = nowMs, lastUsedMs = this.#usedBefore?.[id] ?? 0 } = this.#known.get(id) ?? {}
+      const times = { firstSeenMs, lastUsedMs: inUse.has(id) ? nowMs : lastUsedMs }
+      return {
+        id,
+        sizeBytes: Number(size),
+        pinned: pinned || isKept(id),
+        repositories: namesOf(image).map(repositoryOf),
+        ...times,
+      }
+    })
+    this.#known = new Map(known.map((image) => [image.id, image]))
+    // Only the order counts, which stays as long as the same ones are in use.
+    const use = [...inUse].sort().join()
+    if (use === this.#savedUse) return
+    try {
+      await writeFile(
+        `${file}.new`,
+        JSON.stringify(Object.fromEntries(known.map(({ id, lastUsedMs }) => [id, lastUsedMs]))),
+      )
+      await rename(`${file}.new`, file)
+      this.#savedUse = use
+    } catch {
+      // The disk is full: the next look writes it.
+    }
+  }
+
+  async #removeDamaged(ids: readonly string[], inUse: ReadonlySet<string>): Promise<void> {
+    for (const id of ids) if (this.integrity?.isDamaged(id) && !inUse.has(id)) await this.#remove(id, 'it is damaged')
+  }
+
+  async #remove(id: string, why: string): Promise<void> {
+    await this.#options.connection.images.removeImage({ image: { image: id } }, call)
+    this.integrity?.forget(id)
+    this.#options.log.info(`unused image removed, ${why}`, { image: id })
   }
 }

@@ -36,6 +36,8 @@ export interface OpenRuntime {
   facts: HostFacts
   containerd?: Containerd
   registry?: ImageRegistry
+  /** In which it unpacks images, where that is containerd's and keeps them as folders. */
+  snapshotter?: string
   /** Of the pause image that this build has. */
   pauseDigest?: string
   close(terminate: boolean): Promise<void>
@@ -56,7 +58,8 @@ export async function openRuntime(
     try {
       await connection.runtime.version({}, { timeoutMs: 10_000 })
       const cgroupDriver = (await cgroupDriverOf(connection)) ?? facts.cgroupDriver
-      return { connection, facts: { ...facts, cgroupDriver }, close: async () => connection.close() }
+      const snapshotter = await snapshotterOf(connection)
+      return { connection, snapshotter, facts: { ...facts, cgroupDriver }, close: async () => connection.close() }
     } catch (error) {
       connection.close()
       throw new Error(
@@ -79,6 +82,7 @@ export async function openRuntime(
   })
   return {
     ...{ connection: containerd.connection, facts, containerd, registry, pauseDigest: pause.manifest },
+    snapshotter: facts.snapshotter,
     async close(terminate) {
       await (terminate ? containerd.terminate() : containerd.stop())
       await registry.stop()
@@ -95,6 +99,14 @@ async function cgroupDriverOf({ runtime }: RuntimeConnection): Promise<HostFacts
     if (isCode(error, Code.Unimplemented)) return undefined
     throw error
   }
+}
+
+async function snapshotterOf({ images }: RuntimeConnection): Promise<string | undefined> {
+  // A runtime that does not say it runs pods all the same.
+  const answer = await images.imageFsInfo({}, { timeoutMs: 10_000 }).catch(() => undefined)
+  return /io\.containerd\.snapshotter\.v1\.(overlayfs|native)$/.exec(
+    answer?.imageFilesystems[0]?.fsId?.mountpoint ?? '',
+  )?.[1]
 }
 
 /** In a folder that many may write, such as /tmp, whoever comes first could serve a socket of that name. */

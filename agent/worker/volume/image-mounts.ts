@@ -1,5 +1,6 @@
 import { closeSync, constants, mkdirSync, openSync } from 'node:fs'
 import { Code } from '@connectrpc/connect'
+import { Turns } from '../../../mesh/room/turns.ts'
 import { containerdHeaders, isCode, isNotFound, type RuntimeConnection } from '../runtime/connection.ts'
 import type { Mount } from '../runtime/generated/github.com/containerd/containerd/api/types/mount_pb.ts'
 import { bindTree, mount, mountFlags, oPath } from '../runtime/mount.ts'
@@ -8,10 +9,17 @@ const call = { headers: containerdHeaders, timeoutMs: 60_000 }
 /** mount(2) takes a page of options. */
 const maxOptionBytes = 4000
 
+export interface Layer {
+  /** Of its archive without compression: the same on every node. */
+  digest: string
+  folder: string
+}
+
 /** Images as folders. The CRI of containerd 1.7 knows none, so its snapshots are mounted here. */
 export class ImageMounts {
   readonly #connection: RuntimeConnection
   readonly #snapshotter: string
+  readonly #turns = new Turns()
 
   /** @param snapshotter in which the runtime unpacks images */
   constructor(connection: RuntimeConnection, snapshotter: string) {
@@ -24,7 +32,7 @@ export class ImageMounts {
    * @param key by which it is released; done again with the same, it is the same snapshot
    */
   async mount(imageRef: string, key: string, target: string): Promise<void> {
-    const parent = await this.#topLayer(imageRef)
+    const { parent } = await this.#describe(imageRef)
     // First: by the folder it is known what is to be released.
     mkdirSync(target, { recursive: true })
     const [first] = await this.#view(key, parent)
@@ -42,11 +50,35 @@ export class ImageMounts {
     }
   }
 
-  async #topLayer(image: string): Promise<string> {
+  /** Of an image's layers, the lowest first. */
+  async digestsOf(image: string): Promise<string[]> {
+    return (await this.#describe(image)).digests
+  }
+
+  /** With overlayfs, where each has a folder. */
+  async layersOf(image: string): Promise<Layer[]> {
+    const { parent, digests } = await this.#describe(image)
+    // Always the same, so that one which a killed agent has left holds no layers for ever.
+    const key = 'skein-layers'
+    return this.#turns.run(key, async () => {
+      await this.release(key)
+      const [first] = await this.#view(key, parent)
+      await this.release(key)
+      const lower = first?.options.find((option) => option.startsWith('lowerdir='))
+      const folders = lower?.slice('lowerdir='.length).split(':').reverse() ?? (first ? [first.source] : [])
+      if (folders.length !== digests.length) throw new Error(`the layers of the image ${image} have no folder each`)
+      return digests.map((digest, index) => ({ digest, folder: folders[index]! }))
+    })
+  }
+
+  async #describe(image: string): Promise<{ parent: string; digests: string[] }> {
     const { info } = await this.#connection.images.imageStatus({ image: { image }, verbose: true }, call)
-    const { chainID } = JSON.parse(info.info ?? '{}') as { chainID?: string }
-    if (!chainID) throw new Error(`the container runtime does not have the image ${image} any more`)
-    return chainID
+    const { chainID, imageSpec } = JSON.parse(info.info ?? '{}') as {
+      chainID?: string
+      imageSpec?: { rootfs: { diff_ids: string[] } }
+    }
+    if (chainID === undefined) throw new Error(`the container runtime does not have the image ${image} any more`)
+    return { parent: chainID, digests: imageSpec?.rootfs.diff_ids ?? [] }
   }
 
   async #view(key: string, parent: string): Promise<Mount[]> {

@@ -1,0 +1,138 @@
+import { join } from 'node:path'
+import { nodes } from '../../../../api/schema/generated/resources.ts'
+import type { WorkerParts } from '../../parts.ts'
+import { runtimeMessage } from '../../runtime/connection.ts'
+import type { Image } from '../../runtime/generated/cri/api_pb.ts'
+import type { ImageMounts, Layer } from '../../volume/image-mounts.ts'
+import type { WorkerOptions } from '../../worker-options.ts'
+import { type LayerFile, LayerLists, replaceFile } from './layers.ts'
+
+/** Followed by `LAYER/HASH`. Nodes ask each other for it; the API does not serve it. */
+export const imageFilePage = 'skein/image-file/'
+
+/** A program that fails for reasons of its own has its image read this seldom. */
+const compareIntervalMs = 6 * 3600_000
+const fetchTimeoutMs = 30 * 60_000
+
+interface Known {
+  name: string
+  digests: string[]
+  layers?: Layer[]
+  comparedMs?: number
+  damage: { layer: Layer; file: LayerFile }[]
+}
+
+export interface IntegrityOptions
+  extends Pick<WorkerParts, 'client' | 'nodeName' | 'clock' | 'log'>,
+    Pick<WorkerOptions, 'dataDirectory' | 'pageOfNode'> {
+  mounts: ImageMounts
+  signal: AbortSignal
+}
+
+/** Notes the files of new images, compares those of images whose containers fail, and gets damaged ones from other nodes. */
+export class ImageIntegrity {
+  readonly #options: IntegrityOptions
+  readonly #lists: LayerLists
+  /** By id. */
+  readonly #known = new Map<string, Known>()
+
+  constructor(options: IntegrityOptions) {
+    this.#options = options
+    this.#lists = new LayerLists(join(options.dataDirectory, 'image-layers'), options.signal)
+  }
+
+  get remarks(): string[] {
+    return [...this.#known.values()]
+      .filter(({ damage }) => damage.length > 0)
+      .map(
+        ({ name }) =>
+          `the image ${name} is damaged on this node, and no other node has given it: bring it to another node, or remove its pods here and then pull or import it again`,
+      )
+  }
+
+  isDamaged(id: string): boolean {
+    return Boolean(this.#known.get(id)?.damage.length)
+  }
+
+  /** The same image may come again, into other folders. */
+  forget(id: string): void {
+    this.#known.delete(id)
+  }
+
+  /** One call at a time. @param suspects ids of the images whose containers have failed */
+  async look(images: readonly Image[], suspects: ReadonlySet<string>): Promise<void> {
+    const { mounts, log, signal } = this.#options
+    for (const id of this.#known.keys()) if (!images.some((image) => image.id === id)) this.forget(id)
+    for (const { id, repoTags, repoDigests } of images) {
+      if (this.#known.has(id)) continue
+      this.#known.set(id, {
+        name: repoTags[0] ?? repoDigests[0] ?? id,
+        digests: await mounts.digestsOf(id),
+        damage: [],
+      })
+    }
+    this.#lists.keepOnly([...this.#known.values()].flatMap(({ digests }) => digests))
+    for (const [id, known] of this.#known) {
+      try {
+        if (!known.digests.every((digest) => this.#lists.has(digest))) {
+          for (const layer of await this.#layersOf(id, known)) await this.#lists.make(layer)
+        }
+        if (suspects.has(id)) await this.#compare(id, known)
+        if (known.damage.length > 0) await this.#mend(known)
+      } catch (error) {
+        signal.throwIfAborted()
+        log.debug('files of an image not looked at', { image: known.name, error: runtimeMessage(error) })
+      }
+    }
+  }
+
+  /** For another node. Only what a list names is given. */
+  async file(page: string): Promise<ReadableStream<Uint8Array>> {
+    const [digest = '', hash = ''] = page.slice(imageFilePage.length).split('/')
+    const image = [...this.#known].find(([, { digests }]) => digests.includes(digest))
+    const layer = image && (await this.#layersOf(...image)).find((one) => one.digest === digest)
+    const file = layer && (await this.#lists.find(digest, hash))
+    if (!file) throw new Error('this node has no such file of an image')
+    return Bun.file(join(layer.folder, file.path)).stream()
+  }
+
+  async #layersOf(id: string, known: Known): Promise<Layer[]> {
+    known.layers ??= await this.#options.mounts.layersOf(id)
+    return known.layers
+  }
+
+  async #compare(id: string, known: Known): Promise<void> {
+    const { clock, log } = this.#options
+    if (known.comparedMs !== undefined && clock.monotonicMs() - known.comparedMs < compareIntervalMs) return
+    known.comparedMs = clock.monotonicMs()
+    // Somebody may have removed and pulled it by hand.
+    known.layers = undefined
+    const damage: Known['damage'] = []
+    for (const layer of await this.#layersOf(id, known)) {
+      for (const file of await this.#lists.damaged(layer)) damage.push({ layer, file })
+    }
+    known.damage = damage
+    if (damage[0])
+      log.error('image is damaged', { image: known.name, files: damage.length, first: damage[0].file.path })
+  }
+
+  async #mend(known: Known): Promise<void> {
+    const { client, nodeName, pageOfNode, log } = this.#options
+    if (pageOfNode === undefined) return
+    const { items } = await client.resource(nodes).list({ resourceVersion: '0' })
+    for (const from of items.map(({ metadata }) => metadata!.name!).filter((name) => name !== nodeName)) {
+      try {
+        for (; known.damage.length > 0; known.damage.pop()) {
+          const { layer, file } = known.damage.at(-1)!
+          const content = await pageOfNode(from, `${imageFilePage}${layer.digest}/${file.hash}`)
+          const signal = AbortSignal.any([this.#options.signal, AbortSignal.timeout(fetchTimeoutMs)])
+          await replaceFile(layer.folder, file, content.pipeThrough(new TransformStream(), { signal }))
+        }
+        log.warn('damaged image mended from another node', { image: known.name, from })
+        return
+      } catch (error) {
+        log.debug('image not mended', { image: known.name, from, error: runtimeMessage(error) })
+      }
+    }
+  }
+}
