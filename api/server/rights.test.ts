@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
+import { unescape as decoded } from 'node:querystring'
 import { HttpLine } from '../../test/fixtures/rights/http-line.ts'
 import { answerTo, type Question, readRecorded } from '../../test/fixtures/rights/rights.ts'
 import { startTestServer, type TestServer } from '../../test/kubectl/test-server.ts'
@@ -35,11 +36,7 @@ async function wronglyAnswered(questions: readonly Question[]): Promise<string[]
     for (const question of left) {
       const { user, method, path, answer } = question
       // Served here, and off in the kube-apiserver that was asked. What that one forbids is still compared.
-      if (
-        answer === '404' &&
-        decodeURIComponent(path.replace(/%(?![0-7][\da-f])/gi, '%25')).includes('/certificates.k8s.io/v1beta1')
-      )
-        continue
+      if (answer === '404' && decoded(path).includes('/certificates.k8s.io/v1beta1')) continue
       const got = await answerTo(line, question, [])
       // Bun straightens a path before it is read: what refuses it may be another.
       const isAlike = isStraight(path) ? got === answer : (got === 'through') === (answer === 'through')

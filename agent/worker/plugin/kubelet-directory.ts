@@ -1,6 +1,7 @@
 import { existsSync, lstatSync, mkdirSync, readdirSync, realpathSync, rmdirSync, rmSync, symlinkSync } from 'node:fs'
-import { join, normalize } from 'node:path'
+import { basename, join, normalize } from 'node:path'
 import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
+import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { mountsBelow, shareMounts, unmount, unmountBelow } from '../runtime/mount.ts'
 
 /** As the manifests of drivers name it. */
@@ -67,7 +68,7 @@ function take(directory: string): boolean {
   }
 }
 
-/** Once all pods have ended: unmounts what drivers have mounted, and removes sockets and empty folders. Data stays. */
+/** Once all pods have ended: unmounts what drivers have mounted, and removes the folders that hold no data. */
 export function leaveKubeletDirectory(dataDirectory: string): void {
   const entry = join(dataDirectory, 'kubelet')
   if (!existsSync(entry)) return
@@ -76,18 +77,16 @@ export function leaveKubeletDirectory(dataDirectory: string): void {
   if (hasKubelet(path)) return
   const own = folders.map((name) => join(path, name)).filter((folder) => existsSync(folder))
   unmountBelow(own)
-  for (const folder of own) prune(folder)
+  for (const folder of own.filter(isHollow)) new OwnDirectory(path).removeSync(folder)
   // Bound upon itself by `shareMounts`, where a disk that somebody has mounted is another device.
   const isBound = isMountPoint(path) && lstatSync(path).dev === lstatSync(join(path, '..')).dev
   if (isBound && mountsBelow([path]).length === 0) unmount(path)
   if (!isMountPoint(path) && readdirSync(path).length === 0) rmdirSync(path)
 }
 
-function prune(folder: string): void {
-  if (!lstatSync(folder).isDirectory() || isMountPoint(folder)) return
-  for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    if (entry.isDirectory()) prune(join(folder, entry.name))
-    else if (entry.isSocket() || entry.name === 'vol_data.json') rmSync(join(folder, entry.name))
-  }
-  if (readdirSync(folder).length === 0) rmdirSync(folder)
+/** Nothing but folders, sockets and our own notes. Beside data even an empty folder may be needed. */
+function isHollow(path: string): boolean {
+  const stat = lstatSync(path)
+  if (!stat.isDirectory()) return stat.isSocket() || basename(path) === 'vol_data.json'
+  return !isMountPoint(path) && readdirSync(path).every((name) => isHollow(join(path, name)))
 }

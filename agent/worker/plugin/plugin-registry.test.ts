@@ -51,8 +51,9 @@ test("the machine's folder is taken unless it is a kubelet's, and what drivers k
   expect(existsSync(host)).toBe(false)
   const kept = new KubeletDirectory(data, host).onHost('/var/lib/kubelet/plugins/disk.img')
   writeFileSync(kept, 'data')
+  mkdirSync(`${kept}.locks`)
   leaveKubeletDirectory(data)
-  expect(existsSync(kept)).toBe(true)
+  expect([existsSync(kept), existsSync(`${kept}.locks`)]).toEqual([true, true])
 
   writeFileSync(join(host, 'cpu_manager_state'), '{}')
   const other = fresh()
