@@ -16,7 +16,7 @@ import type {
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { Turns } from '../../../mesh/room/turns.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
-import type { DriverOptions } from '../volume/drivers.ts'
+import type { DriverOptions } from '../volume/driver-options.ts'
 import { localObject } from '../volume/local-object.ts'
 import { openMemoryFolder } from '../volume/memory-folder.ts'
 import { SetupError } from '../volume/setup-error.ts'

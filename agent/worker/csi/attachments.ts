@@ -3,7 +3,7 @@ import { attachmentName, uniqueVolumeName } from '../../../api/object/attached-v
 import { nodes, volumeattachments } from '../../../api/schema/generated/resources.ts'
 import type { CSIDriverSpec, VolumeAttachment } from '../../../api/schema/generated/types/storage-v1.ts'
 import { Turns } from '../../../mesh/room/turns.ts'
-import type { DriverOptions } from '../volume/drivers.ts'
+import type { DriverOptions } from '../volume/driver-options.ts'
 import { localObject } from '../volume/local-object.ts'
 import { SetupError } from '../volume/setup-error.ts'
 import type { MountRecords } from './records.ts'

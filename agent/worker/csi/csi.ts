@@ -10,7 +10,7 @@ import {
   volumeattachments,
 } from '../../../api/schema/generated/resources.ts'
 import type { PluginHandler } from '../plugin/plugin-registry.ts'
-import type { DriverOptions } from '../volume/drivers.ts'
+import type { DriverOptions } from '../volume/driver-options.ts'
 import { Attachments } from './attachments.ts'
 import { CsiVolumes } from './csi-volumes.ts'
 import { waitsForNode } from './expansion.ts'

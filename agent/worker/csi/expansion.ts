@@ -5,7 +5,7 @@ import type { PersistentVolumeClaim } from '../../../api/schema/generated/types/
 import { wholeUnits } from '../pod/resources.ts'
 import { isCode } from '../runtime/connection.ts'
 import { Ability } from '../runtime/generated/plugin/csi_pb.ts'
-import type { DriverOptions } from '../volume/drivers.ts'
+import type { DriverOptions } from '../volume/driver-options.ts'
 import { secretsOf } from './credentials.ts'
 import { call, type Driver, driverMessage, isFinal } from './driver.ts'
 import { capabilityOf, pathsOf, stagingOf, type Use } from './use.ts'

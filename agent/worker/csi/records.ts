@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { mkdir, open, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { csiRecordsFile } from '../volume/drivers.ts'
+import { csiRecordsFile } from '../volume/driver-options.ts'
 
 /** All that it takes to give a volume back when its pod and every other object are gone. */
 export interface MountRecord {

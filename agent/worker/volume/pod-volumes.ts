@@ -17,7 +17,8 @@ import { forgetMounts, timedMount } from '../stats/volume-figures.ts'
 import { type VolumeFile, writeAtomically } from './atomic-directory.ts'
 import { boundVolume } from './bound-volume.ts'
 import { dataFiles, downwardFiles, VolumeContentError } from './content.ts'
-import { type DriverOptions, VolumeDrivers } from './drivers.ts'
+import type { DriverOptions } from './driver-options.ts'
+import { VolumeDrivers } from './drivers.ts'
 import { makeEmptyDirectory } from './empty-directory.ts'
 import { giveToGroup } from './group-ownership.ts'
 import { prepareHostPath } from './host-path.ts'
@@ -26,6 +27,7 @@ import { localObject } from './local-object.ts'
 import { openMemoryFolder } from './memory-folder.ts'
 import { mountNfs, nfsFolder } from './nfs.ts'
 import { SetupError } from './setup-error.ts'
+import type { VolumePath } from './volume-path.ts'
 
 export interface PodVolumesOptions extends DriverOptions {
   /** Absent: the runtime's images cannot be mounted. */
@@ -38,15 +40,6 @@ const imageKey = (uid: string, name: string) => `skein-volume/${uid}/${name}`
 
 /** Where a volume lies on the host, by volume name. */
 export type VolumePaths = Map<string, VolumePath>
-
-export interface VolumePath {
-  path: string
-  readOnly: boolean
-  /** A device, for `volumeDevices`. */
-  isBlock?: boolean
-  /** Its server may be gone: see `requireAnswer`. */
-  isRemote?: boolean
-}
 
 /** The volumes of this node's pods: made, kept up to date, and removed with everything mounted below. */
 export class PodVolumes {

@@ -5,7 +5,8 @@ import { runtimeMessage } from '../../runtime/connection.ts'
 import type { Image } from '../../runtime/generated/cri/api_pb.ts'
 import type { ImageMounts, Layer } from '../../volume/image-mounts.ts'
 import type { WorkerOptions } from '../../worker-options.ts'
-import { type LayerFile, LayerLists, replaceFile } from './layers.ts'
+import type { LayerFile } from './layer-task.ts'
+import { LayerLists, replaceFile } from './layers.ts'
 
 /** Followed by `LAYER/HASH`. Nodes ask each other for it; the API does not serve it. */
 export const imageFilePage = 'skein/image-file/'

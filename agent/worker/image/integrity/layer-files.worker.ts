@@ -1,7 +1,7 @@
 /** Reads all files of a layer, on a thread of its own: to list them, or to compare them with their list. */
 import { closeSync, lstatSync, openSync, readdirSync, readFileSync, readSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { LayerFile, LayerTask } from './layers.ts'
+import type { LayerFile, LayerTask } from './layer-task.ts'
 
 declare const self: Worker
 

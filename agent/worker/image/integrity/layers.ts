@@ -3,24 +3,7 @@ import { chmod, chown, open, realpath, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { startThread } from '../../../../mesh/thread/thread.ts'
 import type { Layer } from '../../volume/image-mounts.ts'
-
-/** As it was when its layer had been unpacked. */
-export interface LayerFile {
-  path: string
-  /** SHA-256. */
-  hash: string
-  sizeBytes: number
-  mode: number
-  uid: number
-  gid: number
-}
-
-export interface LayerTask {
-  task: 'list' | 'compare'
-  folder: string
-  /** File with the layer's LayerFiles. */
-  list: string
-}
+import type { LayerFile, LayerTask } from './layer-task.ts'
 
 /** What the files of each layer have to be. The runtime keeps no archive of a layer to compare them with. */
 export class LayerLists {

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file plugin/csi.proto.
  */
 export const file_plugin_csi: GenFile = /*@__PURE__*/
-  fileDesc("ChBwbHVnaW4vY3NpLnByb3RvEgZjc2kudjEiCQoHTm90aGluZyJoCghOb2RlSW5mbxIPCgdub2RlX2lkGAEgASgJEhwKFG1heF92b2x1bWVzX3Blcl9ub2RlGAIgASgDEi0KE2FjY2Vzc2libGVfdG9wb2xvZ3kYAyABKAsyEC5jc2kudjEuVG9wb2xvZ3kibQoIVG9wb2xvZ3kSMAoIc2VnbWVudHMYASADKAsyHi5jc2kudjEuVG9wb2xvZ3kuU2VnbWVudHNFbnRyeRovCg1TZWdtZW50c0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiQAoQTm9kZUNhcGFiaWxpdGllcxIsCgxjYXBhYmlsaXRpZXMYASADKAsyFi5jc2kudjEuTm9kZUNhcGFiaWxpdHkiKwoOTm9kZUNhcGFiaWxpdHkSGQoDcnBjGAEgASgLMgwuY3NpLnYxLkNhbGwiJQoEQ2FsbBIdCgR0eXBlGAEgASgOMg8uY3NpLnYxLkFiaWxpdHkidQoQVm9sdW1lQ2FwYWJpbGl0eRIeCgVibG9jaxgBIAEoCzIPLmNzaS52MS5Ob3RoaW5nEhwKBW1vdW50GAIgASgLMg0uY3NpLnYxLk1vdW50EiMKC2FjY2Vzc19tb2RlGAMgASgLMg4uY3NpLnYxLkFjY2VzcyJJCgVNb3VudBIPCgdmc190eXBlGAEgASgJEhMKC21vdW50X2ZsYWdzGAIgAygJEhoKEnZvbHVtZV9tb3VudF9ncm91cBgDIAEoCSIqCgZBY2Nlc3MSIAoEbW9kZRgBIAEoDjISLmNzaS52MS5BY2Nlc3NNb2RlIsgDCgxTdGFnZVJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEkEKD3B1Ymxpc2hfY29udGV4dBgCIAMoCzIoLmNzaS52MS5TdGFnZVJlcXVlc3QuUHVibGlzaENvbnRleHRFbnRyeRIbChNzdGFnaW5nX3RhcmdldF9wYXRoGAMgASgJEjMKEXZvbHVtZV9jYXBhYmlsaXR5GAQgASgLMhguY3NpLnYxLlZvbHVtZUNhcGFiaWxpdHkSMgoHc2VjcmV0cxgFIAMoCzIhLmNzaS52MS5TdGFnZVJlcXVlc3QuU2VjcmV0c0VudHJ5Ej8KDnZvbHVtZV9jb250ZXh0GAYgAygLMicuY3NpLnYxLlN0YWdlUmVxdWVzdC5Wb2x1bWVDb250ZXh0RW50cnkaNQoTUHVibGlzaENvbnRleHRFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBGi4KDFNlY3JldHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBGjQKElZvbHVtZUNvbnRleHRFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIvcDCg5QdWJsaXNoUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSQwoPcHVibGlzaF9jb250ZXh0GAIgAygLMiouY3NpLnYxLlB1Ymxpc2hSZXF1ZXN0LlB1Ymxpc2hDb250ZXh0RW50cnkSGwoTc3RhZ2luZ190YXJnZXRfcGF0aBgDIAEoCRITCgt0YXJnZXRfcGF0aBgEIAEoCRIzChF2b2x1bWVfY2FwYWJpbGl0eRgFIAEoCzIYLmNzaS52MS5Wb2x1bWVDYXBhYmlsaXR5EhAKCHJlYWRvbmx5GAYgASgIEjQKB3NlY3JldHMYByADKAsyIy5jc2kudjEuUHVibGlzaFJlcXVlc3QuU2VjcmV0c0VudHJ5EkEKDnZvbHVtZV9jb250ZXh0GAggAygLMikuY3NpLnYxLlB1Ymxpc2hSZXF1ZXN0LlZvbHVtZUNvbnRleHRFbnRyeRo1ChNQdWJsaXNoQ29udGV4dEVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEaLgoMU2VjcmV0c0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEaNAoSVm9sdW1lQ29udGV4dEVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEinQIKDUV4cGFuZFJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEhMKC3ZvbHVtZV9wYXRoGAIgASgJEi0KDmNhcGFjaXR5X3JhbmdlGAMgASgLMhUuY3NpLnYxLkNhcGFjaXR5UmFuZ2USGwoTc3RhZ2luZ190YXJnZXRfcGF0aBgEIAEoCRIzChF2b2x1bWVfY2FwYWJpbGl0eRgFIAEoCzIYLmNzaS52MS5Wb2x1bWVDYXBhYmlsaXR5EjMKB3NlY3JldHMYBiADKAsyIi5jc2kudjEuRXhwYW5kUmVxdWVzdC5TZWNyZXRzRW50cnkaLgoMU2VjcmV0c0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiJwoNQ2FwYWNpdHlSYW5nZRIWCg5yZXF1aXJlZF9ieXRlcxgBIAEoAyJTCgxTdGF0c1JlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEhMKC3ZvbHVtZV9wYXRoGAIgASgJEhsKE3N0YWdpbmdfdGFyZ2V0X3BhdGgYAyABKAkiKwoLVm9sdW1lU3RhdHMSHAoFdXNhZ2UYASADKAsyDS5jc2kudjEuVXNhZ2UiUwoFVXNhZ2USEQoJYXZhaWxhYmxlGAEgASgDEg0KBXRvdGFsGAIgASgDEgwKBHVzZWQYAyABKAMSGgoEdW5pdBgEIAEoDjIMLmNzaS52MS5Vbml0IjoKEFVucHVibGlzaFJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEhMKC3RhcmdldF9wYXRoGAIgASgJIkAKDlVuc3RhZ2VSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIbChNzdGFnaW5nX3RhcmdldF9wYXRoGAIgASgJKt0BCgdBYmlsaXR5EhMKD0FCSUxJVFlfVU5LTk9XThAAEiAKHEFCSUxJVFlfU1RBR0VfVU5TVEFHRV9WT0xVTUUQARIcChhBQklMSVRZX0dFVF9WT0xVTUVfU1RBVFMQAhIZChVBQklMSVRZX0VYUEFORF9WT0xVTUUQAxIcChhBQklMSVRZX1ZPTFVNRV9DT05ESVRJT04QBBIkCiBBQklMSVRZX1NJTkdMRV9OT0RFX01VTFRJX1dSSVRFUhAFEh4KGkFCSUxJVFlfVk9MVU1FX01PVU5UX0dST1VQEAYqwgIKCkFjY2Vzc01vZGUSFwoTQUNDRVNTX01PREVfVU5LTk9XThAAEiIKHkFDQ0VTU19NT0RFX1NJTkdMRV9OT0RFX1dSSVRFUhABEicKI0FDQ0VTU19NT0RFX1NJTkdMRV9OT0RFX1JFQURFUl9PTkxZEAISJgoiQUNDRVNTX01PREVfTVVMVElfTk9ERV9SRUFERVJfT05MWRADEigKJEFDQ0VTU19NT0RFX01VTFRJX05PREVfU0lOR0xFX1dSSVRFUhAEEicKI0FDQ0VTU19NT0RFX01VTFRJX05PREVfTVVMVElfV1JJVEVSEAUSKQolQUNDRVNTX01PREVfU0lOR0xFX05PREVfU0lOR0xFX1dSSVRFUhAGEigKJEFDQ0VTU19NT0RFX1NJTkdMRV9OT0RFX01VTFRJX1dSSVRFUhAHKjkKBFVuaXQSEAoMVU5JVF9VTktOT1dOEAASDgoKVU5JVF9CWVRFUxABEg8KC1VOSVRfSU5PREVTEAIy7wMKBE5vZGUSMAoLTm9kZUdldEluZm8SDy5jc2kudjEuTm90aGluZxoQLmNzaS52MS5Ob2RlSW5mbxJAChNOb2RlR2V0Q2FwYWJpbGl0aWVzEg8uY3NpLnYxLk5vdGhpbmcaGC5jc2kudjEuTm9kZUNhcGFiaWxpdGllcxI4Cg9Ob2RlU3RhZ2VWb2x1bWUSFC5jc2kudjEuU3RhZ2VSZXF1ZXN0Gg8uY3NpLnYxLk5vdGhpbmcSPAoRTm9kZVB1Ymxpc2hWb2x1bWUSFi5jc2kudjEuUHVibGlzaFJlcXVlc3QaDy5jc2kudjEuTm90aGluZxI6ChBOb2RlRXhwYW5kVm9sdW1lEhUuY3NpLnYxLkV4cGFuZFJlcXVlc3QaDy5jc2kudjEuTm90aGluZxI/ChJOb2RlR2V0Vm9sdW1lU3RhdHMSFC5jc2kudjEuU3RhdHNSZXF1ZXN0GhMuY3NpLnYxLlZvbHVtZVN0YXRzEkAKE05vZGVVbnB1Ymxpc2hWb2x1bWUSGC5jc2kudjEuVW5wdWJsaXNoUmVxdWVzdBoPLmNzaS52MS5Ob3RoaW5nEjwKEU5vZGVVbnN0YWdlVm9sdW1lEhYuY3NpLnYxLlVuc3RhZ2VSZXF1ZXN0Gg8uY3NpLnYxLk5vdGhpbmdiBnByb3RvMw");
+  fileDesc("ChBwbHVnaW4vY3NpLnByb3RvEgZjc2kudjEiCQoHTm90aGluZyJoCghOb2RlSW5mbxIPCgdub2RlX2lkGAEgASgJEhwKFG1heF92b2x1bWVzX3Blcl9ub2RlGAIgASgDEi0KE2FjY2Vzc2libGVfdG9wb2xvZ3kYAyABKAsyEC5jc2kudjEuVG9wb2xvZ3kibQoIVG9wb2xvZ3kSMAoIc2VnbWVudHMYASADKAsyHi5jc2kudjEuVG9wb2xvZ3kuU2VnbWVudHNFbnRyeRovCg1TZWdtZW50c0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiQAoQTm9kZUNhcGFiaWxpdGllcxIsCgxjYXBhYmlsaXRpZXMYASADKAsyFi5jc2kudjEuTm9kZUNhcGFiaWxpdHkiKwoOTm9kZUNhcGFiaWxpdHkSGQoDcnBjGAEgASgLMgwuY3NpLnYxLkNhbGwiJQoEQ2FsbBIdCgR0eXBlGAEgASgOMg8uY3NpLnYxLkFiaWxpdHkidQoQVm9sdW1lQ2FwYWJpbGl0eRIeCgVibG9jaxgBIAEoCzIPLmNzaS52MS5Ob3RoaW5nEhwKBW1vdW50GAIgASgLMg0uY3NpLnYxLk1vdW50EiMKC2FjY2Vzc19tb2RlGAMgASgLMg4uY3NpLnYxLkFjY2VzcyJJCgVNb3VudBIPCgdmc190eXBlGAEgASgJEhMKC21vdW50X2ZsYWdzGAIgAygJEhoKEnZvbHVtZV9tb3VudF9ncm91cBgDIAEoCSIqCgZBY2Nlc3MSIAoEbW9kZRgBIAEoDjISLmNzaS52MS5BY2Nlc3NNb2RlIsgDCgxTdGFnZVJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEkEKD3B1Ymxpc2hfY29udGV4dBgCIAMoCzIoLmNzaS52MS5TdGFnZVJlcXVlc3QuUHVibGlzaENvbnRleHRFbnRyeRIbChNzdGFnaW5nX3RhcmdldF9wYXRoGAMgASgJEjMKEXZvbHVtZV9jYXBhYmlsaXR5GAQgASgLMhguY3NpLnYxLlZvbHVtZUNhcGFiaWxpdHkSMgoHc2VjcmV0cxgFIAMoCzIhLmNzaS52MS5TdGFnZVJlcXVlc3QuU2VjcmV0c0VudHJ5Ej8KDnZvbHVtZV9jb250ZXh0GAYgAygLMicuY3NpLnYxLlN0YWdlUmVxdWVzdC5Wb2x1bWVDb250ZXh0RW50cnkaNQoTUHVibGlzaENvbnRleHRFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBGi4KDFNlY3JldHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBGjQKElZvbHVtZUNvbnRleHRFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIvcDCg5QdWJsaXNoUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSQwoPcHVibGlzaF9jb250ZXh0GAIgAygLMiouY3NpLnYxLlB1Ymxpc2hSZXF1ZXN0LlB1Ymxpc2hDb250ZXh0RW50cnkSGwoTc3RhZ2luZ190YXJnZXRfcGF0aBgDIAEoCRITCgt0YXJnZXRfcGF0aBgEIAEoCRIzChF2b2x1bWVfY2FwYWJpbGl0eRgFIAEoCzIYLmNzaS52MS5Wb2x1bWVDYXBhYmlsaXR5EhAKCHJlYWRvbmx5GAYgASgIEjQKB3NlY3JldHMYByADKAsyIy5jc2kudjEuUHVibGlzaFJlcXVlc3QuU2VjcmV0c0VudHJ5EkEKDnZvbHVtZV9jb250ZXh0GAggAygLMikuY3NpLnYxLlB1Ymxpc2hSZXF1ZXN0LlZvbHVtZUNvbnRleHRFbnRyeRo1ChNQdWJsaXNoQ29udGV4dEVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEaLgoMU2VjcmV0c0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEaNAoSVm9sdW1lQ29udGV4dEVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEinQIKDUV4cGFuZFJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEhMKC3ZvbHVtZV9wYXRoGAIgASgJEi0KDmNhcGFjaXR5X3JhbmdlGAMgASgLMhUuY3NpLnYxLkNhcGFjaXR5UmFuZ2USGwoTc3RhZ2luZ190YXJnZXRfcGF0aBgEIAEoCRIzChF2b2x1bWVfY2FwYWJpbGl0eRgFIAEoCzIYLmNzaS52MS5Wb2x1bWVDYXBhYmlsaXR5EjMKB3NlY3JldHMYBiADKAsyIi5jc2kudjEuRXhwYW5kUmVxdWVzdC5TZWNyZXRzRW50cnkaLgoMU2VjcmV0c0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiJwoNQ2FwYWNpdHlSYW5nZRIWCg5yZXF1aXJlZF9ieXRlcxgBIAEoAyI6ChBVbnB1Ymxpc2hSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRITCgt0YXJnZXRfcGF0aBgCIAEoCSJACg5VbnN0YWdlUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSGwoTc3RhZ2luZ190YXJnZXRfcGF0aBgCIAEoCSrdAQoHQWJpbGl0eRITCg9BQklMSVRZX1VOS05PV04QABIgChxBQklMSVRZX1NUQUdFX1VOU1RBR0VfVk9MVU1FEAESHAoYQUJJTElUWV9HRVRfVk9MVU1FX1NUQVRTEAISGQoVQUJJTElUWV9FWFBBTkRfVk9MVU1FEAMSHAoYQUJJTElUWV9WT0xVTUVfQ09ORElUSU9OEAQSJAogQUJJTElUWV9TSU5HTEVfTk9ERV9NVUxUSV9XUklURVIQBRIeChpBQklMSVRZX1ZPTFVNRV9NT1VOVF9HUk9VUBAGKsICCgpBY2Nlc3NNb2RlEhcKE0FDQ0VTU19NT0RFX1VOS05PV04QABIiCh5BQ0NFU1NfTU9ERV9TSU5HTEVfTk9ERV9XUklURVIQARInCiNBQ0NFU1NfTU9ERV9TSU5HTEVfTk9ERV9SRUFERVJfT05MWRACEiYKIkFDQ0VTU19NT0RFX01VTFRJX05PREVfUkVBREVSX09OTFkQAxIoCiRBQ0NFU1NfTU9ERV9NVUxUSV9OT0RFX1NJTkdMRV9XUklURVIQBBInCiNBQ0NFU1NfTU9ERV9NVUxUSV9OT0RFX01VTFRJX1dSSVRFUhAFEikKJUFDQ0VTU19NT0RFX1NJTkdMRV9OT0RFX1NJTkdMRV9XUklURVIQBhIoCiRBQ0NFU1NfTU9ERV9TSU5HTEVfTk9ERV9NVUxUSV9XUklURVIQBzKuAwoETm9kZRIwCgtOb2RlR2V0SW5mbxIPLmNzaS52MS5Ob3RoaW5nGhAuY3NpLnYxLk5vZGVJbmZvEkAKE05vZGVHZXRDYXBhYmlsaXRpZXMSDy5jc2kudjEuTm90aGluZxoYLmNzaS52MS5Ob2RlQ2FwYWJpbGl0aWVzEjgKD05vZGVTdGFnZVZvbHVtZRIULmNzaS52MS5TdGFnZVJlcXVlc3QaDy5jc2kudjEuTm90aGluZxI8ChFOb2RlUHVibGlzaFZvbHVtZRIWLmNzaS52MS5QdWJsaXNoUmVxdWVzdBoPLmNzaS52MS5Ob3RoaW5nEjoKEE5vZGVFeHBhbmRWb2x1bWUSFS5jc2kudjEuRXhwYW5kUmVxdWVzdBoPLmNzaS52MS5Ob3RoaW5nEkAKE05vZGVVbnB1Ymxpc2hWb2x1bWUSGC5jc2kudjEuVW5wdWJsaXNoUmVxdWVzdBoPLmNzaS52MS5Ob3RoaW5nEjwKEU5vZGVVbnN0YWdlVm9sdW1lEhYuY3NpLnYxLlVuc3RhZ2VSZXF1ZXN0Gg8uY3NpLnYxLk5vdGhpbmdiBnByb3RvMw");
 
 /**
  * Empty, or nothing of it is read.
@@ -351,82 +351,6 @@ export const CapacityRangeSchema: GenMessage<CapacityRange> = /*@__PURE__*/
   messageDesc(file_plugin_csi, 12);
 
 /**
- * @generated from message csi.v1.StatsRequest
- */
-export type StatsRequest = Message<"csi.v1.StatsRequest"> & {
-  /**
-   * @generated from field: string volume_id = 1;
-   */
-  volumeId: string;
-
-  /**
-   * @generated from field: string volume_path = 2;
-   */
-  volumePath: string;
-
-  /**
-   * @generated from field: string staging_target_path = 3;
-   */
-  stagingTargetPath: string;
-};
-
-/**
- * Describes the message csi.v1.StatsRequest.
- * Use `create(StatsRequestSchema)` to create a new message.
- */
-export const StatsRequestSchema: GenMessage<StatsRequest> = /*@__PURE__*/
-  messageDesc(file_plugin_csi, 13);
-
-/**
- * @generated from message csi.v1.VolumeStats
- */
-export type VolumeStats = Message<"csi.v1.VolumeStats"> & {
-  /**
-   * @generated from field: repeated csi.v1.Usage usage = 1;
-   */
-  usage: Usage[];
-};
-
-/**
- * Describes the message csi.v1.VolumeStats.
- * Use `create(VolumeStatsSchema)` to create a new message.
- */
-export const VolumeStatsSchema: GenMessage<VolumeStats> = /*@__PURE__*/
-  messageDesc(file_plugin_csi, 14);
-
-/**
- * @generated from message csi.v1.Usage
- */
-export type Usage = Message<"csi.v1.Usage"> & {
-  /**
-   * @generated from field: int64 available = 1;
-   */
-  available: bigint;
-
-  /**
-   * @generated from field: int64 total = 2;
-   */
-  total: bigint;
-
-  /**
-   * @generated from field: int64 used = 3;
-   */
-  used: bigint;
-
-  /**
-   * @generated from field: csi.v1.Unit unit = 4;
-   */
-  unit: Unit;
-};
-
-/**
- * Describes the message csi.v1.Usage.
- * Use `create(UsageSchema)` to create a new message.
- */
-export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_plugin_csi, 15);
-
-/**
  * @generated from message csi.v1.UnpublishRequest
  */
 export type UnpublishRequest = Message<"csi.v1.UnpublishRequest"> & {
@@ -446,7 +370,7 @@ export type UnpublishRequest = Message<"csi.v1.UnpublishRequest"> & {
  * Use `create(UnpublishRequestSchema)` to create a new message.
  */
 export const UnpublishRequestSchema: GenMessage<UnpublishRequest> = /*@__PURE__*/
-  messageDesc(file_plugin_csi, 16);
+  messageDesc(file_plugin_csi, 13);
 
 /**
  * @generated from message csi.v1.UnstageRequest
@@ -468,7 +392,7 @@ export type UnstageRequest = Message<"csi.v1.UnstageRequest"> & {
  * Use `create(UnstageRequestSchema)` to create a new message.
  */
 export const UnstageRequestSchema: GenMessage<UnstageRequest> = /*@__PURE__*/
-  messageDesc(file_plugin_csi, 17);
+  messageDesc(file_plugin_csi, 14);
 
 /**
  * @generated from enum csi.v1.Ability
@@ -568,32 +492,6 @@ export const AccessModeSchema: GenEnum<AccessMode> = /*@__PURE__*/
   enumDesc(file_plugin_csi, 1);
 
 /**
- * @generated from enum csi.v1.Unit
- */
-export enum Unit {
-  /**
-   * @generated from enum value: UNIT_UNKNOWN = 0;
-   */
-  UNKNOWN = 0,
-
-  /**
-   * @generated from enum value: UNIT_BYTES = 1;
-   */
-  BYTES = 1,
-
-  /**
-   * @generated from enum value: UNIT_INODES = 2;
-   */
-  INODES = 2,
-}
-
-/**
- * Describes the enum csi.v1.Unit.
- */
-export const UnitSchema: GenEnum<Unit> = /*@__PURE__*/
-  enumDesc(file_plugin_csi, 2);
-
-/**
  * @generated from service csi.v1.Node
  */
 export const Node: GenService<{
@@ -636,14 +534,6 @@ export const Node: GenService<{
     methodKind: "unary";
     input: typeof ExpandRequestSchema;
     output: typeof NothingSchema;
-  },
-  /**
-   * @generated from rpc csi.v1.Node.NodeGetVolumeStats
-   */
-  nodeGetVolumeStats: {
-    methodKind: "unary";
-    input: typeof StatsRequestSchema;
-    output: typeof VolumeStatsSchema;
   },
   /**
    * @generated from rpc csi.v1.Node.NodeUnpublishVolume

@@ -1,0 +1,17 @@
+/** As it was when its layer had been unpacked. */
+export interface LayerFile {
+  path: string
+  /** SHA-256. */
+  hash: string
+  sizeBytes: number
+  mode: number
+  uid: number
+  gid: number
+}
+
+export interface LayerTask {
+  task: 'list' | 'compare'
+  folder: string
+  /** File with the layer's LayerFiles. */
+  list: string
+}
