@@ -6,9 +6,10 @@ import { AdminRefusal } from '../admin/admin-socket.ts'
 import type { Moment, ObjectDiff, ShownOperation } from './api/kinds.ts'
 import { type Outline, subjectsOf } from './behind.ts'
 import { pastWithCauses } from './causes.ts'
-import { objectDiff } from './diff/shown-object.ts'
+import { bareDiff, objectDiff } from './diff/shown-object.ts'
 import { type Inquiry, slicesOf } from './inquiry.ts'
 import { gitOpsTools, reasonsIn } from './reason.ts'
+import { closedSecret } from './rights.ts'
 import { keyOf, nameOf, parsedObject } from './stored-object.ts'
 
 type HistoryStore = Pick<ReplicatedStore, 'past' | 'revision' | 'compacted'>
@@ -73,7 +74,9 @@ export async function* changesOf(
     for (const [at, before] of (await past.valuesAt(keys, revision - 1)).entries()) {
       const key = keys[at]!
       if (!(await rights.mayRead(key, revision))) continue
-      const diff = objectDiff(key, before?.value, values.get(key), { secrets, status: before?.isWhole ?? true })
+      const diff = !(await rights.mayOpen(key, revision))
+        ? bareDiff(key, before?.value, values.get(key), closedSecret)
+        : objectDiff(key, before?.value, values.get(key), { secrets, status: before?.isWhole ?? true })
       if (diff !== undefined) yield diff
     }
   }

@@ -8,6 +8,9 @@ import { groupAndResource, keyOf, nameOf } from './stored-object.ts'
 /** The author of what root of a node's machine does by a command. */
 export const rootUser: UserInfo = { name: 'skein:root', groups: [privilegedGroup, 'system:authenticated'] }
 
+/** Told where `mayOpen` says no. */
+export const closedSecret = 'to see or bring back what a Secret was, you need a role with the verb "history" on secrets'
+
 /** What somebody may see of the past, and change, by the roles that they have now. For one request. */
 export class Rights {
   readonly seesAll: boolean
@@ -30,8 +33,19 @@ export class Rights {
   async mayRead(key: string, revision: Revision): Promise<boolean> {
     if (this.seesAll) return true
     const object = nameOf(key)
-    if (object === undefined) return false
-    const verb = this.#named.has(key) ? 'get' : 'list'
+    return object !== undefined && (await this.#reachesBack(this.#named.has(key) ? 'get' : 'list', object, revision))
+  }
+
+  /**
+   * Of one that may be read: whether its content of then may be shown, compared, or brought back. Secrets are replaced so that
+   * who is let in later does not know them: that takes a verb of its own. Even a comparison would confirm a guess.
+   */
+  async mayOpen(key: string, revision: Revision): Promise<boolean> {
+    const object = nameOf(key)
+    return object?.resource !== 'secrets' || (await this.#reachesBack('history', object, revision))
+  }
+
+  async #reachesBack(verb: string, object: ObjectName, revision: Revision): Promise<boolean> {
     if (this.may(verb, object, '')) return true
     if (!this.may(verb, object)) return false
     const namespace = await this.store.get(keyOf('namespaces', '', namespaceOf(object)))

@@ -24,10 +24,11 @@ export function trailersText({ tool, session, reason }: Trailers): string {
   return names + line('reason', reason, maxReasonLength)
 }
 
-const withTrailers = /^(.*?)(?:\ntool: ([^\n]*))?(?:\nsession: ([^\n]*))?(?:\nreason: ([^\n]*))?$/s
-
 /** A stored message, and its trailers. */
 export function parseMessage(text = ''): Trailers & { message: string } {
-  const [, message = '', tool, session, reason] = withTrailers.exec(text)!
-  return { message, tool, session, reason }
+  const lines = text.split('\n')
+  const take = (name: keyof Trailers) =>
+    lines.length > 1 && lines.at(-1)!.startsWith(`${name}: `) ? lines.pop()!.slice(name.length + 2) : undefined
+  const [reason, session, tool] = [take('reason'), take('session'), take('tool')]
+  return { message: lines.join('\n'), tool, session, reason }
 }

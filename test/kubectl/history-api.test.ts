@@ -111,6 +111,42 @@ test('operations are read where their objects are, and not of an earlier namespa
   expect(await obstacles({ to, namespace: 'flat' }, 'keeper')).toContain('not currently held')
 })
 
+test('who is let in later learns nothing of a Secret that was replaced, unless a role says `history`', async () => {
+  await addNamespace('safe')
+  const to = { revision: await write('POST', at('safe', 'secrets'), named('key', { data: { a: btoa('replaced') } })) }
+  const revision = await write('PATCH', at('safe', 'secrets/key'), { data: { a: btoa('present') } })
+  const verbs = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete']
+  await grant('editor', 'safe', verbs, ['secrets', 'namespaces'])
+  await grant('trusted', 'safe', [...verbs, 'history'], ['secrets'])
+  await write(
+    'POST',
+    `${rbac}/clusterroles`,
+    named('all', { rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['get', 'list'] }] }),
+  )
+  await write(
+    'POST',
+    `${rbac}/clusterrolebindings`,
+    named('all', { roleRef: { kind: 'ClusterRole', name: 'all' }, subjects: [{ kind: 'User', name: 'reader' }] }),
+  )
+  const shown = (user: string) => ask(user, 'GET', `${historyPath}/operations/${revision}?secrets=true`)
+  const value = async () => atob((await ask('admin', 'GET', at('safe', 'secrets/key'))).data.a)
+  for (const user of ['editor', 'reader']) {
+    const answers = [
+      await shown(user),
+      await post(user, 'Comparison', { from: to, namespace: 'safe', secrets: true }),
+      await post(user, 'Reversal', { revision }),
+      await post(user, 'Reversal', { to, namespace: 'safe' }),
+      await post(user, 'Reversal', { to, namespace: 'safe', objects: ['secret/key'] }),
+    ].map((answer) => JSON.stringify(answer))
+    for (const answer of answers) expect(answer).toContain('you need a role with the verb')
+    expect(answers.join()).not.toContain(btoa('replaced'))
+    expect(await value()).toBe('present')
+  }
+  expect(JSON.stringify(await shown('trusted'))).toContain(btoa('replaced'))
+  await reverse({ revision }, 'trusted')
+  expect(await value()).toBe('replaced')
+})
+
 test('kubectl gets and explains them; they are paged, watched, and say why', async () => {
   const from = t.store.revision
   await write('POST', at('default', 'configmaps'), named('said'), { 'skein-message': 'f%C3%BCr%0Atool: x' })
@@ -248,16 +284,16 @@ test('nothing that came later is taken along, and no data unless that is said', 
     named('data', { spec: { accessModes, storageClassName: '', resources: { requests: size } } }),
   )
   await until('it is bound', async () => (await ask('admin', 'GET', `${claims}/data`)).status.phase === 'Bound')
-  expect(await obstacles({ revision })).toContain('--delete-data')
+  expect(await obstacles({ revision })).toContain('--discard-data')
   expect(await reverse({ to: { revision: made }, namespace: 'kept' })).toMatchObject({
     changes: [{ name: 'a', change: 'deleted' }],
     notes: [expect.stringContaining('kept/data came later, and stays')],
   })
-  await reverse({ revision, deleteData: true })
+  await reverse({ revision, discardData: true })
   const disk = '/api/v1/persistentvolumes/disk'
   await until('it is released', async () => (await ask('admin', 'GET', disk)).status.phase === 'Released')
   const saved = await write('PATCH', disk, { spec: { persistentVolumeReclaimPolicy: 'Retain' } })
-  expect(await obstacles({ revision: saved })).toContain('--delete-data')
+  expect(await obstacles({ revision: saved })).toContain('--discard-data')
 })
 
 test('a definition comes back with its objects, and those with what they owned', async () => {

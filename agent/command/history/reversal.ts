@@ -11,7 +11,7 @@ import { plain } from './log.ts'
 export interface ReversalFlags {
   namespace?: string
   message?: string
-  deleteData?: boolean
+  discardData?: boolean
   dryRun?: boolean
   yes?: boolean
 }
@@ -19,7 +19,7 @@ export interface ReversalFlags {
 export function declareReversalFlags(command: Command): void {
   command
     .option('-m, --message <text>', 'why, for the log')
-    .option('--delete-data', 'claims and volumes may be deleted with their data, which nothing brings back')
+    .option('--discard-data', 'claims and volumes may be deleted with their data, which nothing brings back')
     .option('--dry-run', 'show what would change, and change nothing')
     .option('-y, --yes', 'do not ask at a terminal')
 }
@@ -31,8 +31,8 @@ export async function runReversal(
   context: CommandContext,
   history: History,
 ): Promise<number> {
-  const { namespace, message: reason, deleteData, dryRun = false, yes } = flags
-  const spec = { ...what, namespace, reason, deleteData }
+  const { namespace, message: reason, discardData, dryRun = false, yes } = flags
+  const spec = { ...what, namespace, reason, discardData }
   const isAsked = !dryRun && !yes && isatty(0)
   let status = await history.reverse(spec, dryRun || isAsked)
   tell(status, context)

@@ -116,7 +116,7 @@ export interface ReversalSpec {
   namespace?: string
   objects?: string[]
   /** Claims and volumes may be deleted, and so their data. */
-  deleteData?: boolean
+  discardData?: boolean
   reason?: string
   /** The `digest` of a dry run: nothing is done if the changes would be others by now. */
   digest?: string

@@ -91,7 +91,7 @@ export const schemas = {
       command: flag('And all others of the same command.'),
       last: flag('Undo the last command of who asks.'),
       to: moment('Restore the objects, or else the namespace, to this state.'),
-      deleteData: flag('Claims and volumes may be deleted with their data.'),
+      discardData: flag('Claims and volumes may be deleted with their data.'),
       reason: text('Why, for the log.'),
       digest: text('Of a dry run: nothing is done if the changes would be others.'),
     }),

@@ -4,8 +4,9 @@ import type { KeyRange } from '../../../mesh/store/view-rows.ts'
 import { AdminRefusal } from '../../admin/admin-socket.ts'
 import type { ObjectDiff } from '../api/kinds.ts'
 import { type Inquiry, slicesOf } from '../inquiry.ts'
+import { closedSecret } from '../rights.ts'
 import { controllerOf, nameOf, parsedObject } from '../stored-object.ts'
-import { objectDiff, parsedDiff } from './shown-object.ts'
+import { bareDiff, objectDiff, parsedDiff } from './shown-object.ts'
 
 interface Asked {
   from: Revision
@@ -36,6 +37,12 @@ export async function* differences(inquiry: Inquiry, asked: Asked): AsyncGenerat
       const [before, after] = [earlier.get(key), later.get(key)]
       const [was, is] = [parsedObject(before), parsedObject(after)]
       if (!isOwnedToo && controllerOf(is ?? was)) continue
+      const isClosed = async (value: unknown, revision: Revision) =>
+        value !== null && !(await inquiry.rights.mayOpen(key, revision))
+      if ((await isClosed(before, from)) || (await isClosed(after, to))) {
+        yield bareDiff(key, before, after, closedSecret)
+        continue
+      }
       const isKept = before !== undefined && after !== undefined
       const diff = isKept ? parsedDiff(key, was, is, showing) : objectDiff(key, before, after, showing)
       if (diff !== undefined) yield diff

@@ -22,12 +22,16 @@ export function objectDiff(
   after: Uint8Array | null | undefined,
   showing: Showing,
 ): ObjectDiff | undefined {
-  const named = nameOf(key)
-  if (named === undefined) return undefined
+  if (nameOf(key) === undefined) return undefined
   if (before !== undefined && after !== undefined)
     return parsedDiff(key, parsedObject(before), parsedObject(after), showing)
+  return bareDiff(key, before, after, 'what it was is no longer kept')
+}
+
+/** That an object was written, and why nothing more is told. */
+export function bareDiff(key: string, before: unknown, after: unknown, note: string): ObjectDiff {
   const change = before === null ? 'created' : after === null ? 'deleted' : 'changed'
-  return { ...named, change, lines: [], note: 'what it was is no longer kept' }
+  return { ...nameOf(key)!, change, lines: [], note }
 }
 
 /** The same of objects, which it changes. One that is undefined is absent. */

@@ -55,7 +55,7 @@ export async function lastChange(inquiry: Inquiry, namespace: string | undefined
   for await (const operation of outlinesAt(inquiry, places)) {
     const { user } = operation.author
     if (isByLoop(operation) || isOfStatus(operation) || nameOf(subjectOf(operation)) === undefined) continue
-    if (isRoot ? !/^system:(?!admin$)/.test(user) : user === rights.user.name) return operation
+    if (isRoot ? user === 'system:admin' || !user.startsWith('system:') : user === rights.user.name) return operation
   }
   const whose = isRoot ? "a person's" : 'yours'
   throw new AdminRefusal(

@@ -6,6 +6,7 @@ import { AdminRefusal } from '../../admin/admin-socket.ts'
 import type { ObjectName, Obstacle } from '../api/kinds.ts'
 import { nameText } from '../api/kinds.ts'
 import { type Inquiry, slicesOf } from '../inquiry.ts'
+import { closedSecret } from '../rights.ts'
 import { living, nameOf, parsedObject, presentObject } from '../stored-object.ts'
 import { definitionOf, isSameContent, objectTakenBack, type Path } from './content.ts'
 import type { Conflict, Versions } from './merge.ts'
@@ -110,8 +111,12 @@ export class Plan {
   /** Those of the keys that who asks may read at that revision. */
   async readable(keys: readonly string[], revision: Revision): Promise<string[]> {
     const found: string[] = []
-    for (const key of keys) if (await this.inquiry.rights.mayRead(key, revision)) found.push(key)
-    if (found.length < keys.length) this.notes.add('objects that you may not list are left as they are')
+    const { rights } = this.inquiry
+    for (const key of keys) {
+      if (!(await rights.mayRead(key, revision))) this.notes.add('objects that you may not list are left as they are')
+      else if (await rights.mayOpen(key, revision)) found.push(key)
+      else this.note(key, `is left as it is: ${closedSecret}`)
+    }
     return found
   }
 

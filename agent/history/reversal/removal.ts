@@ -16,7 +16,7 @@ export const isDefaultAccount = ({ resource, name }: ObjectName) => resource ===
 export function guardRemovals(plan: Plan, data: 'deleted' | 'kept' | 'refused'): void {
   for (const step of data === 'deleted' ? [] : plan.steps.values()) {
     if (releasesData(step))
-      plan.refuse(step.key, "this change of it would delete a volume's data: --delete-data allows that")
+      plan.refuse(step.key, "this change of it would delete a volume's data: --discard-data allows that")
   }
   const removals = [...plan.steps.values()].filter(({ wanted }) => wanted === undefined)
   const holding = data === 'deleted' || removals.length === 0 ? new Set() : holdersOfData(plan)
@@ -27,10 +27,11 @@ export function guardRemovals(plan: Plan, data: 'deleted' | 'kept' | 'refused'):
     else if (others > 0)
       plan.refuse(key, `deleting it would take along what was made since (${others}): delete that first`)
     else if (!holding.has(key)) continue
-    else if (data === 'refused') plan.refuse(key, "deleting it would delete a volume's data: --delete-data allows that")
+    else if (data === 'refused')
+      plan.refuse(key, "deleting it would delete a volume's data: --discard-data allows that")
     else {
       plan.steps.delete(key)
-      plan.note(key, "came later, and stays: deleting it would delete a volume's data, which --delete-data allows")
+      plan.note(key, "came later, and stays: deleting it would delete a volume's data, which --discard-data allows")
     }
   }
 }

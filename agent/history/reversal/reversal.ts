@@ -30,7 +30,7 @@ export async function reverse(inquiry: Inquiry, spec: ReversalSpec, options: Opt
   await inquiry.registry.refresh()
   const plan = await (spec.to ? planRestore(inquiry, spec.to, spec) : planUndo(inquiry, spec))
   fitRevived(plan)
-  guardRemovals(plan, spec.deleteData ? 'deleted' : spec.to ? 'kept' : 'refused')
+  guardRemovals(plan, spec.discardData ? 'deleted' : spec.to ? 'kept' : 'refused')
   const steps = inOrder(plan)
   const changes = await diffsOf(plan, steps)
   const digest = Bun.SHA256.hash(JSON.stringify(changes), 'hex')

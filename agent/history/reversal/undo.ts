@@ -9,6 +9,7 @@ import { changedObjects } from '../diff/differences.ts'
 import type { Inquiry } from '../inquiry.ts'
 import { maxReadOperations } from '../log.ts'
 import { operationAt } from '../operation.ts'
+import { closedSecret } from '../rights.ts'
 import { rangesOfCluster, rangesOfNamespace } from '../scope.ts'
 import { isDerived, keyOf, living, nameOf } from '../stored-object.ts'
 import { lastChange, othersOfCommand, outlinesAt } from './command.ts'
@@ -82,6 +83,7 @@ async function* changesOf(plan: Plan, operations: readonly Outline[]): AsyncGene
     if (!(await plan.inquiry.rights.mayRead(key, first))) {
       throw new ApiError(403, 'Forbidden', `revision ${first} changed objects that you may not list`)
     }
+    if (!(await plan.inquiry.rights.mayOpen(key, first))) throw new ApiError(403, 'Forbidden', closedSecret)
     if (isKnown) yield { ...span, before, after }
     else plan.refuseUnknown(key)
   }
