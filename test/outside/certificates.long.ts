@@ -151,6 +151,27 @@ test("a private name gets one of the cluster's own authority, which does not vou
   expect(api.stderr).toContain('certificate problem')
 }, 600_000)
 
+test('a Gateway gets one too, where its definitions come later', async () => {
+  await asked.kubectl(['apply', '-f', '-'], { stdin: await asked.ask('ingress', 'definitions') })
+  await asked.kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=100s'])
+  const annotations = { 'cert-manager.io/issuer': 'default', 'cert-manager.io/private-key-algorithm': 'RSA' }
+  const listener = {
+    name: 'web',
+    hostname: 'gate.example.com',
+    port: 443,
+    protocol: 'HTTPS',
+    tls: { certificateRefs: [{ name: 'gate' }] },
+  }
+  const gateway = {
+    apiVersion: 'gateway.networking.k8s.io/v1',
+    kind: 'Gateway',
+    metadata: { name: 'gate', annotations },
+    spec: { gatewayClassName: 'skein', listeners: [listener] },
+  }
+  await asked.kubectl(['apply', '-f', '-'], { stdin: JSON.stringify(gateway) })
+  await served(asked, 'gate.example.com', 'pebble.crt')
+}, 600_000)
+
 test('a name that leads elsewhere is one event', async () => {
   await curl(
     '-d',

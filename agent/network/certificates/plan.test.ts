@@ -3,7 +3,7 @@ import { Pace } from './acme/pace.ts'
 import { termsOf } from './annotations.ts'
 import { nextStep } from './plan.ts'
 import { termsText } from './secret.ts'
-import { gatewaySite, ingressSite, type Site, wishesOf } from './wishes.ts'
+import { gatewaySite, ingressSite, routeSite, type Site, wishesOf } from './wishes.ts'
 
 const dayMs = 24 * 3600_000
 const server = 'https://acme.test/directory'
@@ -81,6 +81,22 @@ test('a Gateway has no Secret made in another namespace', () => {
   }
   const site = gatewaySite({ metadata: { name: 'web', namespace: 'shop', annotations: annotated }, spec }, plain)
   expect(outcomeOf(site)).toMatch(/^shop\/own,no certificate for the Secret other: it is in another namespace/)
+})
+
+test("a route's host is for its namespace, that of its Gateway, and those that it is shared with", () => {
+  const metadata = { name: 'web', namespace: 'app', annotations: { 'skein.local/share-host': 'guest' } }
+  const route = routeSite({
+    metadata,
+    spec: { hostnames: ['a.internal'], parentRefs: [{ name: 'web', namespace: 'edge' }] },
+  })
+  const asking = ['app', 'edge', 'guest', 'stranger'].map((namespace) =>
+    ingressSite({ metadata: { name: 'x', namespace }, spec: { tls: [{ hosts: ['a.internal'] }] } }, plain),
+  )
+  expect([...wishesOf([...asking, route]).wishes.values()].map(({ namespace }) => namespace)).toEqual([
+    'app',
+    'edge',
+    'guest',
+  ])
 })
 
 test('an authority is asked less often after each failure, and 20 times an hour for a namespace', () => {

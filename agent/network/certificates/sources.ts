@@ -10,7 +10,7 @@ import {
   secrets,
 } from '../../../api/schema/generated/resources.ts'
 import { controllerName, isOurIngress } from '../ingress/classes.ts'
-import { type Gateway, type GatewayClass, gatewayclasses, gateways } from '../ingress/gateway/kinds.ts'
+import { type Gateway, gatewayclasses, gateways, routeKinds } from '../ingress/gateway/kinds.ts'
 import type { CertificateOptions } from './options.ts'
 import {
   authoritySettings,
@@ -20,7 +20,7 @@ import {
   issuerSecrets,
   settingsNamespace as namespace,
 } from './settings.ts'
-import { gatewaySite, ingressSite, type Site } from './wishes.ts'
+import { gatewaySite, ingressSite, routeSite, type Site } from './wishes.ts'
 
 interface Selection {
   namespace?: string
@@ -52,37 +52,40 @@ export function followSources({ client, log }: CertificateOptions, changed: () =
     certificates: follow(secrets, { fieldSelector: 'type=kubernetes.io/tls' }),
     settings: follow(configmaps, { namespace, fieldSelector: `metadata.name=${authoritySettings}` }),
   }
-  let gatewayApi: { gateways: Informer<Gateway>; classes: Informer<GatewayClass> } | undefined
+  const custom = new Map<ResourceRef, Informer<KubernetesObject>>()
   const isServed = ({ resource, group, version }: ResourceRef) => {
     const { spec, status } = all.definitions.get(`${resource}.${group}`) ?? {}
     const isEstablished = status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True')
     return isEstablished && spec?.versions?.some(({ name, served }) => served && name === version)
   }
-  const followGateways = () => {
-    if (isServed(gateways) && isServed(gatewayclasses)) {
-      gatewayApi ??= { gateways: follow(gateways), classes: follow(gatewayclasses) }
-      return
-    }
-    for (const informer of Object.values(gatewayApi ?? {})) {
+  /** Follows a kind for as long as it is defined. */
+  const listCustom = <T extends KubernetesObject>(ref: ResourceRef<T>): T[] => {
+    const informer = custom.get(ref)
+    if (informer === undefined && isServed(ref)) custom.set(ref, follow(ref))
+    if (informer !== undefined && !isServed(ref)) {
       informer.stop()
       followed.delete(informer)
+      custom.delete(ref)
     }
-    gatewayApi = undefined
+    return (custom.get(ref)?.list() ?? []) as T[]
   }
   return {
     /** Undefined until all is known: a host may be that of an object which was not listed yet. */
     sites(): Site[] | undefined {
-      followGateways()
+      const ourClasses = listCustom(gatewayclasses).filter(({ spec }) => spec?.controllerName === controllerName)
+      const allGateways = listCustom(gateways)
+      const routes = routeKinds.flatMap(listCustom)
       if (unsynced > 0) return undefined
       const hasCertManager = all.definitions.get('certificates.cert-manager.io') !== undefined
       const hasDefaultCertificate = all.certificates.get(`${namespace}/skein-default-certificate`) !== undefined
       const where = (isOurs: boolean) => ({ isOurs, hasCertManager, hasDefaultCertificate })
       const classes = all.classes.list()
       const isOurGateway = ({ spec }: Gateway) =>
-        gatewayApi?.classes.get(spec?.gatewayClassName ?? '')?.spec?.controllerName === controllerName
+        ourClasses.some(({ metadata }) => metadata?.name === spec?.gatewayClassName)
       return [
         ...all.ingresses.list().map((ingress) => ingressSite(ingress, where(isOurIngress(ingress, classes)))),
-        ...(gatewayApi?.gateways.list() ?? []).map((gateway) => gatewaySite(gateway, where(isOurGateway(gateway)))),
+        ...routes.map(routeSite),
+        ...allGateways.map((gateway) => gatewaySite(gateway, where(isOurGateway(gateway)))),
       ]
     },
     issuers: (): Issuer[] => all.issuers.list().map(issuerOf),

@@ -1,7 +1,8 @@
 /** Which certificates a cluster's Ingresses and Gateways ask for. Pure. */
 import type { KubernetesObject } from '../../../api/object/object.ts'
 import type { Ingress } from '../../../api/schema/generated/types/networking-v1.ts'
-import type { Gateway } from '../ingress/gateway/kinds.ts'
+import type { Gateway, Route } from '../ingress/gateway/kinds.ts'
+import { byAge } from '../ingress/plan/hosts.ts'
 import { ignoredAmong, issuerNamedBy, type Terms, termsOf } from './annotations.ts'
 import { isDnsName, wildcardOver, withoutWildcard } from './names.ts'
 
@@ -15,11 +16,13 @@ export interface Wish {
   objects: KubernetesObject[]
 }
 
-/** An Ingress or a Gateway. */
+/** An Ingress, a Gateway or a route. */
 export interface Site {
-  object: KubernetesObject & { metadata?: { creationTimestamp?: string | null } }
+  object: KubernetesObject
   /** All that it names, whoever serves it. */
   hosts: string[]
+  /** Other namespaces that may have keys for its hosts. */
+  partners?: string[]
   asks: { secretName: string; namespace?: string; hosts: string[] }[]
 }
 
@@ -75,16 +78,21 @@ export function gatewaySite(gateway: Gateway, surroundings: Surroundings): Site 
   }
 }
 
+/** A route asks for nothing, and its Gateways end TLS for it. */
+export function routeSite(route: Route): Site {
+  const { hostnames = [], parentRefs = [] } = route.spec ?? {}
+  return { object: route, hosts: hostnames, partners: parentRefs.flatMap(({ namespace }) => namespace ?? []), asks: [] }
+}
+
 /** By `namespace/secretName`. A host belongs to the namespace that named it first: no other gets a key for it. */
 export function wishesOf(sites: readonly Site[]): { wishes: Map<string, Wish>; warnings: Warning[] } {
   const wishes = new Map<string, Wish>()
   const warnings: Warning[] = []
-  const owners = new HostOwners()
-  const ageOf = ({ object: { metadata } }: Site) =>
-    `${metadata?.creationTimestamp} ${metadata?.namespace}/${metadata?.name}`
-  for (const { object, hosts, asks } of sites.toSorted((a, b) => (ageOf(a) < ageOf(b) ? -1 : 1))) {
+  const owners = new KeyRights()
+  for (const { object, hosts, partners = [], asks } of sites.toSorted((a, b) => byAge(a.object, b.object))) {
     const { namespace = '', annotations = {}, deletionTimestamp } = object.metadata ?? {}
-    owners.claim(hosts, namespace)
+    const guests = annotations['skein.local/share-host']?.split(',').map((guest) => guest.trim()) ?? []
+    owners.claim(hosts, [namespace, ...partners, ...guests])
     if (asks.length === 0 || deletionTimestamp) continue
     const ignored = ignoredAmong(annotations)
     if (ignored.length > 0)
@@ -109,25 +117,29 @@ export function wishesOf(sites: readonly Site[]): { wishes: Map<string, Wish>; w
   return { wishes, warnings }
 }
 
-class HostOwners {
-  readonly #ownerOf = new Map<string, string>()
-  /** By wildcard: the namespaces with a host that it covers. */
+/** Stricter than who may serve a host: a key is good wherever it is taken, and a wildcard's for hosts that others serve. */
+class KeyRights {
+  readonly #namespacesOf = new Map<string, readonly string[]>()
+  /** By wildcard: the hosts that it covers. */
   readonly #below = new Map<string, Set<string>>()
 
-  claim(hosts: readonly string[], namespace: string): void {
+  claim(hosts: readonly string[], namespaces: readonly string[]): void {
     for (const host of hosts) {
-      if (this.#ownerOf.has(host)) continue
-      this.#ownerOf.set(host, namespace)
-      this.#below.set(wildcardOver(host), (this.#below.get(wildcardOver(host)) ?? new Set<string>()).add(namespace))
+      if (this.#namespacesOf.has(host)) continue
+      this.#namespacesOf.set(host, namespaces)
+      this.#below.set(wildcardOver(host), (this.#below.get(wildcardOver(host)) ?? new Set<string>()).add(host))
     }
   }
 
   /** Only what the namespace has as a host: else an annotation would get it the key of a site that it cannot serve. */
   assertMayHave(name: string, namespace: string): void {
     if (!isDnsName(withoutWildcard(name))) throw new Error(`${JSON.stringify(name.slice(0, 80))} is no DNS name`)
-    if (!this.#ownerOf.has(name)) throw new Error(`${name} is not among the hosts: add it to them`)
-    const owners = [this.#ownerOf.get(name), ...(this.#below.get(name) ?? [])]
-    if (owners.some((owner) => owner !== namespace))
-      throw new Error(`another namespace had ${name}, or a host that it covers, first: take another name`)
+    if (!this.#namespacesOf.has(name)) throw new Error(`${name} is not among the hosts: add it to them`)
+    for (const host of [name, ...(this.#below.get(name) ?? [])]) {
+      if (this.#namespacesOf.get(host)!.some((allowed) => allowed === namespace || allowed === '*')) continue
+      throw new Error(
+        `another namespace had ${host} first: take another name, or have that annotated with skein.local/share-host=${namespace}`,
+      )
+    }
   }
 }
