@@ -16,7 +16,7 @@ export type Peer = Pick<Member, 'key' | 'name' | 'number' | 'joinedMs'>
 const maxJsonBytes = 4 * 1024 * 1024
 
 /** This node and those that it is linked with, by their numbers: an order that all agree on without a majority. */
-export function linkedMembers({ links, members }: Peers): Peer[] {
+export function linkedMembers({ links, members }: Omit<Peers, 'tunnels'>): Peer[] {
   const linked = new Set(links.status().flatMap(({ peer, state }) => (state === 'connected' ? [peer] : [])))
   return members()
     .filter(({ key }) => key === links.self || linked.has(key))

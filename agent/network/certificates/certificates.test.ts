@@ -22,6 +22,7 @@ const optionsOf = () => ({
   authority,
   clusterDomain: 'cluster.local',
   nodeNames: () => ['s1.shop.lan'],
+  linkedAddresses: () => [],
   clock,
   log,
 })

@@ -47,7 +47,7 @@ export class CertificateController {
     const { client, clock, log } = options
     this.#options = options
     this.#events = new EventRecorder(client, clock, log)
-    this.#publish = publisher(client, this.#stopped.signal)
+    this.#publish = publisher(options, this.#stopped.signal)
     this.#planning = createWorkQueue({ work: async () => this.#plan(), log })
     this.#queue = createWorkQueue({
       work: (key) => this.#work(key),

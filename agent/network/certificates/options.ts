@@ -9,6 +9,8 @@ export interface CertificateOptions {
   authority: KeyedCertificate
   clusterDomain: string
   nodeNames(): string[]
+  /** In the mesh, of this node and those that it has a link with. */
+  linkedAddresses(): string[]
   clock: Clock
   log: Logger
 }

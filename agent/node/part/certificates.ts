@@ -6,7 +6,9 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import { gauge } from '../../figures/figure.ts'
 import type { NewIssuer } from '../../network/certificates/administration.ts'
 import { type Certificates, startCertificates } from '../../network/certificates/certificates.ts'
+import { clusterAddresses } from '../../place/cluster-addresses.ts'
 import type { NodePlace } from '../../place/node-place.ts'
+import { linkedMembers } from '../../rounds/questions.ts'
 import { part } from '../part.ts'
 
 interface Needs {
@@ -19,11 +21,22 @@ interface Needs {
 
 /** Certificates for Ingresses and Gateways, got and renewed by the leader. */
 export const certificates = part({
-  async start({ keyring: { authority }, place: { clusterDomain }, mesh, localApi, ...node }: Needs) {
+  async start({ keyring: { authority }, place, mesh, localApi, ...node }: Needs) {
     const log = node.log.child('certificates')
     const client = localApi.client('system:skein:certificates')
-    const nodeNames = () => mesh.membership?.members.map(({ name }) => name) ?? []
-    const options = { client, authority, clusterDomain, nodeNames, clock: mesh.consensus.clock, log }
+    const members = () => mesh.membership?.members ?? []
+    const nodeNames = () => members().map(({ name }) => name)
+    const linkedAddresses = () =>
+      linkedMembers({ links: mesh.links, members }).map(({ number }) => clusterAddresses(place, number).node)
+    const options = {
+      client,
+      authority,
+      clusterDomain: place.clusterDomain,
+      nodeNames,
+      linkedAddresses,
+      clock: mesh.consensus.clock,
+      log,
+    }
     let running: Certificates | undefined
     const loops = new LeaderLoops((term) => {
       running = startCertificates({ ...options, client: client.fenced(term) })

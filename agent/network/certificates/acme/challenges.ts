@@ -1,16 +1,19 @@
+import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Client } from '../../../../api/client/client.ts'
 import { configmaps } from '../../../../api/schema/generated/resources.ts'
+import { challengesName as name } from '../../ingress/plan/plan.ts'
+import type { CertificateOptions } from '../options.ts'
 import { settingsNamespace as namespace } from '../settings.ts'
 import type { Publish } from './order.ts'
 
-/** The proxy of every node answers from this ConfigMap, so it does not matter which one the authority asks. */
-const name = 'skein-acme-challenges'
-/** For the write to reach all nodes, and a proxy that the same Ingress has brought up to start: an authority asks only once. */
-const spreadMs = 5000
+/** For a node that runs no proxy, or has another program on port 80, and so never answers. */
+const patienceMs = 30_000
 
-/** Each write has all answers of this leader, so that those of one that was lost go. */
-export function publisher(client: Client, signal: AbortSignal): Publish {
+/**
+ * The proxy of every node answers from one ConfigMap, so it does not matter which the authority asks. Each write has all answers of this
+ * leader, so that those of one that was lost go.
+ */
+export function publisher({ client, linkedAddresses }: CertificateOptions, signal: AbortSignal): Publish {
   const shown = new Set<Record<string, string>>()
   let written: Promise<unknown> = Promise.resolve()
   const apply = () => {
@@ -32,12 +35,29 @@ export function publisher(client: Client, signal: AbortSignal): Publish {
     shown.add(answers)
     try {
       await write()
-      await sleep(spreadMs, undefined, { signal })
+      // An authority asks only once, and a proxy may only just be starting.
+      await Promise.all(linkedAddresses().map((address) => untilAnswered(address, Object.entries(answers)[0]!, signal)))
       await work()
     } finally {
       shown.delete(answers)
       // What is left does no harm, and goes with the next write.
       await write().catch(() => {})
     }
+  }
+}
+
+async function untilAnswered(host: string, [token, answer]: [string, string], signal: AbortSignal): Promise<void> {
+  const path = `/.well-known/acme-challenge/${token}`
+  for (const endMs = performance.now() + patienceMs; performance.now() < endMs; ) {
+    await sleep(500, undefined, { signal })
+    const { promise, resolve } = Promise.withResolvers<unknown>()
+    // Not by fetch, which obeys HTTP_PROXY. An answer is short, and comes in one piece.
+    const request = get({ host, path, agent: false }, (response) =>
+      response.once('data', resolve).on('end', resolve).on('error', resolve),
+    )
+    request.on('error', resolve)
+    const said = await Promise.race([promise, sleep(2000)])
+    request.destroy()
+    if (String(said).trim() === answer) return
   }
 }
