@@ -16,7 +16,7 @@ import { type Driver, driverMessage } from './driver.ts'
 import { expand, hasGrownElsewhere, waitsForNode } from './expansion.ts'
 import { Mounter, type Mounting } from './mounter.ts'
 import type { NodeDrivers } from './node-drivers.ts'
-import type { MountRecord, MountRecords } from './records.ts'
+import { type MountRecord, type MountRecords, nobody } from './records.ts'
 import { inlineUse, isBlock, isGroupedByNode, lifecycleOf, pathsOf, type Use } from './use.ts'
 
 export interface CsiParts extends DriverOptions {
@@ -48,7 +48,7 @@ export class CsiVolumes {
     this.#parts = parts
     this.#mounter = new Mounter(parts, parts.records)
     this.#upkeep = createWorkQueue({
-      work: (key) => this.#keepUp(key),
+      work: (key) => (key === nobody ? this.release(nobody) : this.#keepUp(key)),
       log: parts.log,
       concurrency: 8,
       baseDelayMs: 500,
@@ -85,7 +85,12 @@ export class CsiVolumes {
     return { path, readOnly: use.readOnly, isBlock: isBlock(use), isRemote: true }
   }
 
-  /** Throws while a driver has not taken a volume back. */
+  /** Goes on with what is still staged of pods that are gone. */
+  unstageLeft(): void {
+    if (this.#parts.records.of(nobody).length > 0) this.#upkeep.add(nobody)
+  }
+
+  /** Throws while a driver has not unpublished a volume. As upstream, a pod does not wait for an unstaging that fails. */
   async release(uid: string): Promise<void> {
     const { records, drivers, attachments } = this.#parts
     const giveBack = async (record: MountRecord) => {
@@ -94,13 +99,15 @@ export class CsiVolumes {
         if (record.stagingPath ?? record.targetPath)
           await drivers.use(record.driver, (driver) => this.#mounter.unmount(record, driver))
       } catch (error) {
-        throw new SetupError(`UnmountVolume.TearDown failed for volume "${record.name}" : ${driverMessage(error)}`)
+        if (record.targetPath === undefined && uid !== nobody) await records.set({ ...record, uid: nobody })
+        else throw new SetupError(`UnmountVolume.TearDown failed for volume "${record.name}" : ${driverMessage(error)}`)
       }
       await records.remove(record)
     }
     const results = await Promise.allSettled(
       records.of(uid).map((one) => this.#turns.run(uniqueVolumeName(one), () => giveBack(one))),
     )
+    if (uid !== nobody) this.unstageLeft()
     await attachments.report()
     for (const result of results) if (result.status === 'rejected') throw result.reason
   }

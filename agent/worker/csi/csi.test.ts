@@ -138,6 +138,14 @@ testInNamespace("a driver's volumes on a node", import.meta.path, {}, () => {
     expect(calls()).toBe(expected)
   })
 
+  test('a pod goes although unstaging fails, which is tried again', async () => {
+    await prepare('a')
+    driver.failures.set('unstage', Code.Internal)
+    await volumes.release('a')
+    await until('it is not in use any more', async () => (await inUse()).length === 0)
+    expect(calls()).toBe('stage, publish, unpublish, unstage, unstage')
+  })
+
   test('while a driver leaves a volume mounted, its data stays and it counts as in use', async () => {
     await prepare('a')
     driver.leavesMounts = true

@@ -87,6 +87,7 @@ export function startCsi(options: DriverOptions, wake: (uid: string) => void): C
     async register(plugin) {
       await drivers.add(plugin)
       announcements.add(plugin.name)
+      volumes.unstageLeft()
       for (const { uid, driver } of records.all()) if (driver === plugin.name) wake(uid)
       return () => {
         drivers.remove(plugin)

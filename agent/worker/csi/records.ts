@@ -19,6 +19,9 @@ export interface MountRecord {
   isReady?: boolean
 }
 
+/** For `uid`: the pod has gone, and its volume is still staged. Their file lies beside the folder of all pods. */
+export const nobody = '..'
+
 /** What drivers were asked for, in a file in the folder of each pod. */
 export class MountRecords {
   readonly #directory: string
@@ -28,7 +31,7 @@ export class MountRecords {
   /** @param directory holds one folder a pod uid */
   constructor(directory: string, unreadable: (file: string) => void) {
     this.#directory = directory
-    for (const uid of readdirSync(directory)) {
+    for (const uid of [nobody, ...readdirSync(directory)]) {
       const file = join(directory, uid, csiRecordsFile)
       if (!existsSync(file)) continue
       try {
