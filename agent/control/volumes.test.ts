@@ -1,7 +1,9 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
+import { managedAttachAnnotation, uniqueVolumeName } from '../../api/object/attached-volume.ts'
 import {
   endpoints,
   endpointslices,
+  events,
   nodes,
   persistentvolumeclaims,
   persistentvolumes,
@@ -9,6 +11,7 @@ import {
   services,
   statefulsets,
   storageclasses,
+  volumeattachments,
   volumeattributesclasses,
 } from '../../api/schema/generated/resources.ts'
 import { SimulatedCluster } from './test/cluster.ts'
@@ -168,4 +171,46 @@ test('a set whose claim is on its way out goes on when that is gone', async () =
   const all = client.resource(pods, 'default')
   await cluster.until('its pod is made', async () => (await all.list()).items.length === 1)
   expect((await claims.get('data-db-0')).metadata?.uid).not.toBe(old.metadata!.uid)
+})
+
+test("a driver's volume follows its pod to another node, once the first has unmounted it", async () => {
+  const { client } = cluster
+  const [metadata, accessModes, capacity] = [{ name: 'disk' }, ['ReadWriteOnce'], { storage: '1Gi' }]
+  const csi = { driver: 'example.com', volumeHandle: 'disk-1' }
+  const merge = { type: 'merge' } as const
+  const [attachments, all] = [client.resource(volumeattachments), client.resource(nodes)]
+  await client.resource(persistentvolumes).create({ metadata, spec: { accessModes, capacity, csi } })
+  const spec = { accessModes, resources: { requests: capacity }, storageClassName: '' }
+  await client.resource(persistentvolumeclaims, 'default').create({ metadata, spec })
+  const useOn = async (name: string) => {
+    await all.create({ metadata: { name, annotations: { [managedAttachAnnotation]: 'true' } } })
+    const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'disk' } }]
+    await client
+      .resource(pods, 'default')
+      .create({
+        metadata: { name },
+        spec: {
+          nodeName: name,
+          tolerations: [{ operator: 'Exists' }],
+          volumes,
+          containers: [{ name: 'main', image: 'a' }],
+        },
+      })
+  }
+  const holders = async () => (await attachments.list()).items.map((one) => one.spec.nodeName).join()
+  const isListed = async () => Boolean((await all.get('left')).status?.volumesAttached?.length)
+  await useOn('left')
+  await cluster.until('the driver is asked', async () => (await holders()) === 'left')
+  await all.patch('left', { status: { volumesInUse: [uniqueVolumeName(csi)] } }, merge, 'status')
+  await attachments.updateStatus({ ...(await attachments.list()).items[0]!, status: { attached: true } })
+  await cluster.until('the node is told', isListed)
+  await client.resource(pods, 'default').delete('left', { gracePeriodSeconds: 0 })
+  await useOn('right')
+  await cluster.until('the next pod is told to wait', async () =>
+    (await client.resource(events).list()).items.some(({ message }) => message?.startsWith('Multi-Attach')),
+  )
+  expect(await holders()).toBe('left')
+  await all.patch('left', { status: { volumesInUse: null } }, merge, 'status')
+  await cluster.until('it has moved', async () => (await holders()) === 'right')
+  expect(await isListed()).toBe(false)
 })
