@@ -151,3 +151,8 @@ describe('merge patch', () => {
   }
   test('no object', () => expect(() => mergePatch({}, [])).toThrow('must be a JSON object'))
 })
+
+test('a key that is not there can be replaced, as upstream has it, but nothing below one', () => {
+  expect(jsonPatch({ a: {} }, [{ op: 'replace', path: '/a/b', value: 1 }])).toEqual({ a: { b: 1 } })
+  expect(() => jsonPatch({}, [{ op: 'replace', path: '/a/b', value: 1 }])).toThrow('missing path')
+})

@@ -65,7 +65,7 @@ class Document {
       this.lists.set(container, this.indexIn(container, key, path, 'replace'), value)
       return
     }
-    if (!Object.hasOwn(container, key)) throw missing('replace', path)
+    // Against the RFC a key need not be there, as in evanphx/json-patch 4.13: the snapshotter of CSI counts on it.
     setKey(container, key, value)
   }
 
