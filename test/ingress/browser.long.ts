@@ -93,7 +93,7 @@ test("the server that answers at the pool's address loses its power: its WebSock
   await answersAt(moving)
   await visit('www')
   const page = pages.get('www')!
-  const pool = JSON.parse(await servers[2]!.ask('pool', 'list', '--output', 'json')) as PoolList
+  const pool = JSON.parse(await servers[0]!.ask('pool', 'list', '--output', 'json')) as PoolList
   const holder = servers.find(({ name }) => name === pool.addresses.find(({ address }) => address === moving)?.node)!
   await pages.get(holder.name)!.close()
   pages.delete(holder.name)

@@ -181,11 +181,11 @@ export class NodeProxy {
         await this.#serve(plan)
       } catch (error) {
         if (error instanceof NotLoaded && this.#learn(error)) continue
-        throw error
-      } finally {
         // The other nodes may serve it, whatever is wrong here.
         this.#plan = plan
+        throw error
       }
+      this.#plan = plan
       this.#failure = undefined
       this.#telling.ask()
       return

@@ -30,8 +30,8 @@ const forwarding = (port: number, scheme: string) => [
 
 /** Routes are chosen by the path as pods will read it: else `/a/../admin` or `/%61dmin` would get past the rules of `/admin`. */
 const readingPath = [
+  'http-request set-var(txn.odd) bool(1) if odd-path',
   'acl odd var(txn.odd) -m found',
-  `http-request set-var(txn.odd) bool(1) if { path -m reg ${word('%|/[./]')} }`,
   // Without `strict`, HAProxy 3.0.11 decodes nothing where a condition follows.
   'http-request normalize-uri percent-decode-unreserved strict if odd',
   'http-request normalize-uri path-strip-dot if odd',
@@ -104,10 +104,9 @@ export class Frontends {
     const paths = this.#workshop.file('map', tables.paths)
     const findPath = (field: number) =>
       `http-request set-var(txn.to) var(txn.lead),field(${field},:),concat(-,txn.key,${keyEnd}),map_beg(${paths},${noRoute})`
+    const findRoute = [findPath(1), tables.hasFallbacks && `${findPath(2)} if { var(txn.to) -m str ${noRoute} }`]
     const found = 'use_backend %[var(txn.to),field(1,:)]'
     const choosing = [
-      'acl choose var(txn.lead) -m end :choose',
-      'http-request allow unless choose',
       'http-request set-var(txn.own) var(txn.lead),field(1,:)',
       'http-request set-var(txn.fallback) var(txn.lead),field(2,:)',
       `http-request ${drawLuck}`,
@@ -118,11 +117,16 @@ export class Frontends {
       'http-request deny status 421 if { fc_pp_authority -m len gt 0 } !{ fc_pp_authority,strcmp(txn.host) eq 0 }',
       'http-request deny status 405 if METH_CONNECT',
       ...first,
-      ...readingPath,
       ...forwarding(this.#number, this.#isTls ? 'https' : 'http'),
       ...findHost,
-      findPath(1),
-      tables.hasFallbacks && `${findPath(2)} if { var(txn.to) -m str ${noRoute} }`,
+      'http-request set-var(txn.key) path,hex',
+      ...findRoute,
+      `acl odd-path path -m sub ${word('%')} /. //`,
+      'acl choose var(txn.lead) -m end :choose',
+      // Most requests are done here.
+      `http-request allow if !odd-path${choices.length > 0 ? ' !choose' : ''}`,
+      ...readingPath,
+      ...findRoute,
       ...(choices.length > 0 ? choosing.concat(choices) : []),
       found,
       'default_backend no-route',

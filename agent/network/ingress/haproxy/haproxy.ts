@@ -39,6 +39,8 @@ export class NotLoaded extends Error {
   }
 }
 
+const answers = (socket: string) => command(socket, ['show version']).then(Boolean, () => false)
+
 const pidName = 'haproxy.pid'
 /** Processes of earlier configurations that still carry connections; beyond it the one with the fewest is ended. */
 const maxRetired = 64
@@ -115,6 +117,8 @@ export class Haproxy {
     if (exitCode !== 0) throw new NotLoaded(complaints, text)
     const pid = Number(await readFile(join(directory, pidName), 'utf8'))
     await this.#retire()
+    // Until it has heard the signal, the one before takes connections too.
+    for (let tries = 0; before && tries < 500 && (await answers(join(directory, before))); tries++) await Bun.sleep(2)
     this.#pids.push(pid)
     this.#loaded = { pid, head: configuration.head, servers: new Servers(join(directory, adminSocket), configuration) }
     this.reloads++
@@ -137,8 +141,7 @@ export class Haproxy {
   async #answeringSocket(): Promise<string | undefined> {
     const { directory } = this.#options
     for (const name of await readdir(directory)) {
-      if (name.startsWith('admin-') && (await command(join(directory, name), ['show version']).catch(() => '')))
-        return name
+      if (name.startsWith('admin-') && (await answers(join(directory, name)))) return name
     }
     return undefined
   }

@@ -2,7 +2,7 @@
  * The proxy with 1,000 routes: how soon changes are in force, what they cost open connections, and what it passes beside the
  * same HAProxy with a configuration written by hand. Needs root and wrk.
  */
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { availableParallelism, loadavg } from 'node:os'
 import { join } from 'node:path'
@@ -32,7 +32,8 @@ async function byHand(name: string, where: Namespace, threads: number, sections:
     `global\nnbthread ${threads}\nmaxconn 4000\ndefaults\nmode http\ntimeout connect 5s\ntimeout client 1m\ntimeout server 1m\n${sections}\n`,
   )
   const command = await unpackProxy(lab.options.payload!, join(lab.directory, name))
-  children.push(Bun.spawn(['nsenter', `--net=/run/netns/${where.name}`, ...command, '-f', file]))
+  // In a session of its own, as the proxy is: the kernel shares processors out by sessions.
+  children.push(Bun.spawn(['setsid', 'nsenter', `--net=/run/netns/${where.name}`, ...command, '-f', file]))
 }
 
 /** Until a new connection gets this status. */
@@ -48,7 +49,19 @@ async function msUntil(status: number, host: string, path = '/'): Promise<number
 async function load(url: string, seconds: number) {
   const { output } = await lab.other.run(`wrk -t1 -c32 -d${seconds}s --timeout 10s -H 'Host: route-500.test' ${url}`)
   const failures = output.split('\n').filter((line) => /Socket errors|Non-2xx/.test(line))
-  return { perSecond: Number(/Requests\/sec:\s+(\S+)/.exec(output)![1]), failures: failures.join().trim() }
+  return {
+    requests: Number(/(\d+) requests in/.exec(output)![1]),
+    perSecond: Number(/Requests\/sec:\s+(\S+)/.exec(output)![1]),
+    failures: failures.join().trim(),
+  }
+}
+
+function processorSeconds(pid: number): number {
+  const threads = readdirSync(`/proc/${pid}/task`)
+  return threads.reduce(
+    (sum, id) => sum + Number.parseInt(readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8'), 10) / 1e9,
+    0,
+  )
 }
 
 async function throughput(): Promise<void> {
@@ -77,27 +90,33 @@ async function throughput(): Promise<void> {
       '\n',
     ),
   )
-  await lab.answers(200, 'http://route-500.test:1080/')
+  const [ours] = await proxyProcesses(programDirectory(lab.options.directory.network))
+  await lab.answers(200, 'http://route-500.test:2080/')
   for (const [scheme, port] of [
     ['http', 80],
     ['https', 443],
   ] as const) {
-    const rates: number[][] = [[], [], []]
+    const runs: { perSecond: number; perProcessorSecond: number }[][] = [[], [], []]
     for (let round = 0; round < 7; round++) {
       for (const which of round % 2 ? [2, 1, 0] : [0, 1, 2]) {
-        const { perSecond, failures } = await load(`${scheme}://${nodeAddress}:${port + which * 1000}/`, 1)
+        const pid = which === 0 ? ours! : children.at(-1)!.pid
+        const before = processorSeconds(pid)
+        const { requests, perSecond, failures } = await load(`${scheme}://${nodeAddress}:${port + which * 1000}/`, 1)
         if (failures) throw new Error(failures)
-        rates[which]!.push(perSecond)
+        runs[which]!.push({ perSecond, perProcessorSecond: requests / (processorSeconds(pid) - before) })
       }
     }
-    const share = (which: number) =>
-      spread(
-        rates[0]!.map((rate, round) => rate / rates[which]![round]!),
-        2,
+    for (const figure of ['perSecond', 'perProcessorSecond'] as const) {
+      const rates = runs[0]!.map((run) => run[figure])
+      const share = (which: number) =>
+        spread(
+          rates.map((rate, round) => rate / runs[which]![round]![figure]),
+          2,
+        )
+      console.log(
+        `${scheme}, requests ${figure}: ${spread(rates)}; ${share(1)} of one route with the same headers, ${share(2)} of no rule at all`,
       )
-    console.log(
-      `${scheme}: ${spread(rates[0]!)} requests a second; ${share(1)} of one route with the same headers, ${share(2)} of no rule at all`,
-    )
+    }
   }
 }
 
@@ -135,7 +154,7 @@ async function survival(): Promise<void> {
   const sockets = []
   for (let count = 0; count < 2000; count++) sockets.push(await lab.webSocket('chat.test'))
   const { reloads } = lab.watch.proxy!
-  const requests = load(`http://${nodeAddress}/`, 10)
+  const loaded = load(`http://${nodeAddress}/`, 10)
   for (let round = 0; round < 10; round++) {
     lab.setEndpoints('default/two', [lab.pod(`pod-${round}`)])
     await lab.ingress(`more-${round}`, { paths: [['/', 'Prefix', 'two']] })
@@ -143,9 +162,9 @@ async function survival(): Promise<void> {
     await lab.answers('one', 'https://renewed.test/', ...lab.trusting('renewed.test'))
   }
   const alive = (await Promise.all(sockets.map((socket) => socket.echoes()))).filter(Boolean).length
-  const { perSecond, failures } = await requests
+  const { requests, failures } = await loaded
   console.log(
-    `${alive} of 2000 WebSockets echo after ${lab.watch.proxy!.reloads - reloads} reloads; of ${Math.round(perSecond * 10)} requests meanwhile failed: ${failures || 'none'}`,
+    `${alive} of 2000 WebSockets echo after ${lab.watch.proxy!.reloads - reloads} reloads; of ${requests} requests meanwhile failed: ${failures || 'none'}`,
   )
   await Bun.sleep(2000)
   const pids = await proxyProcesses(programDirectory(lab.options.directory.network))
@@ -163,14 +182,16 @@ try {
     1,
     `frontend pod\nbind ${origin}\nhttp-request return status 200 content-type text/plain string ${'x'.repeat(1024)}`,
   )
+  await lab.watch.stop()
   for (const name of routes) await lab.service(name, [origin])
   for (const name of routes) await own().create(ingressOf(name, { paths: [['/', 'Prefix', name]] }))
+  lab.startAgent()
   await until('all have a status', async () =>
     (await own().list()).items.every(({ status }) => status?.loadBalancer?.ingress),
   )
   console.log(`${routes.length} Ingresses, each with a Service; load ${loadavg()[0]}`)
   const asked = process.argv.slice(2)
-  for (const part of [changes, throughput, survival]) if (asked.length === 0 || asked.includes(part.name)) await part()
+  for (const part of [throughput, changes, survival]) if (asked.length === 0 || asked.includes(part.name)) await part()
 } finally {
   for (const child of children) child.kill()
   await lab.close()
