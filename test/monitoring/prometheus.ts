@@ -9,8 +9,8 @@ export const promtoolProgram = () => debianProgram({ name: 'promtool', suite: 't
 /** Configuration or rules as they are printed, with seconds in the place of their minutes. */
 export const hurried = (text: string): string =>
   text
-    .replace(/(_interval: )30s/g, '$15s')
-    .replace(/for: \d+m/g, 'for: 5s')
+    .replace(/_interval: "30s"/g, '_interval: 5s')
+    .replace(/for: "\d+m"/g, 'for: 5s')
     .replaceAll('[5m]', '[30s]')
 
 export interface Sample {
