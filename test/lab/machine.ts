@@ -268,7 +268,7 @@ async function rootArchive(): Promise<string> {
   const fresh = `${file}.${process.pid}.tar`
   const include = `--include=${packages.join(',')}`
   await output(['mmdebstrap', '--quiet', '--variant=minbase', include, 'bookworm', fresh, mirror], {
-    timeoutMs: 900_000,
+    timeoutMs: 3600_000,
   })
   renameSync(fresh, file)
   return file

@@ -15,9 +15,9 @@ import { type DeviceChoice, PodNeeds } from './pod-needs.ts'
 import { type Pool, poolsOf } from './pools.ts'
 import type { Stock } from './search.ts'
 
-/** Of the search for one pod, shared among the nodes. */
-const maxSteps = 500_000
-const leastStepsOfNode = 10_000
+/** Of the search for one pod, shared among the nodes: some tens of milliseconds. */
+const maxSteps = 50_000
+const leastStepsOfNode = 2500
 
 /** The scheduler's part in dynamic resource allocation: what there is, what is promised, and the way into the claims. */
 export class DeviceClaims {

@@ -11,6 +11,8 @@ import { AllocationError, isAbout, selects, type Wish } from './wish.ts'
 const maxOfClaim = 32
 /** Of all claims of a pod: the search goes one call deeper for each. */
 const maxOfPod = 1024
+/** Beside the bound, so that a large pool can be gone through. */
+const stepsOfDevice = 32
 
 /** A device for a wish. */
 export interface Grant {
@@ -32,7 +34,8 @@ export interface Stock {
  */
 export function findDevices(requests: Wish[][], node: Node, stock: Stock, maxSteps: number): Grant[] | undefined {
   const pools = stock.pools.filter(({ reaches }) => reaches.some((reach) => isInReach(reach, node)))
-  const found = new Search(requests, node, { ...stock, pools }, maxSteps).run()
+  const steps = pools.reduce((sum, { offers }) => sum + offers.length * stepsOfDevice, maxSteps)
+  const found = new Search(requests, node, { ...stock, pools }, steps).run()
   const invalid = pools.find(({ fault }) => fault === 'invalid')
   if (!found && invalid) throw new AllocationError(`invalid resource pools were encountered: ${invalid.name}`)
   return found

@@ -55,7 +55,7 @@ function testOf(expression: string, spend: (steps: number) => void): DeviceTest 
       require('../../../../api/schema/cel/device/selector.ts') as typeof import('../../../../api/schema/cel/device-selector.ts')
     if (tests.size >= maxTests) tests.clear()
     tests.set(expression, compileDeviceTest(expression))
-    spend(expression.length)
+    spend(expression.length / costOfStep)
   }
   return tests.get(expression)!
 }
