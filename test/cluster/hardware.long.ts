@@ -15,7 +15,7 @@ const numaNode = (id: number) => [
 ]
 const hardware = [...numaNode(0), ...numaNode(1), '-smp', '2,sockets=2', '-device', 'qemu-xhci', '-device', 'usb-kbd']
 const flags = [
-  ...['--swap-behavior LimitedSwap', '--shutdown-grace-period 300s', '--cpu-manager-policy static'],
+  ...['--dht none', '--swap-behavior LimitedSwap', '--shutdown-grace-period 300s', '--cpu-manager-policy static'],
   ...['--memory-manager-policy Static', '--topology-manager-policy single-numa-node'],
 ]
 const preparation = `set -e
