@@ -72,9 +72,9 @@ async function open(flags: RendezvousFlags, { log }: CommandContext): Promise<Re
 }
 
 function allowanceOf(text: string): [string, Allowance] {
-  const [, key, what = ''] = /^([0-9a-f]{64})=(.*)$/s.exec(text.toLowerCase()) ?? []
+  const [, key, what = ''] = /^([0-9a-f]+)=(.*)$/s.exec(text.toLowerCase()) ?? []
   try {
-    if (key === undefined)
+    if (key?.length !== 64)
       throw new RangeError(
         `--allow-publish ${text}: expected KEY=NAMES,PORTS, with the key that skein publish key prints`,
       )

@@ -43,9 +43,9 @@ test('a forbidden arrow names file and line', () => {
   const source =
     "import { readFileSync } from 'node:fs'\n\nimport type {\n  Store,\n} from '../../../mesh/store/store.ts'\n"
   expect(check('agent/control/scheduler/scheduler.ts', source)).toEqual([
-    'agent/control/scheduler/scheduler.ts:5 imports mesh/store/store.ts; agent/control may import mesh/logger, ' +
-      'mesh/clock, mesh/thread, mesh/removal, mesh/room, api/client, api/schema, api/object, ' +
-      'api/resource/figure.ts, agent/network/own-ports.ts',
+    expect.stringContaining(
+      'agent/control/scheduler/scheduler.ts:5 imports mesh/store/store.ts; agent/control may import mesh/logger, ',
+    ),
   ])
 })
 

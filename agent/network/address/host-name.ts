@@ -1,8 +1,10 @@
-const label = /^[a-z0-9_]([-a-z0-9_]{0,61}[a-z0-9])?$/
+const label = /^[a-z0-9_]([-a-z0-9_]*[a-z0-9])?$/
 
 /** A DNS name in lower case without its last dot. One that ends in a number is an address, or a mistyped one. */
 export const isHostName = (text: string): boolean =>
-  text.length <= 253 && text.split('.').every((part) => label.test(part)) && !/(^|\.)\d+$/.test(text)
+  text.length <= 253 &&
+  text.split('.').every((part) => part.length <= 63 && label.test(part)) &&
+  !/(^|\.)\d+$/.test(text)
 
 /** A name as people and clients write it, as it is compared. */
 export const plainName = (text: string): string => text.toLowerCase().replace(/\.$/, '')

@@ -104,6 +104,8 @@ test('a table of nftables that refuses at its end, for other nodes and this one'
 test('nothing is left in the end', async () => {
   const { forward, input } = { forward: [], input: [] }
   await firewall.stop()
+  // They would make their table anew.
+  await rules.stop()
   await node.enter(() =>
     removeServiceRules({ instance: 'test', log }, (nftables) =>
       new HostFirewall({ nftables, instance: 'test', forward, input, log }).remove(),

@@ -1,0 +1,51 @@
+import { expect, test } from 'bun:test'
+import { startLocalApi } from '../../../api/local/local-api.ts'
+import { namespaces, services } from '../../../api/schema/generated/resources.ts'
+import { systemClock as clock } from '../../../mesh/clock/clock.ts'
+import { silentLogger as log } from '../../../mesh/logger/logger.ts'
+import { MemoryStore } from '../../../mesh/store/test/memory.ts'
+import { until } from '../../../test/lab/until.ts'
+import { publishAnnotation, statusAnnotation } from './annotations.ts'
+import { Publisher } from './publisher.ts'
+
+test('a service is told what came of its annotation, and not of the one before', async () => {
+  const api = await startLocalApi({ store: new MemoryStore({ clock }), clock, log, peer: 'one' })
+  const client = api.client('test')
+  await client.resource(namespaces).create({ metadata: { name: 'shop' } })
+  const all = client.resource(services, 'shop')
+  const asking = (text: string) => ({ metadata: { name: 'web', annotations: { [publishAnnotation]: text } } })
+  const states = [await all.create({ ...asking('1:1'), spec: { ports: [{ port: 80 }] } })]
+  states.push(await all.patch('web', asking('2:2'), { type: 'merge' }))
+  const node = { metadata: { name: 'one' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } }
+  const told: string[] = []
+  const publisher = new Publisher({
+    ...{
+      client,
+      clock,
+      log,
+      nodeName: 'one',
+      nodeAddress: '',
+      runDirectory: '',
+      seed: new Uint8Array(32),
+      rendezvous: () => [],
+    },
+    events: { record: ({ message }) => told.push(message) },
+    access: {
+      service: () => undefined,
+      slices: () => [],
+      nodes: () => [node],
+      followServices() {},
+      admit() {},
+      async leadHere() {},
+    },
+    // It sees the change one look late.
+    objects: () => [{ kind: 'Service', object: states.length > 1 ? states.shift()! : states[0]! }],
+  })
+  publisher.changed()
+  await until('it is told', () => told.length > 0).finally(() => publisher.stop())
+  const { metadata, status } = await all.get('web')
+  await api.stop()
+  expect([...told, metadata!.annotations![statusAnnotation], status!.conditions![0]!.message]).toEqual(
+    Array(3).fill(expect.stringContaining('"2:2" leads to no TCP port')),
+  )
+})
