@@ -60,7 +60,8 @@ function oneOf<const T extends string>(flag: string, text: string | undefined, w
 }
 
 function deviceRule(text: string): DeviceRule {
-  const [, name, what = ''] = /^([a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?)=(.+)$/i.exec(text) ?? []
+  const [, word = '', what = ''] = /^([a-z0-9][-a-z0-9]*)=(.+)$/i.exec(text) ?? []
+  const name = word.length <= 63 && !word.endsWith('-') && word
   if (name && what.startsWith('/dev/')) return { name, path: what }
   const [, vendor, product, serial] = /^([0-9a-f]{4}):([0-9a-f]{4})(?::(.+))?$/i.exec(what) ?? []
   if (name && vendor) return { name, model: `${vendor}-${product}`.toLowerCase(), serial }
