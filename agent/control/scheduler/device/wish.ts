@@ -52,7 +52,7 @@ function testOf(expression: string, spend: (steps: number) => void): DeviceTest 
   if (!tests.has(expression)) {
     // Only who selects devices needs it.
     const { compileDeviceTest } =
-      require('../../../../api/schema/cel/device/selector.ts') as typeof import('../../../../api/schema/cel/device-selector.ts')
+      require('../../../../api/schema/cel/device/selector.ts') as typeof import('../../../../api/schema/cel/device/selector.ts')
     if (tests.size >= maxTests) tests.clear()
     tests.set(expression, compileDeviceTest(expression))
     spend(expression.length / costOfStep)
