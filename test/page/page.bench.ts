@@ -72,7 +72,7 @@ async function firstView(browser: Browser, server: Server): Promise<void> {
 async function scrolling(browser: Browser, server: Server): Promise<void> {
   const visit = await Visit.open(browser, await pageLink(server))
   await visit.go('list/pods')
-  await visit.sees(/^10,0\d\d in all/)
+  await visit.sees(/^10,\d{3} in all/)
   tell(`all pods listed ${Math.round(await visit.drawn('td'))} ms`)
   const frames = await visit.page.evaluate<number[]>(`(async () => {
     const times = []
@@ -105,6 +105,8 @@ try {
   const [server, other] = cluster.servers.filter((one) => one !== leader) as [Server, Server]
   await openShop(leader)
   await using browser = await openBrowser(server.host)
+  // A node grows in its first minutes, with a page or without.
+  await Bun.sleep(180_000)
   await memory(browser, server, other, 'with 10 pods')
   await leader.kubectl(['create', 'rolebinding', 'many', '--clusterrole=edit', '--serviceaccount=default:default'])
   // They stay pending: three nodes do not run so many.

@@ -1,17 +1,21 @@
 import { texts } from './texts.ts'
 
 const numbers = new Intl.NumberFormat(texts.language, { maximumFractionDigits: 1 })
-const moments = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'medium' })
-const clocks = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
 
 export const numberText = (value: number): string => numbers.format(value)
 
-const timeText = (form: Intl.DateTimeFormat) => (time: string) =>
-  Number.isNaN(Date.parse(time)) ? time : form.format(new Date(time))
+/** The format is made at its first use: that takes long, and the first view needs none. */
+function timeText(options: Intl.DateTimeFormatOptions, language?: string): (time: string) => string {
+  let form: Intl.DateTimeFormat | undefined
+  return (time) => {
+    form ??= new Intl.DateTimeFormat(language, options)
+    return Number.isNaN(Date.parse(time)) ? time : form.format(new Date(time))
+  }
+}
 
-export const momentText = timeText(moments)
-export const dayText = timeText(new Intl.DateTimeFormat(texts.language, { dateStyle: 'full' }))
-export const clockText = timeText(clocks)
+export const momentText = timeText({ dateStyle: 'medium', timeStyle: 'medium' })
+export const dayText = timeText({ dateStyle: 'full' }, texts.language)
+export const clockText = timeText({ timeStyle: 'medium', hourCycle: 'h23' })
 
 export function ageText(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1000))

@@ -44,7 +44,9 @@ interface Listed {
   rows?: { cells: unknown[]; object: ApiObject }[]
 }
 
-const pageSize = 250
+/** A screenful comes at once, and does not hold up what else the view asks for. */
+const firstPageSize = 50
+const pageSize = 500
 const showEveryMs = 200
 const retryMs = 1000
 /** For what has no watch, was refused, or has times in its columns, which go on without an event. */
@@ -109,7 +111,10 @@ class Follower {
     if (this.#isLoading) this.#rows = rows
     let page: Listed | undefined
     do {
-      const { path, accept } = this.#request({ limit: pageSize, continue: page?.metadata.continue })
+      const { path, accept } = this.#request({
+        limit: page ? pageSize : firstPageSize,
+        continue: page?.metadata.continue,
+      })
       page = await askApi<Listed>(path, { accept, signal: this.signal })
       for (const row of this.#rowsOf(page)) rows.set(row.key, row)
       if (this.#isLoading && page.metadata.continue) this.#showSoon()

@@ -5,14 +5,20 @@ import { texts } from '../texts.ts'
 
 const maxShown = 24
 
-const isWell = ({ cells }: Row) => cells.Status === 'Running'
+/** A pod is Running also while its containers are not ready. */
+function statusOf({ cells: { Status = '', Ready = '' } }: Row): string {
+  const [ready, all] = Ready.split('/')
+  return Status === 'Running' && ready !== all ? 'NotReady' : Status
+}
+
+const isWell = (pod: Row) => statusOf(pod) === 'Running'
 
 function PodChip(pod: Row) {
-  const { object, cells } = pod
+  const { object } = pod
   return (
-    <a key={pod.key} class={`badge ${toneOf(cells.Status ?? '')}`} href={linkToObject('pods', object.metadata)}>
+    <a key={pod.key} class={`badge ${toneOf(statusOf(pod))}`} href={linkToObject('pods', object.metadata)}>
       {object.metadata.name}
-      {!isWell(pod) && ` · ${cells.Status}`}
+      {!isWell(pod) && ` · ${statusOf(pod)}`}
     </a>
   )
 }
