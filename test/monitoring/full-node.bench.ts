@@ -84,7 +84,7 @@ try {
   await server.up()
   await startPods(server)
   await scrape(server)
-  // The node ends them side by side; the lab has less patience than it takes one after the other.
+  // On a busy machine that takes longer than the lab waits for `skein uninstall`.
   await server.kubectl(['delete', 'replicaset/many', '--cascade=foreground'], { timeoutMs: 1800_000 })
 } finally {
   await lab.close()
