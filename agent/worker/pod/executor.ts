@@ -165,8 +165,9 @@ export class PodExecutor {
     const sandbox = runtime.sandboxes.find(({ id }) => id === sandboxId)
     if (image?.state !== 'ready' || !sandbox) return
     const ended = latest(runtime.containers, container.name)
+    const earlier = memory.backOffs.get(container.name)
     if (ended?.state === 'exited') {
-      const backOff = backOffOf(memory.backOffs.get(container.name), ended)
+      const backOff = backOffOf(earlier, ended)
       memory.backOffs.set(container.name, raiseBackOff(backOff, ended, parts.clock.nowMs()))
     }
     // Whether the image is still there, or a newer one wanted, is asked anew at the next start.
@@ -185,6 +186,11 @@ export class PodExecutor {
       this.#runPostStart(container, id, sandbox.ips[0])
     } catch (error) {
       if (!(error instanceof StartError)) throw error
+      // Waiting for a device is no crash: it starts as soon as that is plugged in again.
+      if (error.reason === 'CreateContainerConfigError' && parts.hardware.holdings.all.has(pod.metadata!.uid!)) {
+        if (earlier) memory.backOffs.set(container.name, earlier)
+        else memory.backOffs.delete(container.name)
+      }
       const delayMs = nextDelayMs(memory.failures.get(container.name)?.delayMs, firstRetryMs * 2, maxRetryMs)
       const waiting = { reason: error.reason, message: error.message }
       memory.failures.set(container.name, { waiting, delayMs, retryAtMs: parts.clock.nowMs() + delayMs })
