@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { existsSync, readdirSync, readFileSync, truncateSync } from 'node:fs'
+import { readdirSync, readFileSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { TestedCluster } from '../conformance/cluster.ts'
 import { manifest, scriptPod } from '../lab/script-pod.ts'
@@ -102,7 +102,10 @@ test('a program that a disk has lost comes from the other server', async () => {
   const worker = join(second.dataDirectory, 'worker')
   await until(
     'the files of images are noted',
-    () => existsSync(join(worker, 'image-use.json')) && readdirSync(join(worker, 'image-layers')).length > 0,
+    () =>
+      [...new Bun.Glob('image-layers/*.json').scanSync({ cwd: worker, absolute: true })].some((list) =>
+        readFileSync(list, 'utf8').includes('bin/busybox'),
+      ),
     slowMs,
   )
   const programs = [
