@@ -97,12 +97,12 @@ async function throughput(): Promise<void> {
     ['https', 443],
   ] as const) {
     const runs: { perSecond: number; perProcessorSecond: number }[][] = [[], [], []]
-    for (let round = 0; round < 7; round++) {
+    for (let round = 0; round < 5; round++) {
       for (const which of round % 2 ? [2, 1, 0] : [0, 1, 2]) {
         const pid = which === 0 ? ours! : children.at(-1)!.pid
         const before = processorSeconds(pid)
-        const { requests, perSecond, failures } = await load(`${scheme}://${nodeAddress}:${port + which * 1000}/`, 1)
-        if (failures) throw new Error(failures)
+        const { requests, perSecond, failures } = await load(`${scheme}://${nodeAddress}:${port + which * 1000}/`, 3)
+        if (failures || requests === 0) throw new Error(failures || 'no request was answered: is the machine busy?')
         runs[which]!.push({ perSecond, perProcessorSecond: requests / (processorSeconds(pid) - before) })
       }
     }
