@@ -1,17 +1,27 @@
 import { type Figure, figureText, figureTextType } from '../../resource/figure.ts'
-import { type HealthCheck, healthEndpoints } from '../health.ts'
 import { textResponse } from '../response/respond.ts'
 
+export interface Check {
+  name: string
+  /** Gives or resolves to undefined when well. */
+  check(): unknown
+  live?: boolean
+}
+
 /** `/metrics/slis`: each check of health as a figure. They are made for it. */
-export async function healthFiguresResponse(checks: readonly HealthCheck[]): Promise<Response> {
+export async function healthFiguresResponse(checks: readonly Check[]): Promise<Response> {
   const figures = await Promise.all(checks.map(figuresOf))
   return textResponse(figureText(figures.flat()), 200, figureTextType)
 }
 
-async function figuresOf({ name, check, live }: HealthCheck): Promise<Figure[]> {
+async function figuresOf({ name, check, live }: Check): Promise<Figure[]> {
   const value = (await Promise.try(check).catch(String)) === undefined ? 1 : 0
   const help = 'Whether a check of health passes: 1 or 0.'
-  return [...healthEndpoints]
-    .filter((type) => live || type !== 'livez')
-    .map((type) => ({ name: 'kubernetes_healthcheck', help, type: 'gauge', labels: { name, type }, value }))
+  return ['healthz', 'readyz', ...(live ? ['livez'] : [])].map((type) => ({
+    name: 'kubernetes_healthcheck',
+    help,
+    type: 'gauge',
+    labels: { name, type },
+    value,
+  }))
 }

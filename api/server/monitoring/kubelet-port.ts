@@ -1,3 +1,5 @@
+import type { Clock } from '../../../mesh/clock/clock.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
 import { unauthorized } from '../../auth/authenticator.ts'
 import { type ClientCertificate, userAt } from '../../auth/certificate-user.ts'
 import { ApiError } from '../../object/api-error.ts'
@@ -7,11 +9,18 @@ import { Backends } from '../front/backends.ts'
 import { AwaitedHeads } from '../front/early-heads.ts'
 import { InputHolds } from '../front/input-holds.ts'
 import { type ServingCertificate, TlsFront } from '../front/tls-front.ts'
-import type { HandlerOptions } from '../handler.ts'
 import { nodePages } from '../pod/pod-streams.ts'
+import { readRequest } from '../request/request-info.ts'
+import type { Serving } from '../request/serving.ts'
 import { textResponse } from '../response/respond.ts'
 import { pageResponse, podListOf } from '../verb/node-page.ts'
-import { healthFiguresResponse } from './health-figures.ts'
+import { type Check, healthFiguresResponse } from './health-figures.ts'
+
+export interface SharedWithApi extends Serving {
+  clock: Clock
+  log: Logger
+  healthChecks: readonly Check[]
+}
 
 export interface KubeletPortOptions {
   host: string
@@ -36,12 +45,12 @@ const rightsByPath = new Map([
 
 /** What monitoring reads at a kubelet's own port. Nothing is changed or run here: exec and logs go through the API. */
 export class KubeletPort {
-  readonly #api: HandlerOptions
+  readonly #api: SharedWithApi
   readonly #nodeName: string
   readonly #backends: Backends
   readonly #front: TlsFront
 
-  constructor(api: HandlerOptions, options: KubeletPortOptions) {
+  constructor(api: SharedWithApi, options: KubeletPortOptions) {
     this.#api = api
     this.#nodeName = options.nodeName
     this.#backends = new Backends(options.socketDirectory, maxIdleCallers, (unix, certificate, via) => {
@@ -79,7 +88,7 @@ export class KubeletPort {
     const { api, authenticator, clock, healthChecks, podStreams } = this.#api
     const user = await authenticator.authenticate(request.headers, userAt(certificate, clock.nowMs()))
     if (!user.groups.includes('system:authenticated')) throw unauthorized()
-    const names = new URL(request.url).pathname.split('/').filter(Boolean)
+    const names = readRequest(request).segments.filter(Boolean)
     this.#authorize(user, rightsByPath.get(names[0] ?? '') ?? ['proxy'])
     if (request.method !== 'GET' && request.method !== 'HEAD') return textResponse('only GET is served here\n', 405)
     const path = names.join('/')

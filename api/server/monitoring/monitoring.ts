@@ -1,10 +1,13 @@
 import { X509Certificate } from 'node:crypto'
 import type { ClientCertificate } from '../../auth/certificate-user.ts'
-import { Histogram } from '../../resource/figure.ts'
+import { type Figure, Histogram } from '../../resource/figure.ts'
 import type { ServingCertificate } from '../front/tls-front.ts'
-import type { HandlerOptions } from '../handler.ts'
 import { ExtensionFigures } from './extension-figures.ts'
-import { KubeletPort, type KubeletPortOptions } from './kubelet-port.ts'
+import { KubeletPort, type KubeletPortOptions, type SharedWithApi } from './kubelet-port.ts'
+
+interface Api extends SharedWithApi {
+  metrics: { addSource(read: () => Figure[]): void; text(): string }
+}
 
 type Tls = Pick<KubeletPortOptions, 'serving' | 'clientAuthorities' | 'socketDirectory'>
 
@@ -13,12 +16,12 @@ const hoursLeft = [0, 0.5, 1, 2, 6, 12, 24, 48, 96, 168, 720, 2160, 4320, 8640]
 
 /** What an API server has for those who watch its node, beside the counts of its requests. */
 export class ApiMonitoring {
-  readonly #api: HandlerOptions
+  readonly #api: Api
   #tls: Tls
   #port: KubeletPort | undefined
   readonly #observeCertificate: (seconds: number) => void
 
-  constructor(api: HandlerOptions, tls: Tls) {
+  constructor(api: Api, tls: Tls) {
     this.#api = api
     this.#tls = tls
     const certificates = new Histogram(
