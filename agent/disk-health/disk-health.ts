@@ -41,18 +41,18 @@ export class DiskHealth {
 
   async #look(): Promise<string[]> {
     const remarks: string[] = []
+    const ioErrors = this.#kernelLog.read()
     const disks = (await readdir('/sys/block').catch(() => [])).filter((name) => !noDisk.test(name))
     for (const { device, path, isForcedReadOnly } of fileSystemsOf(await textOf('/proc/self/mountinfo'))) {
       const name = basename(await readlink(`/sys/dev/block/${device}`).catch(() => device))
       if (noDisk.test(name)) continue
       const errors = Number(await textOf(`/sys/fs/ext4/${name}/errors_count`))
-      if (isForcedReadOnly)
+      if (isForcedReadOnly || this.#kernelLog.isReadOnly.get(name))
         remarks.push(`the kernel has made ${path} of this node read-only: see dmesg, and check its disk`)
       else if (errors > 0)
         remarks.push(`the file system at ${path} of this node has had ${errors} errors: check it by fsck`)
     }
     await this.#refreshSmart(disks.filter((name) => /^(?:sd|nvme)/.test(name)))
-    const ioErrors = this.#kernelLog.read()
     for (const disk of disks) {
       const signs = [...(this.#smartSigns.get(disk) ?? [])]
       const errors = ioErrors.get(disk)

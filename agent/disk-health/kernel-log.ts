@@ -24,8 +24,17 @@ export function ioErrorOf(record: string): { disk: string; seconds: number } | u
   return { disk: after.split(',')[0]!, seconds: Number(microseconds) / 1e6 }
 }
 
+/** Of a record that tells that ext4 has stopped writing to a device, or has mounted it anew. Pure. */
+export function ext4ChangeOf(record: string): { device: string; isReadOnly: boolean } | undefined {
+  const [, device, what] =
+    /^[0-7],[^;]*;EXT4-fs \(([^)]+)\): (Remounting filesystem read-only|mounted filesystem)/.exec(record) ?? []
+  return device === undefined ? undefined : { device, isReadOnly: what !== 'mounted filesystem' }
+}
+
 /** Counts the I/O errors of each disk in the kernel's log, which takes nothing from other readers. */
 export class KernelLog {
+  /** By device, as of the last `read`. Some kernels say it nowhere else: their ext4 stops writing, and its mount stays `rw`. */
+  readonly isReadOnly = new Map<string, boolean>()
   readonly #errors = new Map<string, IoErrors>()
   #descriptor: number | undefined
 
@@ -35,7 +44,10 @@ export class KernelLog {
     for (let records = 0; records < maxRecords; records++) {
       try {
         this.#descriptor ??= openSync('/dev/kmsg', constants.O_RDONLY | constants.O_NONBLOCK)
-        const found = ioErrorOf(buffer.toString('latin1', 0, readSync(this.#descriptor, buffer)))
+        const record = buffer.toString('latin1', 0, readSync(this.#descriptor, buffer))
+        const change = ext4ChangeOf(record)
+        if (change) this.isReadOnly.set(change.device, change.isReadOnly)
+        const found = ioErrorOf(record)
         if (found)
           this.#errors.set(found.disk, {
             count: (this.#errors.get(found.disk)?.count ?? 0) + 1,

@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { ioErrorOf } from './kernel-log.ts'
+import { ext4ChangeOf, ioErrorOf } from './kernel-log.ts'
 import { fileSystemsOf } from './mounts.ts'
 import { smartSigns } from './smart.ts'
 
@@ -26,6 +26,12 @@ test.each([
 ])('the record %p', (record, disk) =>
   expect(ioErrorOf(record)).toEqual(disk === undefined ? undefined : { disk, seconds: 5 }),
 )
+
+test.each([
+  ['2,9,5,-;EXT4-fs (sda): Remounting filesystem read-only', true],
+  ['6,9,5,-;EXT4-fs (sda): mounted filesystem with ordered data mode. Quota mode: none.', false],
+  ['6,9,5,-;EXT4-fs (sda): re-mounted. Quota mode: none.', undefined],
+])('ext4 says %p', (record, isReadOnly) => expect(ext4ChangeOf(record)?.isReadOnly).toBe(isReadOnly))
 
 test('what the kernel made read-only is told from what people did', () => {
   const mounts = [
