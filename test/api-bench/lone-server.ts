@@ -4,7 +4,7 @@ import type { ServedBench } from './bench-pod.ts'
 /** The API over an empty store in memory, as a process of its own: a test can end though its server does not answer. */
 export async function startLoneServer(): Promise<ServedBench & { pid: number; stop(): Promise<void> }> {
   const script = join(import.meta.dir, 'bench-server.ts')
-  const server = Bun.spawn([process.execPath, script, 'memory', '0'], {
+  const server = Bun.spawn([process.execPath, script], {
     ...{ stdin: 'ignore', stdout: 'pipe', stderr: 'inherit' },
   })
   const stop = async () => {

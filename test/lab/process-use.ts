@@ -23,7 +23,7 @@ export async function serverUse(server: Server): Promise<ServerUse> {
   return { agent: processUse(status.pid), containerd: processUse(containerdPid(server)) }
 }
 
-function processUse(pid: number): ProcessUse {
+export function processUse(pid: number): ProcessUse {
   const rssKb = Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1])
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')
     .replace(/^.*\) /, '')

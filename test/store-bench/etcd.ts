@@ -7,23 +7,26 @@ import type { Target } from './target.ts'
 
 const basePort = 28_580
 
-/** Three members of etcd as Debian has it. */
-export async function startEtcd(directory: string): Promise<Target> {
+export const etcdClientUrl = (number: number) => `http://127.0.0.1:${basePort + number}`
+const peerUrl = (number: number) => `http://127.0.0.1:${basePort + 3 + number}`
+
+/** Of up to three members of etcd as Debian has it, with program and data in the directory. */
+export function etcdCommands(directory: string, count: number): string[][] {
   const program = etcdProgram(directory)
-  const client = (number: number) => `http://127.0.0.1:${basePort + number}`
-  const peer = (number: number) => `http://127.0.0.1:${basePort + 3 + number}`
-  const cluster = [0, 1, 2].map((number) => `m${number}=${peer(number)}`).join(',')
-  const members = [0, 1, 2].map(
-    (number) =>
-      new Child([
-        ...[program, '--name', `m${number}`, '--data-dir', join(directory, `${number}`)],
-        ...['--listen-client-urls', client(number), '--advertise-client-urls', client(number)],
-        ...['--listen-peer-urls', peer(number), '--initial-advertise-peer-urls', peer(number)],
-        ...['--initial-cluster', cluster, '--initial-cluster-token', 'bench', '--log-level', 'fatal'],
-      ]),
-  )
+  const numbers = [0, 1, 2].slice(0, count)
+  const cluster = numbers.map((number) => `m${number}=${peerUrl(number)}`).join(',')
+  return numbers.map((number) => [
+    ...[program, '--name', `m${number}`, '--data-dir', join(directory, `${number}`)],
+    ...['--listen-client-urls', etcdClientUrl(number), '--advertise-client-urls', etcdClientUrl(number)],
+    ...['--listen-peer-urls', peerUrl(number), '--initial-advertise-peer-urls', peerUrl(number)],
+    ...['--initial-cluster', cluster, '--initial-cluster-token', 'bench', '--log-level', 'fatal'],
+  ])
+}
+
+export async function startEtcd(directory: string): Promise<Target> {
+  const members = etcdCommands(directory, 3).map((command) => new Child(command))
   const status = async (number: number) => {
-    const response = await fetch(`${client(number)}/v3/maintenance/status`, { method: 'POST', body: '{}' })
+    const response = await fetch(`${etcdClientUrl(number)}/v3/maintenance/status`, { method: 'POST', body: '{}' })
     return (await response.json()) as { header: { member_id: string }; leader: string; raftAppliedIndex: string }
   }
   const leaderNumber = async () => {

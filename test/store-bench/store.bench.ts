@@ -1,14 +1,16 @@
 /**
  * Three voters of ours beside three members of etcd: same machine, same disk, same run, taking turns; the load on each comes
- * from another process.
+ * from another process. Before that three whole nodes through the API, beside three kube-apiservers with etcd.
  *
- *     scripts/bench store [--pairs 5] [--seconds 3] [--count 100000] [--kills 5] [--only skein]
+ *     scripts/bench store [--pairs 5] [--seconds 3] [--count 100000] [--kills 5] [--only skein|etcd|nodes]
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { quantile } from '../../scripts/benchmark/quantile.ts'
+import { compare } from '../api-bench/comparison/comparison.ts'
+import { creates, getsByHttp2, updates } from '../api-bench/comparison/loads.ts'
 import { startEtcd } from './etcd.ts'
 import type { RunResult, WatchResult } from './load.ts'
 import { startSkein } from './skein.ts'
@@ -26,6 +28,13 @@ const { values } = parseArgs({
 const pairs = Number(values.pairs)
 const seconds = Number(values.seconds)
 const kills = Number(values.kills)
+
+if (values.only === undefined || values.only === 'nodes') {
+  const loads = { GET: getsByHttp2, update: updates, 'create by 256': creates(256, 3000) }
+  console.log(`store: three nodes, ${await compare({ servers: 3, runs: pairs, loads })}`)
+  if (values.only) process.exit(0)
+}
+
 const directory = mkdtempSync(join(process.env.BENCH_DIRECTORY ?? tmpdir(), 'skein-store-bench-'))
 const starts = { skein: startSkein, etcd: startEtcd }
 const targets: Target[] = []

@@ -1,74 +1,40 @@
 /**
- * Many watches from a process of its own: `watchers.ts PORT CA-FILE COUNT h1|h2`: each a connection, or 200 to one as
- * client-go has them. Prints `open` once all are, and then for each line it reads how many milliseconds one new object
- * took to reach all of them.
+ * 1,000 watches from a process of its own, 100 to a connection of HTTP/2: `watchers.ts URL CA-FILE TOKEN`. Prints as JSON how many
+ * milliseconds each of some new objects took to reach all of them.
  */
+import { once } from 'node:events'
 import { type ClientHttp2Session, connect } from 'node:http2'
-import { benchToken } from './bench-pod.ts'
 
-const [port, caFile, countText, protocol] = process.argv.slice(2)
-const count = Number(countText)
-const tls = { ca: await Bun.file(caFile!).text() }
-const url = `https://127.0.0.1:${port}/api/v1/namespaces/kube-system/configmaps`
-const headers = { authorization: `Bearer ${benchToken}` }
+const [base, caFile, token] = process.argv.slice(2) as [string, string, string]
+const [connections, watchesOfEach, rounds] = [10, 100, 20]
+const tls = { ca: await Bun.file(caFile).text() }
+const path = '/api/v1/namespaces/kube-public/configmaps'
+const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }
+const listed = await (await fetch(base + path, { headers, tls })).json()
+const { resourceVersion } = (listed as { metadata: { resourceVersion: string } }).metadata
 
-let seen = 0
-let name = ''
-let allSeen = () => {}
+let awaited = { lines: 0, ...Promise.withResolvers<void>() }
 
-const query = '?watch=1&resourceVersion=0'
-
-async function watch(): Promise<void> {
-  const response = await fetch(url + query, { headers, tls } as RequestInit)
-  const reader = response.body!.getReader()
-  const follow = async () => {
-    for (;;) {
-      const { done, value } = await reader.read()
-      if (done) throw new Error('a watch ended')
-      look(value)
-    }
-  }
-  follow().catch(fail)
+async function watch(session: ClientHttp2Session): Promise<void> {
+  const stream = session.request({ ':path': `${path}?watch=1&resourceVersion=${resourceVersion}`, ...headers })
+  stream.on('data', (bytes: Buffer) => {
+    if (bytes.includes('\n') && --awaited.lines === 0) awaited.resolve()
+  })
+  stream.on('close', () => awaited.reject(new Error('a watch ended')))
+  await once(stream, 'response')
 }
 
-const streamsOfOne = 200
-let session: ClientHttp2Session | undefined
-let streams = 0
-
-async function watchStream(): Promise<void> {
-  if (streams++ % streamsOfOne === 0) session = connect(url, { ...tls }).on('error', fail)
-  const stream = session!.request({ ':path': new URL(url).pathname + query, ...headers })
-  const { promise, resolve } = Promise.withResolvers<void>()
-  stream.once('response', () => resolve())
-  stream.on('data', look)
-  stream.on('error', fail).on('close', () => fail(new Error('a watch ended')))
-  await promise
+for (let opened = 0; opened < connections; opened++) {
+  const session = connect(base, tls)
+  await Promise.all(Array.from({ length: watchesOfEach }, () => watch(session)))
 }
-
-function look(bytes: Uint8Array): void {
-  if (name !== '' && Buffer.from(bytes).includes(name) && ++seen === count) allSeen()
+const timesMs: number[] = []
+const body = JSON.stringify({ metadata: { generateName: 'fan-out-' } })
+for (let round = 0; round < rounds; round++) {
+  awaited = { lines: connections * watchesOfEach, ...Promise.withResolvers<void>() }
+  const beginMs = performance.now()
+  await Promise.all([fetch(base + path, { method: 'POST', headers, body, tls }), awaited.promise])
+  timesMs.push(performance.now() - beginMs)
 }
-
-function fail(error: unknown): void {
-  console.error(String(error))
-  process.exit(1)
-}
-
-async function fanOut(round: number): Promise<number> {
-  const { promise, resolve } = Promise.withResolvers<void>()
-  seen = 0
-  name = `fan-out-${protocol}-${count}-${round}`
-  allSeen = resolve
-  const body = JSON.stringify({ metadata: { name } })
-  const start = performance.now()
-  await fetch(url, { method: 'POST', headers: { ...headers, 'content-type': 'application/json' }, body, tls })
-  await promise
-  return performance.now() - start
-}
-
-for (let opened = 0; opened < count; opened += 50)
-  await Promise.all(Array.from({ length: 50 }, protocol === 'h2' ? watchStream : watch))
-console.log('open')
-let round = 0
-for await (const _ of console) console.log((await fanOut(round++)).toFixed(1))
+console.log(JSON.stringify(timesMs))
 process.exit(0)
