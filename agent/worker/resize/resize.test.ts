@@ -58,7 +58,7 @@ test('a container of an older build, which does not say what it has, is resized 
     pod: testPod({ containers: [sized('1', '1Gi')] }),
     runtime: { sandboxes: [], containers: [{ id: 'old', name: 'a', attempt: 0, state: 'running' }] },
     memory: newPodMemory(),
-    parts: { volumes: { directoryOf: () => '/none' }, allocatable: () => node },
+    parts: { volumes: { directoryOf: () => '/none' }, allocatable: () => node, hardware: {} },
     event: (_: string, reason: string) => told.push(reason),
   } as unknown as PodContext
   const resizer = new PodResizer(context, { claims: () => [], roomMade: () => {} })
