@@ -54,3 +54,17 @@ test('loops that do not start are told, and end with the term', async () => {
   await loops.follow(follower(2))
   expect(events).toEqual(['stop'])
 })
+
+test('loops that did not start are ended and started again in the same term', async () => {
+  const events: string[] = []
+  const working = Promise.withResolvers<void>()
+  const ready = async () => {
+    if (events.push('start') === 1) throw new Error('a write timed out')
+    working.resolve()
+  }
+  const loops = new LeaderLoops(() => ({ ready, stop: async () => void events.push('stop') }), silentLogger)
+  await loops.follow(leader(2))
+  await working.promise
+  expect(events).toEqual(['start', 'stop', 'start'])
+  await loops.stop()
+})
