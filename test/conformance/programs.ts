@@ -38,8 +38,12 @@ export async function build(): Promise<void> {
   if (!existsSync(built.images)) await buildImages()
   if (existsSync(built.tests)) return
   console.log("building Kubernetes' tests: half an hour on two cores, once")
+  // Some tests ask for the Pod Security rules of their own version.
+  const [major, minor] = release.split('.')
+  const version = 'k8s.io/component-base/version'
+  const linking = `-s -w -X ${version}.gitMajor=${major} -X ${version}.gitMinor=${minor}`
   // Vetting would compile everything a second time.
-  await go('test', '-c', '-vet=off', '-ldflags', '-s -w', '-o', `${built.tests}.new`, 'k8s.io/kubernetes/test/e2e')
+  await go('test', '-c', '-vet=off', '-ldflags', linking, '-o', `${built.tests}.new`, 'k8s.io/kubernetes/test/e2e')
   renameSync(`${built.tests}.new`, built.tests)
 }
 
