@@ -52,6 +52,21 @@ async function ask(query: string): Promise<Record<string, string>> {
   return Object.fromEntries(data.result.map(({ metric, value }) => [metric.job, value[1]]))
 }
 
+/** By what `skein monitoring` prints for this Prometheus: its selectors and its account are found. */
+async function watchTheCluster(): Promise<void> {
+  await server.kubectl(['apply', '-f', '-'], { stdin: await server.ask('monitoring', '-n', 'default') })
+  const pages = {
+    apiserver: '1',
+    kubelet: '3',
+    'kube-scheduler': '1',
+    'kube-controller-manager': '1',
+    'kube-proxy': '1',
+  }
+  const read = encodeURIComponent('sum by (job) (up{instance="own"})')
+  await untilEqual('it reads the node', () => ask(read), pages, 300_000)
+  await untilEqual('it has our rules', () => ask('skein:disk_used:ratio*0'), { apiserver: '0' }, 300_000)
+}
+
 test('the Prometheus operator makes a Prometheus that finds what it is told to watch, and keeps it as wanted', async () => {
   // As its documentation begins.
   const bundle = join(source, 'bundle.yaml')
@@ -97,6 +112,7 @@ test('the Prometheus operator makes a Prometheus that finds what it is told to w
   const refused = server.kubectl(['apply', '-f', '-'], { stdin: JSON.stringify(wrong) }).catch(String)
   expect(await refused).toContain('spec.groups[0].name: Required value')
 
+  await watchTheCluster()
   await apply(prometheus(2))
   await kubectl('rollout', 'status', 'statefulset/prometheus-main', '--timeout=300s')
   const replicas = () => kubectl('get', 'prometheus', 'main', '-o', 'jsonpath={.status.availableReplicas}')
