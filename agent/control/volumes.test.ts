@@ -185,17 +185,15 @@ test("a driver's volume follows its pod to another node, once the first has unmo
   const useOn = async (name: string) => {
     await all.create({ metadata: { name, annotations: { [managedAttachAnnotation]: 'true' } } })
     const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'disk' } }]
-    await client
-      .resource(pods, 'default')
-      .create({
-        metadata: { name },
-        spec: {
-          nodeName: name,
-          tolerations: [{ operator: 'Exists' }],
-          volumes,
-          containers: [{ name: 'main', image: 'a' }],
-        },
-      })
+    await client.resource(pods, 'default').create({
+      metadata: { name },
+      spec: {
+        nodeName: name,
+        tolerations: [{ operator: 'Exists' }],
+        volumes,
+        containers: [{ name: 'main', image: 'a' }],
+      },
+    })
   }
   const holders = async () => (await attachments.list()).items.map((one) => one.spec.nodeName).join()
   const isListed = async () => Boolean((await all.get('left')).status?.volumesAttached?.length)
