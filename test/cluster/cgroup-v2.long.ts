@@ -119,7 +119,7 @@ describe('cgroup version 2 under systemd', () => {
 
   test('limits as the containers and the kernel see them', async () => {
     expect(await machine.output(`stat -fc %T ${own}`)).toBe('cgroup2fs')
-    await machine.output('skein install --recovery-key-file /root/recovery-key')
+    await machine.output('skein install --dht none --recovery-key-file /root/recovery-key')
     await runPods(machine)
     await checkLimits(machine)
   }, 2400_000)
@@ -177,7 +177,7 @@ describe('cgroup version 2 without systemd', () => {
   afterAll(() => machine.remove())
 
   test('limits are written to the cgroup file system, below a root of its own, and nothing is left there', async () => {
-    const flags = '--recovery-key-file /root/recovery-key --cgroup-root /site/one'
+    const flags = '--dht none --recovery-key-file /root/recovery-key --cgroup-root /site/one'
     await machine.output(`setsid skein start ${flags} </dev/null >/var/log/skein.log 2>&1 &`)
     await runPods(machine)
     await checkLimits(machine)

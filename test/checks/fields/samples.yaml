@@ -18,12 +18,6 @@ smallest:
       names: { plural: cats, kind: Cat }
       scope: Namespaced
       versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]
-  DeviceClass: { apiVersion: resource.k8s.io/v1, spec: {} }
-  ResourceClaim: { apiVersion: resource.k8s.io/v1, spec: {} }
-  ResourceClaimTemplate: { apiVersion: resource.k8s.io/v1, spec: { spec: {} } }
-  ResourceSlice:
-    apiVersion: resource.k8s.io/v1
-    spec: { driver: example.com, allNodes: true, pool: { name: all, generation: 1, resourceSliceCount: 1 } }
 
 core-v1.NodeSpec.configSource:
   { kind: Node, spec: { configSource: { configMap: { namespace: a, name: b, kubeletConfigKey: c } } } }
