@@ -41,6 +41,7 @@ test('a node tells its stats summary, its resource metrics and its pods, and no 
   const { items } = JSON.parse((await page('pods')).stdout) as { items: { metadata: { name: string } }[] }
   expect(items.map(({ metadata }) => metadata.name)).toEqual(['p', 'two'])
   expect((await page('debug/pprof')).stderr).toContain('nodes/proxy for /debug/pprof is not supported yet')
+  expect((await t.kubectl('get', '--raw', '/api/v1/nodes/n:10250/proxy/metrics')).stdout).toBe('metrics of n\n')
   const other = await t.kubectl('get', '--raw', '/api/v1/nodes/none/proxy/stats/summary')
   expect(other.stderr).toContain('nodes "none" not found')
 })

@@ -19,7 +19,9 @@ export async function nodePageVerb(
   leave: () => void,
 ): Promise<Response> {
   const { api, podStreams } = serving
-  const { name, proxy, verb } = call.info
+  const { proxy, verb } = call.info
+  // Clients may name the port that the Node object tells, and its scheme. No other port of a node is reached.
+  const name = /^(?:https:)?([^:]+):10250$/.exec(call.info.name)?.[1] ?? call.info.name
   await admitConnection(serving, call, definition)
   await getObject(api.registry, definition, '', name, undefined, call.warnBehind)
   const path = proxy!.path.split('/').filter(Boolean).join('/')
