@@ -46,3 +46,21 @@ test('a Deployment under load grows by what its node measures, and shrinks at re
   for (const pod of pods) await kubectl('exec', pod, '--', 'touch', '/tmp/rest')
   await kubectl('wait', '--for=jsonpath={.spec.replicas}=1', 'deployment/busy', '--timeout=300s')
 }, 900_000)
+
+test("the account that `skein monitoring` prints reads the node's pages at the kubelet's port", async () => {
+  await server.kubectl(['create', '-f', '-'], { stdin: await server.ask('monitoring', '-n', 'default') })
+  const token = (await server.kubectl(['create', 'token', 'skein-monitoring'])).trim()
+  const place = 'jsonpath={..addresses[?(@.type=="InternalIP")].address}:{..kubeletEndpoint.Port}'
+  const address = await server.kubectl(['get', 'nodes', '-o', place])
+  for (const [path, line] of Object.entries({
+    '': /^kubelet_runtime_operations_total{operation_type="run_podsandbox"} [1-9]/m,
+    cadvisor: /^container_cpu_cfs_periods_total{container="main",.*pod="busy-.*} [1-9]/m,
+    apiserver: /^skein_raft_voters_answering 1$/m,
+    scheduler: /^scheduler_schedule_attempts_total{.*result="scheduled"} [1-9]/m,
+    'controller-manager': /^workqueue_adds_total{name="deployment"} [1-9]/m,
+    proxy: /^kubeproxy_sync_proxy_rules_duration_seconds_count.* [1-9]/m,
+  })) {
+    const url = `https://${address}/metrics/${path}`
+    expect(await server.host.output(['curl', '-sSk', '--compressed', '--oauth2-bearer', token, url])).toMatch(line)
+  }
+}, 300_000)
