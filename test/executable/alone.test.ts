@@ -67,7 +67,7 @@ describe('dist/skein, copied alone into an empty directory', () => {
     expect(missingFixes(parts)).toEqual([])
     const runc = parts.find(({ name }) => name === 'runc')!
     expect(isOlder(runc.version, '1.1.15+ds1-2+deb13u1')).toBe(false)
-    expect(skeinAlone('version', '--parts').out).toContain(`\nrunc                         ${runc.version}`)
+    expect(skeinAlone('version', '--parts').out.replaceAll(/ +/g, ' ')).toContain(`\nrunc ${runc.version}`)
   })
 
   test('is small enough', () => {
@@ -95,7 +95,7 @@ describe('dist/skein, copied alone into an empty directory', () => {
 
   test('the table for people names the cost of each lack', () => {
     const { out } = skeinAlone('check', '--data-dir', data)
-    expect(out).toMatch(/^payload +ok +\d+ files, 12 Debian packages$/m)
+    expect(out).toMatch(new RegExp(`^payload +ok +\\d+ files, ${packagePins.length} Debian packages$`, 'm'))
     for (const line of out.split('\n').filter((text) => /^\S+ +(lack|fail) /.test(text))) {
       expect(out).toMatch(new RegExp(`${line.replace(/[.*+?^$\x7b}()|[\]\\]/g, '\\$&')}\n +-> `))
     }

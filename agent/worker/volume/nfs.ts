@@ -49,7 +49,7 @@ async function mountShare(
   )
 }
 
-/** Also when their server is gone. */
+/** While their server is gone the kernel may hold even a lazy unmount: this rejects after a minute then. */
 export async function unmountNfs(kubelet: string, uid: string): Promise<void> {
   const folder = nfsFolder(kubelet, uid)
   for (const name of existsSync(folder) ? readdirSync(folder) : []) {
