@@ -68,6 +68,10 @@ describe('the commands of README and docs', () => {
       'skein log -n shop': 'never was',
       'skein show 48213': 'yet to come',
       'skein diff -2h': 'before the history',
+      'skein why pod/web-7f': 'never was',
+      'skein undo 48213': 'yet to come',
+      'skein restore --to -2h -n shop': 'before the history',
+      'skein publish add ingress/shop': 'there is no',
     }
     for (const line of lines) {
       // Shown above.
