@@ -7,7 +7,8 @@ import { join } from 'node:path'
 import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'
 
-const seconds = process.env.BENCH_SECONDS ?? '5'
+/** A thousand requests of the rarest kind: of fewer, p99 is two or three accidents. */
+const seconds = process.env.BENCH_SECONDS ?? '20'
 const objects = 2000
 const lists = {
   JSON: 'application/json',

@@ -13,11 +13,11 @@ test('a few dozen lists are never slowed, and a burst of hundreds not at first',
   expect(delays(withWaiting(500), 999)).toEqual([0, 0, 0])
 })
 
-test('a crowd that stays gets an eighth of the thread, and saves nothing up', () => {
+test('a crowd that stays gets a sixteenth of the thread, and saves nothing up', () => {
   const pace = withWaiting(64)
-  expect(delays(pace, 1000)).toEqual([0, 8, 16])
-  expect(delays(pace, 1020)).toEqual([4, 12, 20])
-  expect(delays(pace, 9000)).toEqual([0, 8, 16])
+  expect(delays(pace, 1000)).toEqual([0, 16, 32])
+  expect(delays(pace, 1040)).toEqual([8, 24, 40])
+  expect(delays(pace, 9000)).toEqual([0, 16, 32])
 })
 
 test('it ends with the crowd', () => {

@@ -3,7 +3,7 @@ const crowd = 64
 /** A crowd that is served within this time was a burst. */
 const graceMs = 1000
 /** A runaway's pieces take this many times as long as they compute. */
-const slowdown = 8
+const slowdown = 16
 
 /**
  * Slows the long answers of a flow that asks without end. Fair turns alone leave it all the time that nobody else wants, and the
