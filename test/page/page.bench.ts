@@ -55,6 +55,9 @@ async function making(server: Server, resource: string, count: number, object: o
 
 const spawn = (command: string[]) => Bun.spawn(command, { stdout: 'ignore', stderr: 'ignore' })
 
+const answers = `performance.getEntries().filter((one) => one.responseEnd)
+  .map((one) => new URL(one.name).pathname + ' ' + Math.round(one.responseEnd)).join(', ')`
+
 /** From opening the link with an empty cache until the overview has its nodes, while that node takes writes. */
 async function firstView(browser: Browser, server: Server): Promise<void> {
   await using _writer = spawn(await making(server, 'configmaps', 5000, {}, ['--rate', '50/s']))
@@ -63,8 +66,12 @@ async function firstView(browser: Browser, server: Server): Promise<void> {
     await using context = await browser.newContext()
     const page = await context.newPage()
     await page.addInitScript(`window.firstView = ${Visit.drawing('td .badge')}`)
-    await page.goto(await pageLink(server))
+    const link = await pageLink(server)
+    // Chromium still starts the processes of the new window, on the cores of the nodes.
+    await Bun.sleep(2000)
+    await page.goto(link)
     times.push(Math.round(await page.evaluate<number>('firstView')))
+    console.error(`answered at ms: ${await page.evaluate(answers)}; drawn ${times.at(-1)}`)
   }
   tell(`first view ${quantile(times, 0.5)} ms (${Math.min(...times)} to ${Math.max(...times)})`)
 }
