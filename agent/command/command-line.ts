@@ -1,6 +1,7 @@
 import { type Command, CommanderError } from 'commander'
 import { UnsafeFileError } from '../../mesh/identity/private-file.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
+import { leadsToJournal } from '../logging/journal.ts'
 import { openLogger } from '../logging/logging.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from './command.ts'
 import { bareProgram, declaredProgram, type GlobalFlags } from './program.ts'
@@ -30,7 +31,7 @@ function contextFor(flags: GlobalFlags, terminal: Terminal, isBrief: boolean): C
     get log() {
       const format = flags.logFormat === 'auto' ? (terminal.isErrTerminal ? 'text' : 'json') : flags.logFormat
       const color = mayColor(terminal.isErrTerminal, terminal.env)
-      log ??= openLogger({ level: flags.logLevel, format, color, isBrief })
+      log ??= openLogger({ level: flags.logLevel, format, color, isBrief, isJournal: leadsToJournal(2, terminal.env) })
       return log
     },
   }

@@ -1,5 +1,6 @@
 import { destination, pino } from 'pino'
 import type { LogFields, Logger } from '../../mesh/logger/logger.ts'
+import { priorityPrefix } from './journal.ts'
 import { textLine } from './text.ts'
 
 export const logLevels = ['debug', 'info', 'warn', 'error'] as const
@@ -10,6 +11,8 @@ export interface LoggingOptions {
   /** Lines for people, or one JSON object a line. */
   format: 'text' | 'json'
   color: boolean
+  /** Lines go to systemd's journal, which takes their level from a prefix. */
+  isJournal?: boolean
   /** File descriptor; 2 unless told. */
   fd?: number
   /**
@@ -37,8 +40,10 @@ export function openLogger(options: LoggingOptions): Logger {
       // Not open yet, or the reader is gone: nobody left to tell.
     }
   })
-  const stream =
-    options.format === 'json' ? output : { write: (line: string) => output.write(textLine(line, options.color)) }
+  const write = (line: string) => {
+    const text = options.format === 'json' ? line : textLine(line, options.color)
+    output.write(options.isJournal ? priorityPrefix(line) + text : text)
+  }
   const root = pino(
     {
       level: options.level,
@@ -47,7 +52,7 @@ export function openLogger(options: LoggingOptions): Logger {
       timestamp: () => `,"time":"${new Date().toISOString()}"`,
       formatters: { level: (label) => ({ level: label }) },
     },
-    stream,
+    { write },
   )
   return wrap(root, undefined)
 }

@@ -39,6 +39,7 @@ describe('the Debian package', () => {
   test(
     'installing it starts nothing',
     async () => {
+      await container.output(['systemctl', 'start', 'systemd-journald'])
       await dpkg('--install', file)
       expect((await container.run(['systemctl', 'is-enabled', 'skein'])).stdout).toBe('disabled\n')
       expect(await agent()).toBe('0')
@@ -52,6 +53,26 @@ describe('the Debian package', () => {
     async () => {
       expect(await runFirstPod(container)).toBe('started\n')
       expect((await container.run(['systemctl', 'is-enabled', 'skein'])).stdout).toBe('enabled\n')
+    },
+    limitMs,
+  )
+
+  test(
+    'its log is in the journal, each line with its level',
+    async () => {
+      const entries = async () => {
+        const text = await container.output(['journalctl', '--quiet', '--output=json', `_PID=${await agent()}`])
+        return text
+          .split('\n')
+          .filter(Boolean)
+          .map((line) => JSON.parse(line))
+      }
+      const levels = async () =>
+        (await entries()).map((entry) => `${JSON.parse(entry.MESSAGE).level} ${entry.PRIORITY}`)
+      // A server without a network has something to warn of.
+      await until('a warning is there', async () => (await levels()).some((level) => level.startsWith('warn')), limitMs)
+      expect([...new Set(await levels())].sort()).toEqual(['info 6', 'warn 4'])
+      expect((await entries())[0]._SYSTEMD_UNIT).toBe('skein.service')
     },
     limitMs,
   )
