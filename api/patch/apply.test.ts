@@ -274,3 +274,26 @@ describe('managedFields', () => {
     expect(cluster.owners()).toEqual([])
   })
 })
+
+describe('a kind with several versions', () => {
+  const inVersion = (version: string, live?: JsonObject) => {
+    const cluster = new Cluster(`autoscaling/${version}`, 'HorizontalPodAutoscaler', false)
+    cluster.live = live && { ...live, apiVersion: `autoscaling/${version}` }
+    return cluster
+  }
+  const applied = () => {
+    const older = inVersion('v1')
+    older.apply('first', { metadata: { name: 'a' }, spec: { minReplicas: 2, maxReplicas: 3 } })
+    return inVersion('v2', older.live)
+  }
+
+  test('who owns a field in one version owns it in the other', () => {
+    expect(() => applied().apply('second', { metadata: { name: 'a' }, spec: { maxReplicas: 4 } })).toThrow(/conflict/)
+  })
+
+  test('what a manager leaves out in the next version goes', () => {
+    const newer = applied()
+    newer.apply('first', { metadata: { name: 'a' }, spec: { maxReplicas: 3 } })
+    expect(newer.live!.spec).not.toHaveProperty('minReplicas')
+  })
+})

@@ -125,8 +125,8 @@ function applyOnce(
   let merged = mergeFields(live, config, type) as JsonObject
   const fields = fieldsOf(config, type).recursiveDifference(resetSet(by))
   managers.set(identity, { ...own, fields })
-  if (last && last.apiVersion === by.apiVersion) merged = prune(merged, last.fields, managers, by)
-  takeOver(managers, compare(live, merged, by), by.apiVersion, identity, force)
+  if (last) merged = prune(merged, last.fields, managers, by)
+  takeOver(managers, compare(live, merged, by), identity, force)
   stripManager(managers, identity)
   return { merged, managers }
 }
@@ -138,24 +138,25 @@ function prune(merged: JsonObject, last: FieldSet, managers: Managers, by: Write
   const remove = (set: FieldSet) => (removeFields(merged, set, type) ?? {}) as JsonObject
   const named = (value: JsonObject) => withNamedFields(fieldsOf(value, type), type)
   const mergedSet = named(merged)
-  const ofVersion = [...managers.values()].filter(({ apiVersion }) => apiVersion === by.apiVersion)
-  const owned = FieldSet.unionOf(ofVersion.map(({ fields }) => fields))
+  const owned = FieldSet.unionOf([...managers.values()].map(({ fields }) => fields))
   const kept = named(remove(lastNamed)).union(withNamedFields(owned, type))
   const gone = mergedSet.difference(named(remove(mergedSet.difference(kept))))
   // What was never applied by this manager does not go with it.
   return remove(gone.intersection(lastNamed))
 }
 
-/** Others lose what changed; when it was theirs, that is a conflict. */
-function takeOver(managers: Managers, changes: Comparison, apiVersion: string, self: string, force: boolean): void {
+/**
+ * Others lose what changed; when it was theirs, that is a conflict. A path is taken for the same field in all versions of a
+ * kind, where upstream converts the object for each manager: a field that a conversion renames has owners under each name.
+ */
+function takeOver(managers: Managers, changes: Comparison, self: string, force: boolean): void {
   const touched = changes.modified.union(changes.added)
   if (touched.isEmpty && changes.removed.isEmpty) return
   const conflicts: FieldConflict[] = []
   const losses = new Map<string, FieldSet>()
   const first = new Set([...touched.firstElements(), ...changes.removed.firstElements()])
   for (const [identity, manager] of managers) {
-    // Managers of other versions name fields that may be called otherwise here.
-    if (identity === self || manager.apiVersion !== apiVersion || ownsNoneOf(manager, first)) continue
+    if (identity === self || ownsNoneOf(manager, first)) continue
     const lost = manager.fields.intersection(touched)
     for (const path of lost.paths()) conflicts.push({ manager, path })
     const kept = manager.fields.difference(lost).difference(changes.removed)
@@ -210,7 +211,7 @@ function emptyOf(schema: Schema): JsonObject {
 
 function trackInto(managers: Managers, before: JsonObject, after: JsonObject, by: WriteBy): void {
   const changes = compare(before, after, by)
-  takeOver(managers, changes, by.apiVersion, '', true)
+  takeOver(managers, changes, '', true)
   const own = managerOf(by, 'Update')
   const identity = identityOf(own)
   const fields = changes.modified.union(changes.added)
