@@ -1,4 +1,4 @@
-import type { Authorizer } from '../auth/authorizer.ts'
+import { type Authorizer, notAllowed } from '../auth/authorizer.ts'
 import { isEqualJson } from '../object/json-value.ts'
 import { invalid } from '../object/status.ts'
 import type { AdmissionRequest } from '../resource/admission.ts'
@@ -18,23 +18,27 @@ export function checkDeviceRights(authorizer: Authorizer, request: AdmissionRequ
   if (definition.resource !== 'resourceclaims' || subresource !== 'status') return
   const { user } = context
   const [status = {}, before = {}] = [object, current].map((claim) => (claim as ResourceClaim | undefined)?.status)
-  const may = (rights: string[], of: { subresource: string; namespace: string; name: string }) => {
+  /** Why the first is refused, unless one of them is allowed. */
+  const refusal = (rights: string[], of: { subresource: string; namespace: string; name: string }) => {
     const { group, version, resource } = definition
     const asked = { user, isResource: true, group, version, resource, path: '', ...of }
-    return rights.some((verb) => authorizer.authorize({ ...asked, verb }).allowed)
+    const isAllowed = rights.some((verb) => authorizer.authorize({ ...asked, verb }).allowed)
+    return isAllowed ? undefined : notAllowed({ ...asked, verb: rights[0]! }).message
   }
   const errors = new FieldErrors()
   const isBound =
     isEqualJson(status.allocation, before.allocation) && isEqualJson(status.reservedFor, before.reservedFor)
-  if (!isBound && !may(verbs, { subresource: 'binding', namespace: '', name: '' })) {
-    const detail = 'requires resource="resourceclaims/binding", verb="update" permission'
+  const ofBinding = isBound ? undefined : refusal(verbs, { subresource: 'binding', namespace: '', name: '' })
+  if (ofBinding !== undefined) {
+    const detail = `requires resource="resourceclaims/binding", verb="update" permission: ${ofBinding}`
     errors.forbidden('status.allocation', `changing status.allocation or status.reservedFor ${detail}`)
   }
   const places = isOnNodeOf(user.extra, status) ? ['associated-node', 'arbitrary-node'] : ['arbitrary-node']
   const rights = places.flatMap((place) => verbs.map((verb) => `${place}:${verb}`))
   for (const driver of status.allocation ? changedDrivers(status, before) : []) {
-    if (may(rights, { subresource: 'driver', namespace, name: driver })) continue
-    const detail = `requires resource="resourceclaims/driver", verb="${places.at(-1)}:update" permission for ${driver}`
+    const ofDriver = refusal(rights, { subresource: 'driver', namespace, name: driver })
+    if (ofDriver === undefined) continue
+    const detail = `requires resource="resourceclaims/driver", verb="${places.at(-1)}:update" permission: ${ofDriver}`
     errors.forbidden('status.devices', `changing status.devices ${detail}`)
   }
   if (errors.causes.length > 0) throw invalid(definition, name, errors.causes)

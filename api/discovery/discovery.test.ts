@@ -141,6 +141,11 @@ describe('documents', () => {
     })
   })
 
+  test("nothing in it is empty that Go's clients would drop", () => {
+    const text = JSON.stringify(openApiDocument(resources, 'apiextensions.k8s.io', 'v1'))
+    expect(text.match(/"(?:parameters|properties|required)":(?:\[\]|\{\})/)).toBeNull()
+  })
+
   test('list types and patch strategies stand in the schemas', () => {
     const { schemas } = openApiDocument(resources, '', 'v1')!.components as { schemas: Record<string, never> }
     expect(schemas['io.k8s.api.core.v1.Container']).toMatchObject({

@@ -90,8 +90,8 @@ export function apiResourceList(resources: readonly Resource[], group: string, v
   }
 }
 
-function resourceEntry(resource: Resource): object {
-  const { shortNames, categories } = resource
+function resourceEntry(resource: Resource & { storage?: { group: string; version: string } }): object {
+  const { shortNames, categories, storage } = resource
   return {
     name: resource.resource,
     singularName: resource.singular,
@@ -100,8 +100,12 @@ function resourceEntry(resource: Resource): object {
     verbs: resource.verbs,
     ...(shortNames.length > 0 && { shortNames }),
     ...(categories.length > 0 && { categories }),
+    ...(storage && { storageVersionHash: hashOf(`${storage.group}/${storage.version}/${resource.kind}`) }),
   }
 }
+
+/** By its change a migrator of stored versions knows that there is work. Upstream: StorageVersionHash. */
+const hashOf = (text: string) => Bun.CryptoHasher.hash('sha256', text).toString('base64', 0, 8)
 
 /** Group and version are told only where they are not the list's own. */
 function subresourceEntry(resource: Resource, subresource: Subresource): object {

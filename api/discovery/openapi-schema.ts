@@ -92,7 +92,7 @@ export class SchemaCollector {
     for (const [name, field] of schema.properties)
       properties[name] = this.property(field, docs[name] ?? '', schema.file)
     made.type = 'object'
-    made.properties = properties
+    if (Object.keys(properties).length > 0) made.properties = properties
     const required = [...schema.properties].filter(([, field]) => field.required).map(([name]) => name)
     if (required.length > 0) made.required = required
     if (schema.atomic) made['x-kubernetes-map-type'] = 'atomic'

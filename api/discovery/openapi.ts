@@ -166,10 +166,12 @@ function operation(resource: Resource, kind: Resource | Subresource, verb: strin
   const shown = verb === 'list' ? `${kind.kind}List` : kind.kind
   const answer = verb.startsWith('delete') ? schemaFor('', 'v1', 'Status') : schemaOf(resource, kind, shown)
   const json = answer ? { content: { 'application/json': { schema: reference(answer) } } } : {}
+  const parameters = parametersOf(verb)
   return {
     tags: [tag(resource)],
     operationId: operationId(resource, kind, verb),
-    parameters: parametersOf(verb),
+    // Go's clients drop an empty list, and then find that the document has changed.
+    ...(parameters.length > 0 && { parameters }),
     ...requestBody(resource, kind, verb),
     responses: { 200: { description: 'OK', ...json }, 401: { description: 'Unauthorized' } },
     'x-kubernetes-action': action,

@@ -119,7 +119,7 @@ test('a row of a watched Table is as old as its object is then', async () => {
     // client-go's lists by watch end with it.
     expect(bookmark).toMatchObject({ type: 'BOOKMARK', object: { kind: 'Table' } })
     expect(bookmark.object.rows[0].object.metadata.annotations).toEqual({ 'k8s.io/initial-events-end': 'true' })
-    expect(changed).toMatchObject({ type: 'MODIFIED', object: { columnDefinitions: [] } })
+    expect(changed).toMatchObject({ type: 'MODIFIED', object: { columnDefinitions: null } })
     expect(changed.object.rows[0].cells[4]).toMatch(/^\d+h$|^\d+h\d+m$|^180m$/)
   } finally {
     setSystemTime()

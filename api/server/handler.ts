@@ -8,6 +8,7 @@ import { notServedYet } from '../custom/not-served.ts'
 import { badRequest, methodNotAllowed, statusOf } from '../object/status.ts'
 import type { UserInfo } from '../object/user.ts'
 import { toApiError } from '../resource/store-error.ts'
+import { parseDuration } from '../schema/form.ts'
 import type { Aggregation } from './aggregation/aggregation.ts'
 import { remoteVerb } from './aggregation/verb.ts'
 import type { Audit } from './audit/audit.ts'
@@ -25,6 +26,7 @@ import type { Serving } from './request/serving.ts'
 import type { Via } from './request/via.ts'
 import { prettyResponse } from './response/pretty.ts'
 import { errorResponse, objectResponse, textResponse } from './response/respond.ts'
+import { componentStatuses } from './verb/component-status.ts'
 import { madeVerb } from './verb/made.ts'
 import { getVerb, listVerb, watchVerb } from './verb/read.ts'
 import { isStreaming, subresourceVerb } from './verb/subresource.ts'
@@ -105,6 +107,10 @@ export class Handler {
     address = '',
   ): Promise<Call> {
     if (info.isMalformed) throw badRequest('the path has an invalid escape')
+    const timeout = info.query.get('timeout')
+    if (timeout && !isOpen(info) && parseDuration(timeout) === undefined) {
+      throw badRequest('invalid timeout specified in the request URL: give a duration such as 30s')
+    }
     const { authorizer, clock, audit, fairness } = this.serving
     const caller = await this.#callerOf(request, certificate).catch((error) => {
       info.trail = audit?.trailOf(request, info, { user: undefined, address })
@@ -214,6 +220,9 @@ export class Handler {
     if (!definition) return this.#unknownResource(info)
     checkRoute(info, definition)
     if (definition.deprecation !== undefined) call.warn(definition.deprecation)
+    if (info.group === '' && info.resource === 'componentstatuses') {
+      return await componentStatuses(call, definition, this.serving.healthChecks)
+    }
     if (!definition.storage) {
       const { made } = definition
       return await (made ? madeVerb(call, definition, made) : virtualResource(this.serving, call, definition, leave))

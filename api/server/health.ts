@@ -29,6 +29,12 @@ export async function healthResponse({ segments, query }: RequestInfo, checks: H
   return textResponse(query.has('verbose') ? `${lines.join('\n')}\n${summary}\n` : 'ok')
 }
 
+/** Names of the checks that fail now. */
+export async function failingChecks(checks: HealthCheck[]): Promise<string[]> {
+  const lines = await Promise.all(checks.map((check) => resultLine(check, false)))
+  return checks.filter((_, index) => lines[index]!.startsWith('[-]')).map(({ name }) => name)
+}
+
 /** Why a check failed is for those who may ask for it by name; anybody may ask for all of them. */
 async function resultLine({ name, check }: HealthCheck, isReasonTold: boolean): Promise<string> {
   const problem = await Promise.try(check).catch((error) => (error instanceof Error ? error.message : String(error)))

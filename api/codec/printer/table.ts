@@ -26,9 +26,9 @@ export interface TableRow {
 
 export interface Table {
   kind: 'Table'
-  apiVersion: 'meta.k8s.io/v1'
+  apiVersion: 'meta.k8s.io/v1' | 'meta.k8s.io/v1beta1'
   metadata: { resourceVersion?: string; continue?: string; remainingItemCount?: number }
-  columnDefinitions: readonly TableColumn[]
+  columnDefinitions: readonly TableColumn[] | null
   rows: TableRow[]
 }
 
@@ -73,13 +73,19 @@ export function tableRow(object: KubernetesObject, shown: Printer, include: Incl
 export function makeTable(
   objects: readonly KubernetesObject[],
   shown: Printer,
-  options: { include: IncludeObject; nowMs: number; metadata?: Table['metadata']; withColumns?: boolean },
+  options: {
+    include: IncludeObject
+    nowMs: number
+    metadata?: Table['metadata']
+    withColumns?: boolean
+    apiVersion?: Table['apiVersion']
+  },
 ): Table {
   return {
     kind: 'Table',
-    apiVersion: 'meta.k8s.io/v1',
+    apiVersion: options.apiVersion ?? 'meta.k8s.io/v1',
     metadata: options.metadata ?? {},
-    columnDefinitions: options.withColumns === false ? [] : shown.columns,
+    columnDefinitions: options.withColumns === false ? null : shown.columns,
     rows: objects.map((object) => tableRow(object, shown, options.include, options.nowMs)),
   }
 }

@@ -22,10 +22,6 @@ export function initializeMetadata(
   object.kind = definition.kind
   object.metadata ??= {}
   const { metadata } = object
-  // Upstream blames itself, by a status without a reason.
-  if (metadata.resourceVersion) {
-    throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
-  }
   alignNamespace(definition, metadata, namespace)
   let generated = false
   if (!metadata.name && definition.strategy.isNamedByUid) {
@@ -121,4 +117,10 @@ export function restoreMetadata(object: ApiObject, current: ApiObject): void {
     if (before[field] === undefined) delete metadata[field]
     else Object.assign(metadata, { [field]: before[field] })
   }
+}
+
+/** Upstream's storage finds it, so after admission; and blames itself, by a status without a reason. */
+export function checkUnversioned({ metadata }: ApiObject): void {
+  if (metadata.resourceVersion)
+    throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
 }

@@ -16,7 +16,7 @@ import {
 } from '../definition.ts'
 import type { Registry } from '../registry.ts'
 import { trackWrite } from './field-manager.ts'
-import { checkName, checkUid, initializeMetadata, restoreMetadata } from './object-metadata.ts'
+import { checkName, checkUid, checkUnversioned, initializeMetadata, restoreMetadata } from './object-metadata.ts'
 import type { Target } from './target.ts'
 
 /** How often a write is tried: a failed precondition has admission run again, on fresh state. */
@@ -46,7 +46,7 @@ export async function createObject(
     name = object.metadata.name ?? ''
     const key = registry.keyOf(definition, namespace, name)
     const existing = registry.cacheOf(definition).get(key)
-    if (existing && !generated) {
+    if (existing && !generated && !object.metadata.resourceVersion) {
       // What this node has may be old: somebody may have deleted it elsewhere.
       if (attempt === 0) continue
       throw alreadyExists(definition, name)
@@ -90,6 +90,7 @@ async function tryCreate(
   const causes = definition.strategy.validateCreate?.(object, view) ?? []
   refuse(definition, object, [...causes, ...causesOf(definition, object, undefined)])
   await registry.admission.validate(request)
+  checkUnversioned(object)
   if (!context.isTrusted) definition.warnOf?.(object, context.warn)
   const transactionClass = classOf(definition, false)
   if (!isApplied && isTracked(context, transactionClass)) {

@@ -10,6 +10,7 @@ function pod({ spec }: core.Pod): void {
   for (const container of containers) requestsFromLimits(container)
   if (spec.resources) podRequests(spec)
   spec.enableServiceLinks ??= true
+  if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1
   if (!spec.hostNetwork) return
   for (const port of containers.flatMap((container) => container.ports ?? [])) port.hostPort ||= port.containerPort
 }

@@ -6,6 +6,8 @@ export type MediaType = 'json' | 'yaml' | 'protobuf'
 export interface Format {
   mediaType: MediaType
   as?: 'Table' | 'PartialObjectMetadata' | 'PartialObjectMetadataList'
+  /** Of a Table for older clients; it differs in its name alone. */
+  tableVersion?: 'meta.k8s.io/v1beta1'
 }
 
 const mediaTypes = new Map<string, MediaType>([
@@ -25,7 +27,7 @@ export const contentTypes: Record<MediaType, string> = {
 const asJson: Format = { mediaType: 'json' }
 
 /**
- * The first of the accepted types we can give, by preference. Tables and metadata come as JSON only, and not of what is
+ * The first of the accepted types we can give, by preference. Tables are not given as protobuf; neither they nor metadata of what is
  * no stored object (`hasForms` false): a client that asks for them names plain JSON next. Throws ApiError 406 when there
  * is none.
  */
@@ -41,8 +43,10 @@ export function negotiate(accept: string | null, hasForms = true): Format {
     const as = parameters.get('as')
     if (as === undefined) return { mediaType }
     const isKnown = as === 'Table' || as === 'PartialObjectMetadata' || as === 'PartialObjectMetadataList'
-    const isMeta = parameters.get('g') === 'meta.k8s.io' && parameters.get('v') === 'v1'
-    if (hasForms && isKnown && isMeta && mediaType !== 'protobuf') return { mediaType, as }
+    if (!hasForms || !isKnown || (as === 'Table' && mediaType === 'protobuf')) continue
+    const version = `${parameters.get('g')}/${parameters.get('v')}`
+    if (version === 'meta.k8s.io/v1') return { mediaType, as }
+    if (version === 'meta.k8s.io/v1beta1' && as === 'Table') return { mediaType, as, tableVersion: version }
   }
   throw new ApiError(
     406,

@@ -69,10 +69,11 @@ test.each([
   ['application/vnd.kubernetes.protobuf,application/json', 'protobuf '],
   ['application/json;q=0.1, application/yaml;q=0.9', 'yaml '],
   ['application/json;as=Table;v=v1;g=meta.k8s.io,application/json', 'json Table'],
-  ['application/json;as=Table;v=v1beta1;g=meta.k8s.io,application/json', 'json '],
+  ['application/json;as=Table;v=v1beta1;g=meta.k8s.io,application/json', 'json Table'],
+  ['application/json;as=Table;v=v2;g=meta.k8s.io,application/json', 'json '],
   [
     'application/vnd.kubernetes.protobuf;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1',
-    'json PartialObjectMetadata',
+    'protobuf PartialObjectMetadata',
   ],
   ['text/html,application/*', 'json '],
 ])('Accept %p is answered in %p', (accept, expected) => {

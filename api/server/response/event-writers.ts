@@ -11,11 +11,15 @@ import { tableOf } from './respond.ts'
 import { type EventWriter, jsonNothing } from './watch-stream.ts'
 
 const initialEnd = { 'k8s.io/initial-events-end': 'true' }
+const metadataKind = { group: 'meta.k8s.io', version: 'v1', kind: 'PartialObjectMetadata' }
 
 /** The writer for what the client accepts; `nowMs` says how old an object is at its event. */
 export function eventWriterFor(call: Call, definition: ResourceDefinition, nowMs: () => number): EventWriter {
   const { format } = call
   if (format.as === 'Table') return tableWriter(call, definition, nowMs)
+  if (format.as && format.mediaType === 'protobuf') {
+    return sharing('protobuf metadata', protobufWriter(definition, partialMetadata, metadataKind))
+  }
   if (format.as) {
     return sharing('metadata', objectWriter(definition, partialMetadata, 'PartialObjectMetadata', 'meta.k8s.io/v1'))
   }
@@ -101,15 +105,18 @@ function tableWriter(call: Call, definition: ResourceDefinition, nowMs: () => nu
   }
 }
 
-function protobufWriter(definition: ResourceDefinition): EventWriter {
-  const { group, version, kind } = definition
+function protobufWriter(
+  definition: ResourceDefinition,
+  view: (object: ApiObject) => object = (object) => object,
+  { group, version, kind }: typeof metadataKind = definition,
+): EventWriter {
   const schema = schemaFor(group, version, kind)!
   const statusSchema = schemaFor('', 'v1', 'Status')!
   return {
     contentType: 'application/vnd.kubernetes.protobuf;stream=watch',
     nothing: undefined,
     event: ({ type, item }) =>
-      encodeWatchFrame(type, { ...convert(shownItem(item, definition).object, definition) }, schema),
+      encodeWatchFrame(type, { ...view(convert(shownItem(item, definition).object, definition)) }, schema),
     bookmark(revision, isInitialEnd) {
       const object = bookmarkObject(kind, apiVersionOf(group, version), revision, isInitialEnd)
       return encodeWatchFrame('BOOKMARK', object as Record<string, unknown>, schema)

@@ -111,7 +111,7 @@ export function tableOf(
   withColumns = true,
   nowMs = call.nowMs,
 ): object {
-  const options = { include: includedObject(call), nowMs, metadata, withColumns }
+  const options = { include: includedObject(call), nowMs, metadata, withColumns, apiVersion: call.format.tableVersion }
   return makeTable(objects, printer, options)
 }
 

@@ -15,7 +15,12 @@ export async function madeVerb(call: Call, resource: Resource, made: MadeObjects
   const objects = isOne ? [await made.get(namespace, name)] : await made.list(selection, call.seat)
   const { as } = call.format
   if (as === 'Table') {
-    const options = { include: includedObject(call), nowMs: call.nowMs, metadata: {} }
+    const options = {
+      include: includedObject(call),
+      nowMs: call.nowMs,
+      metadata: {},
+      apiVersion: call.format.tableVersion,
+    }
     return objectResponse(call, makeTable(objects, printerFor(group, version, kind), options))
   }
   const items = as ? objects.map(partialMetadata) : objects

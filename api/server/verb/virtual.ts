@@ -1,8 +1,8 @@
 import { reviewAccess, reviewLocalAccess, reviewRules } from '../../auth/access-review.ts'
 import { reviewToken } from '../../auth/token-review.ts'
 import type { ApiObject } from '../../object/object.ts'
-import { notFound, notSupportedYet, qualifiedResource } from '../../object/status.ts'
-import { apiVersionOf, type Resource } from '../../schema/resource.ts'
+import { notSupportedYet, qualifiedResource } from '../../object/status.ts'
+import type { Resource } from '../../schema/resource.ts'
 import { readObject } from '../request/body.ts'
 import type { Call } from '../request/call.ts'
 import type { Serving } from '../request/serving.ts'
@@ -41,7 +41,6 @@ export async function virtualResource(
 ): Promise<Response> {
   if ('answer' in resource) return await resource.answer(serving, call, leave)
   const name = `${resource.group}/${resource.resource}`
-  if (name === '/componentstatuses') return componentStatuses(call, resource)
   call.requirePlainFormat()
   const body = (await readObject(call, resource))()
   if (name === '/bindings') return await bindByCollection(serving, call, body)
@@ -57,12 +56,4 @@ async function bindByCollection({ api }: Serving, call: Call, body: ApiObject): 
   const name = body.metadata?.name ?? ''
   const target = { definition, namespace: call.info.namespace, name, context: call.writeContext() }
   return objectResponse(call, await api.actions.run(api.registry, target, 'binding', body), 201)
-}
-
-/** Deprecated since 1.19; there are no components to tell of. */
-function componentStatuses(call: Call, facts: Resource): Response {
-  call.warn('v1 ComponentStatus is deprecated in v1.19+')
-  if (call.info.name !== '') throw notFound(facts, call.info.name)
-  const apiVersion = apiVersionOf(facts.group, facts.version)
-  return objectResponse(call, { kind: 'ComponentStatusList', apiVersion, metadata: {}, items: [] })
 }

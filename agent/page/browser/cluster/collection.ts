@@ -40,7 +40,7 @@ export interface Collection {
 interface Listed {
   metadata: { resourceVersion?: string; continue?: string }
   items?: ApiObject[]
-  columnDefinitions?: ServerColumn[]
+  columnDefinitions?: ServerColumn[] | null
   rows?: { cells: unknown[]; object: ApiObject }[]
 }
 
