@@ -90,6 +90,8 @@ export function decide(pod: PodInfo, snapshot: Snapshot, start = 0): Decision {
     const node = nodes[(start + i) % nodes.length]!
     if (check(node)) feasible.push(node)
   }
+  const fatal = rejections.values().find(({ isFatal }) => isFatal)
+  if (fatal) return { kind: 'none', rejections: new Map(), refusal: fatal.reasons[0], plugins }
   if (feasible.length === 0) return { kind: 'none', rejections, refusal: undefined, plugins }
   return { kind: 'node', node: best(pod, feasible, snapshot).name, looked: feasible.length + rejections.size }
 }

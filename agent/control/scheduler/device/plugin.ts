@@ -13,7 +13,8 @@ export const claimedDevices: Filter = {
     if (needs.refusal !== undefined) return { reason: needs.refusal }
     return (node) => {
       const choice = needs.on(node)
-      return typeof choice === 'string' ? unresolvable(choice) : undefined
+      if (typeof choice !== 'string') return undefined
+      return { ...unresolvable(choice), isFatal: choice.includes(': CEL runtime error: ') }
     }
   },
 }

@@ -7,6 +7,8 @@ export interface Rejection {
   reasons: string[]
   /** Removing pods from the node could help. */
   isResolvable: boolean
+  /** The fault is the pod's own, and shows here: it goes to no other node either. */
+  isFatal?: boolean
 }
 
 /** undefined: the node will do. */
