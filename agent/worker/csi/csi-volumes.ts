@@ -120,6 +120,7 @@ export class CsiVolumes {
     const record: MountRecord = records.of(uid).find((one) => one.name === name) ?? fresh
     // What an agent before this one mounted needs neither driver nor majority.
     if (!record.isReady || !isMounted(path)) {
+      this.#requireFree(use)
       const settings = await this.#settingsOf(use)
       if (!(settings.volumeLifecycleModes ?? ['Persistent']).includes(lifecycleOf(use))) {
         throw new Error(
@@ -144,6 +145,17 @@ export class CsiVolumes {
       await records.set(record, { isReady: true })
     }
     this.#mounted.set(keyOf(uid, name), { use, record, size: claim?.status?.capacity?.storage })
+  }
+
+  /** The scheduler sees to it too, but pods may come past it. */
+  #requireFree({ pod, source, volume }: Use): void {
+    if (!volume?.spec?.accessModes?.includes('ReadWriteOncePod')) return
+    const isOthers = (one: MountRecord) =>
+      one.uid !== pod.metadata!.uid &&
+      one.targetPath !== undefined &&
+      uniqueVolumeName(one) === uniqueVolumeName(source)
+    if (this.#parts.records.all().some(isOthers))
+      throw new Error('volume uses the ReadWriteOncePod access mode and is already in use by another pod')
   }
 
   async #keepUp(key: string): Promise<void> {

@@ -138,6 +138,18 @@ testInNamespace("a driver's volumes on a node", import.meta.path, {}, () => {
     expect(calls()).toBe(expected)
   })
 
+  test('a volume for one pod is mounted for the second when the first has gone', async () => {
+    const allow = (mode: string) =>
+      client.resource(persistentvolumes).patch('data', { spec: { accessModes: [mode] } }, merge)
+    await allow('ReadWriteOncePod')
+    await prepare('first')
+    expect(await refusal(prepare('second'))).toContain('already in use by another pod')
+    await volumes.release('first')
+    await prepare('second')
+    await volumes.release('second')
+    await allow('ReadWriteOnce')
+  })
+
   test('a pod goes although unstaging fails, which is tried again', async () => {
     await prepare('a')
     driver.failures.set('unstage', Code.Internal)

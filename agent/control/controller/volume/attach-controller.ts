@@ -89,7 +89,16 @@ export class AttachController implements ControllerDefinition {
       else if (!this.#idleSinceMs.has(uidOf(attachment))) this.#idleSinceMs.set(uidOf(attachment), clock.monotonicMs())
     }
     const idleMs = (attachment: VolumeAttachment) => clock.monotonicMs() - this.#idleSinceMs.get(uidOf(attachment))!
-    const plan = planAttachments({ name, uses, attachments, idleMs, node: (nodeName) => known.get(nodeName) })
+    const isAttaching = ({ spec }: VolumeAttachment) =>
+      informers.of(csidrivers).get(spec.attacher)?.spec.attachRequired !== false
+    const plan = planAttachments({
+      name,
+      uses,
+      attachments,
+      idleMs,
+      isAttaching,
+      node: (nodeName) => known.get(nodeName),
+    })
     const usable = attachments.filter((one) => one.status?.attached && !isDeleting(one) && !plan.detach.includes(one))
     // Before it is detached, and upon the Node that was judged: this fails when the node has begun to use the volume since.
     for (const node of known.values()) {

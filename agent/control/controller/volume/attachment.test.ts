@@ -25,6 +25,7 @@ function plan(given: Partial<typeof usual>): string {
     })),
     attachments: [...attached].map((nodeName) => ({ metadata, spec: { nodeName, attacher: 'x', source: {} } })),
     idleMs: () => idleMs,
+    isAttaching: () => true,
     node: () => ({
       metadata: { annotations: { [managedAttachAnnotation]: 'true' } },
       spec: { taints: [{ key: taint, effect: 'NoExecute' }] },

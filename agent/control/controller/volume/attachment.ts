@@ -19,6 +19,8 @@ export interface AttachmentView {
   uses: readonly VolumeUse[]
   attachments: readonly VolumeAttachment[]
   node(name: string): Node | undefined
+  /** False once its driver says that it attaches nothing. */
+  isAttaching(attachment: VolumeAttachment): boolean
   /** For how long no pod has needed it. */
   idleMs(attachment: VolumeAttachment): number
 }
@@ -56,7 +58,7 @@ export const isNeeded = ({ spec }: VolumeAttachment, uses: readonly VolumeUse[])
 /** A node that is well keeps a volume for as long as it says that it has it mounted. */
 function isGivenUp(attachment: VolumeAttachment, view: AttachmentView): boolean {
   const { spec, status } = view.node(attachment.spec.nodeName) ?? {}
-  if (!status?.volumesInUse?.includes(view.name)) return true
+  if (!view.isAttaching(attachment) || !status?.volumesInUse?.includes(view.name)) return true
   if (spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service')) return true
   const isReady = status.conditions?.some((one) => one.type === 'Ready' && one.status === 'True')
   return !isReady && view.idleMs(attachment) >= unmountPatienceMs
