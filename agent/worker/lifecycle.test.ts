@@ -341,6 +341,49 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
     expect(statusOf(ended, 'side')!.state!.terminated).toBeDefined()
   })
 
+  test('a running pod gets another image, and keeps its address', async () => {
+    await node.createPod('changed', { containers: [shell('', { image: 'skein.local/nginx:1', command: undefined })] })
+    const before = await node.podWhen('changed', isReady)
+    const containers = [{ name: 'main', image: 'skein.local/busybox:1' }]
+    await node.client.resource(pods, 'default').patch('changed', { spec: { containers } }, { type: 'strategic' })
+    const after = await node.podWhen('changed', (pod) => statusOf(pod)!.image === 'skein.local/busybox:1')
+    expect(after.status!.podIP).toBe(before.status!.podIP!)
+    await node.told('changed', /^Container main definition changed, will be restarted$/)
+  })
+
+  test('a pod that came past the scheduler, and has no room, fails', async () => {
+    await node.createPod('large', { containers: [shell(forever, { resources: { requests: { cpu: '1000' } } })] })
+    const { status } = await node.podWhen('large', inPhase('Failed'))
+    expect(status!.reason).toBe('OutOfcpu')
+    expect(status!.message).toContain("Node didn't have enough resource: cpu, requested: 1000000, used: ")
+  })
+
+  test('a pod that is deleted stays ready for as long as its probe says so', async () => {
+    const readinessProbe = { exec: { command: ['test', '!', '-e', '/tmp/full'] }, periodSeconds: 1, timeoutSeconds: 30 }
+    const containers = [shell('while [ ! -e /tmp/end ]; do sleep 0.1; done', { readinessProbe })]
+    const pod = await node.createPod('draining', { terminationGracePeriodSeconds: 600, containers })
+    await node.podWhen('draining', isReady)
+    await node.client.resource(pods, 'default').delete('draining')
+    expect(isReady(await node.podWhen('draining', ({ status }) => status!.observedGeneration === 2))).toBe(true)
+    await node.exec(pod, 'main', ['touch', '/tmp/full'])
+    await node.podWhen('draining', (now) => !isReady(now))
+    await node.exec(pod, 'main', ['touch', '/tmp/end']).catch(() => {})
+    await node.podGone('draining')
+  })
+
+  test('a volume that nobody mounts keeps nobody waiting, and is made for an ephemeral container', async () => {
+    const volumes = [{ name: 'late', secret: { secretName: 'late' } }]
+    await node.createPod('unused', { volumes, containers: [shell(forever)] })
+    await node.podWhen('unused', isReady)
+    await node.client.resource(secrets, 'default').create({ metadata: { name: 'late' }, stringData: { word: 'here' } })
+    const debug = shell('cat /late/word', { name: 'debug', volumeMounts: [{ name: 'late', mountPath: '/late' }] })
+    await node.client
+      .resource(pods, 'default')
+      .patch('unused', { spec: { ephemeralContainers: [debug] } }, { type: 'strategic' }, 'ephemeralcontainers')
+    const pod = await node.podWhen('unused', (now) => statusOf(now, 'debug')?.state?.terminated !== undefined)
+    expect((await node.logs(pod, 'debug')).trim()).toBe('here')
+  })
+
   test('an image that cannot be had', async () => {
     await node.createPod('nopull', {
       containers: [shell(forever, { image: 'skein.local/absent:1', imagePullPolicy: 'Never' })],

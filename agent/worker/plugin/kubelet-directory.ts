@@ -42,8 +42,9 @@ export class KubeletDirectory {
 
   /** The same for a pod that mounts it: what a driver mounts there has to show on the host. */
   forPod(path: string): string {
-    if (belowKubelet(path) !== undefined) shareMounts(this.path)
-    return this.onHost(path)
+    const onHost = this.onHost(path)
+    if (`${normalize(onHost)}/`.startsWith(`${this.path}/`)) shareMounts(this.path)
+    return onHost
   }
 }
 

@@ -28,7 +28,7 @@ export type Action =
       graceSeconds: number
       reason: string
       message: string
-      isResize?: boolean
+      isReplacement?: boolean
     }
   /** Gives running containers, and the pod's own cgroup, what the pod is to have. */
   | { type: 'resize'; containers: ContainerResize[] }

@@ -1,6 +1,7 @@
 import { timestamp } from '../../../api/object/time.ts'
 import type { ContainerStatus, Pod, PodCondition } from '../../../api/schema/generated/types/core-v1.ts'
-import { isSidecar, type PodRuntimeState } from './state.ts'
+import { isOutdated, lastEndOfAll } from './restart.ts'
+import { isSidecar, latest, type PodRuntimeState } from './state.ts'
 
 type Verdict = Pick<PodCondition, 'status' | 'reason' | 'message'>
 
@@ -23,6 +24,8 @@ export function podConditions(
     Initialized: initialized(pod, phase, statuses.init),
     Ready: containersReady.status === 'True' ? gates(pod) : containersReady,
     ContainersReady: containersReady,
+    PodScheduled: yes,
+    ...restartOfAll(pod, runtime, phase),
   }
   return Object.entries(verdicts).map(([type, verdict]) => {
     const before = pod.status?.conditions?.find((condition) => condition.type === type)
@@ -30,6 +33,19 @@ export function podConditions(
     const observedGeneration = pod.metadata?.generation
     return { type, ...verdict, lastProbeTime: undefined, lastTransitionTime, observedGeneration }
   })
+}
+
+/** Only of pods that have such a rule. */
+function restartOfAll(pod: Pod, { containers }: PodRuntimeState, phase: string): Record<string, Verdict> {
+  if (lastEndOfAll(pod, containers) === undefined) return {}
+  const ended = { Succeeded: 'PodCompleted', Failed: 'PodFailed' }[phase]
+  const newest = [...(pod.spec!.initContainers ?? []), ...pod.spec!.containers].flatMap(
+    ({ name }) => latest(containers, name) ?? [],
+  )
+  const isBegun = newest.some((container) => !isOutdated(pod, containers, container))
+  const isRestarting = ended === undefined && newest.length > 0 && !isBegun
+  const restarting = { reason: 'RestartAllContainersStarted', message: 'container exited with restart policy rule' }
+  return { AllContainersRestarting: isRestarting ? { ...yes, ...restarting } : { status: 'False', reason: ended } }
 }
 
 function readiness(

@@ -12,7 +12,7 @@ import {
   type PortMappingSchema,
   Protocol,
 } from '../runtime/generated/cri/api_pb.ts'
-import { podLabels, sizeAnnotation } from '../runtime/pod-state.ts'
+import { afterAnnotation, imageAnnotation, podLabels, sizeAnnotation } from '../runtime/pod-state.ts'
 import type { DnsConfiguration } from './dns.ts'
 import { expand } from './expansion.ts'
 import { cpuAndMemory, oomScoreAdjust } from './resources.ts'
@@ -104,6 +104,8 @@ export interface ContainerSettings extends NodeResources {
   imageUser: ImageUser
   /** Of the container whose processes an ephemeral one sees. */
   targetId?: string
+  /** See `ContainerState.afterMs`. */
+  afterMs?: number
   users?: UserRange
   environment: Map<string, string>
   mounts: Mount[]
@@ -127,6 +129,8 @@ export function containerConfig(pod: Pod, container: Container, settings: Contai
       'io.kubernetes.container.restartCount': String(attempt),
       'io.kubernetes.container.terminationMessagePath': container.terminationMessagePath ?? '/dev/termination-log',
       'io.kubernetes.container.terminationMessagePolicy': container.terminationMessagePolicy ?? 'File',
+      ...(settings.afterMs !== undefined && { [afterAnnotation]: String(settings.afterMs) }),
+      [imageAnnotation]: container.image ?? '',
       [sizeAnnotation]: JSON.stringify(containerSizeOf(pod, container)),
       'io.kubernetes.pod.terminationGracePeriod': String(pod.spec!.terminationGracePeriodSeconds ?? 30),
     },

@@ -16,6 +16,7 @@ import { podDns, podHostname } from './dns.ts'
 import { containerEnvironment, environmentReferences } from './environment.ts'
 import type { FieldContext } from './fields.ts'
 import { dropImageGroups } from './process-user.ts'
+import { lastEndOfAll } from './restart.ts'
 import { type ContainerState, latest, type SandboxState } from './state.ts'
 import { type UserRange, userRangeOf } from './user-range.ts'
 
@@ -117,6 +118,7 @@ async function prepare(parts: WorkerParts, pod: Pod, container: Container, setti
       imageRef,
       imageUser: image?.user ?? {},
       targetId: targetOf(container, settings.containers),
+      afterMs: lastEndOfAll(pod, settings.containers),
       environment,
       mounts: users === undefined ? mounts : await mapMounts(parts.connection, mounts, mapped),
       users,

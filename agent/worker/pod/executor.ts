@@ -8,8 +8,10 @@ import type { PodResizer } from '../resize/pod-resizer.ts'
 import { callTimeoutMs, isNotFound, runtimeMessage } from '../runtime/connection.ts'
 import { removeWithTask } from '../runtime/left-task.ts'
 import { isStatic } from '../static/static-pod.ts'
+import { countFailedStart, countPodStart } from '../stats/work-figures.ts'
 import type { VolumePaths } from '../volume/pod-volumes.ts'
 import { SetupError } from '../volume/setup-error.ts'
+import { withUsedVolumes } from '../volume/used.ts'
 import type { Action } from './action.ts'
 import { fieldContext, makeSandboxConfig, runtimeHandlerOf, StartError, startContainer } from './container-starter.ts'
 import { removeTraces } from './container-traces.ts'
@@ -29,6 +31,8 @@ export class PodExecutor {
   readonly #context: PodContext
   readonly #puller: ImagePuller
   readonly #resizer: PodResizer
+  /** Ids of containers that were told to stop: a stop that is asked for again runs no hook again. */
+  readonly #stopping = new Set<string>()
   #volumes: VolumePaths = new Map()
 
   constructor(context: PodContext, resizer: PodResizer) {
@@ -83,7 +87,7 @@ export class PodExecutor {
   async refreshVolumes(): Promise<void> {
     const { parts, pod, runtime } = this.#context
     try {
-      this.#volumes = await parts.volumes.prepare(pod, fieldContext(parts, pod, runtime.sandboxes[0]))
+      this.#volumes = await parts.volumes.prepare(withUsedVolumes(pod), fieldContext(parts, pod, runtime.sandboxes[0]))
     } catch (error) {
       this.#context.event('Warning', 'FailedMount', runtimeMessage(error))
     }
@@ -97,7 +101,7 @@ export class PodExecutor {
         return [name.slice(imageVolumePrefix.length), image?.state === 'ready' ? image.imageRef : '']
       })
       const fields = fieldContext(parts, pod, runtime.sandboxes[0])
-      this.#volumes = await parts.volumes.prepare(pod, fields, new Map(refs))
+      this.#volumes = await parts.volumes.prepare(withUsedVolumes(pod), fields, new Map(refs))
       memory.volumes = { state: 'ready' }
     } catch (error) {
       // Their images may have been collected meanwhile.
@@ -124,6 +128,7 @@ export class PodExecutor {
       const isNew = attempt === 0 && this.#context.runtime.containers.length === 0
       const fault = isNew ? pressureFault(pod, parts.pressure.conditions) : undefined
       if (fault !== undefined) throw new RejectionError('Evicted', fault)
+      if (isNew) this.#resizer.checkFit()
       if (!parts.hostPorts.take(pod)) {
         const message = "Node didn't have enough free ports for the requested pod ports"
         throw new RejectionError('NodePorts', message)
@@ -134,6 +139,7 @@ export class PodExecutor {
       await parts.hardware.admit(pod)
       await parts.cgroups.apply(pod)
       const config = makeSandboxConfig(parts, pod, attempt)
+      countPodStart(pod)
       await parts.creation.run(() => runtime.runPodSandbox({ config, runtimeHandler }, { timeoutMs: 240_000 }))
       parts.cgroups.limitHugePages(pod)
       if (parts.lacksSelinux && asksForSelinux(pod)) {
@@ -150,6 +156,7 @@ export class PodExecutor {
         return
       }
       const delayMs = nextDelayMs(memory.sandboxFailure?.delayMs, firstRetryMs, maxRetryMs)
+      if (!(error instanceof RejectionError || error instanceof WaitError)) countFailedStart(pod)
       const isForHardware = error instanceof WaitError
       memory.sandboxFailure = { message, delayMs, retryAtMs: parts.clock.nowMs() + delayMs, isForHardware }
       if (isForHardware) return this.#context.event('Warning', error.reason, message)
@@ -174,7 +181,7 @@ export class PodExecutor {
     memory.images.delete(container.name)
     try {
       // What it was ended for may be more than its pod had.
-      if (ended?.isResized) await parts.cgroups.apply(pod)
+      if (ended?.isReplaced) await parts.cgroups.apply(pod)
       const created = () => {
         this.#context.event('Normal', 'Created', `Container created`, container.name)
       }
@@ -186,6 +193,7 @@ export class PodExecutor {
       this.#runPostStart(container, id, sandbox.ips[0])
     } catch (error) {
       if (!(error instanceof StartError)) throw error
+      if (attempt === 0 && !memory.failures.has(container.name)) countFailedStart(pod)
       // Waiting for a device is no crash: it starts as soon as that is plugged in again.
       if (error.reason === 'CreateContainerConfigError' && parts.hardware.holdings.all.has(pod.metadata!.uid!)) {
         if (earlier) memory.backOffs.set(container.name, earlier)
@@ -235,8 +243,9 @@ export class PodExecutor {
   async #killContainer(action: Extract<Action, { type: 'killContainer' }>): Promise<void> {
     const { parts, memory } = this.#context
     const { id, name, graceSeconds, reason, message } = action
-    if (action.isResize) await this.#resizer.willRestart(id)
-    const isFirst = !memory.kills.has(id)
+    if (action.isReplacement) await this.#resizer.willRestart(id)
+    const isFirst = !this.#stopping.has(id)
+    this.#stopping.add(id)
     const deadlineMs = parts.clock.nowMs() + graceSeconds * 1000
     const entry = { deadlineMs }
     memory.kills.set(id, entry)
@@ -283,6 +292,7 @@ export class PodExecutor {
     // Before it: what remains of a removal that was cut short is still known by the container.
     const container = runtime.containers.find(({ id }) => id === containerId)
     if (container) await removeTraces(parts, pod, container)
+    this.#stopping.delete(containerId)
     await removeWithTask(connection, () =>
       connection.runtime.removeContainer({ containerId }, { timeoutMs: stopMarginMs }),
     )

@@ -63,8 +63,8 @@ export function resourceValue(pod: Pod, own: Container, ref: ResourceFieldSelect
   if (!match) throw new FieldError(`unsupported container resource: ${ref.resource}`)
   const [, kind, resource = ''] = match
   const { limits = {}, requests = {} } = container.resources ?? {}
-  const text =
-    kind === 'limits' ? (limits[resource] ?? context.allocatable[resource]) : (requests[resource] ?? limits[resource])
+  const most = pod.spec!.resources?.limits?.[resource] ?? context.allocatable[resource]
+  const text = kind === 'limits' ? (limits[resource] ?? most) : (requests[resource] ?? limits[resource])
   const value = parseQuantity(text ?? '0')?.nanos ?? 0n
   const divisor = parseQuantity(ref.divisor || '1')?.nanos || 1_000_000_000n
   return String((value + (divisor === 0n ? 1n : divisor) - 1n) / (divisor === 0n ? 1n : divisor))

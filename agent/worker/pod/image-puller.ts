@@ -7,6 +7,7 @@ import { readAll } from './container-starter.ts'
 import type { PodContext } from './pod-context.ts'
 import type { Offer } from './pull-records.ts'
 import { nextDelayMs } from './restart.ts'
+import type { ImageState } from './state.ts'
 
 const firstPullNewsMs = 10_000
 const maxPullSilenceMs = 300_000
@@ -23,7 +24,7 @@ export class ImagePuller {
   begin(container: Container): void {
     const { memory } = this.#context
     const before = memory.images.get(container.name)
-    memory.images.set(container.name, { state: 'pulling' })
+    memory.images.set(container.name, { state: 'pulling', image: container.image })
     const delayMs = before?.state === 'failed' ? before.delayMs : undefined
     void this.#ensure(container, delayMs).finally(() => this.#context.wake())
   }
@@ -32,6 +33,7 @@ export class ImagePuller {
     const { parts, memory, pod } = this.#context
     const image = container.image ?? ''
     const policy = container.imagePullPolicy ?? defaultPullPolicy(image)
+    const note = (state: ImageState) => memory.images.set(container.name, { ...state, image: container.image })
     const fail = (reason: string, message: string) => {
       const next = nextDelayMs(delayMs, 10_000, 300_000)
       const waiting =
@@ -39,7 +41,7 @@ export class ImagePuller {
           ? { reason, message }
           : { reason: 'ImagePullBackOff', message: `Back-off pulling image "${image}": ${reason}: ${message}` }
       const retryAtMs = parts.clock.nowMs() + next
-      memory.images.set(container.name, { state: 'failed', waiting, delayMs: next, retryAtMs })
+      note({ state: 'failed', waiting, delayMs: next, retryAtMs })
     }
     const tell = (type: 'Normal' | 'Warning', reason: string, message: string) =>
       this.#context.event(type, reason, message, container.name)
@@ -54,7 +56,7 @@ export class ImagePuller {
       const present = policy === 'Always' ? undefined : await parts.pullRecords.usable(image, offers)
       if (present !== undefined) {
         tell('Normal', 'Pulled', `Container image "${image}" already present on machine and can be accessed by the pod`)
-        memory.images.set(container.name, { state: 'ready', imageRef: present })
+        note({ state: 'ready', imageRef: present })
         return
       }
       if (policy === 'Never') {
@@ -70,7 +72,7 @@ export class ImagePuller {
       const imageRef = await this.#pull(image, offers).finally(() => told.stop())
       const seconds = ((parts.clock.monotonicMs() - beganMs) / 1000).toFixed(2)
       tell('Normal', 'Pulled', `Successfully pulled image "${image}" in ${seconds}s`)
-      memory.images.set(container.name, { state: 'ready', imageRef })
+      note({ state: 'ready', imageRef })
     } catch (error) {
       const message = runtimeMessage(error)
       tell('Warning', 'Failed', `Failed to pull image "${image}": ${message}`)

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'bun:test'
 import { Random } from '../../../test/random/random.ts'
+import { planPod } from './plan.ts'
+import { latest } from './state.ts'
 import { PodModel, startMs, testPod } from './test/model.ts'
 
 const container = (name: string, rest = {}) => ({ name, image: 'i', ...rest })
@@ -163,7 +165,9 @@ describe('the rules of a container', () => {
     for (let round = 1; round < 4; round++) {
       model.nowMs += 1_000_000
       model.end('a', 7)
-      expect(begun()).toEqual(['kill b 30', `start i/${round}`])
+      // As if it was still being made then.
+      latest(model.runtime.containers, 'b')!.createdAtMs = model.nowMs + 1
+      expect(begun()).toEqual(['kill b 0', `start i/${round}`])
       expect(model.pod.status!.phase).toBe('Running')
       model.nowMs += 1000
       model.end('i', 0)
@@ -253,6 +257,56 @@ describe('a pod ends', () => {
     model.nowMs += 60_000
     expect(model.settle()).toEqual(['kill a 30', 'stop s0', 'release'])
     expect(model.pod.status).toMatchObject({ phase: 'Failed', reason: 'DeadlineExceeded' })
+  })
+})
+
+test('a sidecar whose pod has used its grace up is told to stop once', () => {
+  const model = new PodModel(testPod({ initContainers: [sidecar('s')] }))
+  model.settle()
+  Object.assign(model.pod.metadata!, { deletionTimestamp: new Date(startMs).toISOString() })
+  model.end('a', 137)
+  model.nowMs += 5000
+  expect(planPod(model).actions).toMatchObject([{ name: 's', graceSeconds: 0 }])
+  model.memory.kills.set('c1', { deadlineMs: model.nowMs })
+  expect(planPod(model).actions).toEqual([])
+})
+
+describe('another image', () => {
+  test.each(['Always', 'Never'])('replaces the running container alone, with the restartPolicy %s', (restartPolicy) => {
+    const model = new PodModel(testPod({ restartPolicy, containers: [container('a'), container('b')] }))
+    model.settle()
+    model.pod.spec!.containers[0]!.image = 'j'
+    expect(model.settle()).toEqual(['kill a 30', 'start a/1'])
+    expect(model.pod.status!.phase).toBe('Running')
+  })
+
+  test('replaces a sidecar, and lets an init container finish', () => {
+    const model = new PodModel(testPod({ initContainers: [sidecar('s'), container('i')] }))
+    model.settle()
+    for (const init of model.pod.spec!.initContainers!) init.image = 'j'
+    expect(model.settle()).toEqual(['kill s 30', 'start s/1'])
+  })
+
+  test('waits neither for the back-off of crashes nor for that of pulls', () => {
+    const model = new PodModel(testPod({}))
+    for (const _ of [0, 1]) {
+      model.settle()
+      model.end('a', 1)
+    }
+    const failed = { waiting: { reason: 'ErrImagePull' }, retryAtMs: startMs + 300_000, delayMs: 300_000 }
+    model.memory.images.set('a', { state: 'failed', image: 'i', ...failed })
+    expect(model.settle()).toEqual([])
+    model.pod.spec!.containers[0]!.image = 'j'
+    expect(model.settle()).toContain('start a/2')
+  })
+
+  test('a container that does not say what it was made of runs on, until its image is changed', () => {
+    const model = new PodModel(testPod({}))
+    model.settle()
+    model.runtime.containers[0]!.askedImage = undefined
+    expect(model.settle()).toEqual([])
+    model.pod.spec!.containers[0]!.image = 'j'
+    expect(model.settle()).toEqual(['kill a 30', 'start a/1'])
   })
 })
 

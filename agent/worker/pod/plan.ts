@@ -1,6 +1,7 @@
 import type { Container, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { resizeNeed } from '../resize/plan-resize.ts'
 import type { Action, Plan, PlanInput } from './action.ts'
+import { runningOldImages } from './image-change.ts'
 import { backOffOf, endsAll, isOutdated, restartAtMs, shouldRestart } from './restart.ts'
 import {
   type ContainerState,
@@ -37,7 +38,7 @@ export function deadlineAtMs(pod: Pod): number {
 export function hasCompleted(pod: Pod, { containers }: PodRuntimeState): boolean {
   const ended = (container: Container) => {
     const state = latest(containers, container.name)
-    if (state?.state !== 'exited' || state.isResized || shouldRestart(pod, container, state.exitCode)) return undefined
+    if (state?.state !== 'exited' || state.isReplaced || shouldRestart(pod, container, state.exitCode)) return undefined
     return isOutdated(pod, containers, state) ? undefined : state
   }
   if (pod.spec!.initContainers?.some((init) => !isSidecar(init) && (ended(init)?.exitCode ?? 0) !== 0)) return true
@@ -88,6 +89,15 @@ class LivePlan {
     this.#killMisplaced(sandbox.id)
     this.#killUnhealthy(sandbox.id)
     if (memory.volumes.state !== 'ready' || this.#killOutdated()) return
+    for (const container of runningOldImages(this.input.pod, runtime)) {
+      this.#kill(
+        container,
+        'Killing',
+        `Container ${container.name} definition changed, will be restarted`,
+        undefined,
+        true,
+      )
+    }
     this.#resize()
     this.#startEphemeral(sandbox.id)
     if (this.#initialize(sandbox.id)) {
@@ -172,7 +182,8 @@ class LivePlan {
     const outdated = runtime.containers.filter(
       (container) => isAlive(container) && !ephemeral.has(container.name) && this.#isOutdated(container),
     )
-    for (const container of outdated) this.#kill(container, 'Killing', 'All containers of the pod are restarted')
+    // Without grace or hooks, as upstream: it is for starting again quickly.
+    for (const container of outdated) this.#kill(container, 'Killing', 'All containers of the pod are restarted', 0)
     return outdated.length > 0
   }
 
@@ -192,9 +203,10 @@ class LivePlan {
     return isOutdated(this.input.pod, this.input.runtime.containers, container)
   }
 
-  #kill({ id, name }: ContainerState, reason: string, message: string, grace?: number, isResize = false): void {
+  #kill({ id, name }: ContainerState, reason: string, message: string, grace?: number, isReplacement = false): void {
     const { pod, memory } = this.input
-    if (memory.kills.has(id)) return
+    const isPlanned = this.#actions.some((action) => action.type === 'killContainer' && action.id === id)
+    if (isPlanned || memory.kills.has(id)) return
     const graceSeconds = grace ?? pod.spec!.terminationGracePeriodSeconds ?? 30
     this.#actions.push({
       type: 'killContainer',
@@ -203,7 +215,7 @@ class LivePlan {
       graceSeconds,
       reason,
       message,
-      ...(isResize && { isResize }),
+      ...(isReplacement && { isReplacement }),
     })
   }
 
@@ -251,7 +263,7 @@ class LivePlan {
     }
     const isInit = pod.spec!.initContainers?.includes(container) && !isSidecar(container)
     const isLeft = this.#isOutdated(state) && !endsAll(container, state)
-    const anew = isLeft || state.isResized || (isInit && state.sandboxId !== sandboxId)
+    const anew = isLeft || state.isReplaced || (isInit && state.sandboxId !== sandboxId)
     if (!anew && !shouldRestart(pod, container, state.exitCode)) return
     const backOff = backOffOf(memory.backOffs.get(container.name), state)
     const atMs = anew ? nowMs : restartAtMs(backOff, state)

@@ -7,9 +7,10 @@ import { runtimeMessage } from '../runtime/connection.ts'
 import { type KnownPodState, readPodState } from '../runtime/pod-state.ts'
 import { isStatic } from '../static/static-pod.ts'
 import { StaticRecord } from '../static/static-record.ts'
-import { timedStep } from '../stats/work-figures.ts'
+import { countEnd, timedStep } from '../stats/work-figures.ts'
 import { terminationLog } from '../volume/mounts.ts'
 import { PodExecutor } from './executor.ts'
+import { forgetOldImages } from './image-change.ts'
 import { logText, readTail } from './last-words.ts'
 import { planPod } from './plan.ts'
 import type { PodContext } from './pod-context.ts'
@@ -115,6 +116,10 @@ export class PodActor {
   observe(pod: Pod): void {
     const before = this.pod.metadata!
     const { labels, annotations } = pod.metadata!
+    // An ephemeral container may ask for a volume that nobody has used.
+    const { ephemeralContainers = [] } = pod.spec!
+    const added = ephemeralContainers.slice(this.pod.spec!.ephemeralContainers?.length ?? 0)
+    if (added.some(({ volumeMounts }) => volumeMounts?.length)) this.memory.volumes = { state: 'none' }
     this.#writer.observe(pod)
     if (!Bun.deepEquals(before.labels, labels) || !Bun.deepEquals(before.annotations, annotations))
       this.refreshVolumes()
@@ -257,6 +262,7 @@ export class PodActor {
     await readUsers(this.#parts.connection, this.pod, this.#runtime.containers)
     this.#readTerminationMessages()
     this.#resizer.settle()
+    forgetOldImages(this.pod, this.#runtime, this.memory)
     this.#parts.logs.show(this.pod, this.#runtime.containers)
     // Of a pod that was there before this agent.
     if (this.#runtime.sandboxes[0]?.ready) this.#parts.hostPorts.take(this.pod)
@@ -348,7 +354,7 @@ export class PodActor {
 
   #syncProbes(): void {
     const { phase } = this.pod.status ?? {}
-    const isEnding = this.#gone || this.pod.metadata!.deletionTimestamp || phase === 'Succeeded' || phase === 'Failed'
+    const isEnding = this.#gone || phase === 'Succeeded' || phase === 'Failed'
     const podIP = this.pod.spec!.hostNetwork ? '127.0.0.1' : (this.#runtime.sandboxes[0]?.ips[0] ?? '')
     const running = !isEnding ? this.#runtime.containers.filter(({ state }) => state === 'running') : []
     this.#parts.prober.sync(
@@ -357,6 +363,7 @@ export class PodActor {
         memory: this.memory,
         podIP,
         running,
+        isEnding: () => Boolean(this.pod.metadata!.deletionTimestamp),
         changed: () => this.wake(),
         tell: (reason, container, message) => this.event('Warning', reason, message, container),
       },
@@ -369,6 +376,7 @@ export class PodActor {
     for (const container of this.#runtime.containers) {
       if (container.state !== 'exited' || this.#messagesRead.has(container.id)) continue
       this.#messagesRead.add(container.id)
+      countEnd(this.pod, container)
       const directory = this.#parts.volumes.directoryOf(this.uid)
       const spec = allContainers(this.pod).find(({ name }) => name === container.name)
       const text = readTail(terminationLog(directory, container.name, container.attempt))

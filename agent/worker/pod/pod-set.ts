@@ -36,6 +36,10 @@ export class PodSet {
 
   readonly #neighbourhood: Neighbourhood = {
     claims: () => this.all().flatMap(({ claim }) => claim ?? []),
+    taken: () =>
+      this.all().flatMap(({ claim, memory, runtime }) =>
+        claim && (memory.isTaken || runtime.sandboxes.length > 0) ? [claim.allocated] : [],
+      ),
     roomMade: () => {
       for (const actor of this.#actors.values()) if (actor.memory.resize.pending) actor.wake()
     },

@@ -32,18 +32,22 @@ export function endsAll(container: Container, { state, exitCode }: ContainerStat
   return state === 'exited' && ruleFor(container, exitCode) === 'RestartAllContainers'
 }
 
-/**
- * Whether a container was made before another of its pod ended by whose rule all begin anew: it is ended, and started
- * again, init containers too.
- */
-export function isOutdated(pod: Pod, containers: readonly ContainerState[], { createdAtMs }: ContainerState): boolean {
-  const { initContainers = [], containers: main } = pod.spec!
-  const ruled = [...initContainers, ...main].filter(({ restartPolicyRules }) => restartPolicyRules !== undefined)
-  return ruled.some((container) =>
-    containers.some((ended) => {
-      return ended.name === container.name && endsAll(container, ended) && createdAtMs < ended.finishedAtMs
-    }),
+/** When a container last ended by whose rule all begin anew; 0 where none has, undefined for a pod without such a rule. */
+export function lastEndOfAll({ spec }: Pod, containers: readonly ContainerState[]): number | undefined {
+  const ruled = [...(spec!.initContainers ?? []), ...spec!.containers].filter(({ restartPolicyRules }) =>
+    restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers'),
   )
+  if (ruled.length === 0) return undefined
+  const ends = containers.filter((ended) => ruled.some((one) => one.name === ended.name && endsAll(one, ended)))
+  return Math.max(0, ...ends.map(({ finishedAtMs }) => finishedAtMs))
+}
+
+/**
+ * Whether a container was made before that end was known: it is ended, and started again, init containers too. By its own
+ * time alone one would be missed that is made while another ends.
+ */
+export function isOutdated(pod: Pod, containers: readonly ContainerState[], container: ContainerState): boolean {
+  return (container.afterMs ?? container.createdAtMs) < (lastEndOfAll(pod, containers) ?? 0)
 }
 
 /**

@@ -33,12 +33,16 @@ export interface ContainerState {
   message: string
   image: string
   imageRef: string
+  /** What its pod said when it was made; the runtime may know that image by another name. */
+  askedImage?: string
   /** Absolute path of the log file. */
   logPath: string
   /** What it was made with; of containers of older builds it is not known. */
   size?: ContainerSize
-  /** It was ended to be resized: it begins anew, whatever its pod's restartPolicy says of its end. */
-  isResized?: boolean
+  /** `lastEndOfAll` as it was known when it was made. */
+  afterMs?: number
+  /** It was ended for another size or image: it begins anew, whatever its pod's restartPolicy says of its end. */
+  isReplaced?: boolean
   /** See `readUsers`. */
   user?: ContainerUser
 }
@@ -49,11 +53,13 @@ export interface Waiting {
   message?: string
 }
 
-export type ImageState =
+/** `image`: as the pod named it. */
+export type ImageState = { image?: string } & (
   | { state: 'pulling' }
   | { state: 'ready'; imageRef: string }
   /** `waiting` is ErrImagePull, later ImagePullBackOff, or what no retry mends at once, e.g. ErrImageNeverPull. */
   | { state: 'failed'; waiting: Waiting; retryAtMs: number; delayMs: number }
+)
 
 export interface ProbeResults {
   /** Absent: no such probe. */
@@ -92,6 +98,8 @@ export interface PodMemory {
   sandboxFailure?: { message: string; retryAtMs: number; delayMs: number; isForHardware?: boolean }
   /** Why the pod is ended for good, or never begins: for its status. */
   verdict?: Verdict
+  /** The node has found room for it. */
+  isTaken?: boolean
   /** Volumes and cgroups are given back. */
   released: boolean
   /** It has ended, and the disk is short: containers and their logs go before the object does. */

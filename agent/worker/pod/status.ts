@@ -48,7 +48,7 @@ export function podStatus(input: StatusInput): PodStatus {
     const newest = latest(runtime.containers, container.name)
     return (
       shouldRestart(pod, container, exitCode) ||
-      (newest !== undefined && (newest.isResized || isOutdated(pod, runtime.containers, newest)))
+      (newest !== undefined && (newest.isReplaced || isOutdated(pod, runtime.containers, newest)))
     )
   }
   let phase = phaseOf(pod, { init, containers }, restarts)

@@ -59,10 +59,11 @@ function nextToEnd(pod: Pod, alive: ContainerState[]): ContainerState[] {
   return [last]
 }
 
-function kill({ memory }: PlanInput, container: ContainerState, graceMs: number, deadlineMs: number): Action[] {
+function kill({ memory, nowMs }: PlanInput, container: ContainerState, graceMs: number, deadlineMs: number): Action[] {
   const begun = memory.kills.get(container.id)
   // A shorter grace than the one that runs is asked for anew (kubectl delete --force, or --grace-period).
-  if (begun && deadlineMs >= begun.deadlineMs - 1000) return []
+  // One that is over, as for a sidecar after its pod's containers took all of it, is no shorter than none.
+  if (begun && Math.max(deadlineMs, nowMs) >= begun.deadlineMs - 1000) return []
   const message = `Stopping container ${container.name}`
   const graceSeconds = Math.ceil(graceMs / 1000)
   return [{ type: 'killContainer', id: container.id, name: container.name, graceSeconds, reason: 'Killing', message }]

@@ -62,8 +62,9 @@ async function execProbe(
   }
 }
 
-function httpOutcome({ status, isRedirect }: HttpAnswer): Outcome {
-  if (isRedirect) return { succeeded: true, isWarning: true, message: 'Probe terminated redirects' }
+function httpOutcome({ status, isRedirect, body = '' }: HttpAnswer): Outcome {
+  if (isRedirect)
+    return { succeeded: true, isWarning: true, message: `Probe terminated redirects, Response body: ${body}` }
   const succeeded = status >= 200 && status < 400
   return { succeeded, message: succeeded ? '' : `HTTP probe failed with statuscode: ${status}` }
 }

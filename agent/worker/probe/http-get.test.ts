@@ -30,6 +30,12 @@ function answering(text: string | ((request: string) => string)) {
 const redirect = (location: string) => `HTTP/1.1 302 Found\r\nLocation: ${location}\r\nContent-Length: 0\r\n\r\n`
 
 describe('an httpGet', () => {
+  test("tells the beginning of what a redirect says, unless it is another host's", async () => {
+    const { port } = answering(`HTTP/1.1 302 Found\r\nLocation: http://localhost/\r\n\r\n${'a'.repeat(5000)}`)
+    expect((await httpGet({ port }, container, asking)).body).toBe('a'.repeat(1024))
+    expect((await httpGet({ port, host: '127.0.0.1' }, container, asking)).body).toBeUndefined()
+  })
+
   test('goes straight to the pod, whatever proxy the agent has for its pulls', async () => {
     const proxy = answering('HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n')
     const pod = answering('HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n')
@@ -74,7 +80,7 @@ describe('an httpGet', () => {
       return redirect(request.startsWith('GET /first') ? 'here' : '/round')
     })
     const get = (path: string) => httpGet({ port: server.port, path }, container, asking)
-    expect(await get('/away')).toEqual({ status: 302, isRedirect: true })
+    expect(await get('/away')).toEqual({ status: 302, isRedirect: true, body: '' })
     expect(elsewhere.asked).toEqual([])
     expect(await get('/first')).toEqual({ status: 204, isRedirect: false })
     expect(await get('/round').catch((error: Error) => error.message)).toEndWith('/round": stopped after 10 redirects')

@@ -3,6 +3,7 @@ import { request as requestHttps } from 'node:https'
 import type { Container, HTTPGetAction } from '../../../api/schema/generated/types/core-v1.ts'
 
 const maxRedirects = 10
+const maxBodyLength = 1024
 
 /** Port of a container by number or by its name. */
 export function portNumber(container: Container, port: number | string | undefined): number {
@@ -26,6 +27,8 @@ export interface HttpAnswer {
   status: number
   /** It sends elsewhere than to the host that was asked, where nobody goes. */
   isRedirect: boolean
+  /** The beginning of what such an answer says, when it is the pod's own: another host's words are not for its events. */
+  body?: string
 }
 
 /** What was asked for, and why there is no answer, as Go's client puts it. */
@@ -50,11 +53,16 @@ export async function httpGet(action: HTTPGetAction, container: Container, askin
   let headers = headersOf(action, asking.purpose)
   let url = first
   for (let count = 0; ; count++) {
-    const { statusCode: status = 0, headers: answered } = await answerOf(url, headers, signal)
-    const { location } = answered
-    if (![301, 302, 303, 307, 308].includes(status) || !location) return { status, isRedirect: false }
-    const next = new URL(location, url)
-    if (next.hostname !== first.hostname || !/^https?:$/.test(next.protocol)) return { status, isRedirect: true }
+    const answer = await answerOf(url, headers, signal)
+    const status = answer.statusCode ?? 0
+    const location = [301, 302, 303, 307, 308].includes(status) ? answer.headers.location : undefined
+    const next = location ? URL.parse(location, url.href) : undefined
+    const isAway = next && (next.hostname !== first.hostname || !/^https?:$/.test(next.protocol))
+    const body = isAway && !action.host ? await beginningOf(answer) : undefined
+    answer.destroy()
+    if (!location) return { status, isRedirect: false }
+    if (!next) throw failure(url, 'failed to parse Location header')
+    if (isAway) return { status, isRedirect: true, body }
     if (count >= maxRedirects - 1) throw failure(first, `stopped after ${maxRedirects} redirects`)
     // The name that a pod was asked for stays with it where the way does not name a host.
     if (/^(?:[a-z][-+.\w]*:)?\/\//i.test(location)) headers = headers.filter(([name]) => name.toLowerCase() !== 'host')
@@ -80,7 +88,20 @@ function headersOf({ httpHeaders = [] }: HTTPGetAction, purpose: Asking['purpose
   ]
 }
 
-/** Resolves with the answer's head; what follows is not read. */
+async function beginningOf(answer: IncomingMessage): Promise<string> {
+  let text = ''
+  try {
+    for await (const chunk of answer.setEncoding('utf8')) {
+      text += chunk
+      if (text.length >= maxBodyLength) break
+    }
+  } catch {
+    // Its head has decided the probe.
+  }
+  return text.slice(0, maxBodyLength)
+}
+
+/** Resolves with the answer's head; the caller destroys it. */
 function answerOf(url: URL, headers: readonly [string, string][], signal: AbortSignal): Promise<IncomingMessage> {
   const byName = new Map<string, string[]>()
   for (const [name, value] of headers) byName.set(name, [...(byName.get(name) ?? []), value])
@@ -94,7 +115,6 @@ function answerOf(url: URL, headers: readonly [string, string][], signal: AbortS
     const request = (url.protocol === 'https:' ? requestHttps : requestHttp)(url, options, (answer) => {
       answer.on('error', () => {})
       resolve(answer)
-      request.destroy()
     })
     request.on('error', (error: NodeJS.ErrnoException) => {
       const isPlain = error.code === 'ERR_SSL_WRONG_VERSION_NUMBER'

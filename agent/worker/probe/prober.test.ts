@@ -25,7 +25,10 @@ test('a probe that runs once in a month runs once', async () => {
   const running = [{ id: 'c', name: 'main', state: 'running' } as ContainerState]
   const quiet = { changed() {}, tell() {} }
   const prober = new Prober({} as RuntimeConnection)
-  prober.sync({ pod, memory: newPodMemory(), podIP: '127.0.0.1', running, ...quiet } satisfies ProbedPod, [container])
+  prober.sync(
+    { pod, memory: newPodMemory(), podIP: '127.0.0.1', running, isEnding: () => false, ...quiet } satisfies ProbedPod,
+    [container],
+  )
   await until('the other probe has run twice', () => asked.readiness >= 2)
   expect(asked.liveness).toBe(1)
   prober.stopAll()

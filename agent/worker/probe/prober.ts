@@ -20,6 +20,8 @@ export interface ProbedPod {
   podIP: string
   /** The containers that run now. */
   running: readonly ContainerState[]
+  /** Then its readiness alone is still probed: services send to a pod that ends for as long as it serves. */
+  isEnding(): boolean
   changed(): void
   tell(reason: 'Unhealthy' | 'ProbeWarning', container: string, message: string): void
 }
@@ -88,6 +90,7 @@ export class Prober {
     const hasStarted = () => (results.startup ?? 'success') === 'success'
     const once = async (): Promise<void> => {
       if (kind === 'startup' ? hasStarted() : results[kind] === 'failure' && kind === 'liveness') return
+      if (kind !== 'readiness' && probed.isEnding()) return
       const outcome = await runProbe(this.#connection, probe, target, timeoutMs)
       if (stopped) return
       const { succeeded, isWarning, message } = outcome

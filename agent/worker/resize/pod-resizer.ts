@@ -1,5 +1,6 @@
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { containerResources } from '../pod/configuration.ts'
+import { checkFit } from '../pod/fit.ts'
 import type { PodContext } from '../pod/pod-context.ts'
 import { latest } from '../pod/state.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
@@ -15,6 +16,8 @@ const callTimeoutMs = 15_000
 /** What a pod needs of the others on its node. */
 export interface Neighbourhood {
   claims(): Claim[]
+  /** Of these, the pods that the node has taken, each with the size that it may have. */
+  taken(): Pod[]
   /** Who waits for room may look again. */
   roomMade(): void
 }
@@ -41,7 +44,7 @@ export class PodResizer {
     const { pod, runtime, memory } = this.#context
     const { resize } = memory
     resize.size ??= this.#sizeAtStart()
-    for (const container of runtime.containers) container.isResized = resize.restarting.has(container.id)
+    for (const container of runtime.containers) container.isReplaced = resize.restarting.has(container.id)
     for (const id of [...resize.given.keys(), ...resize.restarting]) {
       if (runtime.containers.some((container) => container.id === id)) continue
       resize.given.delete(id)
@@ -107,7 +110,15 @@ export class PodResizer {
     this.#tell('Warning', `Resize${why}`, `Pod resize ${why}`, generation, message)
   }
 
-  /** Before a container is ended to be resized: whoever finds it ended has to know that its work is not done. */
+  /** Throws a RejectionError when the node has no room for a pod that is new. */
+  checkFit(): void {
+    const { parts, pod, memory } = this.#context
+    if (memory.isTaken) return
+    checkFit(pod, this.#neighbourhood.taken(), parts.allocatable())
+    memory.isTaken = true
+  }
+
+  /** Before a container is ended to be resized, or for another image: whoever finds it ended has to know that its work is not done. */
   async willRestart(id: string): Promise<void> {
     const { parts, pod, memory } = this.#context
     memory.resize.restarting.add(id)

@@ -61,7 +61,7 @@ test('a container of an older build, which does not say what it has, is resized 
     parts: { volumes: { directoryOf: () => '/none' }, allocatable: () => node, hardware: {} },
     event: (_: string, reason: string) => told.push(reason),
   } as unknown as PodContext
-  const resizer = new PodResizer(context, { claims: () => [], roomMade: () => {} })
+  const resizer = new PodResizer(context, { claims: () => [], taken: () => [], roomMade: () => {} })
   resizer.settle()
   context.pod.spec!.containers = [sized('2', '1Gi')]
   resizer.settle()
@@ -71,18 +71,18 @@ test('a container of an older build, which does not say what it has, is resized 
 
 test('a container that was ended to be resized has not done its work, though the agent ended too', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'resize-'))
-  const containers = [{ id: 'one', name: 'a', attempt: 0, state: 'exited', exitCode: 0, isResized: false }]
+  const containers = [{ id: 'one', name: 'a', attempt: 0, state: 'exited', exitCode: 0, isReplaced: false }]
   const start = () => {
     const pod = testPod({ restartPolicy: 'OnFailure' })
     const parts = { volumes: { directoryOf: () => directory } }
     const context = { pod, runtime: { sandboxes: [], containers }, memory: newPodMemory(), parts }
-    return new PodResizer(context as unknown as PodContext, { claims: () => [], roomMade: () => {} })
+    return new PodResizer(context as unknown as PodContext, { claims: () => [], taken: () => [], roomMade: () => {} })
   }
   start().settle()
-  expect(containers[0]!.isResized).toBe(false)
+  expect(containers[0]!.isReplaced).toBe(false)
   await start().willRestart('one')
   start().settle()
-  expect(containers[0]!.isResized).toBe(true)
+  expect(containers[0]!.isReplaced).toBe(true)
   rmSync(directory, { recursive: true })
 })
 

@@ -18,7 +18,7 @@ interface Amounts {
   memory: number
 }
 
-const requestsOf = ({ spec }: Pod): Amounts => {
+export const requestsOf = ({ spec }: Pod): Amounts => {
   const nanos = podRequests({ spec })
   const of = (name: string, unit: bigint) => Number(((nanos.get(name)?.nanos ?? 0n) + unit - 1n) / unit)
   return { cpu: of('cpu', 1_000_000n), memory: of('memory', 1_000_000_000n) }
@@ -33,23 +33,41 @@ export function lackOfRoom(
   claims: readonly Claim[],
   allocatable: Readonly<Record<string, string>>,
 ): string | undefined {
-  const capacity: Amounts = { cpu: milliCpu(allocatable.cpu) ?? 0, memory: wholeUnits(allocatable.memory) ?? 0 }
   const held = new Map(claims.map((claim) => [claim.uid, requestsOf(claim.allocated)]))
   for (const { claim, wanted } of inOrder(claims)) {
-    const others = [...held].filter(([other]) => other !== claim.uid)
-    const lacking = (['cpu', 'memory'] as const)
-      .map((name) => ({ name, used: others.reduce((sum, [, amounts]) => sum + amounts[name], 0) }))
-      .find(({ name, used }) => wanted[name] > 0 && used + wanted[name] > capacity[name])
+    const others = [...held].flatMap(([other, amounts]) => (other === claim.uid ? [] : [amounts]))
+    const lacking = lackOf(wanted, others, allocatable)
     // Until it has been told so, it holds the larger of both: who comes after it must not take what it still has.
     if (lacking === undefined) held.set(claim.uid, larger(wanted, held.get(claim.uid)!))
-    if (claim.uid !== uid) continue
-    if (lacking === undefined) return undefined
-    const { name, used } = lacking
-    const figures = `requested: ${wanted[name]}, used: ${used}, capacity: ${capacity[name]}`
-    return `Node didn't have enough resource: ${name}, ${figures}`
+    if (claim.uid === uid) return lacking && describeLack(lacking)
   }
   return undefined
 }
+
+/** In thousandths of a processor, bytes or pieces. */
+interface Lack {
+  name: string
+  requested: number
+  used: number
+  capacity: number
+}
+
+export function lackOf(
+  wanted: Amounts,
+  others: readonly Amounts[],
+  allocatable: Readonly<Record<string, string>>,
+): Lack | undefined {
+  const capacities: Amounts = { cpu: milliCpu(allocatable.cpu) ?? 0, memory: wholeUnits(allocatable.memory) ?? 0 }
+  return (['cpu', 'memory'] as const)
+    .map((name) => {
+      const used = others.reduce((sum, amounts) => sum + amounts[name], 0)
+      return { name, requested: wanted[name], used, capacity: capacities[name] }
+    })
+    .find(({ requested, used, capacity }) => requested > 0 && used + requested > capacity)
+}
+
+export const describeLack = ({ name, requested, used, capacity }: Lack): string =>
+  `Node didn't have enough resource: ${name}, requested: ${requested}, used: ${used}, capacity: ${capacity}`
 
 const larger = (a: Amounts, b: Amounts): Amounts => ({
   cpu: Math.max(a.cpu, b.cpu),

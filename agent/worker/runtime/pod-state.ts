@@ -19,6 +19,10 @@ export const podLabels = {
 
 /** Of a container, as JSON: the resources that it was made with. */
 export const sizeAnnotation = 'skein.container.resources'
+/** Of a container: the image as its pod named it. */
+export const imageAnnotation = 'skein.container.image'
+/** Of a container whose pod may restart as a whole: see `ContainerState.afterMs`. */
+export const afterAnnotation = 'skein.container.after'
 
 const callTimeoutMs = 15_000
 const states = {
@@ -140,6 +144,7 @@ async function readContainer(
     const { status } = await runtime.containerStatus({ containerId: id }, { timeoutMs: callTimeoutMs })
     if (!status) return undefined
     const state = containerState(status, podSandboxId)
+    state.askedImage ??= before?.askedImage
     known.containers.set(id, state)
     return state
   } catch (error) {
@@ -163,6 +168,8 @@ function containerState(status: ContainerStatus, sandboxId: string): ContainerSt
     message: status.message,
     image: status.image?.userSpecifiedImage || status.image?.image || '',
     imageRef: status.imageRef,
+    askedImage: status.annotations[imageAnnotation],
+    afterMs: afterAnnotation in status.annotations ? Number(status.annotations[afterAnnotation]) : undefined,
     logPath: status.logPath,
     size: sizeIn(status.annotations),
   }

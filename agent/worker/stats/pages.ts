@@ -65,6 +65,13 @@ export class WorkerPages {
         return (await import('./container-page.ts')).containerPage(parts, await node(), actors)
       case 'metrics/resource':
         return resourceMetrics(await node(), await inTurns(actors.filter(isRunning), (one) => resourcesOf(parts, one)))
+      case 'runningpods':
+        return JSON.stringify({
+          kind: 'PodList',
+          apiVersion: 'v1',
+          metadata: {},
+          items: actors.filter(isRunning).map(asRunning),
+        })
       case 'stats/summary': {
         const pods = await readPodUsage(parts.connection, startsOf(actors))
         return JSON.stringify(statsSummary(parts.nodeName, await node(), pods))
@@ -76,6 +83,16 @@ export class WorkerPages {
 }
 
 const isRunning = ({ runtime }: PodActor) => runtime.sandboxes[0]?.ready === true
+
+/** What the runtime has of it, whatever the API says. */
+function asRunning({ pod, runtime }: PodActor): Pod {
+  const { name, namespace, uid } = pod.metadata!
+  const running = runtime.containers.filter(({ state }) => state === 'running')
+  return {
+    metadata: { name, namespace, uid },
+    spec: { containers: running.map(({ name, image }) => ({ name, image })) },
+  }
+}
 
 function timeStarts(pods: Informer<Pod>): void {
   const seenMs = new Map<string, number>()

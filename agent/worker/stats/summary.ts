@@ -8,6 +8,9 @@ export interface NodeUsage {
   cpuNanos: number
   memoryTotalBytes: number
   memoryAvailableBytes: number
+  /** Not even a cache. */
+  memoryFreeBytes: number
+  memoryRssBytes: number
   /** Of the file system that holds images, volumes and logs. */
   fsCapacityBytes: number
   fsAvailableBytes: number
@@ -61,6 +64,8 @@ export function statsSummary(nodeName: string, node: NodeUsage, pods: readonly P
       memory: {
         time: now,
         availableBytes: node.memoryAvailableBytes,
+        usageBytes: node.memoryTotalBytes - node.memoryFreeBytes,
+        rssBytes: node.memoryRssBytes,
         workingSetBytes: node.memoryTotalBytes - node.memoryAvailableBytes,
       },
       fs,
@@ -98,7 +103,8 @@ export function resourceMetrics(node: NodeUsage, pods: readonly PodResources[]):
   const lines: string[] = []
   const metric = (name: string, type: string, help: string, samples: [labels: string, value: number][]) => {
     lines.push(`# HELP ${name} [STABLE] ${help}`, `# TYPE ${name} ${type}`)
-    for (const [labels, value] of samples) lines.push(`${name}${labels} ${value} ${node.nowMs}`)
+    // Cluster time has fractions, of which the format knows nothing.
+    for (const [labels, value] of samples) lines.push(`${name}${labels} ${value} ${Math.floor(node.nowMs)}`)
   }
   const ofPods = (value: (pod: PodResources) => number) =>
     pods.map((pod): [string, number] => [`{namespace="${pod.namespace}",pod="${pod.name}"}`, value(pod)])

@@ -26,9 +26,11 @@ export async function readNodeUsage(dataDirectory: string, nowMs: number): Promi
   return {
     nowMs,
     bootMs: Number(/^btime (\d+)/m.exec(stat)?.[1] ?? 0) * 1000,
-    cpuNanos: ((user + nice + system + irq + softirq + steal) / ticksPerSecond) * 1e9,
+    cpuNanos: (user + nice + system + irq + softirq + steal) * (1e9 / ticksPerSecond),
     memoryTotalBytes: kilobytes('MemTotal') * 1024,
     memoryAvailableBytes: kilobytes('MemAvailable') * 1024,
+    memoryFreeBytes: kilobytes('MemFree') * 1024,
+    memoryRssBytes: kilobytes('AnonPages') * 1024,
     fsCapacityBytes: fs.blocks * fs.bsize,
     fsAvailableBytes: fs.bavail * fs.bsize,
   }

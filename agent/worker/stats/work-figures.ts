@@ -1,5 +1,7 @@
 /** What the worker of this process has done, and how long it took. Upstream: pkg/kubelet/metrics. */
 import { Counter, type Figure, Histogram, secondsSince } from '../../../api/resource/figure.ts'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import type { ContainerState } from '../pod/state.ts'
 
 /** Prometheus' default. */
 const usualSeconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
@@ -32,6 +34,17 @@ const relistIntervals = new Histogram(
   [1, 10, 25, 35, 60, 120],
 )
 const evictions = new Counter('kubelet_evictions', 'Pods that were evicted, by what the node was short of.')
+const starts = new Counter('kubelet_started_pods_total', 'Sandboxes that were begun.')
+const failedStarts = new Counter(
+  'kubelet_started_pods_errors_total',
+  'Sandboxes and first containers that did not start.',
+)
+const mappedStarts = new Counter('kubelet_started_user_namespaced_pods_total', 'Sandboxes with users of their own.')
+const failedMappedStarts = new Counter(
+  'kubelet_started_user_namespaced_pods_errors_total',
+  'Of pods with users of their own: sandboxes and first containers that did not start.',
+)
+const ends = new Counter('kubelet_terminated_containers_total', 'Containers that ended, by exit code and reason.')
 
 export const podStarts = new Histogram(
   'kubelet_pod_start_duration_seconds',
@@ -73,10 +86,33 @@ export function timedRelist(relist: () => Promise<void>): Promise<void> {
 
 export const countEviction = (signal: string, pods = 1): void => evictions.add({ eviction_signal: signal }, pods)
 
+export function countPodStart({ spec }: Pod): void {
+  starts.add({})
+  if (spec!.hostUsers === false) mappedStarts.add({})
+}
+
+export function countFailedStart({ spec }: Pod): void {
+  failedStarts.add({})
+  if (spec!.hostUsers === false) failedMappedStarts.add({})
+}
+
+export function countEnd({ spec }: Pod, { name, exitCode, reason }: ContainerState): void {
+  const isAmong = (containers: { name: string }[] = []) => containers.some((container) => container.name === name)
+  const type = isAmong(spec!.initContainers)
+    ? 'init_container'
+    : isAmong(spec!.containers)
+      ? 'container'
+      : 'ephemeral_container'
+  ends.add({ container_type: type, exit_code: String(exitCode), reason })
+}
+
 export function workFigures(): Figure[] {
+  const ofStarts = [starts, failedStarts, mappedStarts, failedMappedStarts]
+  // From zero, so that the first is a rise.
+  for (const counter of ofStarts) counter.add({}, 0)
   const all = [runtimeCalls, runtimeErrors, steps, cgroups, relists, relistIntervals, evictions, podStarts]
   return [
     ...runtimeCalls.counts('kubelet_runtime_operations_total', 'Calls of the container runtime.'),
-    ...all.flatMap((one) => one.figures()),
+    ...[...all, ...ofStarts, ends].flatMap((one) => one.figures()),
   ]
 }

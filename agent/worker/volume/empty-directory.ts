@@ -12,7 +12,8 @@ export async function makeEmptyDirectory(directory: string, pod: Pod, medium = '
   if (!isMade && !isMounted) return
   const group = pod.spec!.securityContext?.fsGroup
   if (group !== undefined) await chown(directory, 0, group)
-  await chmod(directory, group === undefined ? 0o777 : 0o2777)
+  // Sticky in memory, as a tmpfs is that the kubelet mounts.
+  await chmod(directory, 0o777 | (group === undefined ? 0 : 0o2000) | (medium === 'Memory' ? 0o1000 : 0))
 }
 
 /** False where it is mounted already. */

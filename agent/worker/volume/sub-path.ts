@@ -90,7 +90,7 @@ function openSubPath(root: string, subPath: string): number {
   const { known, missing } = resolveWithin(root, subPath)
   const { uid, gid, mode } = statSync(root)
   try {
-    return openBelow(root, [...known, ...missing], missing.length > 0 ? { uid, gid, mode: mode & 0o2777 } : undefined)
+    return openBelow(root, [...known, ...missing], missing.length > 0 ? { uid, gid, mode: mode & 0o3777 } : undefined)
   } catch (error) {
     if (error instanceof LinkError) throw leadsOut(subPath)
     throw error

@@ -40,6 +40,7 @@ const rightsByPath = new Map([
   ['metrics', ['metrics']],
   ['stats', ['stats']],
   ['pods', ['pods', 'proxy']],
+  ['runningpods', ['pods', 'proxy']],
   ['healthz', ['healthz', 'proxy']],
 ])
 

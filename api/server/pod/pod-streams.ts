@@ -58,6 +58,7 @@ export interface ByteStream {
 /** What a node says of itself under these paths, as a kubelet does. */
 export const nodePages: Readonly<Record<string, string>> = {
   'stats/summary': 'application/json',
+  runningpods: 'application/json',
   metrics: figureTextType,
   'metrics/resource': figureTextType,
   'metrics/cadvisor': figureTextType,

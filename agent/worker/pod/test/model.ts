@@ -2,8 +2,9 @@
 import type { Pod, PodSpec } from '../../../../api/schema/generated/types/core-v1.ts'
 import { containerSizeOf } from '../../resize/size.ts'
 import type { Action } from '../action.ts'
+import { forgetOldImages } from '../image-change.ts'
 import { planPod } from '../plan.ts'
-import { backOffOf, raiseBackOff } from '../restart.ts'
+import { backOffOf, lastEndOfAll, raiseBackOff } from '../restart.ts'
 import { type ContainerState, latest, newPodMemory, type PodMemory, type PodRuntimeState } from '../state.ts'
 import { podStatus } from '../status.ts'
 
@@ -36,6 +37,7 @@ export class PodModel {
 
   /** One plan, and its actions up to `limit`; the number done. */
   step(limit = Number.POSITIVE_INFINITY): number {
+    forgetOldImages(this.pod, this.runtime, this.memory)
     const plan = planPod({ ...this, runtime: structuredClone(this.runtime) })
     const { pod, runtime, memory, nowMs } = this
     if (!this.gone) {
@@ -105,7 +107,7 @@ export class PodModel {
         this.done.push(`remove ${action.id}`)
         return
       case 'pullImage':
-        this.memory.images.set(action.container.name, { state: 'ready', imageRef: 'i' })
+        this.memory.images.set(action.container.name, { state: 'ready', imageRef: 'i', image: action.container.image })
         return
       case 'startContainer':
         this.#start(action)
@@ -115,10 +117,10 @@ export class PodModel {
         // One that ends well when it is asked to.
         Object.assign(find(action.id), {
           state: 'exited',
-          exitCode: action.isResize ? 0 : 143,
+          exitCode: action.isReplacement ? 0 : 143,
           finishedAtMs: this.nowMs,
         })
-        if (action.isResize) find(action.id).isResized = true
+        if (action.isReplacement) find(action.id).isReplaced = true
         return
       case 'resize':
         for (const { id, container, wanted } of action.containers) {
@@ -156,6 +158,8 @@ export class PodModel {
     const size = containerSizeOf(this.pod, container)
     const fresh: ContainerState = {
       size,
+      askedImage: image,
+      afterMs: lastEndOfAll(this.pod, containers),
       ...{ id: `c${++this.#ids}`, name, attempt, sandboxId, state: 'running', ...times },
       ...{ exitCode: 0, reason: '', message: '', image, imageRef: image, logPath: '' },
     }
