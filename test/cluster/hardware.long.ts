@@ -144,6 +144,22 @@ test('a guaranteed pod has processor, memory and huge pages of one NUMA node; on
   )
 })
 
+test("a guaranteed pod is the kernel's last victim; a privileged one makes devices and mounts for the host", async () => {
+  const script = 'cat /proc/self/oom_score_adj; ip link add dummy1 type dummy; echo $?; mount -t tmpfs inner /host'
+  const lines = await printed(
+    'mighty',
+    script,
+    {
+      resources: { limits: { cpu: '100m', memory: '32Mi' } },
+      securityContext: { privileged: true },
+      volumeMounts: [{ name: 'host', mountPath: '/host', mountPropagation: 'Bidirectional' }],
+    },
+    { volumes: [{ name: 'host', hostPath: { path: '/mnt' } }] },
+  )
+  expect(lines).toEqual(['-997', '0'])
+  expect(await machine.output('findmnt -no SOURCE /mnt | tail -1')).toBe('inner')
+})
+
 test('a shutdown waits for a hook that takes longer than logind would by itself', async () => {
   const lifecycle = { preStop: { exec: { command: ['sh', '-c', 'sleep 8; echo saved >/dev/termination-log'] } } }
   await printed('database', 'true', { lifecycle }, { terminationGracePeriodSeconds: 150 })

@@ -24,6 +24,8 @@ export interface TestChoice {
   name: string
   /** Regular expression of Go, over the tests' names. */
   focus: string
+  /** The same, of those that are left out. */
+  skip?: string
   /** Ginkgo's expression over the tests' labels. */
   labels?: string
   processes: number
@@ -51,7 +53,7 @@ export class TestedCluster {
   }
 
   async #start(size: number, layout: Layout): Promise<void> {
-    const equipment = { flags: ['--dht', 'none'], images: ['busybox'], prepare: nameRegistry }
+    const equipment = { flags: ['--dht', 'none'], images: ['busybox'], hasHostname: true, prepare: nameRegistry }
     if (layout === 'nat') {
       await this.#lab.rendezvous('meet', 10, rendezvousPort)
       equipment.flags.push('--rendezvous', `51.10.0.10:${rendezvousPort}`)
@@ -72,14 +74,15 @@ export class TestedCluster {
   }
 
   /** Runs tests from the first server, and prints how they ended. Throws with what was said when none ran. */
-  async run({ name, focus, labels = '', processes }: TestChoice): Promise<TestReport> {
+  async run({ name, focus, skip, labels = '', processes }: TestChoice): Promise<TestReport> {
     const [server] = this.#servers as [Server]
     const results = join(cacheDirectory('conformance'), 'results', name)
     rmSync(results, { recursive: true, force: true })
     mkdirSync(results, { recursive: true })
     const report = ['--junit-report=junit.xml', `--output-dir=${results}`, '--no-color', '--silence-skips']
     const choice = [`--focus=${focus}`, `--label-filter=${labels}`, `--procs=${processes}`, '--timeout=12h']
-    const tests = [built.tests, '--', `--kubeconfig=${server.kubeconfig}`, `--kubectl-path=${Bun.which('kubectl')}`]
+    if (skip) choice.push(`--skip=${skip}`)
+    const tests = [built.tests, '--', `--kubeconfig=${server.kubeconfig}`, `--kubectl-path=${built.kubectl}`]
     const about = ['--provider=skeleton', `--num-nodes=${this.#servers.length}`, '--disable-log-dump']
     const begin = performance.now()
     const log = join(results, 'log')

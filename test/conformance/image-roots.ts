@@ -15,7 +15,7 @@ export interface ImageSources {
 
 const packages = [
   ...['bash', 'bind9-dnsutils', 'ca-certificates', 'curl', 'iperf', 'iproute2', 'iputils-ping', 'net-tools'],
-  ...['netcat-openbsd', 'nginx-light', 'perl', 'procps', 'util-linux'],
+  ...['conntrack', 'wget', 'netcat-openbsd', 'nginx-light', 'perl', 'procps', 'util-linux'],
 ]
 
 const title = 'Welcome to nginx!'
@@ -56,6 +56,8 @@ export class ImageRoots {
     write(root, {
       'usr/share/nginx/html/index.html': `<html><title>${title}</title><h1>${title}</h1></html>\n`,
       'etc/nginx/nginx.conf': webServer,
+      // As BusyBox' in Alpine, which the tests are written for; that of Debian crashes on -T.
+      'etc/wgetrc': 'tries = 1\n',
     })
     // Tests of supplemental groups look for these.
     const [user, group] = ['user-defined-in-image', 'group-defined-in-image']

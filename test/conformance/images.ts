@@ -34,13 +34,18 @@ async function describeImages(roots: ImageRoots): Promise<(Omit<ImageDescription
       ...{ layers: [debian], config: web },
     },
     {
-      names: [`${tests}/glibc-dns-testing:2.0.0`, `${tests}/perl:5.26`],
+      names: [`${tests}/glibc-dns-testing:2.0.0`, `${tests}/perl:5.26`, `${tests}/ipc-utils:1.4`],
       ...{ layers: [debian], config: { Env, Cmd: ['bash'] } },
     },
+    { names: ['registry.k8s.io/build-image/distroless-iptables:v0.9.6'], layers: [debian], config: shell },
     ...['kitten', 'nautilus'].map(picture),
     {
       names: [`${tests}/sample-apiserver:1.29.2`],
       ...{ layers: [roots.program('sample-apiserver', '')], config: { Entrypoint: ['/sample-apiserver'] } },
+    },
+    {
+      names: [`${tests}/regression-issue-74839:1.4`],
+      ...{ layers: [roots.program('regression-issue-74839', '')], config: { Entrypoint: ['/regression-issue-74839'] } },
     },
     {
       names: ['registry.k8s.io/etcd:3.6.8-0'],

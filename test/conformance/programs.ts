@@ -10,11 +10,19 @@ const release = /k8s\.io\/kubernetes v(\S+)/.exec(readFileSync(join(source, 'go.
 const folder = join(cacheDirectory('conformance'), release)
 /** Half an hour on two quiet cores, once. */
 const buildMs = 3 * 3600_000
+const [major, minor] = release.split('.')
+/** Some tests ask for the Pod Security rules of their own version, and for kubectl's version. */
+const linking = Object.entries({ gitMajor: major, gitMinor: minor, gitVersion: `v${release}` })
+  .map(([name, value]) => `-X k8s.io/component-base/version.${name}=${value}`)
+  .join(' ')
+  .concat(' -s -w')
 
 /** What Kubernetes' own tests need to run. */
 export const built = {
   ginkgo: join(folder, 'ginkgo'),
   tests: join(folder, 'e2e.test'),
+  /** Of the same release: the tests of kubectl expect its words. */
+  kubectl: join(folder, 'kubectl'),
   /** Of a registry that has the tests' images. */
   images: join(folder, 'images'),
 }
@@ -36,12 +44,10 @@ export async function build(): Promise<void> {
   mkdirSync(folder, { recursive: true })
   if (!existsSync(built.ginkgo)) await go('build', '-o', built.ginkgo, 'github.com/onsi/ginkgo/v2/ginkgo')
   if (!existsSync(built.images)) await buildImages()
+  if (!existsSync(built.kubectl))
+    await go('build', '-ldflags', linking, '-o', built.kubectl, 'k8s.io/kubernetes/cmd/kubectl')
   if (existsSync(built.tests)) return
   console.log("building Kubernetes' tests: half an hour on two cores, once")
-  // Some tests ask for the Pod Security rules of their own version.
-  const [major, minor] = release.split('.')
-  const version = 'k8s.io/component-base/version'
-  const linking = `-s -w -X ${version}.gitMajor=${major} -X ${version}.gitMinor=${minor}`
   // Vetting would compile everything a second time.
   await go('test', '-c', '-vet=off', '-ldflags', linking, '-o', `${built.tests}.new`, 'k8s.io/kubernetes/test/e2e')
   renameSync(`${built.tests}.new`, built.tests)
@@ -60,7 +66,9 @@ async function buildImages(): Promise<void> {
   const programs = join(folder, 'programs')
   rmSync(fresh, { recursive: true, force: true })
   mkdirSync(programs, { recursive: true })
-  const packages = ['agnhost', 'nonewprivs'].map((name) => `k8s.io/kubernetes/test/images/${name}`)
+  const packages = ['agnhost', 'nonewprivs', 'regression-issue-74839'].map(
+    (name) => `k8s.io/kubernetes/test/images/${name}`,
+  )
   await go('build', '-ldflags', '-s -w', '-o', programs, './sh', 'k8s.io/sample-apiserver', ...packages)
   await go('build', '-ldflags', '-s -w', '-o', join(programs, 'etcd'), 'go.etcd.io/etcd/server/v3')
   const upstream = (await go('list', '-m', '-f', '{{.Dir}}', 'k8s.io/kubernetes')).trim()

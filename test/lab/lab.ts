@@ -18,6 +18,8 @@ export interface ServerEquipment {
   flags?: string[]
   /** Names of images in its images folder; default busybox and nginx. */
   images?: string[]
+  /** See ServerOptions. */
+  hasHostname?: boolean
   /** Called when its directory is there, with nothing in it. */
   prepare?(server: Server): Promise<void>
 }
@@ -132,7 +134,7 @@ export class Lab {
   async #equip(host: Host, name: string, equipment: ServerEquipment & { ownsHost?: boolean }): Promise<Server> {
     // How full this machine is says nothing of the servers that it plays. Earlier releases do not know the flag.
     const own = equipment.executable === undefined ? ['--eviction-hard', 'none'] : []
-    const server = this.#serverOn(host, name, [...own, ...(equipment.flags ?? [])])
+    const server = this.#serverOn(host, name, [...own, ...(equipment.flags ?? [])], equipment.hasHostname)
     this.#servers.push(server)
     if (equipment.ownsHost) this.#ownHosts.add(host)
     await mkdir(server.directory, { recursive: true })
@@ -153,9 +155,9 @@ export class Lab {
     return `${this.#prefix}-${server}`
   }
 
-  #serverOn(host: Host, name: string, flags: string[] = []): Server {
+  #serverOn(host: Host, name: string, flags: string[] = [], hasHostname = false): Server {
     const cgroupRoot = `/${this.#hostName(name)}`
-    return new Server({ host, name, directory: join(directoryOf(this.#name), name), cgroupRoot, flags })
+    return new Server({ host, name, directory: join(directoryOf(this.#name), name), cgroupRoot, flags, hasHostname })
   }
 }
 

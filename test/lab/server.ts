@@ -17,6 +17,8 @@ export interface ServerOptions {
   cgroupRoot: string
   /** More flags of `skein start`. */
   flags?: string[]
+  /** Its host has its name too, and not this machine's. */
+  hasHostname?: boolean
 }
 
 /** One server with Skein on it: starts, kills and asks the agent as a person at its console would. */
@@ -56,6 +58,8 @@ export class Server {
     const { name, cgroupRoot, flags: always = [] } = this.#options
     const place = ['--data-dir', this.dataDirectory, '--name', name, '--cgroup-root', cgroupRoot]
     const command = [this.executable, 'start', ...place, ...always, ...flags]
+    const naming = ['unshare', '--uts', 'sh', '-c', 'echo "$0" >/proc/sys/kernel/hostname && exec "$@"', name]
+    if (this.#options.hasHostname) command.unshift(...naming)
     // In a session of its own: it goes on when the terminal of a show ends, or gets Ctrl-C.
     const ownSession = ['setsid', ...this.host.command(command)]
     this.#agent = Bun.spawn(ownSession, {

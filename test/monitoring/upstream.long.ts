@@ -43,7 +43,7 @@ async function addConsumer(): Promise<void> {
 beforeAll(async () => {
   await build()
   await addConsumer()
-  cluster = await TestedCluster.open('watched', 2)
+  cluster = await TestedCluster.open('watched', 4)
 })
 afterAll(() => cluster?.close())
 

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { TestedCluster } from '../conformance/cluster.ts'
+import { excusedPattern } from '../conformance/groups.ts'
 import { run } from '../lab/command.ts'
 import { installSnapshots, storageLabels, storageTests } from './kubernetes-tests.ts'
 import { addStorageImages } from './programs.ts'
@@ -21,8 +22,14 @@ afterAll(async () => {
 test(
   "Kubernetes' own tests of storage drivers and of certificates as volumes pass",
   async () => {
-    const focus = process.env.SKEIN_CONFORMANCE ?? storageTests
-    const { passed, failures } = await cluster.run({ name: 'storage', focus, labels: storageLabels, processes: 6 })
+    const focus = process.env.SKEIN_PATTERN ?? process.env.SKEIN_CONFORMANCE ?? storageTests
+    const { passed, failures } = await cluster.run({
+      name: 'storage',
+      focus,
+      skip: excusedPattern,
+      labels: storageLabels,
+      processes: 6,
+    })
     expect(failures).toEqual([])
     expect(passed).toBeGreaterThan(0)
   },

@@ -1,0 +1,25 @@
+/** scripts/test --long conformance/groups [PATTERN]; SKEIN_GROUP chooses one of them by its name. */
+import { afterAll, beforeAll, expect, test } from 'bun:test'
+import { TestedCluster } from './cluster.ts'
+import { excused, excusedPattern, groups } from './groups.ts'
+import { build } from './programs.ts'
+
+const focus = process.env.SKEIN_PATTERN ?? '.'
+const hours = 3600_000
+let cluster: TestedCluster
+
+beforeAll(async () => {
+  await build()
+  cluster = await TestedCluster.open('groups', 3)
+  for (const [pattern, why] of Object.entries(excused)) console.log(`left out: ${pattern}: ${why}`)
+}, 4 * hours)
+afterAll(() => cluster?.close(), 600_000)
+
+test.each(groups.filter(({ name }) => name === (process.env.SKEIN_GROUP ?? name)))(
+  "Kubernetes' tests pass: $name",
+  async (group) => {
+    const skip = group.skip ? `${excusedPattern}|${group.skip}` : excusedPattern
+    expect((await cluster.run({ ...group, focus, skip })).failures).toEqual([])
+  },
+  12 * hours,
+)
