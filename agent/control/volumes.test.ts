@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { managedAttachAnnotation, uniqueVolumeName } from '../../api/object/attached-volume.ts'
 import {
-  csidrivers,
   endpoints,
   endpointslices,
   events,
@@ -212,7 +211,4 @@ test("a driver's volume follows its pod to another node, once the first has unmo
   await all.patch('left', { status: { volumesInUse: null } }, merge, 'status')
   await cluster.until('it has moved', async () => (await holders()) === 'right')
   expect(await isListed()).toBe(false)
-  await all.patch('right', { status: { volumesInUse: [uniqueVolumeName(csi)] } }, merge, 'status')
-  await client.resource(csidrivers).create({ metadata: { name: csi.driver }, spec: { attachRequired: false } })
-  await cluster.until('a driver that attaches nothing keeps no attachment', async () => (await holders()) === '')
 })

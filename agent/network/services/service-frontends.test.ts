@@ -64,6 +64,12 @@ describe('kinds of services', () => {
     expect(serviceFrontends(service({ 'service.kubernetes.io/service-proxy-name': 'a' }), [], facts)).toEqual([])
   })
 
+  test('a slice that is labelled headless leads nowhere', () => {
+    const slice = { ...sliceOf([here]), metadata: { labels: { 'service.kubernetes.io/headless': '' } } }
+    const service = { spec: { clusterIP: '10.43.0.7', ports: [{ name: 'http', port: 80 }] } }
+    expect(serviceFrontends(service, [slice], facts).map(({ endpoints }) => endpoints)).toEqual([[]])
+  })
+
   test('a port is matched by name and protocol', () => {
     const ports = [
       { name: 'http', port: 80 },

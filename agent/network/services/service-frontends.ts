@@ -11,6 +11,8 @@ const defaultAffinitySeconds = 10_800
 
 /** Says that another program than the nodes' own leads to the service. */
 const otherProxy = 'service.kubernetes.io/service-proxy-name'
+/** Of a slice whose endpoints are for DNS, and for no proxy. */
+const forNamesAlone = 'service.kubernetes.io/headless'
 
 /** Its clients are led to the node at which they arrive, with their own addresses: the proxy's services are such. */
 export const isServedByNodes = ({ metadata }: Service): boolean =>
@@ -23,7 +25,8 @@ export function serviceFrontends(service: Service, slices: EndpointSlice[], fact
   if (type === 'ExternalName' || clusterIps.length === 0) return []
   if (service.metadata?.labels?.[otherProxy] !== undefined) return []
   if (clusterIps.some((ip) => facts.ownServiceAddresses.includes(ip))) return []
-  return (service.spec?.ports ?? []).flatMap((port) => portFrontends(service, port, clusterIps, slices, facts))
+  const served = slices.filter(({ metadata }) => metadata?.labels?.[forNamesAlone] === undefined)
+  return (service.spec?.ports ?? []).flatMap((port) => portFrontends(service, port, clusterIps, served, facts))
 }
 
 function portFrontends(

@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
 import { managedAttachAnnotation } from '../../../../api/object/attached-volume.ts'
-import { planAttachments, unmountPatienceMs } from './attachment.ts'
+import { mountPatienceMs, planAttachments, unmountPatienceMs } from './attachment.ts'
 
 const usual = {
   pods: 'b',
@@ -11,11 +11,12 @@ const usual = {
   taint: '',
   idleMs: 0,
   isDetaching: false,
+  isAttaching: true,
 }
 
 /** Nodes are letters. */
 function plan(given: Partial<typeof usual>): string {
-  const { pods, attached, mode, isMounted, ready, taint, idleMs, isDetaching } = { ...usual, ...given }
+  const { pods, attached, mode, isMounted, ready, taint, idleMs, isDetaching, isAttaching } = { ...usual, ...given }
   const metadata = isDetaching ? { deletionTimestamp: '2026-01-01T00:00:00Z' } : {}
   const { attach, detach, blocked } = planAttachments({
     name: 'disk',
@@ -25,7 +26,7 @@ function plan(given: Partial<typeof usual>): string {
     })),
     attachments: [...attached].map((nodeName) => ({ metadata, spec: { nodeName, attacher: 'x', source: {} } })),
     idleMs: () => idleMs,
-    isAttaching: () => true,
+    isAttaching: () => isAttaching,
     node: () => ({
       metadata: { annotations: { [managedAttachAnnotation]: 'true' } },
       spec: { taints: [{ key: taint, effect: 'NoExecute' }] },
@@ -49,6 +50,8 @@ test.each<[Partial<typeof usual>, string]>([
   [{ ready: 'Unknown', idleMs: unmountPatienceMs - 1 }, 'b waits'],
   [{ ready: 'Unknown', idleMs: unmountPatienceMs }, 'detach a, b waits'],
   [{ ready: 'Unknown', taint: 'node.kubernetes.io/out-of-service' }, 'detach a, b waits'],
+  [{ pods: '', isAttaching: false, isMounted: false }, ''],
+  [{ pods: '', isAttaching: false, idleMs: mountPatienceMs }, 'detach a'],
 ])('%j: %s', (given, expected) => {
   expect(plan(given)).toBe(expected)
 })

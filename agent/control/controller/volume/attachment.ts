@@ -6,6 +6,8 @@ import { isDeleting } from '../../object/meta.ts'
 
 /** How long a node that is not ready may keep a volume which none of its pods needs. */
 export const unmountPatienceMs = 6 * 60_000
+/** How long one stays whose driver has just said that it attaches nothing: a mount may be under way that counts on it. */
+export const mountPatienceMs = 60_000
 
 export interface VolumeUse {
   pod: Pod
@@ -58,7 +60,8 @@ export const isNeeded = ({ spec }: VolumeAttachment, uses: readonly VolumeUse[])
 /** A node that is well keeps a volume for as long as it says that it has it mounted. */
 function isGivenUp(attachment: VolumeAttachment, view: AttachmentView): boolean {
   const { spec, status } = view.node(attachment.spec.nodeName) ?? {}
-  if (!view.isAttaching(attachment) || !status?.volumesInUse?.includes(view.name)) return true
+  if (!view.isAttaching(attachment)) return view.idleMs(attachment) >= mountPatienceMs
+  if (!status?.volumesInUse?.includes(view.name)) return true
   if (spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service')) return true
   const isReady = status.conditions?.some((one) => one.type === 'Ready' && one.status === 'True')
   return !isReady && view.idleMs(attachment) >= unmountPatienceMs
