@@ -87,7 +87,7 @@ interface Content {
   content?: Record<string, { schema: Json }>
 }
 
-function operationV2({ requestBody, responses, parameters, ...rest }: Json): Json {
+function operationV2({ requestBody, responses, parameters = [], ...rest }: Json): Json {
   const { content: taken, required } = (requestBody ?? {}) as Content & { required?: boolean }
   const body = taken && { name: 'body', in: 'body', required, schema: schemaV2(Object.values(taken)[0]!.schema) }
   const answers = Object.entries(responses as Record<string, Content>).map(([code, { content, ...answer }]) => {

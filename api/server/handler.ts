@@ -15,7 +15,7 @@ import type { Audit } from './audit/audit.ts'
 import type { DocumentHandler } from './documents.ts'
 import type { Fairness } from './fairness/fairness.ts'
 import type { AwaitedHeads } from './front/early-heads.ts'
-import { type HealthCheck, healthEndpoints, healthResponse } from './health.ts'
+import { failingChecks, type HealthCheck, healthEndpoints, healthResponse } from './health.ts'
 import type { InFlight } from './in-flight.ts'
 import type { Metrics } from './metrics.ts'
 import { healthFiguresResponse } from './monitoring/health-figures.ts'
@@ -221,7 +221,7 @@ export class Handler {
     checkRoute(info, definition)
     if (definition.deprecation !== undefined) call.warn(definition.deprecation)
     if (info.group === '' && info.resource === 'componentstatuses') {
-      return await componentStatuses(call, definition, this.serving.healthChecks)
+      return await componentStatuses(call, definition, await failingChecks(this.serving.healthChecks))
     }
     if (!definition.storage) {
       const { made } = definition

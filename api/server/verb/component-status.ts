@@ -1,16 +1,14 @@
 import { notFound } from '../../object/status.ts'
 import type { Resource } from '../../schema/resource.ts'
-import { failingChecks, type HealthCheck } from '../health.ts'
 import type { Call } from '../request/call.ts'
 import { madeVerb } from './made.ts'
 
 /** They are parts of every node, and work where the leader is. */
 const components = ['controller-manager', 'scheduler']
 
-/** `kubectl get componentstatuses`: healthy while this node's API is ready, which takes a leader. */
-export async function componentStatuses(call: Call, resource: Resource, checks: HealthCheck[]): Promise<Response> {
+/** `kubectl get componentstatuses`: healthy while no check of this node's readiness is `failing`, which takes a leader. */
+export async function componentStatuses(call: Call, resource: Resource, failing: string[]): Promise<Response> {
   call.warn('v1 ComponentStatus is deprecated in v1.19+')
-  const failing = await failingChecks(checks)
   const verdict =
     failing.length === 0
       ? { status: 'True', message: 'ok' }
