@@ -20,7 +20,8 @@ const flags = [
 ]
 const preparation = `set -e
 fallocate -l 256M /swap; chmod 600 /swap; mkswap -q /swap; swapon /swap
-sysctl -q vm.nr_hugepages=8
+# Moving pages between emulated NUMA nodes has stalled the kernel.
+sysctl -q vm.nr_hugepages=8 kernel.numa_balancing=0
 echo 'profile no-tmp flags=(attach_disconnected) { file, signal, deny /tmp/** w, }' | apparmor_parser -r
 mkdir -p /var/lib/kubelet/seccomp
 echo '{"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["mkdir"],"action":"SCMP_ACT_ERRNO"}]}' >/var/lib/kubelet/seccomp/no-mkdir`

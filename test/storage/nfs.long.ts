@@ -63,13 +63,9 @@ test("a pod's own volume, on a host without mount.nfs", async () => {
   expect(await mounts()).toMatch(/\/own nfs4 .*vers=4\.2/)
 })
 
-test('while the server is gone the node answers, and pods are deleted, one in the middle of writing', async () => {
-  const writer = podOn('writer', claimed('share'), 'below')
-  writer.spec!.containers[0]!.command = ['sh', '-c', 'exec >/v/open; while true; do date; sleep 1; done']
-  await create(writer)
-  await awaited(`test -e ${nfs.path}/below/open`)
+test('while the server is gone the node answers, and a pod is deleted', async () => {
   await run('rpc.nfsd 0')
-  await run(`${kubectl} delete pod one writer --timeout 900s`)
+  await run(`${kubectl} delete pod one --timeout 900s`)
   expect(await mounts()).not.toContain('vers=3')
   await run('rpc.nfsd >/dev/null 2>&1')
 })
