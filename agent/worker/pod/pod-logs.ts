@@ -92,7 +92,10 @@ export class PodLogs {
       const text = `${metadata!.name}_${metadata!.namespace}_${name}-${id}`
       const link = join(this.#containers, `${text.slice(0, maxNameBytes - 4)}.log`)
       const isThere = lstatSync(link, { throwIfNoEntry: false }) !== undefined
-      if (!isThere) symlinkSync(this.#outside(logPath), link)
+      if (!isThere) {
+        mkdirSync(this.#containers, { recursive: true, mode: 0o755 })
+        symlinkSync(this.#outside(logPath), link)
+      }
       this.#shown.add(id)
     }
   }
@@ -112,7 +115,7 @@ export class PodLogs {
 
   #unlink(isMeant: (name: string, target: string) => boolean): void {
     if (!this.#isShown) return
-    for (const name of readdirSync(this.#containers)) {
+    for (const name of namesIn(this.#containers)) {
       const link = join(this.#containers, name)
       try {
         if (isMeant(name, readlinkSync(link))) unlinkSync(link)
@@ -163,6 +166,16 @@ export class PodLogs {
       }
     }
     for (const directory of [this.#containers, this.#pods]) removeIfEmpty(directory)
+  }
+}
+
+/** None of a folder that is gone: somebody has cleared /var/log, or another node of this machine was removed. */
+function namesIn(directory: string): string[] {
+  try {
+    return readdirSync(directory)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
+    throw error
   }
 }
 
