@@ -73,3 +73,14 @@ test('without a place for them they stay with the node', async () => {
   await logs.remove('uid-web')
   expect(readdirSync(join(root, 'one'))).toEqual([])
 })
+
+test('pods begin and end after somebody has cleared the folder of links', async () => {
+  const logs = open('one')
+  const clear = () => rmSync(join(root, 'log/containers'), { recursive: true })
+  clear()
+  logs.show(pod('web'), [run(logs.folderOf(pod('web')), 'a')])
+  expect(shown()).toEqual(['web_default_main-a.log'])
+  clear()
+  await logs.remove('uid-web')
+  expect(folders()).toEqual([])
+})
