@@ -14,6 +14,7 @@ import { join, relative } from 'node:path'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
+import { namesIn } from '../runtime/names-in.ts'
 import type { ContainerState } from './state.ts'
 
 /** Of ext4 and most others. */
@@ -166,16 +167,6 @@ export class PodLogs {
       }
     }
     for (const directory of [this.#containers, this.#pods]) removeIfEmpty(directory)
-  }
-}
-
-/** None of a folder that is gone: somebody has cleared /var/log, or another node of this machine was removed. */
-function namesIn(directory: string): string[] {
-  try {
-    return readdirSync(directory)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
-    throw error
   }
 }
 

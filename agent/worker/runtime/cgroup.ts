@@ -16,6 +16,7 @@ import { type CpuAndMemory, cpuWeight, minShares, periodMicros, podCpuAndMemory,
 import { timedCgroup } from '../stats/work-figures.ts'
 import { type CgroupUse, readContainerUse } from './cgroup-use.ts'
 import type { HostFacts } from './host.ts'
+import { namesIn } from './names-in.ts'
 import { ownCommandLine } from './own-process.ts'
 import { setSlice, stopSlice } from './systemd-slice.ts'
 
@@ -253,16 +254,6 @@ export class PodCgroups {
       }
     }
     return [...uids]
-  }
-}
-
-/** None where there is no such cgroup: systemd too removes empty ones, at any time. */
-function namesIn(directory: string): string[] {
-  try {
-    return readdirSync(directory)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
-    throw error
   }
 }
 
