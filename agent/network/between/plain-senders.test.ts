@@ -21,5 +21,15 @@ test('a member on a network of ours sends by routes and VXLAN, one behind a rout
     links: [2],
     sources: ['10.42.2.0/24', '10.44.0.2', '192.168.1.2'],
     overlays: ['172.16.0.3', '192.168.1.2'],
+    distant: {},
   })
+})
+
+test('private addresses at which no member answers directly lead to the mesh', () => {
+  const at = (number: number, ...own: string[]) => ({ ...peer(number), outerAddresses: own.map(addressOf) })
+  const places = new Map([
+    [at(2, '192.168.1.2'), placeOf([addressOf('192.168.1.2')], networks)],
+    [at(3, '192.168.1.2', '192.168.3.2', '51.10.0.3', 'fd00::3'), placeOf([], networks)],
+  ])
+  expect(plainSenders(places).distant).toEqual({ '192.168.3.2': '10.44.0.3' })
 })

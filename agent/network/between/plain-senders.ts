@@ -1,4 +1,5 @@
 import { type Address, contains, formatAddress, formatCidr } from '../address/address.ts'
+import { isPrivate } from '../address/private.ts'
 import type { PlainSenders } from '../services/guard.ts'
 import type { OwnNetwork, Peer } from './peer.ts'
 
@@ -23,9 +24,17 @@ export function plainSenders(places: Map<Peer, PlainPlace>): PlainSenders {
     return { overlays: outer, links, sources: links.length === 0 ? [] : [...own, ...outer] }
   })
   const all = <T>(list: T[]): T[] => [...new Set(list)].sort()
+  const overlays = all(known.flatMap(({ overlays }) => overlays))
+  const distant = [...places.keys()].flatMap(({ outerAddresses, nodeAddress }) =>
+    outerAddresses
+      .filter((address) => address.length === 4 && isPrivate(address))
+      .map((address) => [formatAddress(address), formatAddress(nodeAddress)] as const),
+  )
   return {
     links: all(known.flatMap(({ links }) => links)),
     sources: all(known.flatMap(({ sources }) => sources)),
-    overlays: all(known.flatMap(({ overlays }) => overlays)),
+    overlays,
+    // Where two sites have the same address, either node will do: both serve all NodePorts.
+    distant: Object.fromEntries(distant.filter(([address]) => !overlays.includes(address)).sort()),
   }
 }

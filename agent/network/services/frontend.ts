@@ -2,6 +2,8 @@ import type { Family } from '../address/address.ts'
 
 export type Protocol = 'tcp' | 'udp' | 'sctp'
 
+export const nodePorts = { from: 30_000, to: 32_767 }
+
 /** Where a packet goes in the end. */
 export interface Endpoint {
   address: string

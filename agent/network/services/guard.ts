@@ -9,6 +9,8 @@ export interface PlainSenders {
   sources: readonly string[]
   /** Addresses from which members send VXLAN. */
   overlays: readonly string[]
+  /** Of the other members: by their addresses in networks that are not reached from here, those in the mesh. */
+  distant?: Readonly<Record<string, string>>
 }
 
 /** IANA's VXLAN port is other overlays' too: one of our own. */
@@ -46,10 +48,11 @@ export function guardDeclarations({ podCidr }: NodeFacts, instance: string): str
 }
 
 /** nft commands that let in these senders and no others. */
-export function sendersCommands({ links, sources, overlays }: PlainSenders, table: string): string[] {
+export function sendersCommands({ links, sources, overlays, distant = {} }: PlainSenders, table: string): string[] {
   const sets = { 'plain-links': links, 'plain-sources': sources, 'overlay-sources': overlays }
-  return Object.entries(sets).flatMap(([set, elements]) => [
-    `flush set ${table} ${set}`,
+  const maps = { 'distant-nodes': Object.entries(distant).map((pair) => pair.join(' : ')) }
+  return Object.entries({ ...sets, ...maps }).flatMap(([set, elements]) => [
+    `flush ${set in maps ? 'map' : 'set'} ${table} ${set}`,
     ...(elements.length === 0 ? [] : [`add element ${table} ${set} { ${elements.join(', ')} }`]),
   ])
 }

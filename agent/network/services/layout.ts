@@ -1,5 +1,5 @@
 import type { Family } from '../address/address.ts'
-import type { NodeFacts } from './frontend.ts'
+import { type NodeFacts, nodePorts } from './frontend.ts'
 
 /** Two kinds of frontends: by destination address, and by port at any of this node's addresses. */
 export interface Kind {
@@ -42,6 +42,7 @@ export function mapDeclarations(family: Family): Map<string, string> {
   const declarations = new Map<string, string>([
     ['hairpin', `set hairpin { type ${address} . ${address}; }`],
     ['further-services', `set further-services { type ${address}; }`],
+    ['distant-nodes', `map distant-nodes { type ${address} : ${address}; }`],
     ['address-guarded', `map address-guarded { type ${kinds.address.keyType(address)} : verdict; }`],
   ])
   for (const { name, keyType } of Object.values(kinds)) {
@@ -75,7 +76,11 @@ export function baseChains(facts: NodeFacts): string[] {
       ct state new ${address.packetKey} vmap @address-guarded
     }`,
     `chain allow-output { type filter hook output priority -110; ct state new ${address.packetKey} vmap @address-guarded; }`,
-    'chain prerouting { type nat hook prerouting priority dstnat; jump services; }',
+    // Pods reach a NodePort at each InternalIP of a node, also at one behind another site's NAT. Other ports are left
+    // alone: the same private address may be some other machine's here.
+    `chain prerouting { type nat hook prerouting priority dstnat; jump services;
+      ip saddr ${podCidr} meta l4proto { tcp, udp, sctp } th dport ${nodePorts.from}-${nodePorts.to} fib daddr type != local dnat ip to ip daddr map @distant-nodes
+    }`,
     // From the host itself also at 127.0.0.1.
     `chain output { type nat hook output priority -100; jump services;
       ip daddr 127.0.0.0/8 ${port.packetKey} vmap @port-services

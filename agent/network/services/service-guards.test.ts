@@ -34,6 +34,17 @@ test('a stranger who routes to a pod through its node reaches none; one who is a
   await rules.apply()
 })
 
+test("pods reach NodePorts at a node's address in another site, and nothing else there", async () => {
+  const listening = await Promise.all([30080, 8081].map((port) => farPod.enter(() => echo('far', '10.99.0.2', port))))
+  node.sh('ip route add 192.168.3.0/24 via 192.168.9.2')
+  rules.setSenders({ links: [linkOf('eth1')], ...farSources, distant: { '192.168.3.2': '10.99.0.2' } })
+  await rules.apply()
+  expect(await source(podA, '192.168.3.2', 30080)).toBe('far 10.42.1.2')
+  expect(await source(podA, '192.168.3.2', 8081, 500)).not.toStartWith('far')
+  expect(await source(client, '192.168.3.2', 30080, 500)).not.toStartWith('far')
+  for (const server of listening) server.stop()
+})
+
 test('a pod begins connections by its own address alone', async () => {
   const sender = new RawSender(podA)
   const lost = () => Number(/packets (\d+)/.exec(node.sh('nft list chain ip skein-test guard-senders'))![1])

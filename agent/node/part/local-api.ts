@@ -3,6 +3,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import { countedClient } from '../../figures/client-figures.ts'
+import { nodePorts } from '../../network/services/frontend.ts'
 import type { NodePlace } from '../../place/node-place.ts'
 import { part } from '../part.ts'
 
@@ -21,7 +22,7 @@ export const localApi = part({
       clock: mesh.consensus.clock,
       log: log.child('api'),
       peer: place.nodeName,
-      ranges: { clusterCidr: place.serviceCidr, nodePorts: { from: 30000, to: 32767 } },
+      ranges: { clusterCidr: place.serviceCidr, nodePorts },
     })
     const client = (user: string) => countedClient(localApi.client(user), user)
     return { gives: { localApi: { ...localApi, client } }, stop: () => localApi.stop() }

@@ -1,6 +1,7 @@
 import { services } from '../../../../api/schema/generated/resources.ts'
 import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import { parseAddress } from '../../address/address.ts'
+import { nodePorts } from '../../services/frontend.ts'
 import { controllerName } from '../classes.ts'
 import { attempt, checkedHost, checkedNumber, quoted, Refusal } from '../plan/checks.ts'
 import { anyHost, byAge, byCreation } from '../plan/hosts.ts'
@@ -155,7 +156,7 @@ function checkListener(
   }
   // The proxy must not be first at the port of a daemon that restarts, such as sshd.
   const isSystems = checkedNumber(port, 1, 65_535) < 1024 && !Object.values(ingressPorts).includes(port)
-  if (isSystems || facts.reservedPorts.includes(port) || (port >= 30_000 && port <= 32_767)) {
+  if (isSystems || facts.reservedPorts.includes(port) || (port >= nodePorts.from && port <= nodePorts.to)) {
     throw new Refusal(
       `port ${port} is kept for the nodes themselves: take 80, 443, or a free one from 1024 to 29999`,
       'PortUnavailable',
