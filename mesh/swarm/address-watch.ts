@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
+import { NetworkChanges } from '../udx/network-changes.ts'
 
 const pollMs = 1000
 
@@ -12,7 +13,9 @@ type IsOwn = (name: string, address: string) => boolean
  */
 export function watchAddresses(changed: () => void, isOwn: IsOwn = () => true): () => void {
   let last: string | undefined
+  const changes = new NetworkChanges()
   const timer = setInterval(async () => {
+    if (!changes.take()) return
     const now = await signature(isOwn)
     const isChange = last !== undefined && now !== last
     last = now
@@ -22,7 +25,10 @@ export function watchAddresses(changed: () => void, isOwn: IsOwn = () => true): 
   signature(isOwn).then((first) => {
     last ??= first
   })
-  return () => clearInterval(timer)
+  return () => {
+    clearInterval(timer)
+    changes.close()
+  }
 }
 
 async function signature(isOwn: IsOwn): Promise<string> {

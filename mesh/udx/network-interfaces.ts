@@ -1,5 +1,6 @@
 import { EventEmitter } from 'node:events'
 import { networkInterfaces } from 'node:os'
+import { NetworkChanges } from './network-changes.ts'
 
 export interface NetworkInterface {
   name: string
@@ -27,6 +28,7 @@ export class NetworkInterfaces extends EventEmitter {
   interfaces: NetworkInterface[]
   readonly #isBarred: ((host: string) => boolean) | undefined
   #timer: ReturnType<typeof setInterval> | undefined
+  #changes: NetworkChanges | undefined
   #destroying: Promise<void> | undefined
 
   constructor(isBarred?: (host: string) => boolean) {
@@ -37,7 +39,12 @@ export class NetworkInterfaces extends EventEmitter {
 
   watch(): this {
     if (this.#timer !== undefined || this.#destroying !== undefined) return this
-    this.#timer = setInterval(() => this.#look(), pollMs)
+    let isFirst = true
+    this.#changes = new NetworkChanges()
+    this.#timer = setInterval(() => {
+      if (this.#changes?.take() || isFirst) this.#look()
+      isFirst = false
+    }, pollMs)
     this.#timer.unref()
     return this
   }
@@ -45,6 +52,7 @@ export class NetworkInterfaces extends EventEmitter {
   unwatch(): this {
     clearInterval(this.#timer)
     this.#timer = undefined
+    this.#changes?.close()
     return this
   }
 

@@ -83,7 +83,15 @@ export const importRules: readonly ImportRule[] = [
   },
   {
     from: 'agent/network',
-    to: [...common, ...cluster, 'mesh/link', 'mesh/tunnel', 'mesh/udx/udp-sender.ts', 'agent/payload'],
+    to: [
+      ...common,
+      ...cluster,
+      'mesh/link',
+      'mesh/tunnel',
+      'mesh/udx/udp-sender.ts',
+      'mesh/udx/network-changes.ts',
+      'agent/payload',
+    ],
   },
   // The authority of sites follows from the cluster's.
   {

@@ -1,6 +1,7 @@
 import { isIPv4 } from 'node:net'
 import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { NetworkChanges } from '../../../mesh/udx/network-changes.ts'
 import { type Address, addressOf, formatAddress, formatCidr } from '../address/address.ts'
 import { isPrivate } from '../address/private.ts'
 import type { PlainSenders } from '../services/guard.ts'
@@ -33,7 +34,7 @@ export interface PeerNetworkOptions {
 
 /** How often ways are looked at: at least, and for each peer. */
 const [minLookMs, lookMsAPeer] = [100, 2]
-/** How often this node's networks are read and its routes compared, changed or not. */
+/** How often this node's networks are read and its routes compared, while the kernel tells of changes. */
 const refreshMs = 2000
 
 interface Wanted {
@@ -47,6 +48,7 @@ export class PeerNetwork {
   readonly silent = new Set<string>()
   readonly #options: PeerNetworkOptions
   readonly #routes: PeerRoutes
+  readonly #changes = new NetworkChanges()
   readonly #choices = new Map<string, WayChoice>()
   readonly #meter = new WayMeter()
   /** Where members were last seen directly: their pods go on sending while nobody answers pings. */
@@ -57,6 +59,8 @@ export class PeerNetwork {
   #addresses6: Address[] = []
   #timer: ReturnType<typeof setTimeout> | undefined
   #refreshAtMs = 0
+  /** Routes are to be compared, whatever the kernel tells. */
+  #isStale = true
   /** What the kernel's routes and the tunnel were made from. */
   #routed = ''
   #tunnelled = ''
@@ -100,7 +104,9 @@ export class PeerNetwork {
   /** All nodes of the cluster. */
   setNodes(nodes: Node[]): void {
     const others = nodes.filter(({ metadata }) => metadata?.name !== this.#options.nodeName)
-    this.#peers = others.flatMap((node) => peerOf(node) ?? [])
+    const peers = others.flatMap((node) => peerOf(node) ?? [])
+    this.#isStale ||= !Bun.deepEquals(peers, this.#peers)
+    this.#peers = peers
     this.#refreshAtMs = 0
     this.#look()
   }
@@ -111,27 +117,32 @@ export class PeerNetwork {
     this.#options.links?.detach()
     clearTimeout(this.#timer)
     this.#routes.close()
+    this.#changes.close()
     await this.#tunnel?.stop()
   }
 
   #look(): void {
     if (this.#isStopped) return
     clearTimeout(this.#timer)
-    this.#timer = setTimeout(() => this.#look(), Math.max(minLookMs, this.#peers.length * lookMsAPeer))
+    const { links } = this.#options
+    const isAlone = this.#peers.length === 0 && !links?.hasPeers
+    const lookMs = isAlone ? refreshMs : Math.max(minLookMs, this.#peers.length * lookMsAPeer)
+    this.#timer = setTimeout(() => this.#look(), lookMs)
     const nowMs = performance.now()
     try {
-      const isRefresh = nowMs >= this.#refreshAtMs
+      const isRefresh = nowMs >= this.#refreshAtMs && (this.#changes.take() || this.#isStale)
       if (isRefresh) {
         this.#refreshAtMs = nowMs + refreshMs
+        this.#isStale = false
         this.#networks = this.#routes.networks()
         this.#addresses6 = this.#routes.outerAddresses6()
       }
-      const { links } = this.#options
       const ways = links === undefined ? this.#unprobedWays() : this.#probedWays(links, nowMs)
       this.#admit()
       this.#route({ peers: this.#peers, ways }, isRefresh)
     } catch (error) {
       this.#routed = ''
+      this.#isStale = true
       this.#refreshAtMs = nowMs + refreshMs
       this.#options.log.error('the ways to other nodes could not be made; trying again', {
         error: (error as Error).message,

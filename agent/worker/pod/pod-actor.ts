@@ -48,6 +48,8 @@ export class PodActor {
   #forgotten = false
   #stopped = false
   #dirty = false
+  /** Only the time for its volumes has come: what the runtime holds is as it was read. */
+  #isAsRead = false
   #run: Promise<void> | undefined
   #timer: ReturnType<typeof setTimeout> | undefined
   #retryMs = firstRetryMs
@@ -192,7 +194,8 @@ export class PodActor {
     await this.#run
   }
 
-  wake(): void {
+  wake({ isAsRead = false } = {}): void {
+    this.#isAsRead = isAsRead && !this.#dirty
     this.#dirty = true
     if (this.#stopped || this.#forgotten) return
     this.#run ??= this.#work().finally(() => {
@@ -251,14 +254,15 @@ export class PodActor {
     this.#onForgotten()
   }
 
-  #wakeIn(ms: number): void {
+  #wakeIn(ms: number, isAsRead = false): void {
     clearTimeout(this.#timer)
-    this.#timer = setTimeout(() => this.wake(), Math.max(0, ms))
+    this.#timer = setTimeout(() => this.wake({ isAsRead: isAsRead && !this.#run }), Math.max(0, ms))
   }
 
   async #step(): Promise<void> {
     const { clock } = this.#parts
-    this.#runtime = await readPodState(this.#parts.connection, this.uid, this.#known)
+    if (!this.#isAsRead) this.#runtime = await readPodState(this.#parts.connection, this.uid, this.#known)
+    this.#isAsRead = false
     await readUsers(this.#parts.connection, this.pod, this.#runtime.containers)
     this.#readTerminationMessages()
     this.#resizer.settle()
@@ -289,7 +293,7 @@ export class PodActor {
       }
       wakeAtMs = Math.min(wakeAtMs, this.#refreshAtMs)
     }
-    if (Number.isFinite(wakeAtMs)) this.#wakeIn(Math.min(wakeAtMs - nowMs, 3600_000))
+    if (Number.isFinite(wakeAtMs)) this.#wakeIn(Math.min(wakeAtMs - nowMs, 3600_000), plan.wakeAtMs === undefined)
   }
 
   #plan() {
