@@ -1,3 +1,4 @@
+import { raisePriority } from '../../mesh/thread/priority.ts'
 import { removedReason } from '../cluster/leave.ts'
 import { type Node, startNode } from '../node/node.ts'
 import type { NodeFlags } from '../place/node-options.ts'
@@ -17,6 +18,7 @@ export const command: CommandModule<NodeFlags> = {
     if (process.getuid!() !== 0) {
       throw new CommandError('a node makes containers and networks: run skein start as root, such as by sudo')
     }
+    raisePriority()
     const stopping = new AbortController()
     const stop = new Error('stopped by a signal')
     void untilSignal().then(() => {

@@ -31,7 +31,7 @@ export function processUse(pid: number): ProcessUse {
   return { rssMb: rssKb / 1024, cpuSeconds: (Number(fields[11]) + Number(fields[12])) / clockTicksPerSecond }
 }
 
-function containerdPid(server: Server): number {
+export function containerdPid(server: Server): number {
   const { stdout } = Bun.spawnSync(['pgrep', '-f', `containerd --config ${server.dataDirectory}/`])
   return Number(stdout.toString().trim().split('\n')[0])
 }

@@ -14,6 +14,7 @@ import {
 import { join } from 'node:path'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { withUsualPriority } from '../../../mesh/thread/priority.ts'
 import type { Payload } from '../../payload/payload.ts'
 import type { RegistryDirectories } from '../image/registry.ts'
 import { connectRuntime, type RuntimeConnection, runtimeMessage } from './connection.ts'
@@ -171,16 +172,18 @@ export class Containerd {
     const startedMs = clock.monotonicMs()
     const logFd = openSync(this.#logFile, 'a', 0o600)
     const program = payload.path('bin/containerd')
-    const child = spawn(program, ['--config', this.#configFile], {
-      detached: true,
-      stdio: ['ignore', logFd, logFd],
-      cwd: '/',
-      env: {
-        PATH: `${payload.path('bin')}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`,
-        LD_LIBRARY_PATH: payload.path('lib'),
-        ...pullEnvironment(),
-      },
-    })
+    const child = withUsualPriority(() =>
+      spawn(program, ['--config', this.#configFile], {
+        detached: true,
+        stdio: ['ignore', logFd, logFd],
+        cwd: '/',
+        env: {
+          PATH: `${payload.path('bin')}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`,
+          LD_LIBRARY_PATH: payload.path('lib'),
+          ...pullEnvironment(),
+        },
+      }),
+    )
     closeSync(logFd)
     let failure: Error | undefined
     child.on('error', (error) => {

@@ -1,6 +1,8 @@
 /** Places where others mount for a pod. What is mounted there is never looked at from this thread: its server may be gone. */
+
 import { lstatSync, rmdirSync, unlinkSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { withUsualPriority } from '../../../mesh/thread/priority.ts'
 import { mountsBelow } from '../runtime/mount.ts'
 
 /** @param path resolved */
@@ -30,7 +32,9 @@ export function removeMountPoint(path: string, top: string): boolean {
 /** Runs a program of the host that may wait for a server. Throws with what it said. */
 export async function runWaiting(command: string[], timeoutMs: number): Promise<void> {
   // In a group of its own: mount(8) leaves the waiting to a child.
-  const child = Bun.spawn(command, { stdin: 'ignore', stdout: 'ignore', stderr: 'pipe', detached: true })
+  const child = withUsualPriority(() =>
+    Bun.spawn(command, { stdin: 'ignore', stdout: 'ignore', stderr: 'pipe', detached: true }),
+  )
   const late = Promise.withResolvers<undefined>()
   const timer = setTimeout(late.resolve, timeoutMs)
   const exitCode = await Promise.race([child.exited, late.promise])

@@ -1,6 +1,7 @@
 import { chmod, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { withUsualPriority } from '../../../../mesh/thread/priority.ts'
 import { unpackProxy } from '../../../payload/proxy-program.ts'
 import { type Configuration, configurationText } from './configuration.ts'
 import { configurationName, jailName, passwordSocket } from './places.ts'
@@ -104,14 +105,13 @@ export class Haproxy {
     // Each process has its own, so that no command gets to the one before.
     const adminSocket = `admin-${crypto.randomUUID().slice(0, 8)}.sock`
     const before = await this.#answeringSocket()
-    const child = Bun.spawn(
-      [...words, '-D', '-f', configurationName, '-p', pidName, ...(before ? ['-x', before] : [])],
-      {
+    const child = withUsualPriority(() =>
+      Bun.spawn([...words, '-D', '-f', configurationName, '-p', pidName, ...(before ? ['-x', before] : [])], {
         cwd: directory,
         env: { ADMIN_SOCKET: adminSocket, OPENSSL_CONF: '/dev/null' },
         stdio: ['ignore', 'ignore', 'pipe'],
         timeout: 120_000,
-      },
+      }),
     )
     const [complaints, exitCode] = await Promise.all([child.stderr.text(), child.exited])
     if (exitCode !== 0) throw new NotLoaded(complaints, text)
