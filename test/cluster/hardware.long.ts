@@ -161,6 +161,10 @@ test("a guaranteed pod is the kernel's last victim; a privileged one makes devic
   expect(await machine.output('findmnt -no SOURCE /mnt | tail -1')).toBe('inner')
 })
 
+test("the kernel's table of connections has kube-proxy's least size", async () => {
+  expect(await machine.output('sysctl -n net.netfilter.nf_conntrack_max')).toBe('131072')
+})
+
 test('a shutdown waits for a hook that takes longer than logind would by itself', async () => {
   const lifecycle = { preStop: { exec: { command: ['sh', '-c', 'sleep 8; echo saved >/dev/termination-log'] } } }
   await printed('database', 'true', { lifecycle }, { terminationGracePeriodSeconds: 150 })
