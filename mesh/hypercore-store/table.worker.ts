@@ -1,5 +1,6 @@
 import { closeSync, openSync, readdirSync, readFileSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { collectAfterMessages } from '../thread/collect.ts'
 import type { ByteString } from './backend.ts'
 import { DamagedFile } from './damage.ts'
 import { serveDisk } from './disk-thread.ts'
@@ -156,10 +157,11 @@ const calls = {
     output.end()
     commit({ ...manifest, nextTable: output.nextTable, recent: [], settled: output.order })
     sweep()
-    // The heap of a thread that waits is not collected: what the merge needed would stay.
+    // At once: what a merge needs is much.
     setTimeout(() => Bun.gc(true))
     return manifest
   },
 }
 
+collectAfterMessages(self)
 serveDisk(self, calls)

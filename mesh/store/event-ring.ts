@@ -6,6 +6,8 @@ interface EventRingBounds {
   maxEvents: number
   /** Sum of the values. */
   maxBytes: number
+  /** Calls of `age` that an event outlives. */
+  maxAge?: number
 }
 
 export class EventRing {
@@ -14,6 +16,8 @@ export class EventRing {
   #events = 0
   #bytes = 0
   #compacted: Revision
+  /** The newest revision at each of the last calls of `age`. */
+  readonly #marks: Revision[] = []
   readonly #watches = new Set<RingWatch>()
 
   /** Knows nothing of what was at or before `after`. */
@@ -46,6 +50,12 @@ export class EventRing {
     this.#batches.splice(0, count)
     this.#compacted = Math.max(this.#compacted, revision)
     for (const watch of this.#watches) watch.wake()
+  }
+
+  /** To be called at a steady pace: without it the events of a load would stay until as many others have come. */
+  age(): void {
+    this.#marks.push(this.#batches.at(-1)?.revision ?? this.#compacted)
+    if (this.#marks.length > (this.#bounds.maxAge ?? Number.POSITIVE_INFINITY)) this.compact(this.#marks.shift()!)
   }
 
   watch(prefix: string, after: Revision): StoreWatch {

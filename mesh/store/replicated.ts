@@ -53,7 +53,7 @@ interface ReplicatedStoreOptions {
 /** No listing is longer: keeps `LIMIT` within SQLite's integers. */
 const maxListed = 2 ** 40
 /** Watches are served in this process, by those who keep a cache and events of their own: they are never far behind. */
-const ringBounds = { maxEvents: 16_384, maxBytes: 16 * 1024 * 1024 }
+const ringBounds = { maxEvents: 16_384, maxBytes: 16 * 1024 * 1024, maxAge: 5 }
 /** Of the events of before a restart. */
 const restoredBounds = { maxOperations: 4096, maxBytes: 8 * 1024 * 1024 }
 const retentionPauseMs = 60_000
@@ -325,6 +325,7 @@ export class ReplicatedStore implements Store {
   }
 
   async #retainWhenDue(): Promise<void> {
+    this.#ring.age()
     const { operations, atMs } = this.#retained
     const isLate = this.#options.clock.monotonicMs() - atMs >= maxRetentionPauseMs
     if (isLate || this.#applied - operations >= retentionOperations) await this.retain()

@@ -1,3 +1,4 @@
+import { collectAfterMessages } from '../thread/collect.ts'
 import { ViewCompaction } from './view-compaction.ts'
 import { ViewDatabase } from './view-database.ts'
 import { ViewImages, ViewImport } from './view-image.ts'
@@ -16,6 +17,7 @@ declare const self: Worker
 
 let parts: object[] = []
 
+collectAfterMessages(self)
 self.onmessage = ({ data }: MessageEvent<ViewRequest>) => {
   try {
     self.postMessage({ id: data.id, result: answer(data) } satisfies ViewResponse)
