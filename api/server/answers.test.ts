@@ -231,3 +231,15 @@ test('field selectors take an absent field for its zero value', async () => {
   const ofEvents = '/apis/events.k8s.io/v1/namespaces/default/events?fieldSelector='
   expect(await names(`${ofEvents}regarding.name%3Dp,reportingController%3Dc`)).toEqual(['e'])
 })
+
+test('an update at the version 0 is one at no version', async () => {
+  const node = { metadata: { name: 'n1', resourceVersion: '0', annotations: { a: 'b' } } }
+  expect((await put('/api/v1/nodes/n1', JSON.stringify(node))).status).toBe(200)
+})
+
+test('a pod of a namespace that is not there is told so, not that its account is missing', async () => {
+  const own = await startTestServer({ serviceAccountAdmission: true })
+  const pod = { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'i' }] } }
+  await expect(own.client.resource(pods, 'typo').create(pod)).rejects.toThrow('namespaces "typo" not found')
+  await own.stop()
+})

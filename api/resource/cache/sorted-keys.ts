@@ -13,6 +13,8 @@ export class SortedKeys {
 
   delete(key: string): void {
     if (!this.#added.delete(key)) this.#removed.add(key)
+    // Nobody may ever list again.
+    if (this.#removed.size > 256 + this.#sorted.length / 2) this.#merge()
   }
 
   /** The keys that begin with the prefix, from `from` on when given. */

@@ -82,6 +82,44 @@ test("a create decided before its namespace's end and committed after it leaves 
   await late.stop()
 })
 
+test('a node that has not heard of a new namespace yet creates in it all the same', async () => {
+  const heard = Promise.withResolvers<void>()
+  const watch: Store['watch'] = (...given) => {
+    const inner = store.watch(...given)
+    return {
+      close: () => inner.close(),
+      async *[Symbol.asyncIterator]() {
+        for await (const batch of inner) yield await heard.promise.then(() => batch)
+      },
+    }
+  }
+  const own: Record<PropertyKey, unknown> = { watch, watchable: store.revision }
+  const lagging = new Proxy<Store>(store, {
+    get(target, name) {
+      const value = own[name] ?? Reflect.get(target, name, target)
+      return typeof value === 'function' ? value.bind(target) : value
+    },
+  })
+  const late = await startLocalApi({ store: lagging, clock: systemClock, log: silentLogger, peer: 'late' })
+  const refresh = late.registry.refresh.bind(late.registry)
+  late.registry.refresh = () => {
+    heard.resolve()
+    return refresh()
+  }
+  await nodes[0]!
+    .client('test')
+    .resource(namespaces)
+    .create({ metadata: { name: 'new' } })
+  const create = (namespace: string) =>
+    late
+      .client('test')
+      .resource(configmaps, namespace)
+      .create({ metadata: { name: 'm' } })
+  expect((await create('new')).metadata!.namespace).toBe('new')
+  await expect(create('none')).rejects.toMatchObject({ code: 404 })
+  await late.stop()
+})
+
 test('of many updates of one version exactly one wins, whichever node they go through', async () => {
   const maps = (n: number) => nodes[n % 3]!.client('test').resource(configmaps, 'default')
   const made = await maps(0).create({ metadata: { name: 'm' }, data: {} })

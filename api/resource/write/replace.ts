@@ -21,6 +21,8 @@ export async function replaceObject(
   const { strategy } = definition
   const compute = () => {
     const object = make()
+    // To upstream that is no version.
+    if (object.metadata?.resourceVersion === '0') delete object.metadata.resourceVersion
     if (strategy.needsVersion && !object.metadata?.resourceVersion) {
       const message = 'Invalid value: 0: must be specified for an update'
       throw invalid(definition, name, [{ reason: 'FieldValueInvalid', message, field: 'metadata.resourceVersion' }])

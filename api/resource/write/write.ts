@@ -1,4 +1,5 @@
 import type { Committed, TransactionClass } from '../../../mesh/store/store.ts'
+import { isReason } from '../../object/api-error.ts'
 import { isEqualJson } from '../../object/json-value.ts'
 import type { ApiObject } from '../../object/object.ts'
 import { alreadyExists, conflict, type FieldCause, invalid, modified, notFound } from '../../object/status.ts'
@@ -55,6 +56,9 @@ export async function createObject(
     try {
       const item = await tryCreate(registry, { ...target, name }, object, draft, { isApplied, isNamed })
       if (item) return item
+    } catch (error) {
+      // Its namespace may have been made a moment ago, through another node.
+      if (attempt > 0 || !isReason(error, 'NotFound')) throw error
     } finally {
       if (draft.settled) void registry.catchUp().then(() => draft.settled?.(draft.isSent === true))
     }
