@@ -87,6 +87,11 @@ test('times are those of the zone that it names', () => {
   expect([unknown.create, unknown.events[0]?.reason]).toEqual([undefined, 'UnknownTimeZone'])
 })
 
+test('a day that never comes is warned of', () => {
+  const { create, events } = planCronJob(cron({ schedule: '59 23 31 2 *' }), [], hour('12:00'))
+  expect([create, events[0]?.reason]).toEqual([undefined, 'InvalidSchedule'])
+})
+
 /** Starts of a daily CronJob in five days, while the clock is wrong for all of the third. */
 test.each<[string, number, string[]]>([
   ['right', 0, ['01 24:00', '02 24:00', '03 24:00', '04 24:00', '05 24:00']],

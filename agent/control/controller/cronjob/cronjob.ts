@@ -53,7 +53,8 @@ export function planCronJob(cron: CronJob, jobs: readonly Job[], nowMs: number):
   }
   const next: NextTime = (afterMs) => nextTimeMs(schedule, afterMs, timeZone)
   const nextMs = next(nowMs)
-  if (nextMs !== undefined) plan.checkAfterMs = Math.min(maxSleepMs, nextMs - nowMs + 100)
+  if (nextMs === undefined) warn('InvalidSchedule', `invalid schedule: ${cron.spec?.schedule} : that day never comes`)
+  else plan.checkAfterMs = Math.min(maxSleepMs, nextMs - nowMs + 100)
   const startMs = lastStartMs(cron)
   if (startMs - nowMs > maxAheadMs) {
     // Counted from now on: what was due while the clock was wrong is not made up for.

@@ -138,6 +138,12 @@ test.each<[string, Taint[], NonNullable<Pod['spec']>['tolerations'], number | un
   expect(dueMs === undefined ? undefined : dueMs - nowMs).toBe(afterMs)
 })
 
+test('a pod that comes to a tainted node has all the time that it tolerates', () => {
+  const taints = [{ key: 'k', effect: 'NoExecute', timeAdded: '2001-01-01T00:00:00Z' }]
+  const spec = { tolerations: [{ key: 'k', operator: 'Exists', tolerationSeconds: 300 }] }
+  expect(evictionTimeMs({ metadata: { creationTimestamp: now }, spec }, taints, nowMs)).toBe(nowMs + 300_000)
+})
+
 // Source: pkg/controller/podgc/gc_controller_test.go.
 test('pod garbage: of absent nodes after a quarantine, unscheduled and going, on nodes out of service', () => {
   const pod = (name: string, nodeName?: string, deleting = false): Pod => ({

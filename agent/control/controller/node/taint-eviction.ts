@@ -19,11 +19,14 @@ import { nodeNameIndex, podNodeNames } from './controller.ts'
  * @returns milliseconds since the epoch
  */
 export function evictionTimeMs(
-  pod: { spec?: Partial<PodSpec> },
+  pod: { metadata?: Pod['metadata']; spec?: Partial<PodSpec> },
   taints: readonly Taint[],
   nowMs: number,
 ): number | undefined {
   const evicting = taints.filter(({ effect }) => effect === 'NoExecute')
+  // One that comes to a tainted node has its whole time.
+  const made = pod.metadata?.creationTimestamp
+  const madeMs = made ? millisOf(made) : 0
   let earliest: number | undefined
   for (const taint of evicting) {
     const matching = (pod.spec?.tolerations ?? []).filter((toleration) => tolerates(toleration, taint))
@@ -31,7 +34,7 @@ export function evictionTimeMs(
     for (const { tolerationSeconds } of matching) {
       if (tolerationSeconds === undefined) continue
       const sinceMs = taint.timeAdded === undefined ? nowMs : millisOf(taint.timeAdded)
-      const dueMs = sinceMs + Math.max(0, tolerationSeconds) * 1000
+      const dueMs = Math.max(sinceMs, madeMs) + Math.max(0, tolerationSeconds) * 1000
       if (earliest === undefined || dueMs < earliest) earliest = dueMs
     }
   }
