@@ -57,6 +57,7 @@ export function containerStatus(
     status.state = { waiting }
     status.lastState = { terminated: terminated(newest) }
   }
+  keepLastWords(status, known)
   if (newest.state === 'running') {
     const probes = memory.probes.get(newest.id)
     const hook = memory.postStart.get(newest.id)
@@ -67,6 +68,15 @@ export function containerStatus(
     status.ready = isReady && status.started && probeResult(readinessProbe, probes?.readiness) === 'success'
   } else if (isInit && !isSidecar(container)) status.ready = newest.state === 'exited' && newest.exitCode === 0
   return status
+}
+
+/** Their file goes when the pod ends: an agent that starts later finds them in the status alone. */
+function keepLastWords({ state, lastState }: ContainerStatus, known: ContainerStatus | undefined): void {
+  const told = [known?.state?.terminated, known?.lastState?.terminated]
+  for (const ended of [state?.terminated, lastState?.terminated]) {
+    const message = told.find((one) => one?.containerID === ended?.containerID)?.message
+    if (ended && message) ended.message ??= message
+  }
 }
 
 /** What it has; one that does not run will have what the pod may. Upstream: convertContainerStatusResources. */
