@@ -146,6 +146,8 @@ test('a guaranteed pod has processor, memory and huge pages of one NUMA node; on
 })
 
 test("a guaranteed pod is the kernel's last victim; a privileged one makes devices and mounts for the host", async () => {
+  // It has all that the node gives to pods of its processors.
+  await machine.output('kubectl --kubeconfig /root/kubeconfig delete pod pinned --ignore-not-found --wait=false')
   const script = 'cat /proc/self/oom_score_adj; ip link add dummy1 type dummy; echo $?; mount -t tmpfs inner /host'
   const lines = await printed(
     'mighty',
