@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { type TestChoice, TestedCluster } from './cluster.ts'
+import { TestedCluster } from './cluster.ts'
 import { build } from './programs.ts'
+import type { TestChoice } from './run.ts'
 
 /** Over the names of the tests. */
 const focus = process.env.SKEIN_PATTERN ?? process.env.SKEIN_CONFORMANCE ?? '\\[Conformance\\]'

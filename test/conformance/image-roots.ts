@@ -114,6 +114,12 @@ export class ImageRoots {
     return root
   }
 
+  profileLoader(): string {
+    const root = unpack(this.#folder, 'apparmor', ['apparmor', 'libc6'])
+    cpSync(join(this.#sources.programs, 'apparmor-loader'), join(root, 'apparmor-loader'))
+    return root
+  }
+
   pause(): string {
     const root = this.#root('pause')
     cpSync(join(unpack(this.#folder, 'catatonit', ['catatonit']), 'usr/bin/catatonit'), join(root, 'pause'))

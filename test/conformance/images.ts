@@ -7,6 +7,7 @@ import { TestRegistry } from '../fixtures/registry/registry.ts'
 import { ImageRoots, type ImageSources } from './image-roots.ts'
 
 const tests = 'registry.k8s.io/e2e-test-images'
+export const agnhostImage = `${tests}/agnhost:2.63.0`
 
 /** Images by the names that Kubernetes' tests ask for. They are Debian where Kubernetes' own are Alpine. */
 async function describeImages(roots: ImageRoots): Promise<(Omit<ImageDescription, 'name'> & { names: string[] })[]> {
@@ -25,7 +26,7 @@ async function describeImages(roots: ImageRoots): Promise<(Omit<ImageDescription
   })
   return [
     { names: ['registry.k8s.io/pause:3.10.2'], ...pause },
-    { names: [`${tests}/agnhost:2.63.0`, `${tests}/agnhost:2.55`], layers: whole, config: agnhost },
+    { names: [agnhostImage, `${tests}/agnhost:2.55`], layers: whole, config: agnhost },
     { names: [`${tests}/busybox:1.37.0-1`, 'docker.io/library/busybox:latest'], layers: [busybox], config: shell },
     { names: [`${tests}/nonroot:1.5`], layers: [busybox], config: { ...shell, User: '1234' } },
     { names: [`${tests}/nonewprivs:1.4`], layers: [busybox, roots.privileges()], config: { Env, Cmd: ['nnp'] } },
@@ -39,6 +40,10 @@ async function describeImages(roots: ImageRoots): Promise<(Omit<ImageDescription
     },
     { names: ['registry.k8s.io/build-image/distroless-iptables:v0.9.6'], layers: [debian], config: shell },
     ...['kitten', 'nautilus'].map(picture),
+    {
+      names: [`${tests}/apparmor-loader:1.4`],
+      ...{ layers: [roots.profileLoader()], config: { Env, Entrypoint: ['/apparmor-loader'] } },
+    },
     {
       names: [`${tests}/sample-apiserver:1.29.2`],
       ...{ layers: [roots.program('sample-apiserver', '')], config: { Entrypoint: ['/sample-apiserver'] } },

@@ -66,7 +66,7 @@ async function buildImages(): Promise<void> {
   const programs = join(folder, 'programs')
   rmSync(fresh, { recursive: true, force: true })
   mkdirSync(programs, { recursive: true })
-  const packages = ['agnhost', 'nonewprivs', 'regression-issue-74839'].map(
+  const packages = ['agnhost', 'apparmor-loader', 'nonewprivs', 'regression-issue-74839'].map(
     (name) => `k8s.io/kubernetes/test/images/${name}`,
   )
   await go('build', '-ldflags', '-s -w', '-o', programs, './sh', 'k8s.io/sample-apiserver', ...packages)

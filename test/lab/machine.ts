@@ -11,6 +11,7 @@ import type { Subprocess } from 'bun'
 import { cacheDirectory } from '../../scripts/debian/fetch.ts'
 import { findMirrors } from '../../scripts/debian/suite.ts'
 import { type Finished, output } from './command.ts'
+import type { Host } from './host.ts'
 
 const packages = [
   ...['linux-image-amd64', 'initramfs-tools', 'systemd-sysv', 'dbus', 'udev', 'kmod', 'iproute2', 'nftables'],
@@ -55,6 +56,11 @@ ip link set lo up
 while true; do setsid /usr/local/sbin/serve-commands; done
 `
 
+/** The addresses are those of QEMU's own network, which ends in its process. */
+const networkScript = `set -e
+card=$(basename /sys/class/net/e*)
+ip address add 10.0.2.15/24 dev $card; ip link set $card up; ip route add default via 10.0.2.2`
+
 export interface MachineOptions {
   /** Names its directory. */
   name: string
@@ -64,6 +70,8 @@ export interface MachineOptions {
   init: 'systemd' | 'none'
   /** More arguments of QEMU, such as a USB controller or NUMA nodes. */
   hardware?: readonly string[]
+  /** It reaches what this host reaches, and these ports of the host's loopback lead to it. Without, it has no network. */
+  network?: { host: Host; ports: readonly number[] }
 }
 
 export class Machine {
@@ -94,7 +102,7 @@ export class Machine {
     }
     for (const [path, file] of Object.entries(options.files)) {
       mkdirSync(join(root, path, '..'), { recursive: true })
-      cpSync(file, join(root, path), { dereference: true })
+      cpSync(file, join(root, path), { dereference: true, recursive: true })
     }
     equip(root)
     const disk = join(machine.directory, 'disk')
@@ -109,25 +117,31 @@ export class Machine {
     const socket = join(directory, 'line.sock')
     const init = this.#options.init === 'systemd' ? '' : ' init=/usr/local/sbin/bare-init'
     // On a busy host its timer may tick too late for the kernel, which then panics ("IO-APIC + timer doesn't work").
-    const parameters = `root=/dev/vda rw console=ttyS0 panic=-1 no_timer_check${init}`
+    // It would also give up the processor's clock for an emulated device, which makes each look at the time dear.
+    const parameters = `root=/dev/vda rw console=ttyS0 panic=-1 no_timer_check tsc=reliable mitigations=off${init}`
     const kernel = ['-kernel', join(directory, 'vmlinuz'), '-initrd', join(directory, 'initrd')]
-    const machine = ['-machine', 'pc,accel=tcg', '-cpu', 'max', '-smp', '2', '-m', '2048', '-display', 'none']
+    const machine = ['-machine', 'pc,accel=tcg', '-cpu', 'max,la57=off', '-smp', '2', '-m', '2048', '-display', 'none']
     const disk = `file=${join(directory, 'disk')},format=raw,if=virtio,cache=unsafe`
+    const { network } = this.#options
+    const forwarded = network?.ports.map((port) => `,hostfwd=tcp:127.0.0.1:${port}-:${port}`).join('')
+    const card = network ? `user,model=virtio-net-pci,ipv6=off${forwarded}` : 'none'
     this.#qemu = Bun.spawn(
       [
+        ...(network?.host.command([]) ?? []),
         ...['qemu-system-x86_64', '-nodefaults', '-no-reboot', ...machine, ...kernel],
         ...[
           '-monitor',
           `unix:${join(directory, 'monitor.sock')},server=on,wait=off`,
           ...(this.#options.hardware ?? []),
         ],
-        ...['-append', parameters, '-drive', disk, '-nic', 'none'],
+        ...['-append', parameters, '-drive', disk, '-nic', card],
         ...['-serial', `file:${join(directory, 'console.log')}`],
         ...['-serial', `unix:${socket},server=on,wait=on`],
       ],
       { stdin: 'ignore', stdout: 'inherit', stderr: 'inherit' },
     )
     await this.#connect(socket, timeoutMs)
+    if (network) await this.output(networkScript)
   }
 
   async #connect(socket: string, timeoutMs: number): Promise<void> {
