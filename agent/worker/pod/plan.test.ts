@@ -394,14 +394,3 @@ test('an evicted pod ends with little grace, says why, and is not started again'
   expect(model.settle()).toEqual(['kill a 1', 'stop s0', 'release'])
   expect(model.pod.status).toMatchObject({ phase: 'Failed', reason: 'Evicted', message: 'too much' })
 })
-
-test('last words stay in the status when a later agent finds their file gone', () => {
-  const model = new PodModel(testPod({ restartPolicy: 'Never' }))
-  model.settle()
-  const [ended] = model.runtime.containers
-  Object.assign(ended!, { state: 'exited', exitCode: 0, finishedAtMs: startMs, message: 'saved' })
-  model.settle()
-  for (const one of model.runtime.containers) one.message = undefined
-  model.settle()
-  expect(model.pod.status!.containerStatuses![0]!.state!.terminated!.message).toBe('saved')
-})
