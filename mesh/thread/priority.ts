@@ -22,7 +22,7 @@ export function raisePriority(): void {
       .split(' ')[3]
     if (Number(session) === process.pid) writeFileSync('/proc/self/autogroup', `${raised}`)
   } catch {
-    // It runs as any other then.
+    // Without CAP_SYS_NICE, or on a kernel without autogroups: what was raised so far stays, and the node works without the rest.
   }
 }
 

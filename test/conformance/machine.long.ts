@@ -71,8 +71,7 @@ afterAll(async () => {
 test.each(onMachine)(
   "Kubernetes' tests pass on a machine of their own: $name",
   async ({ focus, ...choice }) => {
-    const narrowed = process.env.SKEIN_PATTERN ? { focus: process.env.SKEIN_PATTERN } : { focus }
-    expect((await runTests(target, { ...choice, ...narrowed })).failures).toEqual([])
+    expect((await runTests(target, { ...choice, focus: process.env.SKEIN_PATTERN || focus })).failures).toEqual([])
   },
   24 * hours,
 )

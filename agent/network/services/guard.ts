@@ -9,7 +9,7 @@ export interface PlainSenders {
   sources: readonly string[]
   /** Addresses from which members send VXLAN. */
   overlays: readonly string[]
-  /** Of the other members: by their addresses in networks that are not reached from here, those in the mesh. */
+  /** Members in other sites: each private address that is not reached from here, with its node's address in the mesh. */
   distant?: Readonly<Record<string, string>>
 }
 
