@@ -10,6 +10,7 @@ import {
   readdirSync,
   readFileSync,
   realpathSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -135,6 +136,22 @@ describe('unpacking', () => {
     expect((await open(makeSource('one'))).action).toBe('none')
     expect(readdirSync(directory)).toHaveLength(2)
   }, 120_000)
+
+  test('a good copy that another process put there meanwhile stays where it is', async () => {
+    const source = makeSource('one')
+    await open(source)
+    const copy = join(directory, source.checksum.slice(0, 16))
+    const aside = join(directory, 'aside')
+    const { ino } = statSync(copy)
+    renameSync(copy, aside)
+    const locate = () => {
+      renameSync(aside, copy)
+      return source.locate()
+    }
+    await open({ ...source, locate })
+    expect(statSync(copy).ino).toBe(ino)
+    expect(readdirSync(directory)).toHaveLength(2)
+  })
 
   test('a build without payload says so', async () => {
     const error = await failure(open(undefined))

@@ -95,6 +95,17 @@ export function assertPayloadFits(directory: string): void {
 
 const copyNameOf = ({ checksum }: EmbeddedPayload): string => checksum.slice(0, 16)
 
+/** False where a folder that is not empty has the new name, or nothing has the old one: another process was quicker. */
+function tryRename(from: string, to: string): boolean {
+  try {
+    renameSync(from, to)
+    return true
+  } catch (error) {
+    if (['ENOTEMPTY', 'EEXIST', 'ENOTDIR', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) return false
+    throw error
+  }
+}
+
 /** Unpacks beside the copies in use and puts the result in place in one step; a failure leaves them as they were. */
 async function install(directory: string, copy: string, source: EmbeddedPayload): Promise<PayloadManifest> {
   const fresh = join(directory, `.unpack-${process.pid}`)
@@ -108,15 +119,15 @@ async function install(directory: string, copy: string, source: EmbeddedPayload)
       const detail = verdict.state === 'damaged' ? `${verdict.path} ${verdict.reason}` : 'no manifest'
       throw new PayloadError('damaged', `the runtime inside this executable is damaged (${detail}): copy it here again`)
     }
-    if (lstatSync(copy, { throwIfNoEntry: false })) renameSync(copy, old)
-    renameSync(fresh, copy)
-    return verdict.manifest
+    // Only a damaged copy is moved aside: a good one is another process's, which may be using it.
+    const isInPlace = async () => tryRename(fresh, copy) || (await verifyCopy(copy, source.checksum)).state === 'good'
+    if (await isInPlace()) return verdict.manifest
+    tryRename(copy, old)
+    if (await isInPlace()) return verdict.manifest
+    throw new PayloadError('damaged', `the container runtime in ${copy} is damaged and stays so: remove that folder`)
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code
     if (code === 'ENOSPC' || code === 'EDQUOT') throw diskFull(directory, source, 'writing failed')
-    // Another process was quicker: what it put there is as good as ours.
-    const other = code === 'ENOTEMPTY' ? await verifyCopy(copy, source.checksum) : undefined
-    if (other?.state === 'good') return other.manifest
     throw error
   } finally {
     const own = new OwnDirectory(directory)
