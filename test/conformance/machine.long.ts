@@ -24,6 +24,21 @@ sysctl vm.nr_hugepages=8 kernel.sched_rr_timeslice_ms=8
 mkdir /etc/systemd/system/skein.service.d
 printf '[Service]\\nCPUSchedulingPolicy=rr\\nCPUSchedulingPriority=1\\n' >/etc/systemd/system/skein.service.d/emulated.conf`
 
+/**
+ * At each start runc copies itself to sealed memory, unless it runs from such, and QEMU translates each copy anew: two thirds of
+ * the time of an exec, of which these tests make thousands. So one copy is kept. 319 is memfd_create, 1033 F_ADD_SEALS.
+ */
+const sealRunc = `cat >/root/seal <<'END'
+my ($name, $path) = ("runc", @ARGV);
+my $number = syscall(319, $name, 2);
+open(my $copy, "+<&=", $number) and open(my $file, "<", $path) or die $!;
+undef $/;
+syswrite($copy, <$file>) and fcntl($copy, 1033, 15) or die $!;
+symlink("/proc/$$/fd/$number", "$path.sealed") and rename("$path.sealed", $path) or die $!;
+sleep;
+END
+systemd-run perl /root/seal /var/lib/skein/payload/current/bin/runc`
+
 let lab: Lab
 let machine: Machine
 let registry: Bun.Subprocess
@@ -57,6 +72,7 @@ beforeAll(async () => {
     async () => (await kubectl('wait', '--for=condition=Ready', 'pod/first')).exitCode === 0,
     hours,
   )
+  await machine.output(sealRunc)
   // The tests of AppArmor go by this name, and not by what the kernel has.
   target = { host, kubeconfig, nodes: 1, flags: ['--node-os-distro=ubuntu'] }
 }, 4 * hours)

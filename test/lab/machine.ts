@@ -118,7 +118,9 @@ export class Machine {
     const init = this.#options.init === 'systemd' ? '' : ' init=/usr/local/sbin/bare-init'
     // On a busy host its timer may tick too late for the kernel, which then panics ("IO-APIC + timer doesn't work").
     // It would also give up the processor's clock for an emulated device, which makes each look at the time dear.
-    const parameters = `root=/dev/vda rw console=ttyS0 panic=-1 no_timer_check tsc=reliable mitigations=off${init}`
+    // And QEMU translates a program anew for each address at which it is loaded.
+    const emulated = 'no_timer_check tsc=reliable mitigations=off init_on_alloc=0 norandmaps'
+    const parameters = `root=/dev/vda rw console=ttyS0 panic=-1 ${emulated}${init}`
     const kernel = ['-kernel', join(directory, 'vmlinuz'), '-initrd', join(directory, 'initrd')]
     const machine = ['-machine', 'pc,accel=tcg', '-cpu', 'max,la57=off', '-smp', '2', '-m', '2048', '-display', 'none']
     const disk = `file=${join(directory, 'disk')},format=raw,if=virtio,cache=unsafe`
