@@ -123,6 +123,7 @@ export class Election {
       this.#parts.reads.stopLeading()
       this.#parts.transfer.abort()
       state.progress.clear()
+      state.supplied.clear()
     }
     state.role = 'follower'
     state.leader = leader
@@ -143,12 +144,18 @@ export class Election {
     const { state } = this.#parts
     const { maxInflightAppends, maxInflightBytes } = state.limits
     const peers = new Set(state.peers)
-    for (const id of state.progress.keys()) if (!peers.has(id)) state.progress.delete(id)
+    for (const id of state.progress.keys()) {
+      if (peers.has(id)) continue
+      state.progress.delete(id)
+      state.supplied.delete(id)
+    }
     for (const id of peers) {
       const known = state.progress.get(id)
       if (known?.state === 'fed' && isVoter(state.membership.current, id)) this.#parts.feed.recall(id, known)
       if (known !== undefined) continue
-      state.progress.set(id, new Progress(state.log.lastIndex, new Inflight(maxInflightAppends, maxInflightBytes)))
+      const progress = new Progress(state.log.lastIndex, new Inflight(maxInflightAppends, maxInflightBytes))
+      state.progress.set(id, progress)
+      state.supplied.set(id, progress)
     }
   }
 

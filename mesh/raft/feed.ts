@@ -46,8 +46,14 @@ export class Feed {
 
   /** Leader: one that is to have a vote gets its entries from here again. */
   recall(id: NodeId, progress: Progress): void {
-    progress.probe(progress.fed + 1)
+    this.supply(id, progress)
     this.tell(id, progress, false)
+  }
+
+  /** Leader: the one way out of `fed`. */
+  supply(id: NodeId, progress: Progress): void {
+    progress.probe(progress.fed + 1)
+    this.#parts.state.supplied.set(id, progress)
   }
 
   onFed({ from, isFed, match, configurationIndex }: Fed): void {
@@ -57,10 +63,11 @@ export class Feed {
     progress.isActive = true
     progress.isPaused = false
     if (!isFed) {
-      if (progress.state === 'fed') progress.probe(progress.fed + 1)
+      if (progress.state === 'fed') this.supply(from, progress)
       return
     }
     progress.feed(match, configurationIndex)
+    state.supplied.delete(from)
     if (isVoter(state.membership.current, from)) this.recall(from, progress)
   }
 

@@ -185,6 +185,12 @@ export class Raft {
     state.drawTimeout()
   }
 
+  /** Of the log in memory. Unlike `status`, it costs the same however many members there are. */
+  get tail(): Pick<RaftStatus, 'base' | 'logBytes'> {
+    const { log } = this.parts.state
+    return { base: log.base, logBytes: log.sizeBytes }
+  }
+
   get status(): RaftStatus {
     const { state, changes, transfer } = this.parts
     const { log, membership } = state
@@ -200,10 +206,9 @@ export class Raft {
       votedFor: state.votedFor,
       commit: state.commit,
       applied: state.applied,
-      base: log.base,
+      ...this.tail,
       last: { index: log.last.index, term: log.last.term },
       stable: log.stable,
-      logBytes: log.sizeBytes,
       configuration: membership.current,
       configurationIndex: membership.index,
       isChangingConfiguration: changes.isPending,

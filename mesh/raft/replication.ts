@@ -57,14 +57,13 @@ export class Replication {
   heartbeatVoters(): void {
     const { state } = this.#parts
     const { current } = state.membership
-    for (const [id, progress] of state.progress) if (isVoter(current, id)) this.#heartbeatTo(id, progress)
+    for (const [id, progress] of state.supplied) if (isVoter(current, id)) this.#heartbeatTo(id, progress)
   }
 
   /** Sends what waits. Called once for many steps, so that many proposals travel in one message. */
   flush(): void {
     const { state } = this.#parts
-    for (const [id, progress] of state.progress) {
-      if (progress.state === 'fed') continue
+    for (const [id, progress] of state.supplied) {
       while (this.#appendTo(id, progress)) {}
       if (Math.min(progress.match, state.commit) > progress.toldCommit) this.#heartbeatTo(id, progress)
     }
@@ -101,14 +100,14 @@ export class Replication {
   }
 
   onHeartbeatResponse({ from, round }: HeartbeatResponse): void {
-    const { state, reads } = this.#parts
+    const { state, reads, feed } = this.#parts
     const progress = state.progress.get(from)
     if (progress === undefined) return
     progress.isActive = true
     progress.isPaused = false
     if (progress.inflight.count > 0) progress.mustVerify = true
     // It was started again.
-    if (progress.state === 'fed') progress.probe(progress.fed + 1)
+    if (progress.state === 'fed') feed.supply(from, progress)
     reads.onConfirmation(progress, round)
   }
 

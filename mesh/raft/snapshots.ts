@@ -25,7 +25,7 @@ export class Snapshots {
   /** Leader: what is not answered for an election timeout is said again; to get a large state takes longer. */
   tick(): void {
     const { state } = this.#parts
-    for (const [id, progress] of state.progress) {
+    for (const [id, progress] of state.supplied) {
       const { snapshot } = progress
       if (snapshot === undefined || ++progress.silentTicks < state.limits.electionTicks) continue
       if (progress.isActive) this.#send(id, progress, snapshot)

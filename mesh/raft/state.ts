@@ -35,6 +35,8 @@ export class State {
 
   /** What the leader knows of the others; empty otherwise. */
   readonly progress = new Map<NodeId, Progress>()
+  /** Those of them that are not `fed`: all that a write has to look at, however many learners there are. */
+  readonly supplied = new Map<NodeId, Progress>()
 
   send: PromiseMessage[] = []
   sendNow: FreeMessage[] = []

@@ -276,7 +276,7 @@ export class RaftDriver {
   }
 
   async #compact(applied: Index): Promise<void> {
-    const { base, logBytes } = this.#raft.status
+    const { base, logBytes } = this.#raft.tail
     if (logBytes < (this.#options.maxKeptBytes ?? maxKeptBytes) || this.#stopped !== undefined) return
     const half = base.index + Math.ceil((applied - base.index) / 2)
     const durable = Math.min(applied, this.#options.durable())

@@ -53,6 +53,10 @@ export class Invariants {
     if (state.role === 'leader') this.#checkLeader(id, raft)
     else this.#leading.delete(id)
     this.#checkCommit(id, raft)
+    const unfed = [...state.progress].filter(([, progress]) => progress.state !== 'fed')
+    if (unfed.length !== state.supplied.size || unfed.some(([peer, one]) => state.supplied.get(peer) !== one)) {
+      throw new Violation(`${id} supplies others with entries than those that take none elsewhere`)
+    }
   }
 
   /** Log Matching: same index and term means same entry, and the same before it. */
