@@ -3,7 +3,13 @@ import type { AdmissionRequest } from '../resource/admission.ts'
 import type { ClusterView } from '../resource/definition.ts'
 import { AddressRange } from '../schema/address-range.ts'
 import { nodes, storageclasses } from '../schema/generated/resources.ts'
-import type { NodeStatus, PersistentVolumeClaimSpec, Service, ServiceSpec } from '../schema/generated/types/core-v1.ts'
+import type {
+  LocalVolumeSource,
+  NodeStatus,
+  PersistentVolumeClaimSpec,
+  Service,
+  ServiceSpec,
+} from '../schema/generated/types/core-v1.ts'
 import { isCounted } from '../schema/quota/measures.ts'
 import { schemaOfKind } from '../schema/schema.ts'
 import { FieldFinder, type FoundField } from './field-places.ts'
@@ -20,6 +26,9 @@ const notMounted = Object.fromEntries(
     ...['iscsi', 'portworxVolume', 'vsphereVolume'],
   ].map((name) => [name, waits]),
 )
+
+/** As far as its name tells: only the node knows. */
+const isDevice = (local: unknown) => (local as LocalVolumeSource).path?.startsWith('/dev/')
 
 const volumeGroup = 'pv.beta.kubernetes.io/gid'
 
@@ -79,9 +88,13 @@ const ignored: Record<string, Record<string, Instead>> = {
     ...notMounted,
     persistentVolumeReclaimPolicy: ({ persistentVolumeReclaimPolicy: policy }) =>
       policy === 'Recycle' ? 'nobody empties the volume: it stays Released (ignored)' : undefined,
-    mountOptions: ({ hostPath, local }) => (hostPath || local ? 'folders are not mounted anew (ignored)' : undefined),
+    mountOptions: ({ hostPath, local }) =>
+      hostPath || (local && !isDevice(local)) ? 'folders are not mounted anew (ignored)' : undefined,
   },
-  'core-v1.LocalVolumeSource': { fsType: 'nodes of Skein make no file systems: the path has to be a folder (ignored)' },
+  'core-v1.LocalVolumeSource': {
+    fsType: (local) =>
+      isDevice(local) ? undefined : 'it counts only where the path is a device (ignored for a folder)',
+  },
   'core-v1.PersistentVolume': {
     metadata: ({ metadata }) =>
       (metadata as ObjectMeta).annotations?.[volumeGroup] === undefined

@@ -3,7 +3,9 @@ import { join } from 'node:path'
 import type { PodCertificates } from '../certificate/pod-certificates.ts'
 import type { Csi } from '../csi/csi.ts'
 import { csiRecordsFile, type DriverOptions } from './driver-options.ts'
-import { unmountNfs } from './nfs.ts'
+import { localDeviceFolder } from './local-device.ts'
+import { unmountAllIn } from './mount-point.ts'
+import { nfsFolder } from './nfs.ts'
 
 /** What brings volumes from elsewhere. Each is loaded and started when it is first needed: most nodes need none. */
 export class VolumeDrivers {
@@ -36,7 +38,9 @@ export class VolumeDrivers {
   async release(uid: string): Promise<void> {
     const { directory, kubelet } = this.#options
     await this.#certificates?.then((certificates) => certificates.forget(uid))
-    await unmountNfs(kubelet.path, uid)
+    for (const folderOf of [nfsFolder, localDeviceFolder]) {
+      await unmountAllIn(folderOf(kubelet.path, uid), join(kubelet.path, 'pods'))
+    }
     if (existsSync(join(directory, uid, csiRecordsFile))) await (await this.csi()).volumes.release(uid)
   }
 

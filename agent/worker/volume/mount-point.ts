@@ -1,7 +1,7 @@
 /** Places where others mount for a pod. What is mounted there is never looked at from this thread: its server may be gone. */
 
-import { lstatSync, rmdirSync, unlinkSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { existsSync, lstatSync, readdirSync, rmdirSync, unlinkSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { withUsualPriority } from '../../../mesh/thread/priority.ts'
 import { mountsBelow } from '../runtime/mount.ts'
 
@@ -29,7 +29,17 @@ export function removeMountPoint(path: string, top: string): boolean {
   return true
 }
 
-/** Runs a program of the host that may wait for a server. Throws with what it said. */
+/** And removes the mount points. While a server is gone the kernel may hold even a lazy unmount: this rejects after a minute then. */
+export async function unmountAllIn(folder: string, top: string): Promise<void> {
+  for (const name of existsSync(folder) ? readdirSync(folder) : []) {
+    const target = join(folder, name)
+    // Lazily, without the helper and without resolving the path: each of them would ask the server.
+    while (isMounted(target)) await runWaiting(['umount', '-l', '-i', '-c', target], 60_000)
+    removeMountPoint(target, top)
+  }
+}
+
+/** Runs a program of the host that may wait for a server or a disk. Throws with what it said. */
 export async function runWaiting(command: string[], timeoutMs: number): Promise<void> {
   // In a group of its own: mount(8) leaves the waiting to a child.
   const child = withUsualPriority(() =>
@@ -42,7 +52,7 @@ export async function runWaiting(command: string[], timeoutMs: number): Promise<
   if (exitCode === 0) return
   if (exitCode !== undefined) throw new Error((await child.stderr.text()).trim().replace(/\s+/g, ' '))
   process.kill(-child.pid, 'SIGKILL')
-  throw new Error(`the volume's server did not answer within ${timeoutMs / 1000} s`)
+  throw new Error(`the volume's server or disk did not answer within ${timeoutMs / 1000} s`)
 }
 
 /** Before this process itself opens something in a volume, which would hold all of it up. */

@@ -1,10 +1,10 @@
 import { lookup } from 'node:dns/promises'
-import { existsSync, mkdirSync, readdirSync } from 'node:fs'
+import { existsSync, mkdirSync } from 'node:fs'
 import { isIPv6 } from 'node:net'
 import { join } from 'node:path'
 import type { NFSVolumeSource } from '../../../api/schema/generated/types/core-v1.ts'
 import { Turns } from '../../../mesh/room/turns.ts'
-import { isMounted, removeMountPoint, runWaiting } from './mount-point.ts'
+import { isMounted, runWaiting } from './mount-point.ts'
 
 const timeoutMs = 60_000
 const turns = new Turns()
@@ -47,15 +47,4 @@ async function mountShare(
   throw new Error(
     `${share} is not mounted (for NFS 3 or Kerberos, install nfs-common or nfs-utils on this node): ${reason}`,
   )
-}
-
-/** While their server is gone the kernel may hold even a lazy unmount: this rejects after a minute then. */
-export async function unmountNfs(kubelet: string, uid: string): Promise<void> {
-  const folder = nfsFolder(kubelet, uid)
-  for (const name of existsSync(folder) ? readdirSync(folder) : []) {
-    const target = join(folder, name)
-    // Lazily, without the helper and without resolving the path: each of them would ask the server.
-    while (isMounted(target)) await runWaiting(['umount', '-l', '-i', '-c', target], timeoutMs)
-    removeMountPoint(target, join(kubelet, 'pods'))
-  }
 }

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync, statSync } from 'node:fs'
 import { mkdir, readdir } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { configmaps, secrets } from '../../../api/schema/generated/resources.ts'
@@ -23,6 +23,7 @@ import { makeEmptyDirectory } from './empty-directory.ts'
 import { giveToGroup } from './group-ownership.ts'
 import { prepareHostPath } from './host-path.ts'
 import type { ImageMounts } from './image-mounts.ts'
+import { localDeviceFolder, mountLocalDevice } from './local-device.ts'
 import { localObject } from './local-object.ts'
 import { openMemoryFolder } from './memory-folder.ts'
 import { mountNfs, nfsFolder } from './nfs.ts'
@@ -236,9 +237,12 @@ export class PodVolumes {
       return { path: local.path, readOnly, isBlock: true }
     }
     if (local) {
-      prepareHostPath(local.path, 'Directory')
-      if (!readOnly) await this.#giveToGroup(pod, name, local.path)
-      return { path: local.path, readOnly }
+      const isDevice = statSync(local.path, { throwIfNoEntry: false })?.isBlockDevice()
+      const path = isDevice ? join(localDeviceFolder(this.#options.kubelet.path, pod.metadata!.uid!), name) : local.path
+      if (isDevice) await mountLocalDevice(local, { target: path, options: mountOptions ?? [], isWritten })
+      else prepareHostPath(path, 'Directory')
+      if (!readOnly) await this.#giveToGroup(pod, name, path)
+      return { path, readOnly }
     }
     throw new Error(`persistent volume ${name} is of a type that nodes do not mount themselves: use its CSI driver`)
   }
