@@ -3,6 +3,7 @@
 import 'reflect-metadata'
 import { writeSync } from 'node:fs'
 import { isatty } from 'node:tty'
+import { restartWithAllocatorSettings } from '../mesh/thread/allocator.ts'
 import { packedToken } from './cluster/token-source.ts'
 import { runCommandLine, type Terminal } from './command/command-line.ts'
 
@@ -23,9 +24,13 @@ function write(fd: number, text: string): void {
 
 /** A copy of the executable that has a token packed in needs no argument to join. */
 function commandLine(): string[] {
-  const words = process.argv.slice(2)
-  return words.length === 0 && packedToken(process.execPath) !== undefined ? ['start'] : words
+  const given = process.argv.slice(2)
+  return given.length === 0 && packedToken(process.execPath) !== undefined ? ['start'] : given
 }
+
+const words = commandLine()
+// Here, and not in the command: what a node loads would be loaded twice.
+if (words[0] === 'start') restartWithAllocatorSettings()
 
 // kubectl runs a file of this name as `kubectl skein`.
 const isPlugin = /(^|\/)kubectl-skein$/.test(process.argv0)
@@ -38,4 +43,4 @@ const terminal: Terminal = {
   isErrTerminal: isatty(2),
   env: process.env,
 }
-process.exit(await runCommandLine(commandLine(), terminal, table))
+process.exit(await runCommandLine(words, terminal, table))
