@@ -15,8 +15,8 @@ const atOnce = 25
 const patienceMs = 900_000
 /** Logs of all nodes of this machine lie together. */
 const prefix = `churn-${process.pid}`
-/** Kilobytes a pod, over the second half: Events stay for an hour, so that a run which is shorter still grows by them. */
-const maxSlope = 50
+/** Kilobytes a pod, over the second half: what the whims of garbage collection come to. */
+const maxSlope = 15
 
 let lab: Lab
 afterAll(() => lab?.close(), patienceMs)
@@ -49,6 +49,8 @@ async function churn(server: Server, first: number): Promise<void> {
   // Each kind of trace is seen while there are pods, or its absence would say nothing.
   if (first === 0) expect(Object.entries(await traces(server)).filter(([, all]) => all.length < atOnce)).toEqual([])
   await forAll('delete', ...(first % (2 * atOnce) === 0 ? [] : ['--force', '--grace-period=0']))
+  // They would stay for an hour, as they should, and hide what else grows.
+  await server.kubectl(['delete', '--raw', '/api/v1/namespaces/default/events'])
 }
 
 /** What pods have on the machine. A network namespace that is left keeps its link to the host, or its mount. */

@@ -18,7 +18,7 @@ export interface Contender {
   stop(): Promise<void>
 }
 
-type Access = Pick<Contender, 'host' | 'base' | 'directory'>
+export type Access = Pick<Contender, 'host' | 'base' | 'directory'>
 
 /** As the administrator, by client certificate. */
 export function kubectl({ host, base, directory }: Access, args: string[], stdin?: string): Promise<string> {
