@@ -38,5 +38,6 @@ export interface Parts {
     offer(id: NodeId, progress: Progress): void
     tell(id: NodeId, progress: Progress): void
     recall(id: NodeId, progress: Progress): void
+    supply(id: NodeId, progress: Progress): void
   }
 }
