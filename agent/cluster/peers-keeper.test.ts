@@ -121,4 +121,6 @@ test("the members are linked, and one that was removed until it has left the log
   expect(removals).toBe(0)
   await membership.change('first leaves', () => expel(membership, 'first'))
   expect(removals).toBe(1)
+  await addSecond()
+  expect(removals).toBe(1)
 })

@@ -23,7 +23,7 @@ export interface PeersKeeperOptions {
   /** Where peers are remembered for the next start. */
   file: string
   log: Logger
-  /** This node is no member any more. */
+  /** This node is no member any more. Told once. */
   removed(): void
 }
 
@@ -68,7 +68,7 @@ export class PeersKeeper {
     const { membership, mesh, removed } = this.#options
     const isMember = membership.member(mesh.links.self) !== undefined
     if (this.#wasMember && !isMember) removed()
-    this.#wasMember ||= isMember
+    this.#wasMember = isMember
     const peers = this.#peers()
     this.#remember(peers)
     const linked = this.#withParticipants(peers)

@@ -39,8 +39,9 @@ describe('the only voter of two', () => {
 
   test('hands its vote over and ends; the other takes writes', async () => {
     await second.ask('node', 'remove', 's1')
-    expect(await first.ended()).toBe(endedForGood)
-    expect(await first.logTail()).toContain(removedReason)
+    const [exitCode, said] = [await first.ended(), await first.logTail()]
+    expect(exitCode, said).toBe(endedForGood)
+    expect(said).toContain(removedReason)
     await second.kubectl(['create', 'configmap', 'written'])
     expect((await second.status())?.quorum?.voters).toEqual(['s2'])
   }, 300_000)
