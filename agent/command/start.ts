@@ -1,4 +1,3 @@
-import { compileOnlyUnderLoad } from '../../mesh/thread/compile-policy.ts'
 import { raisePriority } from '../../mesh/thread/priority.ts'
 import { removedReason } from '../cluster/leave.ts'
 import { type Node, startNode } from '../node/node.ts'
@@ -20,7 +19,6 @@ export const command: CommandModule<NodeFlags> = {
       throw new CommandError('a node makes containers and networks: run skein start as root, such as by sudo')
     }
     raisePriority()
-    compileOnlyUnderLoad()
     const stopping = new AbortController()
     const stop = new Error('stopped by a signal')
     void untilSignal().then(() => {
