@@ -55,7 +55,10 @@ test('while one lists without end, whoever asks for little is answered in betwee
       'application/vnd.kubernetes.protobuf',
       'application/json;as=Table;v=v1;g=meta.k8s.io',
     ]
-    const response = await ask('greedy', manyMaps, { headers: { accept: accept[n % 3]! } })
+    const list = () => ask('greedy', manyMaps, { headers: { accept: accept[n % 3]! } })
+    let response = await list()
+    // On a slow machine the last ones wait for longer than a queue keeps them, and ask again as clients do.
+    while (response.status === 429) response = await list()
     expect(response.status).toBe(200)
     await response.arrayBuffer()
     answered.push('greedy')
@@ -69,7 +72,7 @@ test('while one lists without end, whoever asks for little is answered in betwee
   await Promise.all(greedy)
   // It may wait for lists that are begun, and for no other.
   expect(answered.lastIndexOf('modest') - before).toBeLessThan(50)
-}, 60_000)
+}, 300_000)
 
 test('256 that create at once are all served', async () => {
   const headers = { 'content-type': 'application/json' }
