@@ -130,7 +130,11 @@ export function recordAt(bytes: Buffer, offset: number, segment: number): FoundR
 
 /** What would be the sequence of a record at the offset, sound or not. */
 export function sequenceAt(bytes: Buffer, offset: number): number {
-  return offset + headBytes > bytes.byteLength ? 0 : bytes.readUIntLE(offset + 8, 6)
+  if (offset + headBytes > bytes.byteLength) return 0
+  // Asked a million times at each start, which readUIntLE is too slow for.
+  const at = offset + 8
+  const low = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16)
+  return low + (bytes[at + 3]! | (bytes[at + 4]! << 8) | (bytes[at + 5]! << 16)) * 2 ** 24
 }
 
 /** The operations of a record; the puts' values are copies. `pages` as they were when the record was encoded. */

@@ -15,7 +15,7 @@ import { decodeMessage, encodeMessage } from './codec/message-codec.ts'
 import type { CommittedBlock, CommittedLog } from './committed-log.ts'
 import { Delivery } from './delivery.ts'
 import { RaftDriver } from './driver/raft-driver.ts'
-import { Durations } from './durations.ts'
+import type { Durations } from './durations.ts'
 import { handOver } from './hand-over.ts'
 import { type FeedStream, LearnerFeed } from './operations/learner-feed.ts'
 import { Operations } from './operations/operations.ts'
@@ -26,7 +26,7 @@ import { HeldProposals } from './proposal/held-proposals.ts'
 import { outcomeOf, Proposer } from './proposal/proposer.ts'
 import { Stamps } from './proposal/stamps.ts'
 import { RaftLog, termAt } from './raft-log/raft-log.ts'
-import { openStorage } from './storage.ts'
+import { type Disk, openDisk } from './storage.ts'
 import type { Transport } from './transport.ts'
 
 export interface MemberLogOptions {
@@ -83,11 +83,6 @@ export interface MemberLogOptions {
 export interface LogDurations {
   fsync: Durations
   append: Durations
-}
-
-interface Disk {
-  storage: CoreStorage
-  fsync: Durations
 }
 
 const readTimeoutMs = 3000
@@ -169,13 +164,11 @@ export class MemberLog implements CommittedLog {
   }
 
   /** Throws when the log here is another cluster's, damaged or newer than this build. */
-  static async open(options: MemberLogOptions): Promise<MemberLog> {
-    const fsync = new Durations()
-    const storage = openStorage(options.directory, options.logger, (durationMs) => fsync.add(durationMs))
+  static async open(options: MemberLogOptions, disk = openDisk(options)): Promise<MemberLog> {
     try {
-      return await MemberLog.#openIn({ storage, fsync }, options)
+      return await MemberLog.#openIn(disk, options)
     } catch (error) {
-      await storage.close()
+      await disk.storage.close()
       throw error
     }
   }

@@ -1,3 +1,4 @@
+import type CoreStorage from 'hypercore-storage'
 import { emptyConfiguration, membersOf } from '../raft/configuration.ts'
 import type { AdoptedState } from './adopted-state.ts'
 import { type KnownConfiguration, learnVoters } from './learn-voters.ts'
@@ -6,7 +7,7 @@ import { fetchOperations } from './operations/fetch-operations.ts'
 import { firstMissing, floorOf, openOperationsCoreIn } from './operations/operations-core.ts'
 import { newestConfiguration } from './raft-log/newest-configuration.ts'
 import { RaftLog } from './raft-log/raft-log.ts'
-import { openStorage } from './storage.ts'
+import { type Disk, openDisk, openStorage } from './storage.ts'
 
 interface OpenMemberLogOptions extends Omit<MemberLogOptions, 'voters'> {
   /**
@@ -43,7 +44,17 @@ const firstGeneration = 1
  */
 export async function openMemberLog(options: OpenMemberLogOptions): Promise<MemberLog> {
   const { isFounder, signal, logger, state } = options
-  let found = await lookAt(options)
+  const disk = openDisk(options)
+  let found = await lookInto(disk.storage, options).catch(async (error: unknown) => {
+    await disk.storage.close()
+    throw error
+  })
+  // A founder that has operations but lost its log may have others beside it by now.
+  const open = (opened: Disk) =>
+    MemberLog.open({ ...options, voters: isFounder && found.isNew ? [options.id] : [] }, opened)
+  // As at nearly every start: its storage is not read a second time.
+  if (!found.isUntold && !mustFetch(found, isFounder)) return open(disk)
+  await disk.storage.close()
   // Its peers may be on their way to it, when all start at once.
   let asksLeft = found.isUntold ? maxAsks : 0
   for (let isSaid = false; mustFetch(found, isFounder); found = await lookAt(options)) {
@@ -65,8 +76,7 @@ export async function openMemberLog(options: OpenMemberLogOptions): Promise<Memb
     }
   }
   await askWhoVotes(options, asksLeft)
-  // A founder that has operations but lost its log may have others beside it by now.
-  return MemberLog.open({ ...options, voters: isFounder && found.isNew ? [options.id] : [] })
+  return open(openDisk(options))
 }
 
 async function askWhoVotes(options: OpenMemberLogOptions, times: number): Promise<void> {
@@ -115,37 +125,37 @@ export async function assertStateIsHere(place: Place): Promise<void> {
 }
 
 async function lookAt(options: Place): Promise<Found> {
-  const { directory, secret, cluster, seed, generation, isFounder, logger } = options
-  const storage = openStorage(directory, logger)
-  try {
-    await storage.ready()
-    const core = await openOperationsCoreIn(storage, seed, generation)
-    core.core.autoClose = false
-    const hasLog = await RaftLog.exists(storage, secret)
-    const isNew = core.length === 0 && !hasLog
-    const floor = await floorOf(core)
-    const whole = Math.min(firstMissing(core, floor), core.length)
-    // A node that has had a log takes part as far as it is whole; what a feed left behind comes with the next.
-    const isWhole = hasLog || whole === core.length
-    await core.close()
-    const applied = await options.state?.applied()
-    const state = options.state === undefined ? 'none' : stateOf(applied, floor, generation, isNew && !isFounder)
-    const found = { isNew, isWhole, length: whole, applied: applied ?? 0, state, isAlone: isNew, isUntold: false }
-    if (!hasLog) return found
-    const base = { index: 0, term: 0, configuration: emptyConfiguration }
-    const log = await RaftLog.open({ storage, secret, cluster, base })
-    const isUnsaid = membersOf(log.base.configuration).length === 0
-    // Reads all entries: not at each start.
-    const members = state === 'lost' || isUnsaid ? membersOf(await newestConfiguration(log)) : undefined
-    const isAlone = `${members}` === options.id
-    // Else the operations begin anew after a state that was adopted, and were still to come.
-    const isJoined = whole >= log.base.index
-    const length = isJoined ? Math.max(whole, log.lastIndex) : whole
-    await log.close()
-    return { ...found, isWhole: isJoined, length, isAlone, isUntold: members?.length === 0 }
-  } finally {
-    await storage.close()
-  }
+  const storage = openStorage(options.directory, options.logger)
+  return await lookInto(storage, options).finally(() => storage.close())
+}
+
+async function lookInto(storage: CoreStorage, options: Place): Promise<Found> {
+  const { secret, cluster, seed, generation, isFounder } = options
+  await storage.ready()
+  const core = await openOperationsCoreIn(storage, seed, generation)
+  core.core.autoClose = false
+  const hasLog = await RaftLog.exists(storage, secret)
+  const isNew = core.length === 0 && !hasLog
+  const floor = await floorOf(core)
+  const whole = Math.min(firstMissing(core, floor), core.length)
+  // A node that has had a log takes part as far as it is whole; what a feed left behind comes with the next.
+  const isWhole = hasLog || whole === core.length
+  await core.close()
+  const applied = await options.state?.applied()
+  const state = options.state === undefined ? 'none' : stateOf(applied, floor, generation, isNew && !isFounder)
+  const found = { isNew, isWhole, length: whole, applied: applied ?? 0, state, isAlone: isNew, isUntold: false }
+  if (!hasLog) return found
+  const base = { index: 0, term: 0, configuration: emptyConfiguration }
+  const log = await RaftLog.open({ storage, secret, cluster, base })
+  const isUnsaid = membersOf(log.base.configuration).length === 0
+  // Reads all entries: not at each start.
+  const members = state === 'lost' || isUnsaid ? membersOf(await newestConfiguration(log)) : undefined
+  const isAlone = `${members}` === options.id
+  // Else the operations begin anew after a state that was adopted, and were still to come.
+  const isJoined = whole >= log.base.index
+  const length = isJoined ? Math.max(whole, log.lastIndex) : whole
+  await log.close()
+  return { ...found, isWhole: isJoined, length, isAlone, isUntold: members?.length === 0 }
 }
 
 /**

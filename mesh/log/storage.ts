@@ -1,5 +1,6 @@
 import CoreStorage from 'hypercore-storage'
 import type { Logger } from '../logger/logger.ts'
+import { Durations } from './durations.ts'
 
 /** Opens what holds the cores of a directory; a torn tail that had to be cut is told to the log. `synced`: how long each fsync took. */
 export function openStorage(directory: string, logger: Logger, synced?: (durationMs: number) => void): CoreStorage {
@@ -15,4 +16,15 @@ export function openStorage(directory: string, logger: Logger, synced?: (duratio
       })
     },
   })
+}
+
+/** The storage of a member's log, and how long its syncs take. */
+export interface Disk {
+  storage: CoreStorage
+  fsync: Durations
+}
+
+export function openDisk({ directory, logger }: { directory: string; logger: Logger }): Disk {
+  const fsync = new Durations()
+  return { fsync, storage: openStorage(directory, logger, (durationMs) => fsync.add(durationMs)) }
 }

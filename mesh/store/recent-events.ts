@@ -3,7 +3,7 @@ import { decodeTransaction } from './operation.ts'
 import type { RevisionBatch } from './state.ts'
 import type { Revision, StoreEvent } from './store.ts'
 import type { View } from './view.ts'
-import type { BlockRow, ExpiryRow } from './view-rows.ts'
+import type { BlockRow, ChangeRow, ExpiryRow } from './view-rows.ts'
 
 interface RecentEventsBounds {
   maxOperations: number
@@ -31,13 +31,14 @@ export async function recentEvents(
   const rows = await newestRows(view, revision, bounds)
   const first = rows.at(-1)?.revision ?? revision + 1
   const expiries = await view.expiriesFrom(first)
-  const steps = [...rows, ...expiries].sort((a, b) => a.revision - b.revision)
+  const steps = [...rows, ...expiries]
+    .filter((step) => step.revision <= revision)
+    .sort((a, b) => a.revision - b.revision)
   const values = new Map<string, Version>()
   let recent: RecentEvents = { after: first - 1, batches: [] }
   let expected = first
-  for (const step of steps) {
-    if (step.revision > revision) break
-    const events = await eventsOf(step, view, log, values)
+  for await (const { step, changes } of withChanges(steps, view, log)) {
+    const events = changes && (await eventsOf(step.revision, changes, log, values))
     if (step.revision !== expected) recent = { after: step.revision - 1, batches: [] }
     if (events === undefined) recent = { after: step.revision, batches: [] }
     else recent.batches.push({ revision: step.revision, events, expiry: 'keys' in step })
@@ -66,27 +67,58 @@ async function newestRows(view: View, revision: Revision, bounds: RecentEventsBo
   }
 }
 
+type Step = BlockRow | ExpiryRow
+
+/** What a step did to a key, with the key's newest rows of the history at that step and before it. */
+interface Change {
+  key: string
+  value: Uint8Array | null
+  row: ChangeRow | undefined
+  rowBefore: ChangeRow | undefined
+}
+
+/** Without changes where the block is no longer kept. A page is asked for at once: each question goes to another thread. */
+async function* withChanges(
+  steps: Step[],
+  view: View,
+  log: CommittedLog,
+): AsyncGenerator<{ step: Step; changes?: Change[] }> {
+  const doneBy = async (step: Step) => {
+    if ('keys' in step) return step.keys.map((key) => ({ key, value: null }))
+    const block = await log.get(step.block)
+    return block && decodeTransaction(block.payload).changes
+  }
+  for (let first = 0; first < steps.length; first += pageRows) {
+    const page = steps.slice(first, first + pageRows)
+    const done = await Promise.all(page.map(doneBy))
+    const asked = page.flatMap(({ revision }, i) =>
+      (done[i] ?? []).flatMap(({ key }): [string, Revision][] => [
+        [key, revision],
+        [key, revision - 1],
+      ]),
+    )
+    const rows = await view.changesAt(asked)
+    let at = 0
+    for (const [i, step] of page.entries()) {
+      yield {
+        step,
+        changes: done[i]?.map(({ key, value }) => ({ key, value, row: rows[at++], rowBefore: rows[at++] })),
+      }
+    }
+  }
+}
+
 /** Undefined when they cannot be made any longer. */
 async function eventsOf(
-  step: BlockRow | ExpiryRow,
-  view: View,
+  revision: Revision,
+  changes: Change[],
   log: CommittedLog,
   values: Map<string, Version>,
 ): Promise<StoreEvent[] | undefined> {
-  const { revision } = step
-  let changes: { key: string; value: Uint8Array | null }[]
-  if ('keys' in step) {
-    changes = step.keys.map((key) => ({ key, value: null }))
-  } else {
-    const block = await log.get(step.block)
-    if (block === undefined) return undefined
-    changes = decodeTransaction(block.payload).changes
-  }
   const events: StoreEvent[] = []
   let isWhole = true
-  for (const { key, value } of changes) {
-    const row = await view.changeAt(key, revision)
-    const before = values.get(key) ?? (await versionBefore(key, revision, view, log))
+  for (const { key, value, row, rowBefore } of changes) {
+    const before = values.get(key) ?? (await versionOf(key, rowBefore, log))
     if (row?.revision !== revision) {
       // It deleted what was absent, or it has been pruned.
       if (row !== undefined && row.kind === 'pruned') isWhole = false
@@ -103,13 +135,7 @@ async function eventsOf(
 }
 
 /** Undefined when there was one that is no longer kept. */
-async function versionBefore(
-  key: string,
-  revision: Revision,
-  view: View,
-  log: CommittedLog,
-): Promise<Version | undefined> {
-  const row = await view.changeAt(key, revision - 1)
+async function versionOf(key: string, row: ChangeRow | undefined, log: CommittedLog): Promise<Version | undefined> {
   if (row === undefined) return { value: null, revision: 0 }
   if (row.deleted) return { value: null, revision: row.revision }
   const block = row.kind === 'pruned' ? undefined : await log.get(row.block)

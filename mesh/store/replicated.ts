@@ -95,9 +95,13 @@ export class ReplicatedStore implements Store {
   static async open(options: ReplicatedStoreOptions): Promise<ReplicatedStore> {
     const view = await View.open(options.viewFile, options.logger)
     const store = new ReplicatedStore(options, view)
-    await store.#restore()
-    store.#assertLogHas(store.#applied)
-    const { after, batches } = await recentEvents(view, options.log, store.#state.revision, restoredBounds)
+    const { applied, revision } = await view.position()
+    store.#assertLogHas(applied)
+    // Both wait for other threads much of their time.
+    const [{ after, batches }] = await Promise.all([
+      recentEvents(view, options.log, revision, restoredBounds),
+      store.#restore(),
+    ])
     store.#ring = new EventRing(after, ringBounds)
     store.#ring.push(batches)
     options.opening?.(store)

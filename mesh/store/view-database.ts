@@ -6,6 +6,7 @@ import {
   type BlockRow,
   type ChangeRow,
   changeKinds,
+  type EntryPage,
   type EntryRow,
   type ExpiryRow,
   type RecentRow,
@@ -83,11 +84,13 @@ export class ViewDatabase {
   }
 
   /** Entries after a key, in order; a page at most. */
-  entriesAfter(key: string | null, limit: number): EntryRow[] {
+  entriesAfter(key: string | null, limit: number): EntryPage {
     const columns = 'key, value, revision, created, expires AS expiresMs'
     const where = key === null ? '' : 'WHERE key > ?1'
     const statement = this.#database.query(`SELECT ${columns} FROM entries ${where} ORDER BY key LIMIT ${limit}`)
-    return (key === null ? statement.all() : statement.all(key)) as EntryRow[]
+    const found = (key === null ? statement.all() : statement.all(key)) as EntryRow[]
+    const rows = found.map(({ value, ...row }) => ({ ...row, sizeBytes: value.byteLength }))
+    return { rows, values: Buffer.concat(found.map(({ value }) => value)) }
   }
 
   recent(): RecentRow[] {
@@ -100,6 +103,10 @@ export class ViewDatabase {
   changeAt(key: string, at: Revision): ChangeRow | undefined {
     const sql = `SELECT ${changeColumns} FROM changes WHERE key=? AND revision<=? ORDER BY revision DESC LIMIT 1`
     return rowToChange(this.#database.query(sql).get(key, at))
+  }
+
+  changesAt(asked: readonly [key: string, at: Revision][]): (ChangeRow | undefined)[] {
+    return asked.map(([key, at]) => this.changeAt(key, at))
   }
 
   /** A key's changes that are kept, newest first. */

@@ -90,3 +90,9 @@ export interface OperationPlace {
 
 /** What the kept transactions of each class come to. */
 export type KeptBytes = Record<'durable' | 'transient', number>
+
+/** Entries on their way from the view's thread, their values one after the other: what is posted is copied object by object. */
+export interface EntryPage {
+  rows: (Omit<EntryRow, 'value'> & { sizeBytes: number })[]
+  values: Uint8Array
+}

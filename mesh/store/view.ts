@@ -9,7 +9,7 @@ import type { Revision } from './store.ts'
 import type { CompactionCursor, CompactionTarget, PruneSlice, RetentionLimits } from './view-compaction.ts'
 import type { ImagePage, ImageRow, ImageTable, ViewImages } from './view-image.ts'
 import type { ViewOperations } from './view-operations.ts'
-import type { BlockRow, ChangeRow, EntryRow, ExpiryRow, RecentRow, ViewBatch, ViewPosition } from './view-rows.ts'
+import type { BlockRow, ChangeRow, EntryPage, ExpiryRow, RecentRow, ViewBatch, ViewPosition } from './view-rows.ts'
 
 const pageRows = 2000
 /** While one write is under way the next one gathers; beyond this the caller has to wait. */
@@ -45,13 +45,17 @@ export class View {
   }
 
   async *entries(): AsyncGenerator<StateEntry[]> {
-    let after: string | null = null
-    for (;;) {
-      const rows: EntryRow[] = await this.#calls.call('entriesAfter', after, pageRows)
-      // What a thread posts has an ArrayBuffer for each value, which the collector would look at for as long as the state keeps it.
-      yield rows.map((row) => ({ ...row, value: copyOf(row.value, 0) }))
-      if (rows.length < pageRows) return
-      after = rows.at(-1)!.key
+    const pageAfter = (key: string | null) => this.#calls.call<EntryPage>('entriesAfter', key, pageRows)
+    for (let coming: Promise<EntryPage> | undefined = pageAfter(null); coming; ) {
+      const { rows, values }: EntryPage = await coming
+      // The thread reads on meanwhile. If that fails, it is heard of in its turn.
+      coming = rows.length < pageRows ? undefined : pageAfter(rows.at(-1)!.key)
+      coming?.catch(() => {})
+      let end = 0
+      yield rows.map(({ key, sizeBytes, revision, created, expiresMs }) => {
+        end += sizeBytes
+        return { key, value: copyOf(values, end - sizeBytes, end), revision, created, expiresMs }
+      })
     }
   }
 
@@ -78,6 +82,11 @@ export class View {
   async changeAt(key: string, at: Revision): Promise<ChangeRow | undefined> {
     await this.flush()
     return this.#calls.call('changeAt', key, at)
+  }
+
+  async changesAt(asked: readonly [key: string, at: Revision][]): Promise<(ChangeRow | undefined)[]> {
+    await this.flush()
+    return this.#calls.call('changesAt', asked)
   }
 
   async changesOf(key: string, limit: number): Promise<ChangeRow[]> {
