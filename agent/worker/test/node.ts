@@ -79,7 +79,7 @@ export class TestNode {
 
   /** Archives of the images that such a node imports; made where they are not there. */
   static images({ images = ['busybox', 'nginx'] }: TestNodeOptions): string[] {
-    return images.length > 0 ? makeImages(images) : []
+    return makeImages(images)
   }
 
   async start(): Promise<void> {
