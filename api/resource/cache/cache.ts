@@ -2,7 +2,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import { Follower } from '../../../mesh/store/follower.ts'
 import type { Revision, Store, StoreEvent } from '../../../mesh/store/store.ts'
 import { tooLargeRevision, unavailable } from '../../object/status.ts'
-import { EventRing, type RingLimits } from './event-ring.ts'
+import { EventRing, type RingLimits, RingRoom } from './event-ring.ts'
 import { Horizon } from './horizon.ts'
 import { Item } from './item.ts'
 import { parseKey, registryPrefix, resourcePrefix } from './key.ts'
@@ -27,10 +27,10 @@ export class ResourceCache {
     owner: Cache,
     readonly prefix: string,
     completeAfter: Revision,
-    limits: RingLimits,
+    room: RingRoom,
   ) {
     this.#owner = owner
-    this.ring = new EventRing(completeAfter, limits)
+    this.ring = new EventRing(completeAfter, room)
   }
 
   /** The revision this cache shows. */
@@ -147,7 +147,7 @@ export class ResourceCache {
 export class Cache {
   #store: Store
   #log: Logger
-  #limits: RingLimits
+  #room: RingRoom
   #resources = new Map<string, ResourceCache>()
   #revision: Revision = 0
   #horizon = new Horizon()
@@ -160,7 +160,7 @@ export class Cache {
   constructor(store: Store, log: Logger, limits: RingLimits = defaultLimits) {
     this.#store = store
     this.#log = log
-    this.#limits = limits
+    this.#room = new RingRoom(limits)
   }
 
   get revision(): Revision {
@@ -202,7 +202,7 @@ export class Cache {
   of(prefix: string): ResourceCache {
     let cache = this.#resources.get(prefix)
     if (!cache) {
-      cache = new ResourceCache(this, prefix, this.#loadedAt, this.#limits)
+      cache = new ResourceCache(this, prefix, this.#loadedAt, this.#room)
       this.#resources.set(prefix, cache)
     }
     return cache

@@ -1,9 +1,9 @@
 import { expect, test } from 'bun:test'
-import { EventRing } from './event-ring.ts'
+import { EventRing, RingRoom } from './event-ring.ts'
 import { Item } from './item.ts'
 
 test('old events go, but for the last 64 of them; the others keep their numbers', () => {
-  const ring = new EventRing(0, { maxEvents: 1000, maxBytes: 1e6 })
+  const ring = new EventRing(0, new RingRoom({ maxEvents: 1000, maxBytes: 1e6 }))
   for (let revision = 1; revision <= 300; revision++) {
     ring.push({ type: 'ADDED', revision, item: new Item('key', '', 'name', new Uint8Array(1), revision) })
   }
@@ -13,4 +13,21 @@ test('old events go, but for the last 64 of them; the others keep their numbers'
   ring.forgetUntil(100)
   expect([ring.sequenceAfter(135), ring.sequenceAfter(136), ring.end]).toEqual([undefined, 136, 300])
   expect(ring.at(136)?.revision).toBe(137)
+})
+
+test('busy resources share a bound, and a quiet one keeps its events', () => {
+  const maxBytes = 1_000_000
+  const room = new RingRoom({ maxEvents: 8192, maxBytes })
+  const [quiet, ...busy] = Array.from({ length: 6 }, () => new EventRing(0, room))
+  let revision = 0
+  const push = (ring: EventRing) =>
+    ring.push({ type: 'ADDED', revision: ++revision, item: new Item('k', '', 'k', new Uint8Array(1000), revision) })
+  const countOf = (ring: EventRing) => ring.end - ring.sequenceAfter(ring.completeAfter)!
+  for (let i = 0; i < 50; i++) push(quiet!)
+  for (let i = 0; i < 2000; i++) busy.forEach(push)
+  expect(countOf(quiet!)).toBe(50)
+  expect(busy.reduce((sum, ring) => sum + countOf(ring) * 1000, 0)).toBeLessThan(maxBytes)
+  expect(Math.min(...busy.map(countOf))).toBeGreaterThan(80)
+  for (const ring of [quiet!, ...busy]) ring.reset(revision)
+  expect(room.usedBytes).toBe(0)
 })

@@ -14,8 +14,33 @@ export interface ResourceEvent {
 }
 
 export interface RingLimits {
+  /** Of one ring. */
   maxEvents: number
+  /** Of all rings together. */
   maxBytes: number
+}
+
+/** However large they are. */
+const leastEvents = 16
+/** About what an event takes beside its object's bytes. */
+const eventBytes = 400
+const sizeOf = ({ item }: ResourceEvent) => item.value.byteLength + eventBytes
+
+/** The memory that the rings of all resources share. The largest gives way, so a busy one takes nothing from a quiet one. */
+export class RingRoom {
+  readonly rings = new Set<EventRing>()
+  usedBytes = 0
+
+  constructor(readonly limits: RingLimits) {}
+
+  makeRoom(): void {
+    while (this.usedBytes > this.limits.maxBytes) {
+      let largest: EventRing | undefined
+      for (const ring of this.rings) if (ring.spareBytes > (largest?.spareBytes ?? 0)) largest = ring
+      if (!largest) return
+      largest.shorten()
+    }
+  }
 }
 
 /** By them a watch of a quiet resource is known to have missed nothing, and goes on without a list. */
@@ -26,13 +51,19 @@ export class EventRing {
   #events: ResourceEvent[] = []
   #first = 0
   #sizeBytes = 0
-  #limits: RingLimits
+  readonly #room: RingRoom
   /** Everything after this revision is in the ring. */
   completeAfter: Revision
 
-  constructor(completeAfter: Revision, limits: RingLimits) {
+  constructor(completeAfter: Revision, room: RingRoom) {
     this.completeAfter = completeAfter
-    this.#limits = limits
+    this.#room = room
+    room.rings.add(this)
+  }
+
+  /** Its size, or nothing if it has no event to spare. */
+  get spareBytes(): number {
+    return this.#events.length > leastEvents ? this.#sizeBytes : 0
   }
 
   /** The number the next event will have. */
@@ -42,11 +73,14 @@ export class EventRing {
 
   push(event: ResourceEvent): void {
     this.#events.push(event)
-    this.#sizeBytes += event.item.value.byteLength
-    const { maxEvents, maxBytes } = this.#limits
-    if (this.#events.length > maxEvents || (this.#sizeBytes > maxBytes && this.#events.length > 16)) {
-      this.#drop(Math.max(1, this.#events.length >> 2))
-    }
+    this.#grow(sizeOf(event))
+    if (this.#events.length > this.#room.limits.maxEvents) this.shorten()
+    this.#room.makeRoom()
+  }
+
+  /** Drops the oldest quarter. */
+  shorten(): void {
+    this.#drop(Math.max(1, this.#events.length >> 2))
   }
 
   /** Gives back the memory of what no client may ask for any more. */
@@ -82,14 +116,19 @@ export class EventRing {
   reset(completeAfter: Revision): void {
     this.#first = this.end + 1
     this.#events = []
-    this.#sizeBytes = 0
+    this.#grow(-this.#sizeBytes)
     this.completeAfter = completeAfter
+  }
+
+  #grow(bytes: number): void {
+    this.#sizeBytes += bytes
+    this.#room.usedBytes += bytes
   }
 
   #drop(count: number): void {
     const dropped = this.#events.splice(0, count)
     this.#first += dropped.length
-    for (const event of dropped) this.#sizeBytes -= event.item.value.byteLength
+    for (const event of dropped) this.#grow(-sizeOf(event))
     this.completeAfter = dropped.at(-1)!.revision
   }
 }
