@@ -158,7 +158,7 @@ test('a Deployment grows with the CPU of its pods, and shrinks again', async () 
   })
   expect(reasonsOf(grown)).toEqual({
     ...{ AbleToScale: 'True ReadyForNewScale', ScalingActive: 'True ValidMetricFound' },
-    ScalingLimited: 'False DesiredWithinRange',
+    ...{ ScalingLimited: 'False DesiredWithinRange', ScaledToZero: 'False NotScaledToZero' },
   })
   await cluster.until('it says so', async () => {
     const { items } = await cluster.client.resource(events, 'default').list()
@@ -204,6 +204,23 @@ test('the metric that asks for the most decides; one that fails says why', async
     const of = items.find(({ reason }) => reason === 'FailedGetExternalMetric')
     return of?.message?.endsWith('external metrics API: the server could not find the metric') ?? false
   })
+})
+
+test('without work no pod is left, and they come back with it, unless somebody else took them away', async () => {
+  await deploy('nightly', 1)
+  let letters = '0'
+  answers.set('external.metrics.k8s.io/v1beta1/namespaces/default/letters', () => ({ items: [{ value: letters }] }))
+  const external = { metric: { name: 'letters' }, target: { type: 'AverageValue', averageValue: '5' } }
+  const behavior = { scaleDown: { stabilizationWindowSeconds: 0 } }
+  await autoscale('nightly', { minReplicas: 0, behavior, metrics: [{ type: 'External', external }] })
+  await settled('nightly', (hpa) => reasonsOf(hpa).ScaledToZero === 'True ScaledToZero')
+  expect(await replicasOf('nightly')).toBe(0)
+  letters = '10'
+  const { status } = await settled('nightly', ({ status }) => status?.currentReplicas === 2)
+  expect(status?.observedGeneration).toBe(1)
+  await cluster.client.resource(deployments, 'default').patch('nightly', { spec: { replicas: 0 } }, { type: 'merge' })
+  await settled('nightly', (hpa) => reasonsOf(hpa).ScalingActive === 'False ScalingDisabled')
+  expect(await replicasOf('nightly')).toBe(0)
 })
 
 test('custom resources with a scale are scaled by a metric of their pods', async () => {

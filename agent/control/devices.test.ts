@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { deviceClaimNames } from '../../api/schema/device-claims.ts'
 import {
   deviceclasses,
+  devicetaintrules,
   pods,
   resourceclaims,
   resourceclaimtemplates,
@@ -82,6 +83,39 @@ test('a taint ends the pods that share a claim, which is free again after them',
     'they are gone',
     async () => !(await allPods().list()).items.some((pod) => names.includes(nameOf(pod))),
   )
+})
+
+test('a rule says what it would end, ends it, and keeps the device from others until it is deleted', async () => {
+  await offer('worn', [{ name: 'a' }, { name: 'b' }])
+  for (const name of ['hit', 'spared']) {
+    await create(name, byTemplate('worn'))
+    await bound(name)
+  }
+  const rules = cluster.client.resource(devicetaintrules)
+  const deviceSelector = { driver: 'worn', device: (await devicesOf('hit'))[0] }
+  await rules.create({ metadata: { name: 'none' }, spec: { taint: { key: 'all', effect: 'NoExecute' } } })
+  await rules.create({ metadata: { name: 'repair' }, spec: { deviceSelector, taint: { key: 'worn', effect: 'None' } } })
+  const told = async (reason: string) => {
+    const condition = async () => (await rules.get('repair')).status?.conditions?.[0]
+    await cluster.until(`the rule says ${reason}`, async () => (await condition())?.reason === reason)
+    return (await condition())!.message
+  }
+  expect(await told('NoEffect')).toStartWith(
+    '1 published device selected. 1 allocated device selected. 1 pod would be evicted in 1 namespace ',
+  )
+  await rules.patch('repair', { spec: { taint: { effect: 'NoExecute' } } }, { type: 'merge' })
+  expect(await told('Completed')).toBe('1 pod evicted since starting the controller.')
+  await cluster.until(
+    'its claim is gone',
+    async () => !(await claims().list()).items.some((one) => nameOf(one).startsWith('hit-')),
+  )
+  expect((await allPods().get('spared')).metadata?.deletionTimestamp).toBeUndefined()
+  await create('next', byTemplate('worn'))
+  await cluster.until('it waits', async () =>
+    /cannot allocate all claims/.test(podCondition(await allPods().get('next'), 'PodScheduled')?.message ?? ''),
+  )
+  await rules.delete('repair')
+  await bound('next')
 })
 
 test('a pod is bound once its device is attached; after a failure it is chosen anew', async () => {

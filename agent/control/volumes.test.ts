@@ -1,6 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { managedAttachAnnotation, uniqueVolumeName } from '../../api/object/attached-volume.ts'
 import {
+  csidrivers,
+  csinodes,
   endpoints,
   endpointslices,
   events,
@@ -211,4 +213,37 @@ test("a driver's volume follows its pod to another node, once the first has unmo
   await all.patch('left', { status: { volumesInUse: null } }, merge, 'status')
   await cluster.until('it has moved', async () => (await holders()) === 'right')
   expect(await isListed()).toBe(false)
+})
+
+test('a claim tells whether a pod uses it; the pod waits for a node with the driver, if that wishes so', async () => {
+  const { client } = cluster
+  const driver = 'disks.example.com'
+  await client
+    .resource(csidrivers)
+    .create({ metadata: { name: driver }, spec: { preventPodSchedulingIfMissing: true } })
+  const [accessModes, capacity] = [['ReadWriteOnce'], { storage: '1Gi' }]
+  const metadata = { name: 'data' }
+  await client
+    .resource(persistentvolumes)
+    .create({ metadata, spec: { accessModes, capacity, csi: { driver, volumeHandle: 'a' } } })
+  const [claims, all] = [client.resource(persistentvolumeclaims, 'default'), client.resource(pods, 'default')]
+  await claims.create({ metadata, spec: { accessModes, resources: { requests: capacity }, storageClassName: '' } })
+  const unused = (status: string) =>
+    cluster.until(
+      `Unused is ${status}`,
+      async () => (await claims.get('data')).status?.conditions?.[0]?.status === status,
+    )
+  await unused('True')
+  const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }]
+  await all.create({ metadata, spec: { containers: [{ name: 'main', image: 'i' }], volumes } })
+  await unused('False')
+  await cluster.until('it waits', async () =>
+    JSON.stringify((await all.get('data')).status).includes(`${driver} CSI driver is not installed`),
+  )
+  await client
+    .resource(csinodes)
+    .create({ metadata: { name: 'node-1' }, spec: { drivers: [{ name: driver, nodeID: 'a' }] } })
+  await cluster.until('it is bound', async () => (await all.get('data')).spec?.nodeName === 'node-1')
+  await all.delete('data', { gracePeriodSeconds: 0 })
+  await unused('True')
 })

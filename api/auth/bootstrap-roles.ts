@@ -93,6 +93,8 @@ system:node -
   ${read} | node.k8s.io | runtimeclasses
   get | resource.k8s.io | resourceclaims
   deletecollection | resource.k8s.io | resourceslices
+  ${read} | certificates.k8s.io | clustertrustbundles
+  create,get,list,watch | certificates.k8s.io | podcertificaterequests
 system:node-problem-detector -
   get | core | nodes
   patch | core | nodes/status
@@ -130,7 +132,7 @@ system:kube-scheduler -
   create | authentication.k8s.io | tokenreviews
   create | authorization.k8s.io | subjectaccessreviews
   ${read} | storage.k8s.io | csidrivers,csinodes,csistoragecapacities,volumeattachments
-  ${read} | resource.k8s.io | deviceclasses,resourceslices
+  ${read} | resource.k8s.io | deviceclasses,devicetaintrules,resourceslices
   get,list,patch,update,watch | resource.k8s.io | resourceclaims,resourceclaims/status
   create,delete | resource.k8s.io | resourceclaims
   patch,update | resource.k8s.io | resourceclaims/binding
@@ -149,6 +151,8 @@ system:kube-controller-manager -
   create | authentication.k8s.io | tokenreviews
   create | authorization.k8s.io | subjectaccessreviews
   list,watch | * | *
+system:cluster-trust-bundle-discovery -
+  ${read} | certificates.k8s.io | clustertrustbundles
 system:kube-aggregator -
   ${read} | core | endpoints,services
 system:heapster -
@@ -192,6 +196,7 @@ const bindings: [name: string, role: string, subjects: string[]][] = [
   ['system:volume-scheduler', 'system:volume-scheduler', ['User system:kube-scheduler']],
   ['system:kube-controller-manager', 'system:kube-controller-manager', ['User system:kube-controller-manager']],
   ['system:node', 'system:node', []],
+  ['system:cluster-trust-bundle-discovery', 'system:cluster-trust-bundle-discovery', ['Group system:serviceaccounts']],
   [
     'system:service-account-issuer-discovery',
     'system:service-account-issuer-discovery',

@@ -28,6 +28,7 @@ export function requestToken(tokens: ServiceAccountTokens): SubresourceAction {
     const { spec = {} } = body as unknown as TokenRequest & { spec?: Partial<TokenRequest['spec']> }
     const expirationSeconds = Number(spec?.expirationSeconds ?? defaultSeconds)
     refuseDuration(target.name, expirationSeconds)
+    refuseAttestations(target.name, spec?.attestations)
     const { object: account } = await newestHere(registry, target.definition, target.namespace, target.name)
     const { uid } = body.metadata ?? {}
     if (uid && uid !== account.metadata.uid) {
@@ -114,4 +115,12 @@ async function boundObject(registry: Registry, target: Target, ref: Partial<Boun
   if (kind !== 'Pod' || typeof nodeName !== 'string' || nodeName === '') return { bound }
   const node = registry.view().get({ group: '', resource: 'nodes' }, '', nodeName)
   return { bound, node: { name: nodeName, uid: node?.object.metadata.uid } }
+}
+
+/** They are for tokens bound to a webhook, which upstream has turned off. */
+function refuseAttestations(name: string, attestations: object = {}): void {
+  if (Object.keys(attestations).length === 0) return
+  const why = 'attestations may only be specified with a webhook bound object reference'
+  const message = `Invalid value: ${JSON.stringify(attestations)}: ${why}`
+  throw invalid(request, name, [{ reason: 'FieldValueInvalid', field: 'spec.attestations', message }])
 }

@@ -73,8 +73,7 @@ async function kubectl(...args: string[]): Promise<string> {
 describe('kubectl', () => {
   test('api-resources lists every resource once', async () => {
     const lines = (await kubectl('api-resources', '--no-headers', '-o', 'wide')).trim().split('\n')
-    const preferred = resources.filter((r) => r.group !== 'autoscaling' || r.version === 'v2')
-    expect(lines.length).toBe(preferred.length)
+    expect(lines.length).toBe(new Set(resources.map(({ group, resource }) => `${group}/${resource}`)).size)
     expect(lines.find((line) => line.startsWith('deployments '))).toMatch(
       /^deployments +deploy +apps\/v1 +true +Deployment +create,delete,deletecollection,get,list,patch,update,watch +all *$/,
     )

@@ -85,3 +85,26 @@ test('a slice dates its taints, and keeps no lists that upstream does not know y
   expect(made.spec.devices[0].attributes).toEqual({ colour: { bool: true } })
   expect(made.spec.devices[0].taints[0].timeAdded).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/)
 })
+
+test('a rule needs a taint, whose time is that of its effect', async () => {
+  expect(await ask('POST', 'devicetaintrules', { metadata: { name: 'empty' } })).toContain('spec.taint.effect')
+  const timeAdded = '2020-01-01T00:00:00Z'
+  const taint = { key: 'worn', effect: 'None', timeAdded }
+  const made = await ask('POST', 'devicetaintrules', { metadata: { name: 'worn' }, spec: { taint } })
+  const put = (rule: Any, change: object) =>
+    ask('PUT', 'devicetaintrules/worn', { ...rule, spec: { taint: { ...taint, ...change } } })
+  const renamed = await put(made, { value: 'much' })
+  expect(renamed).toMatchObject({ metadata: { generation: 2 }, spec: { taint: { timeAdded } } })
+  expect((await put(renamed, { effect: 'NoExecute' })).spec.taint.timeAdded).not.toBe(timeAdded)
+})
+
+test('a shared device may be handed out in fractions, on its steps', async () => {
+  const slice = (max: string) => {
+    const requestPolicy = { default: '1500m', validRange: { min: '0', step: '1500m', max } }
+    const devices = [{ name: 'a', allowMultipleAllocations: true, capacity: { time: { value: '4', requestPolicy } } }]
+    const spec = { driver: 'a.example.org', allNodes: true, pool: { name: 'a', resourceSliceCount: 1 }, devices }
+    return ask('POST', 'resourceslices?dryRun=All', { metadata: { name: 'a' }, spec })
+  }
+  expect((await slice('3')).kind).toBe('ResourceSlice')
+  expect(await slice('2500m')).toEqual([expect.stringContaining('validRange.step')])
+})

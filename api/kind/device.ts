@@ -8,6 +8,7 @@ import { namespaces } from '../schema/generated/resources.ts'
 import type * as resource from '../schema/generated/types/resource-v1.ts'
 import { deviceId, validateClaimStatus } from '../schema/validation/resource/claim-status.ts'
 import { FieldErrors } from '../schema/validation/rule/field-error.ts'
+import { type DisabledFields, dropDisabled, dropping } from './disabled-fields.ts'
 
 const adminLabel = 'resource.kubernetes.io/admin-access'
 
@@ -40,7 +41,13 @@ function refuseGiving(claim: resource.ResourceClaim, current: resource.ResourceC
   return refuseAdminAccess(givenIn(claim), 'status.allocation.devices.results', claim.metadata?.namespace, view)
 }
 
+const derived = { derivedAttributes: 'constraints are about the attributes that drivers tell' }
+const disabledInClaim: DisabledFields = {
+  spec: { devices: { requests: { exactly: derived, firstAvailable: derived } } },
+}
+
 export const deviceClaimStrategy: Strategy = {
+  ...dropping(disabledInClaim),
   validateCreate(object, view) {
     return refuseAsking((object as resource.ResourceClaim).spec, object, view)
   },
@@ -54,6 +61,7 @@ export const deviceClaimStrategy: Strategy = {
 }
 
 export const deviceClaimTemplateStrategy: Strategy = {
+  ...dropping({ spec: disabledInClaim }),
   validateCreate(object, view) {
     return refuseAsking((object as unknown as resource.ResourceClaimTemplate).spec.spec, object, view)
   },
@@ -70,13 +78,26 @@ function forgetFreedDevices({ status }: resource.ResourceClaim, current: resourc
   if (status.devices.length === 0) delete status.devices
 }
 
+const disabledInSlice: DisabledFields = {
+  spec: {
+    partitionTypeAttribute: 'nobody counts partitions by their type',
+    skipNodeOperations: "the node's driver is asked to prepare every device",
+    devices: {
+      nodeAllocatableResources: "devices take nothing of their node's cpu and memory",
+      consumesCounters: { compatibilityGroups: 'devices go together as long as the counters suffice' },
+    },
+  },
+}
+
 export const resourceSliceStrategy: Strategy = {
   hasGeneration: true,
   fields: { 'spec.nodeName': atPath('spec.nodeName'), 'spec.driver': atPath('spec.driver') },
-  prepareForCreate(object, view) {
+  prepareForCreate(object, view, context) {
+    dropDisabled(disabledInSlice, object, undefined, context)
     prepareDevices(object, undefined, view)
   },
-  prepareForUpdate(object, current, view) {
+  prepareForUpdate(object, current, view, context) {
+    dropDisabled(disabledInSlice, object, current, context)
     prepareDevices(object, current, view)
   },
 }
@@ -87,10 +108,8 @@ function prepareDevices(object: ApiObject, current: ApiObject | undefined, view:
   const now = timestamp(view.nowMs)
   const before = devicesOf(current)
   const hadLists = before.some(({ attributes }) => Object.values(attributes ?? {}).some(hasList))
-  const hadMappings = before.some((device) => device.nodeAllocatableResourceMappings)
   for (const device of devicesOf(object)) {
     for (const taint of device.taints ?? []) taint.timeAdded ??= now
-    if (!hadMappings) delete device.nodeAllocatableResourceMappings
     if (hadLists) continue
     for (const attribute of Object.values(device.attributes ?? {})) for (const name of lists) delete attribute[name]
   }
@@ -100,4 +119,19 @@ const lists = ['bools', 'ints', 'strings', 'versions'] as const
 
 function hasList(attribute: resource.DeviceAttribute): boolean {
   return lists.some((name) => attribute[name])
+}
+
+const taintOf = (rule: ApiObject) => (rule as unknown as resource.DeviceTaintRule).spec.taint!
+
+/** Tolerations count from when the taint got its effect. */
+export const taintRuleStrategy: Strategy = {
+  hasGeneration: true,
+  prepareForCreate(rule, { nowMs }) {
+    taintOf(rule).timeAdded ??= timestamp(nowMs)
+  },
+  prepareForUpdate(rule, current, { nowMs }) {
+    const [taint, before] = [taintOf(rule), taintOf(current)]
+    taint.timeAdded ??= before.timeAdded
+    if (taint.effect !== before.effect && taint.timeAdded === before.timeAdded) taint.timeAdded = timestamp(nowMs)
+  },
 }

@@ -2,10 +2,10 @@ import type { ApiObject } from '../object/object.ts'
 import type { Strategy } from '../resource/definition.ts'
 import { atPath } from '../resource/selection/filter.ts'
 import type { Job } from '../schema/generated/types/batch-v1.ts'
-import { withPodTemplate } from './disabled-fields.ts'
+import { disabledInJob, dropping } from './disabled-fields.ts'
 
 const asJob = (object: ApiObject) => object as unknown as Job
-const template = withPodTemplate('spec', 'template')
+const template = dropping(disabledInJob)
 
 /** Upstream: pkg/registry/batch/job/strategy.go. */
 export const jobStrategy: Strategy = {
@@ -17,7 +17,7 @@ export const jobStrategy: Strategy = {
     'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set ' +
     'propagationPolicy=Orphan to suppress this warning',
   prepareForCreate(object, view, context) {
-    template.prepareForCreate!(object, view, context)
+    template.prepareForCreate(object, view, context)
     if (asJob(object).spec?.template && !asJob(object).spec?.manualSelector) generateSelector(asJob(object))
   },
 }

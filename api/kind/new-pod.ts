@@ -1,4 +1,5 @@
 import { timestamp } from '../object/time.ts'
+import { completePodResources } from '../schema/default/pod-resources.ts'
 import type * as core from '../schema/generated/types/core-v1.ts'
 import type { LabelSelector } from '../schema/generated/types/meta-v1.ts'
 import { appArmorPrefix } from '../schema/validation/pod/annotations.ts'
@@ -9,6 +10,7 @@ type Labels = Record<string, string>
 /** Upstream: PrepareForCreate of pkg/registry/core/pod. */
 export function completeNewPod(pod: core.Pod, nowMs: number): void {
   const { spec, metadata } = pod
+  if (spec?.resources) completePodResources(spec)
   pod.status = { phase: 'Pending', qosClass: qosClassOf(pod) }
   if (!spec) return
   if (spec.schedulingGates?.length) {

@@ -13,6 +13,7 @@ test('the quality of a pod follows from its resources, or those of its container
   expect(classOf({ containers: [container(full)] })).toBe('Guaranteed')
   expect(classOf({ containers: [container(full)], initContainers: [container()] })).toBe('Burstable')
   expect(classOf({ containers: [container()], resources: full })).toBe('Guaranteed')
+  expect(classOf({ containers: [container(full)], resources: {} })).toBe('Guaranteed')
   expect(classOf({ containers: [container(full)], resources: half })).toBe('Burstable')
   expect(classOf({ containers: [container()], resources: { limits: { cpu: '1' } } })).toBe('Burstable')
 })

@@ -1,3 +1,4 @@
+import { isOfWholePod } from '../schema/default/pod-resources.ts'
 import type { Pod } from '../schema/generated/types/core-v1.ts'
 import { parseQuantity } from '../schema/quantity.ts'
 
@@ -13,7 +14,8 @@ function nanosOf(text: string | undefined): bigint {
  */
 export function qosClassOf(pod: Pod): 'Guaranteed' | 'Burstable' | 'BestEffort' {
   const { containers = [], initContainers = [], resources: whole } = pod.spec ?? {}
-  const all = whole ? [{ resources: whole }] : [...containers, ...initContainers]
+  const isWhole = whole && Object.keys({ ...whole.requests, ...whole.limits }).some(isOfWholePod)
+  const all = isWhole ? [{ resources: whole }] : [...containers, ...initContainers]
   let isGuaranteed = all.length > 0
   let isBestEffort = true
   for (const { resources } of all) {

@@ -114,3 +114,11 @@ test('quotas and limit ranges count what a pod is to have', async () => {
   expect((await resize(name, to({ requests: { cpu: '1' } }))).message).toContain('exceeded quota: q')
   expect((await resize(name, to({ requests: { cpu: '500m' } }))).status).toBe(200)
 })
+
+test('a pod is made with the requests of its containers together, and keeps them when a client knows of none', async () => {
+  const name = await create({ resources: { limits: { cpu: '2' } } })
+  const own = t.client.resource(pods, 'default')
+  const { spec, ...pod } = await own.get(name)
+  expect(spec!.resources).toEqual({ limits: { cpu: '2', memory: '512Mi' }, requests: { cpu: '100m', memory: '64Mi' } })
+  expect((await own.update({ ...pod, spec: { ...spec!, resources: undefined } })).spec).toEqual(spec!)
+})

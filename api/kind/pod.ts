@@ -1,10 +1,11 @@
 import type { ApiObject } from '../object/object.ts'
 import type { Strategy, SubresourceRules } from '../resource/definition.ts'
 import { atPath, type SelectableFields } from '../resource/selection/filter.ts'
+import { completePodResources } from '../schema/default/pod-resources.ts'
 import type { Container, Pod, PodSpec } from '../schema/generated/types/core-v1.ts'
 import { validateEphemeralContainers, validatePodResize } from '../schema/validation/validation.ts'
 import { changesOnly } from './changes-only.ts'
-import { dropDisabledFields } from './disabled-fields.ts'
+import { disabledInPod, dropDisabled } from './disabled-fields.ts'
 import { completeNewPod } from './new-pod.ts'
 import { qosClassOf } from './pod-qos.ts'
 
@@ -43,10 +44,14 @@ const resize: SubresourceRules = {
     const lists = ['containers', 'initContainers'] as const
     const names = (one: PodSpec) => lists.map((list) => (one[list] ?? []).map(({ name }) => name))
     if (!Bun.deepEquals(names(spec), names(before))) return { spec: sent.spec }
-    const { resources: _, ...rest } = before
-    const made: PodSpec = { ...rest, containers: resized(spec.containers, before.containers) }
+    const made: PodSpec = { ...before, containers: resized(spec.containers, before.containers) }
     if (before.initContainers) made.initContainers = resized(spec.initContainers, before.initContainers)
-    return { spec: { ...made, ...(spec.resources && { resources: spec.resources }) } as ApiObject['spec'] }
+    // Else they stay as they are, also where an earlier release has filled in less.
+    if (spec.resources && !Bun.deepEquals(spec.resources, before.resources)) {
+      made.resources = spec.resources
+      completePodResources(made)
+    }
+    return { spec: made as unknown as ApiObject['spec'] }
   }),
   validate: (pod, current) => validatePodResize(pod, current, qosClassOf(asPod(pod))),
 }
@@ -59,14 +64,20 @@ export const podStrategy: Strategy = {
   returnsDeleted: true,
   subresources: { ephemeralcontainers: ephemeralContainers, resize },
   prepareForCreate(object, { nowMs }, context) {
-    dropDisabledFields(asPod(object).spec, undefined, 'spec', context)
+    dropDisabled(disabledInPod, object, undefined, context)
     completeNewPod(asPod(object), nowMs)
   },
   prepareForUpdate(object, current, _, context) {
-    dropDisabledFields(asPod(object).spec, asPod(current).spec, 'spec', context)
+    dropDisabled(disabledInPod, object, current, context)
+    // Clients that are older than this field send none.
+    if (object.spec && current.spec?.resources) object.spec.resources ??= current.spec.resources
   },
   prepareForStatusUpdate(object, current) {
     object.status = { ...object.status, qosClass: current.status?.qosClass }
+    // Clients that are older than these send none.
+    for (const name of ['resourceClaimStatuses', 'extendedResourceClaimStatus']) {
+      if (current.status?.[name]) object.status[name] ??= current.status[name]
+    }
   },
   /** What was asked, else the pod's own; 0 for a pod that is not on a node or has ended. Upstream: CheckGracefulDelete. */
   gracePeriodSeconds(object, asked) {

@@ -6,8 +6,8 @@ import { certificateRequestStrategy } from './certificate-request.ts'
 import { csiDriverStrategy } from './csi-driver.ts'
 import { customResourceDefinitionStrategy } from './custom-resource-definition.ts'
 import { daemonSetStrategy } from './daemon-set.ts'
-import { deviceClaimStrategy, deviceClaimTemplateStrategy, resourceSliceStrategy } from './device.ts'
-import { withPodTemplate } from './disabled-fields.ts'
+import { deviceClaimStrategy, deviceClaimTemplateStrategy, resourceSliceStrategy, taintRuleStrategy } from './device.ts'
+import { disabledInJob, disabledInPod, disabledInWorkload, dropping } from './disabled-fields.ts'
 import { endpointSliceStrategy } from './endpoint-slice.ts'
 import { configMapStrategy, secretStrategy } from './immutable-data.ts'
 import { jobStrategy } from './job.ts'
@@ -20,6 +20,7 @@ import { podStrategy } from './pod.ts'
 import { serviceStrategy } from './service.ts'
 import { serviceAccountStrategy } from './service-account.ts'
 import type { ServiceRanges } from './service-allocation.ts'
+import { storageMigrationStrategy } from './storage-migration.ts'
 
 function atPaths(...paths: string[]): SelectableFields {
   return Object.fromEntries(paths.map((path) => [path, atPath(path)]))
@@ -61,13 +62,14 @@ const withGeneration = [
   ...['admissionregistration.k8s.io/validatingadmissionpolicies'],
   ...['admissionregistration.k8s.io/validatingadmissionpolicybindings'],
   ...['admissionregistration.k8s.io/mutatingadmissionpolicies'],
-  ...['admissionregistration.k8s.io/mutatingadmissionpolicybindings'],
+  ...['admissionregistration.k8s.io/mutatingadmissionpolicybindings', 'autoscaling/horizontalpodautoscalers'],
 ]
 
 /** Kinds whose status is written without their labels and annotations: upstream's ResetObjectMetaForStatus. */
 const withFixedMetadata = [
   'apiregistration.k8s.io/apiservices',
   ...['flowcontrol.apiserver.k8s.io/flowschemas', 'flowcontrol.apiserver.k8s.io/prioritylevelconfigurations'],
+  ...['resource.k8s.io/devicetaintrules', 'storagemigration.k8s.io/storageversionmigrations'],
   ...['networking.k8s.io/servicecidrs', 'resource.k8s.io/resourceclaims', 'storage.k8s.io/volumeattachments'],
   ...['admissionregistration.k8s.io/validatingadmissionpolicies'],
 ]
@@ -86,6 +88,7 @@ const madeByUpdate = [
 /** Two who replace such an object at once would undo each other unseen. */
 const replacedByVersion = [
   ...['coordination.k8s.io/leases', 'node.k8s.io/runtimeclasses', 'policy/poddisruptionbudgets'],
+  ...['resource.k8s.io/devicetaintrules', 'storagemigration.k8s.io/storageversionmigrations'],
   ...['apiextensions.k8s.io/customresourcedefinitions', 'apiregistration.k8s.io/apiservices'],
   ...['csidrivers', 'csistoragecapacities', 'csinodes', 'volumeattachments'].map((name) => `storage.k8s.io/${name}`),
   ...[
@@ -121,19 +124,21 @@ export function builtInStrategies(ranges: ServiceRanges): Map<string, Strategy> 
     fields: { 'status.replicas': atPath('status.replicas', '0') },
   })
   for (const name of ['deployments', 'replicasets', 'statefulsets']) {
-    add(`apps/${name}`, withPodTemplate('spec', 'template'))
+    add(`apps/${name}`, dropping(disabledInWorkload))
   }
-  add('/replicationcontrollers', withPodTemplate('spec', 'template'))
-  add('/podtemplates', withPodTemplate('template'))
+  add('/replicationcontrollers', dropping(disabledInWorkload))
+  add('/podtemplates', dropping({ template: disabledInPod }))
   add('apps/daemonsets', daemonSetStrategy)
   add('batch/jobs', jobStrategy)
   add('resource.k8s.io/resourceclaims', deviceClaimStrategy)
   add('resource.k8s.io/resourceclaimtemplates', deviceClaimTemplateStrategy)
   add('resource.k8s.io/resourceslices', resourceSliceStrategy)
+  add('resource.k8s.io/devicetaintrules', taintRuleStrategy)
+  add('storagemigration.k8s.io/storageversionmigrations', storageMigrationStrategy)
   add('admissionregistration.k8s.io/validatingadmissionpolicies', admissionPolicyStrategy)
   add('apiregistration.k8s.io/apiservices', apiServiceStrategy)
   add('apiextensions.k8s.io/customresourcedefinitions', customResourceDefinitionStrategy)
-  add('batch/cronjobs', withPodTemplate('spec', 'jobTemplate', 'spec', 'template'))
+  add('batch/cronjobs', dropping({ spec: { jobTemplate: disabledInJob } }))
   add('certificates.k8s.io/certificatesigningrequests', certificateRequestStrategy)
   add('certificates.k8s.io/clustertrustbundles', { fields: atPaths('spec.signerName') })
   add('certificates.k8s.io/podcertificaterequests', {

@@ -17,6 +17,7 @@ import type { ResourceRef } from '../object/resource-ref.ts'
 import { badRequest, notFound } from '../object/status.ts'
 import type { UserInfo } from '../object/user.ts'
 import type { Item } from '../resource/cache/item.ts'
+import { convert, isStoredForm, toStored } from '../resource/conversion.ts'
 import type { ResourceDefinition, WriteContext } from '../resource/definition.ts'
 import type { MadeObjects } from '../resource/made-objects.ts'
 import { getObject } from '../resource/read/get.ts'
@@ -32,7 +33,6 @@ import type { SubresourceActions } from '../resource/write/subresource.ts'
 import type { Target } from '../resource/write/target.ts'
 import { createObject, updateObject } from '../resource/write/write.ts'
 import type { Scale } from '../schema/generated/types/autoscaling-v1.ts'
-import type { GroupVersionKind } from '../schema/schema.ts'
 
 const eventsPerTake = 500
 
@@ -96,7 +96,7 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
       if (made) return (await made.get(this.#namespaceOf(), name)) as unknown as T
       const definition = registry.definitionOf(this.#ref)
       const item = await getObject(registry, definition, this.#namespaceOf(), name, options.resourceVersion)
-      return typed<T>(item)
+      return typed<T>(item, definition)
     })
   }
 
@@ -111,7 +111,7 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
       const query = { ...options, namespace: this.#namespace ?? '' }
       const result = await listObjects(registry, definition, query)
       return {
-        items: result.items.map((item) => typed<T>(item)),
+        items: result.items.map((item) => typed<T>(item, definition)),
         metadata: {
           resourceVersion: String(result.revision),
           continue: result.continue,
@@ -134,7 +134,7 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
       let isInitial = !watch.initialDone
       while (!options.signal?.aborted && !watch.isClosed) {
         const events = watch.take(eventsPerTake)
-        for (const { type, item } of events) yield { type, object: typed<T>(item) }
+        for (const { type, item } of events) yield { type, object: typed<T>(item, definition) }
         if (isInitial && watch.initialDone) {
           isInitial = false
           yield { type: 'BOOKMARK', resourceVersion: String(watch.initialRevision) }
@@ -152,7 +152,7 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
     const { registry } = this.#client
     const { namespace = '', name = '', resourceVersion } = object.metadata ?? {}
     const definition = registry.find(this.#ref.group, this.#ref.version, this.#ref.resource)
-    const item = definition && registry.peek(definition, namespace, name)
+    const item = definition && isStoredForm(definition) ? registry.peek(definition, namespace, name) : undefined
     return item?.revision === Number(resourceVersion) ? (item as unknown as Kept<T>) : { object }
   }
 
@@ -161,7 +161,7 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
       const definition = registry.definitionOf(this.#ref)
       const namespace = this.#namespaceOf(object)
       const target = { definition, namespace, context: this.#context(options) }
-      return typed<T>(await createObject(registry, target, () => conformed(object, definition)))
+      return typed<T>(await createObject(registry, target, () => conformed(object, definition)), definition)
     })
   }
 
@@ -177,7 +177,7 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
     return this.#answer(async ({ registry }) => {
       const document: PatchDocument = { type: options.type, body: patch, force: options.force }
       const target = this.#target(name, this.#namespaceOf(), options)
-      return typed<T>((await patchObject(registry, target, document, subresource)).item)
+      return typed<T>((await patchObject(registry, target, document, subresource)).item, target.definition)
     })
   }
 
@@ -230,7 +230,7 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
       if (!name) throw badRequest('metadata.name is required to update an object')
       const target = this.#target(name, this.#namespaceOf(object), options)
       const compute = () => conformed(object, target.definition)
-      return typed<T>(await updateObject(registry, target, { subresource, compute, verb: 'update' }))
+      return typed<T>(await updateObject(registry, target, { subresource, compute, verb: 'update' }), target.definition)
     })
   }
 
@@ -287,10 +287,10 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
 }
 
 /** A copy in the shape of its kind, as a body over HTTP would have become: quantities and times canonical, defaults in. */
-function conformed(object: KubernetesObject, kind: GroupVersionKind): ApiObject {
-  return conformValue(object, kind).object as ApiObject
+function conformed(object: KubernetesObject, definition: ResourceDefinition): ApiObject {
+  return toStored(conformValue(object, definition).object as ApiObject, definition)
 }
 
-function typed<T>(item: Item): T {
-  return item.object as unknown as T
+function typed<T>(item: Item, definition: ResourceDefinition): T {
+  return (isStoredForm(definition) ? item.object : convert(item.parse(), definition)) as unknown as T
 }

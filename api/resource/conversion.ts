@@ -46,6 +46,19 @@ export function upToDate(item: Item, definition: ResourceDefinition): Item {
   return made
 }
 
+const storedVersionOf = ({ storage }: ResourceDefinition) => apiVersionOf(storage.group, storage.version)
+
+/** Of a custom resource whose definition stores another version by now. */
+export function isOfEarlierVersion(item: Item, definition: ResourceDefinition): boolean {
+  return definition.since !== undefined && item.object.apiVersion !== storedVersionOf(definition)
+}
+
+/** What a write of such an item begins with: the other version is no change of its user's. */
+export async function inStoredVersion(item: Item, definition: ResourceDefinition): Promise<Item> {
+  const object = await convertedFor(item.parse(), definition, 'stored')
+  return inForm(item, { ...object, apiVersion: storedVersionOf(definition) })
+}
+
 /** The item to show; `prepareItems` comes before. */
 export function shownItem(item: Item, definition: ResourceDefinition): Item {
   return definition.convertOutside ? (formsOf(definition).get(item) ?? item) : upToDate(item, definition)

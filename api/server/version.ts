@@ -14,8 +14,8 @@ export interface VersionInfo {
 export function versionInfo(build: { version: string; commit: string; date: string }): VersionInfo {
   return {
     major: '1',
-    minor: '36',
-    gitVersion: `v1.36.0+skein-${build.version}`,
+    minor: '37',
+    gitVersion: `v1.37.0+skein-${build.version}`,
     gitCommit: build.commit,
     gitTreeState: 'clean',
     buildDate: build.date,

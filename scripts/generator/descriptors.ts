@@ -3,19 +3,15 @@
  * names, numbers and types is left out.
  */
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import protobuf from 'protobufjs'
-import { plainFolders, servedGroupVersions, typeGroupVersions, withoutPackage } from './groups.ts'
+import { plainFolders, servedGroupVersions, typeGroupVersions } from './groups.ts'
+import type { Sources } from './packages.ts'
 
-export function emitDescriptors(sources: string): string {
+export function emitDescriptors(sources: Sources): string {
   const root = new protobuf.Root()
   const folders = [...[...typeGroupVersions, ...servedGroupVersions].map((gv) => gv.folder), ...plainFolders]
   for (const folder of folders) {
-    const own = withoutPackage[folder]
-    const text = own
-      ? `syntax = "proto2";\n${own.proto}`
-      : readFileSync(join(sources, 'k8s.io', folder, 'generated.proto'), 'utf8')
-    protobuf.parse(text, root, { keepCase: true })
+    protobuf.parse(readFileSync(sources(`${folder}/generated.proto`), 'utf8'), root, { keepCase: true })
   }
   root.resolveAll()
   return JSON.stringify(root.toJSON({ keepComments: false }))

@@ -8,10 +8,10 @@ import { type FieldType, typeOfSchema } from '../../api/patch/field-type.ts'
 import { tables } from '../../api/schema/generated/tables.ts'
 import { messageNames, type Schema, schemaOf } from '../../api/schema/schema.ts'
 import { generate } from './generate.ts'
-import { fetchSources } from './packages.ts'
+import { fetchSources, type Sources } from './packages.ts'
 
 /** Where the packages cannot be had (offline, and never fetched before), there is nothing to compare with. */
-let sources: string | undefined
+let sources: Sources | undefined
 try {
   sources = fetchSources()
 } catch (error) {
@@ -54,7 +54,7 @@ interface TheirType {
 }
 
 test.if(sources !== undefined)('server-side apply sees every field as upstream does', () => {
-  const text = readFileSync(join(sources!, 'k8s.io/client-go/applyconfigurations/internal/internal.go'), 'utf8')
+  const text = readFileSync(sources!('client-go/applyconfigurations/internal/internal.go'), 'utf8')
   const start = text.indexOf('YAMLObject(`') + 'YAMLObject(`'.length
   const { types } = parse(text.slice(start, text.lastIndexOf('`)'))) as { types: (TheirType & { name: string })[] }
   const theirs = new Map(types.map((type) => [type.name, type]))
@@ -77,7 +77,9 @@ test.if(sources !== undefined)('server-side apply sees every field as upstream d
 })
 
 function allSchemas(): Schema[] {
-  return Object.keys(tables).flatMap((file) => messageNames(file).map((name) => schemaOf(file, name)!))
+  // No object is stored with a field of these.
+  const files = Object.keys(tables).filter((file) => !file.includes('alpha'))
+  return files.flatMap((file) => messageNames(file).map((name) => schemaOf(file, name)!))
 }
 
 function describeOurs(type: FieldType): string {

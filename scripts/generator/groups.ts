@@ -1,6 +1,4 @@
-/** The group-versions that Kubernetes 1.36 serves by default, and the packages of types they need. */
-import { apiregistration } from './apiregistration.ts'
-import { metrics } from './metrics.ts'
+/** The group-versions that Kubernetes 1.37 serves by default, and the packages of types they need. */
 
 export interface GroupVersion {
   /** '' for the core group. */
@@ -30,7 +28,7 @@ export const servedGroupVersions: GroupVersion[] = [
   api('autoscaling', 'v1'),
   api('batch', 'v1'),
   api('certificates.k8s.io', 'v1'),
-  // Not by default upstream: the kinds behind certificates as volumes.
+  // Not by default upstream: the kinds behind certificates as volumes, for programs that were written before they were in v1.
   api('certificates.k8s.io', 'v1beta1'),
   api('networking.k8s.io', 'v1'),
   api('policy', 'v1'),
@@ -44,6 +42,7 @@ export const servedGroupVersions: GroupVersion[] = [
   api('discovery.k8s.io', 'v1'),
   { ...api('resource.k8s.io', 'v1'), file: 'resource-v1' },
   { ...api('flowcontrol.apiserver.k8s.io', 'v1', 'api/flowcontrol/v1'), file: 'flowcontrol-v1' },
+  api('storagemigration.k8s.io', 'v1'),
 ]
 
 /** Types only: not resources of their own. */
@@ -51,13 +50,9 @@ export const typeGroupVersions: GroupVersion[] = [
   { group: 'meta.k8s.io', version: 'v1', folder: 'apimachinery/pkg/apis/meta/v1', file: 'meta-v1' },
   { group: 'admission.k8s.io', version: 'v1', folder: 'api/admission/v1', file: 'admission-v1' },
   api('metrics.k8s.io', 'v1beta1', 'metrics/pkg/apis/metrics/v1beta1'),
+  // A Job's spec refers to these.
+  api('scheduling.k8s.io', 'v1alpha3'),
 ]
-
-/** What no package of types holds, by folder. */
-export const withoutPackage: Record<string, { proto: string; go: string }> = {
-  'kube-aggregator/pkg/apis/apiregistration/v1': apiregistration,
-  'metrics/pkg/apis/metrics/v1beta1': metrics,
-}
 
 /** Packages without a group: their messages have a JSON form of their own. */
 export const plainFolders = [

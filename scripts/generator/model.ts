@@ -2,7 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { annotations, type GoField, type GoPackage, type GoStruct, parseGo, prose } from './golang.ts'
-import { type GroupVersion, plainFolders, servedGroupVersions, typeGroupVersions, withoutPackage } from './groups.ts'
+import { type GroupVersion, plainFolders, servedGroupVersions, typeGroupVersions } from './groups.ts'
+import type { Sources } from './packages.ts'
 import { type ProtoField, parseProto } from './proto.ts'
 
 /** Messages whose JSON is not an object of their fields. */
@@ -34,6 +35,7 @@ const specialForms: Record<string, SpecialForm> = {
   'k8s.io.apiextensions_apiserver.pkg.apis.apiextensions.v1.JSONSchemaPropsOrArray': 'schemaOrArray',
   'k8s.io.apiextensions_apiserver.pkg.apis.apiextensions.v1.JSONSchemaPropsOrBool': 'schemaOrBool',
   'k8s.io.apiextensions_apiserver.pkg.apis.apiextensions.v1.JSONSchemaPropsOrStringArray': 'schemaOrStringArray',
+  'k8s.io.api.authentication.v1.AttestationValue': 'stringList',
   'k8s.io.api.authentication.v1.ExtraValue': 'stringList',
   'k8s.io.api.authorization.v1.ExtraValue': 'stringList',
   'k8s.io.api.certificates.v1.ExtraValue': 'stringList',
@@ -90,7 +92,7 @@ export interface Model {
   enums: Map<string, Record<string, string[]>>
 }
 
-export function readModel(sources: string): Model {
+export function readModel(sources: Sources): Model {
   const messages = new Map<string, Message>()
   const enums: Model['enums'] = new Map()
   for (const gv of [...typeGroupVersions, ...servedGroupVersions]) {
@@ -109,7 +111,7 @@ function enumsOf(go: GoPackage): Record<string, string[]> {
 
 function addPackage(
   messages: Map<string, Message>,
-  sources: string,
+  sources: Sources,
   folder: string,
   gv: GroupVersion | undefined,
 ): GoPackage {
@@ -133,10 +135,8 @@ function addPackage(
   return go
 }
 
-function readPackage(sources: string, name: string): { proto: string; go: GoPackage } {
-  const own = withoutPackage[name]
-  if (own) return { proto: own.proto, go: parseGo([own.go]) }
-  const folder = join(sources, 'k8s.io', name)
+function readPackage(sources: Sources, name: string): { proto: string; go: GoPackage } {
+  const folder = sources(name)
   const files = readdirSync(folder).filter(
     (name) => name.endsWith('.go') && !/_test\.go$|^zz_|\.pb\.go$|swagger_doc|_fuzz\.go$/.test(name),
   )

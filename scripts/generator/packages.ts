@@ -1,39 +1,35 @@
-/** Fetches Debian's Go packages of the Kubernetes API types and unpacks them in the user's cache directory. */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+/** Kubernetes' API types, from the Go modules of the release whose tests Skein passes. */
 import { join } from 'node:path'
-import { cacheDirectory, fetchDebianPackages } from '../debian/fetch.ts'
 
-/** The upstream version of all of them; the Debian revision may differ. */
-const version = '0.36.4'
-const names = [
-  'golang-k8s-api-dev',
-  'golang-k8s-apimachinery-dev',
-  'golang-k8s-apiextensions-apiserver-dev',
+/** Its go.mod names the release, and its go.sum holds what the modules must hash to. */
+const pinned = join(import.meta.dir, '../../test/conformance/go')
+const modules = [
+  'api',
+  'apimachinery',
+  'apiextensions-apiserver',
+  'kube-aggregator',
+  'metrics',
   // Only for a test: its merge schema is upstream's own reading of the annotations.
-  'golang-k8s-client-go-dev',
+  'client-go',
 ]
-const sourceRoot = 'usr/share/gocode/src'
 
-/** The folder that holds `k8s.io/api/core/v1/types.go` and so on. Throws with the reason when they cannot be had. */
-export function fetchSources(): string {
-  const unpacked = join(cacheDirectory('kubernetes-api'), version)
-  const stamp = join(unpacked, '.complete')
-  const wanted = names.join()
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === wanted) return join(unpacked, sourceRoot)
-  const wishes = names.map((name) => ({ name, suite: 'sid', upstream: version }))
-  // Go sources are the same for every architecture.
-  const packages = fetchDebianPackages({
-    cache: 'kubernetes-api-packages',
-    architecture: 'amd64',
-    wishes,
-    allowExpired: true,
-  })
-  rmSync(unpacked, { recursive: true, force: true })
-  mkdirSync(unpacked, { recursive: true })
-  for (const { file } of packages) {
-    const { exitCode, stderr } = Bun.spawnSync(['dpkg-deb', '--extract', file, unpacked], { stderr: 'pipe' })
-    if (exitCode !== 0) throw new Error(`cannot unpack ${file}: ${stderr.toString().trim()}`)
+/** Where a path below `k8s.io/`, such as `api/core/v1`, is on this machine. */
+export type Sources = (path: string) => string
+
+/** Throws with the reason when they cannot be had. */
+export function fetchSources(): Sources {
+  if (Bun.which('go') === null) throw new Error("Go is missing, and fetches Kubernetes' API types: get it from go.dev")
+  const names = modules.map((name) => `k8s.io/${name}`)
+  go('mod', 'download', ...names)
+  const folders = go('list', '-m', '-f', '{{.Dir}}', ...names).split('\n')
+  return (path) => {
+    const [module, ...rest] = path.split('/')
+    return join(folders[modules.indexOf(module!)]!, ...rest)
   }
-  writeFileSync(stamp, wanted)
-  return join(unpacked, sourceRoot)
+}
+
+function go(...args: string[]): string {
+  const { exitCode, stdout, stderr } = Bun.spawnSync(['go', '-C', pinned, ...args])
+  if (exitCode !== 0) throw new Error(`go ${args.join(' ')}: ${stderr.toString().trim()}`)
+  return stdout.toString()
 }

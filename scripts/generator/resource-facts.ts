@@ -1,6 +1,6 @@
 /**
  * What upstream's API server registers for each resource, and no package of types says: plural, scope, short names,
- * categories, verbs and subresources. Source: the discovery documents of Kubernetes 1.36
+ * categories, verbs and subresources. Source: the discovery documents of Kubernetes 1.37
  * (kubernetes/api/discovery/aggregated_v2.json upstream).
  */
 
@@ -149,12 +149,14 @@ for (const version of ['v2', 'v1']) {
 namespaced('batch/v1', 'cronjobs', 'CronJob', { short: ['cj'], categories: all, sub: ['status'] })
 namespaced('batch/v1', 'jobs', 'Job', { categories: all, sub: ['status'] })
 
-cluster('certificates.k8s.io/v1beta1', 'clustertrustbundles', 'ClusterTrustBundle')
-namespaced('certificates.k8s.io/v1beta1', 'podcertificaterequests', 'PodCertificateRequest', { sub: ['status'] })
 cluster('certificates.k8s.io/v1', 'certificatesigningrequests', 'CertificateSigningRequest', {
   short: ['csr'],
   sub: ['approval', 'status'],
 })
+for (const version of ['certificates.k8s.io/v1', 'certificates.k8s.io/v1beta1']) {
+  cluster(version, 'clustertrustbundles', 'ClusterTrustBundle')
+  namespaced(version, 'podcertificaterequests', 'PodCertificateRequest', { sub: ['status'] })
+}
 
 cluster('networking.k8s.io/v1', 'ingressclasses', 'IngressClass')
 namespaced('networking.k8s.io/v1', 'ingresses', 'Ingress', { short: ['ing'], sub: ['status'] })
@@ -170,7 +172,7 @@ namespaced('rbac.authorization.k8s.io/v1', 'rolebindings', 'RoleBinding')
 namespaced('rbac.authorization.k8s.io/v1', 'roles', 'Role')
 
 cluster('storage.k8s.io/v1', 'csidrivers', 'CSIDriver')
-cluster('storage.k8s.io/v1', 'csinodes', 'CSINode')
+cluster('storage.k8s.io/v1', 'csinodes', 'CSINode', { sub: ['status'] })
 namespaced('storage.k8s.io/v1', 'csistoragecapacities', 'CSIStorageCapacity')
 cluster('storage.k8s.io/v1', 'storageclasses', 'StorageClass', { short: ['sc'] })
 cluster('storage.k8s.io/v1', 'volumeattachments', 'VolumeAttachment', { sub: ['status'] })
@@ -199,6 +201,7 @@ cluster('node.k8s.io/v1', 'runtimeclasses', 'RuntimeClass')
 namespaced('discovery.k8s.io/v1', 'endpointslices', 'EndpointSlice')
 
 cluster('resource.k8s.io/v1', 'deviceclasses', 'DeviceClass')
+cluster('resource.k8s.io/v1', 'devicetaintrules', 'DeviceTaintRule', { sub: ['status'] })
 namespaced('resource.k8s.io/v1', 'resourceclaims', 'ResourceClaim', { sub: ['status'] })
 namespaced('resource.k8s.io/v1', 'resourceclaimtemplates', 'ResourceClaimTemplate')
 cluster('resource.k8s.io/v1', 'resourceslices', 'ResourceSlice')
@@ -207,5 +210,7 @@ cluster('flowcontrol.apiserver.k8s.io/v1', 'flowschemas', 'FlowSchema', { sub: [
 cluster('flowcontrol.apiserver.k8s.io/v1', 'prioritylevelconfigurations', 'PriorityLevelConfiguration', {
   sub: ['status'],
 })
+
+cluster('storagemigration.k8s.io/v1', 'storageversionmigrations', 'StorageVersionMigration', { sub: ['status'] })
 
 export const resourceFacts: readonly ResourceFact[] = resources

@@ -1,7 +1,7 @@
 /** Emits one TypeScript file of interfaces per group-version. */
 import type { Field, Message, Model, SpecialForm } from './model.ts'
 
-export const banner = '// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.\n'
+export const banner = '// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.\n'
 
 const scalarTypes: Record<string, string> = { string: 'string', bytes: 'string', bool: 'boolean' }
 const specialTypes: Record<SpecialForm, string> = {
@@ -65,7 +65,13 @@ function fieldLines(field: Field, model: Model, typeOf: (type: string) => string
   let type = typeOf(field.type)
   if (field.repeated) type = type.includes('|') ? `(${type})[]` : `${type}[]`
   if (field.map) type = `Record<string, ${type}>`
-  return [`${docComment(field.doc, '  ')}  ${propertyName(field.json)}${field.optional ? '?' : ''}: ${type}\n`]
+  const mark = field.optional && !isAlwaysThere(field) ? '?' : ''
+  return [`${docComment(field.doc, '  ')}  ${propertyName(field.json)}${mark}: ${type}\n`]
+}
+
+/** Clients may leave it out, and in what they are shown it is never missing. */
+function isAlwaysThere({ json, goType, omitempty }: Field): boolean {
+  return !omitempty && (json === 'spec' || /Condition(Type|Status)$/.test(goType))
 }
 
 function propertyName(name: string): string {

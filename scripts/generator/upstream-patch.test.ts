@@ -1,7 +1,6 @@
 /** Runs upstream's own table of strategic merge patches (k8s.io/apimachinery, strategicpatch/patch_test.go) over ours. */
 import { expect, test } from 'bun:test'
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { parse } from 'yaml'
 import type { JsonObject } from '../../api/object/json-value.ts'
 import { strategicMergePatch } from '../../api/patch/strategic.ts'
@@ -10,7 +9,7 @@ import { fetchSources } from './packages.ts'
 
 let source: string | undefined
 try {
-  source = readFileSync(join(fetchSources(), 'k8s.io/apimachinery/pkg/util/strategicpatch/patch_test.go'), 'utf8')
+  source = readFileSync(fetchSources()('apimachinery/pkg/util/strategicpatch/patch_test.go'), 'utf8')
 } catch (error) {
   console.warn(`upstream's tests cannot be had, patches are not compared: ${(error as Error).message}`)
 }

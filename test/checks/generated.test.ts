@@ -21,6 +21,10 @@ async function differences(generator: string, committed: string): Promise<string
     console.log(`${generator} cannot be run any more: Debian no longer offers its sources\n${made.text}`)
     return ''
   }
+  if (made.text.includes('Go is missing')) {
+    console.log(`${generator} was not run: it needs Go`)
+    return ''
+  }
   if (made.status !== 0) throw new Error(`${generator} failed:\n${made.text}`)
   const compared = await run('diff', '-r', join(root, committed), fresh)
   return compared.text.slice(0, 4000)

@@ -1,15 +1,16 @@
 /** scripts/test --long conformance/groups [PATTERN]; SKEIN_GROUP chooses one of them by its name. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
+import { addStorageImages } from '../storage/programs.ts'
 import { TestedCluster } from './cluster.ts'
 import { excused, excusedPattern, groups } from './groups.ts'
-import { build } from './programs.ts'
 
 const focus = process.env.SKEIN_PATTERN ?? '.'
 const hours = 3600_000
 let cluster: TestedCluster
 
 beforeAll(async () => {
-  await build()
+  // The test driver of devices reaches its node through `hostpathplugin`.
+  await addStorageImages()
   cluster = await TestedCluster.open('groups', 3)
   for (const [pattern, why] of Object.entries(excused)) console.log(`left out: ${pattern}: ${why}`)
 }, 4 * hours)

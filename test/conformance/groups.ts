@@ -1,4 +1,4 @@
-/** Kubernetes' tests beyond the 446 that need no cloud. Those of CSI, devices and autoscalers have files of their own. */
+/** Kubernetes' tests beyond those of conformance that need no cloud. Those of CSI, devices and autoscalers have files of their own. */
 import type { TestChoice } from './run.ts'
 
 const usual = '!Conformance && !Disruptive && !Flaky'
@@ -34,6 +34,7 @@ export const excused: Record<string, string> = {
   'configurable pod resolv.conf': 'the image has no CoreDNS',
   'should check kube-proxy urls': "it asks kube-proxy's own port, 10249",
   'health handlers should contain necessary checks': "it wants the names of kube-apiserver's inner steps",
+  NativeHistograms: 'metrics are served as text alone',
 }
 
 /** What `TestChoice.skip` has to hold in the lab. */

@@ -7,7 +7,7 @@ import { TestRegistry } from '../fixtures/registry/registry.ts'
 import { ImageRoots, type ImageSources } from './image-roots.ts'
 
 const tests = 'registry.k8s.io/e2e-test-images'
-export const agnhostImage = `${tests}/agnhost:2.63.0`
+export const agnhostImage = `${tests}/agnhost:2.66.1`
 
 /** Images by the names that Kubernetes' tests ask for. They are Debian where Kubernetes' own are Alpine. */
 async function describeImages(roots: ImageRoots): Promise<(Omit<ImageDescription, 'name'> & { names: string[] })[]> {
@@ -27,18 +27,18 @@ async function describeImages(roots: ImageRoots): Promise<(Omit<ImageDescription
   return [
     { names: ['registry.k8s.io/pause:3.10.2'], ...pause },
     { names: [agnhostImage, `${tests}/agnhost:2.55`], layers: whole, config: agnhost },
-    { names: [`${tests}/busybox:1.37.0-1`, 'docker.io/library/busybox:latest'], layers: [busybox], config: shell },
+    { names: [`${tests}/busybox:1.37.0-2`, 'docker.io/library/busybox:latest'], layers: [busybox], config: shell },
     { names: [`${tests}/nonroot:1.5`], layers: [busybox], config: { ...shell, User: '1234' } },
     { names: [`${tests}/nonewprivs:1.4`], layers: [busybox, roots.privileges()], config: { Env, Cmd: ['nnp'] } },
     {
-      names: [`${tests}/nginx:1.15-4`, `${tests}/nginx:1.27-0`, 'docker.io/library/nginx:latest'],
+      names: [`${tests}/nginx:1.27.0-2`, `${tests}/nginx:1.28.0-2`, 'docker.io/library/nginx:latest'],
       ...{ layers: [debian], config: web },
     },
     {
-      names: [`${tests}/glibc-dns-testing:2.0.0`, `${tests}/perl:5.26`, `${tests}/ipc-utils:1.4`],
+      names: [`${tests}/glibc-dns-testing:2.1.1`, `${tests}/perl:5.26`, `${tests}/ipc-utils:1.4`],
       ...{ layers: [debian], config: { Env, Cmd: ['bash'] } },
     },
-    { names: ['registry.k8s.io/build-image/distroless-iptables:v0.9.6'], layers: [debian], config: shell },
+    { names: ['registry.k8s.io/build-image/distroless-iptables:v0.9.10'], layers: [debian], config: shell },
     ...['kitten', 'nautilus'].map(picture),
     {
       names: [`${tests}/apparmor-loader:1.4`],
@@ -49,11 +49,11 @@ async function describeImages(roots: ImageRoots): Promise<(Omit<ImageDescription
       ...{ layers: [roots.program('sample-apiserver', '')], config: { Entrypoint: ['/sample-apiserver'] } },
     },
     {
-      names: [`${tests}/regression-issue-74839:1.4`],
+      names: [`${tests}/regression-issue-74839:1.5`],
       ...{ layers: [roots.program('regression-issue-74839', '')], config: { Entrypoint: ['/regression-issue-74839'] } },
     },
     {
-      names: ['registry.k8s.io/etcd:3.6.8-0'],
+      names: ['registry.k8s.io/etcd:3.7.0-0'],
       ...{ layers: [roots.program('etcd', 'usr/local/bin')], config: { Env, Cmd: ['etcd'] } },
     },
   ]

@@ -25,9 +25,9 @@ async function apply(manifest: object, ...args: string[]): Promise<string> {
   return stdout
 }
 
-test('version tells of Kubernetes 1.36', async () => {
+test('version tells of Kubernetes 1.37', async () => {
   const version = JSON.parse(await kubectl('version', '-o', 'json'))
-  expect(version.serverVersion).toMatchObject({ major: '1', minor: '36' })
+  expect(version.serverVersion).toMatchObject({ major: '1', minor: '37' })
 })
 
 test('create deployment (a protobuf body), get as table, wide, name, yaml and jsonpath', async () => {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { cacheDirectory } from '../../scripts/debian/fetch.ts'
 import { output } from '../lab/command.ts'
 
-/** The release whose API this build claims. */
+/** A release behind the API, as programs are while a cluster is upgraded. */
 const release = '1.36.3'
 const programs = ['kubelet', 'kube-controller-manager', 'kube-scheduler'] as const
 

@@ -14,15 +14,15 @@ export const secretsStore = 'sigs.k8s.io/secrets-store-csi-driver'
 
 /** Programs, by the names of images that manifests ask for. Their versions are those of go.mod, whatever a tag says. */
 const images = {
-  'sig-storage/csi-provisioner:v6.1.1': 'csi-provisioner',
-  'sig-storage/csi-attacher:v4.11.0': 'csi-attacher',
-  'sig-storage/csi-resizer:v2.1.0': 'csi-resizer',
-  'sig-storage/csi-snapshotter:v8.5.0': 'csi-snapshotter',
-  'sig-storage/snapshot-controller:v8.5.0': 'snapshot-controller',
+  'sig-storage/csi-provisioner:v6.3.0': 'csi-provisioner',
+  'sig-storage/csi-attacher:v4.12.0': 'csi-attacher',
+  'sig-storage/csi-resizer:v2.2.0': 'csi-resizer',
+  'sig-storage/csi-snapshotter:v8.6.0': 'csi-snapshotter',
+  'sig-storage/snapshot-controller:v8.6.0': 'snapshot-controller',
   'sig-storage/csi-node-driver-registrar:v2.13.0': 'csi-node-driver-registrar',
-  'sig-storage/csi-node-driver-registrar:v2.16.0': 'csi-node-driver-registrar',
+  'sig-storage/csi-node-driver-registrar:v2.17.0': 'csi-node-driver-registrar',
   'sig-storage/livenessprobe:v2.15.0': 'livenessprobe',
-  'sig-storage/livenessprobe:v2.18.0': 'livenessprobe',
+  'sig-storage/livenessprobe:v2.19.0': 'livenessprobe',
   'sig-storage/hostpathplugin:v1.17.1': 'hostpathplugin',
   'e2e-test-images/busybox:1.36.1-1': 'hostpathplugin',
   'csi-secrets-store/driver:v1.5.5': 'secrets-store-csi-driver',

@@ -14,7 +14,8 @@ import { customResourceDefinitionController } from './definition/controller.ts'
 import { deploymentController } from './deployment/controller.ts'
 import { podDeviceClaimsController } from './device/pod-claims.ts'
 import { deviceReleaseController } from './device/release.ts'
-import { deviceTaintEvictionController } from './device/taint-eviction.ts'
+import { deviceTaintEvictionController, type EvictedByRules } from './device/taint-eviction.ts'
+import { taintRuleStatusController } from './device/taint-rule-status.ts'
 import { disruptionController } from './disruption/controller.ts'
 import { apiServersController } from './endpoints/api-servers.ts'
 import { endpointsController } from './endpoints/controller.ts'
@@ -34,6 +35,7 @@ import { rootCaController } from './root-ca.ts'
 import { serviceAccountController } from './service-account.ts'
 import { serviceRangeController } from './service-range.ts'
 import { statefulSetController } from './statefulset/controller.ts'
+import { StorageMigrationController } from './storage-migration.ts'
 import { AttachController } from './volume/attach-controller.ts'
 import { attributesClassProtectionController } from './volume/class-protection.ts'
 import { volumeController } from './volume/controller.ts'
@@ -51,6 +53,7 @@ export interface ControllerSettings {
 
 /** Every controller of the leader that is made of a definition. */
 export function controllerDefinitions(context: ControlContext, settings: ControllerSettings): ControllerDefinition[] {
+  const evictedByRules: EvictedByRules = new Map()
   return [
     deploymentController(context),
     replicaSetController(context),
@@ -69,7 +72,8 @@ export function controllerDefinitions(context: ControlContext, settings: Control
     taintEvictionController(context),
     podDeviceClaimsController(context),
     deviceReleaseController(context),
-    deviceTaintEvictionController(context),
+    deviceTaintEvictionController(context, evictedByRules),
+    taintRuleStatusController(context, evictedByRules),
     statefulSetController(context),
     daemonSetController(context),
     jobController(context),
@@ -86,6 +90,7 @@ export function controllerDefinitions(context: ControlContext, settings: Control
     flowControlController(context),
     serviceRangeController(context),
     customResourceDefinitionController(context),
+    new StorageMigrationController(context),
     apiServiceRegistrationController(context),
     policyStatusController(context),
     autoscalingController(context, settings.authority?.readMetrics, settings.autoscalerSyncMs),

@@ -13,6 +13,8 @@ export interface StorageView {
   storageClass(name: string): StorageClass | undefined
   /** What drivers say of a node. */
   csiNode(name: string): CSINode | undefined
+  /** Whether pods with volumes of this driver go only to nodes that have it. */
+  isWaitedFor?(driver: string): boolean
   /** Where there is room for volumes of a class; undefined where its driver does not tell. */
   capacities?(storageClass: StorageClass): readonly CSIStorageCapacity[] | undefined
 }

@@ -27,6 +27,7 @@ export function storageView(informers: Informers): StorageView {
     volumes: () => informers.of(persistentvolumes).list(),
     storageClass: (name) => informers.of(storageclasses).get(name),
     csiNode: (name) => informers.of(csinodes).get(name),
+    isWaitedFor: (driver) => informers.of(csidrivers).get(driver)?.spec.preventPodSchedulingIfMissing ?? false,
     capacities({ provisioner, metadata }) {
       if (!informers.of(csidrivers).get(provisioner)?.spec.storageCapacity) return undefined
       return informers

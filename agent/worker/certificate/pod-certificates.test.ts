@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { Pkcs10CertificateRequest, X509CertificateGenerator } from '@peculiar/x509'
 import { timestamp } from '../../../api/object/time.ts'
 import {
+  certificatesV1beta1Clustertrustbundles,
   clusterrolebindings,
   clusterroles,
   clustertrustbundles,
@@ -126,6 +127,24 @@ testInNamespace('certificates as volumes', import.meta.path, {}, () => {
     expect((await read(pod)).trim()).toBe(t.authority.certificatePem.trim())
   })
 
+  test('what is written as v1beta1 is the same as v1, and is stored as earlier releases read it', async () => {
+    const spec = { trustBundle: t.authority.certificatePem }
+    const made = await t.client
+      .resource(certificatesV1beta1Clustertrustbundles)
+      .create({ metadata: { name: 'beta' }, spec })
+    const bundles = t.client.resource(clustertrustbundles)
+    expect(await bundles.get('beta')).toMatchObject({ apiVersion: 'certificates.k8s.io/v1', spec })
+    expect((await bundles.update(await bundles.get('beta'))).metadata?.resourceVersion).toBe(
+      made.metadata!.resourceVersion!,
+    )
+    await bundles.delete('beta')
+    const [request] = (await requests().list()).items
+    expect(Object.keys(request!.spec)).not.toContain('pkixPublicKey')
+    await requests().update({ ...request!, metadata: { ...request!.metadata, labels: { seen: 'yes' } } })
+    const stored = t.api.registry.view().list(podcertificaterequests)
+    expect([...new Set(stored.map(({ apiVersion }) => apiVersion))]).toEqual(['certificates.k8s.io/v1beta1'])
+  })
+
   test('rights to these kinds let nobody speak for a signer or a node', async () => {
     const [metadata, apiGroup] = [{ name: 'clerk' }, 'rbac.authorization.k8s.io']
     const resources = ['clustertrustbundles', 'podcertificaterequests', 'podcertificaterequests/status']
@@ -137,7 +156,7 @@ testInNamespace('certificates as volumes', import.meta.path, {}, () => {
     const ask = async (method: string, path: string, body: object) => {
       const headers = { 'content-type': 'application/json', 'impersonate-user': 'clerk' }
       return (
-        await t.fetch(`/apis/certificates.k8s.io/v1beta1/${path}`, { method, headers, body: JSON.stringify(body) })
+        await t.fetch(`/apis/certificates.k8s.io/v1/${path}`, { method, headers, body: JSON.stringify(body) })
       ).text()
     }
     const [bundle] = (await t.client.resource(clustertrustbundles).list()).items

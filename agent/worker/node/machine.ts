@@ -6,7 +6,7 @@ import { readText } from '../hardware/kernel-files.ts'
 import type { NodeFacts } from './node-object.ts'
 
 /** The Kubernetes release whose behaviour the worker follows. */
-const kubeletVersion = 'v1.36.0'
+const kubeletVersion = 'v1.37.0'
 
 export interface MachineOptions {
   /** Its file system is what pods' volumes and logs use. */

@@ -65,7 +65,7 @@ describe('an httpGet', () => {
       'connection: close',
       'get /health?deep=1 http/1.1',
       'host: shop.example',
-      'user-agent: kube-probe/1.36',
+      'user-agent: kube-probe/1.37',
       'x-twice: a',
       'x-twice: b',
     ])
@@ -106,7 +106,7 @@ describe('a hook by HTTP', () => {
   test('is done once it was answered, whatever the answer', async () => {
     const server = answering('HTTP/1.1 404 Not Found\r\n\r\n')
     await run({ port: server.port })
-    expect(server.asked[0]).toContain('kube-lifecycle/1.36')
+    expect(server.asked[0]).toContain('kube-lifecycle/1.37')
   })
 
   test('by HTTPS takes a server that speaks HTTP, and does not tell it secrets', async () => {

@@ -81,7 +81,7 @@ function headersOf({ httpHeaders = [] }: HTTPGetAction, purpose: Asking['purpose
   const given = httpHeaders.map(({ name, value }): [string, string] => [name, value])
   const has = (wanted: string) => given.some(([name]) => name.toLowerCase() === wanted)
   return [
-    ...(has('user-agent') ? [] : [['User-Agent', `kube-${purpose}/1.36`] as [string, string]]),
+    ...(has('user-agent') ? [] : [['User-Agent', `kube-${purpose}/1.37`] as [string, string]]),
     ...(has('accept') ? [] : [['Accept', '*/*'] as [string, string]]),
     // Asked for empty, it is left out.
     ...given.filter(([name, value]) => name.toLowerCase() !== 'accept' || value !== ''),

@@ -3,6 +3,7 @@ import { decodeBody } from '../../../api/codec/body.ts'
 import { qosClassOf } from '../../../api/kind/pod-qos.ts'
 import type { JsonObject } from '../../../api/object/json-value.ts'
 import { applyDefaults } from '../../../api/schema/default/default.ts'
+import { completePodResources } from '../../../api/schema/default/pod-resources.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { validateObject } from '../../../api/schema/validation/validation.ts'
 import { objectsNeeded } from './references.ts'
@@ -47,6 +48,7 @@ export function readManifest(bytes: Uint8Array, source: ManifestSource): Manifes
     const others = more.length > 0 ? `, and ${more.length} more` : ''
     throw new Error(`${fault.field}: ${fault.message}${others}`)
   }
+  completePodResources(pod.spec!)
   pod.status = { phase: 'Pending', qosClass: qosClassOf(pod) }
   return { pod, leftOut: strictErrors }
 }

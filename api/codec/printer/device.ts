@@ -1,6 +1,6 @@
 /** Devices that pods claim. */
-import type { ResourceClaim, ResourceSlice } from '../../schema/generated/types/resource-v1.ts'
-import { ageOf, columnsOf, nameOf, type Printer, printer } from './column.ts'
+import type { DeviceTaintRule, ResourceClaim, ResourceSlice } from '../../schema/generated/types/resource-v1.ts'
+import { ageOf, columnsOf, nameOf, type Printer, printer, since } from './column.ts'
 
 const claim = printer<ResourceClaim>(columnsOf('Name', 'State', 'Age'), (o, nowMs) => {
   const { allocation, reservedFor = [] } = o.status ?? {}
@@ -18,7 +18,16 @@ const slice = printer<ResourceSlice>(columnsOf('Name', 'Node', 'Driver', 'Pool',
   ageOf(o, nowMs),
 ])
 
+const taintRule = printer<DeviceTaintRule>(
+  columnsOf('Name', 'Key', 'Value', 'Effect', 'TimeAdded', 'Age'),
+  (o, nowMs) => {
+    const { key, value = '', effect, timeAdded } = o.spec.taint!
+    return [nameOf(o), key, value, effect, timeAdded ? since(timeAdded, nowMs) : '', ageOf(o, nowMs)]
+  },
+)
+
 export const devicePrinters: Record<string, Printer> = {
+  'resource.k8s.io/DeviceTaintRule': taintRule,
   'resource.k8s.io/ResourceClaim': claim,
   'resource.k8s.io/ResourceSlice': slice,
 }

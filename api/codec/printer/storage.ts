@@ -1,6 +1,7 @@
 /** Volumes, claims, storage classes and what belongs to CSI. */
 import type { PersistentVolume, PersistentVolumeClaim } from '../../schema/generated/types/core-v1.ts'
 import type * as storage from '../../schema/generated/types/storage-v1.ts'
+import type { StorageVersionMigration } from '../../schema/generated/types/storagemigration-v1.ts'
 import { ageOf, columnsOf, nameOf, type Printer, printer } from './column.ts'
 
 const shortModes: Record<string, string> = {
@@ -119,7 +120,19 @@ const csiDriver = printer<storage.CSIDriver>(
   ],
 )
 
+const migration = printer<StorageVersionMigration>(columnsOf('Name', 'Resource', 'Status'), (o) => {
+  const { group, resource } = o.spec?.resource ?? {}
+  const isState = ({ type, status }: { type: string; status: string }) =>
+    status === 'True' && ['Running', 'Failed', 'Succeeded'].includes(type)
+  return [
+    nameOf(o),
+    group ? `${resource}.${group}` : resource,
+    o.status?.conditions?.findLast(isState)?.type ?? 'Unknown',
+  ]
+})
+
 export const storagePrinters: Record<string, Printer> = {
+  'storagemigration.k8s.io/StorageVersionMigration': migration,
   '/PersistentVolume': persistentVolume,
   '/PersistentVolumeClaim': persistentVolumeClaim,
   'storage.k8s.io/StorageClass': storageClass,

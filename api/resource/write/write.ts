@@ -5,7 +5,7 @@ import type { ApiObject } from '../../object/object.ts'
 import { alreadyExists, conflict, type FieldCause, invalid, modified, notFound } from '../../object/status.ts'
 import type { AdmissionRequest } from '../admission.ts'
 import { Item, storedBytes } from '../cache/item.ts'
-import { convertedFor } from '../conversion.ts'
+import { convertedFor, inStoredVersion, isOfEarlierVersion } from '../conversion.ts'
 import {
   type ClusterView,
   hasStatus,
@@ -137,11 +137,12 @@ export async function updateObject(registry: Registry, target: Target, options: 
       await registry.refresh()
       isFresh = true
     }
-    const current = registry.peek(definition, namespace, name)
-    if (!current) {
+    const found = registry.peek(definition, namespace, name)
+    if (!found) {
       if (isFresh) throw notFound(definition, name)
       continue
     }
+    const current = isOfEarlierVersion(found, definition) ? await inStoredVersion(found, definition) : found
     const object = await computed(definition, current, options)
     checkName(target, object)
     const asked = object.metadata.resourceVersion
@@ -220,7 +221,9 @@ async function tryUpdate(
   const isSame =
     !vanishes &&
     (Buffer.compare(value, currentItem.value) === 0 || isEqualJson(withoutVersion(object), withoutVersion(current)))
-  if (isSame && draft.changes.length === 0) return currentItem
+  // Migrations write objects as they are, to have them stored in today's version.
+  const isMigrated = () => isOfEarlierVersion(registry.cacheOf(definition).get(key) ?? currentItem, definition)
+  if (isSame && draft.changes.length === 0 && !isMigrated()) return currentItem
   if (context.dryRun) return new Item(key, namespace, name, value, currentItem.revision)
   draft.changes.push({ key, value: vanishes ? null : value })
   const committed = await sent(

@@ -47,13 +47,6 @@ const cases: Case[] = [
     expect: 'spec: {containers: [{imagePullPolicy: IfNotPresent, resources: {requests: {cpu: 100m, memory: 1Gi}}}]}',
   },
   {
-    name: 'requests of the whole pod',
-    kind: 'Pod',
-    object: `spec: {resources: {limits: {cpu: 2, memory: 1Gi}}, containers: [{name: a, resources: {requests: {cpu: 250m}}},
-      {name: b, resources: {requests: {cpu: 500m}}}]}`,
-    expect: 'spec: {resources: {requests: {cpu: 750m, memory: 1Gi}}}',
-  },
-  {
     name: 'probes and their handlers',
     kind: 'Pod',
     object:

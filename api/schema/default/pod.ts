@@ -8,7 +8,6 @@ function pod({ spec }: core.Pod): void {
   if (!spec) return
   const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? [])]
   for (const container of containers) requestsFromLimits(container)
-  if (spec.resources) podRequests(spec)
   spec.enableServiceLinks ??= true
   if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1
   if (!spec.hostNetwork) return
@@ -18,20 +17,6 @@ function pod({ spec }: core.Pod): void {
 function requestsFromLimits(container: core.Container): void {
   const { limits, requests } = container.resources ?? {}
   if (limits) container.resources!.requests = { ...limits, ...requests }
-}
-
-const podLevelResources = /^(cpu|memory|hugepages-.*)$/
-
-/** Limits for the whole pod: requests that are not given are the containers' together, else the limits. */
-function podRequests(spec: core.PodSpec): void {
-  const { limits = {}, requests = {} } = spec.resources!
-  if (Object.keys(limits).length === 0) return
-  const filled = { ...requests }
-  for (const [name, total] of Object.entries(containerAmounts(spec, 'requests'))) {
-    if (/^(cpu|memory)$/.test(name)) filled[name] ??= total
-  }
-  for (const [name, limit] of Object.entries(limits)) if (podLevelResources.test(name)) filled[name] ??= limit
-  if (Object.keys(filled).length > 0) spec.resources!.requests = filled
 }
 
 type Resources = Record<string, string>

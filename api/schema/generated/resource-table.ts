@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 export const resourceTable = `
 /v1 bindings Binding Namespaced - - create -
 /v1 componentstatuses ComponentStatus Cluster cs - get,list -
@@ -34,9 +34,11 @@ autoscaling/v2 horizontalpodautoscalers HorizontalPodAutoscaler Namespaced hpa a
 autoscaling/v1 horizontalpodautoscalers HorizontalPodAutoscaler Namespaced hpa all create,delete,deletecollection,get,list,patch,update,watch status:autoscaling/v1/HorizontalPodAutoscaler:get+patch+update
 batch/v1 cronjobs CronJob Namespaced cj all create,delete,deletecollection,get,list,patch,update,watch status:batch/v1/CronJob:get+patch+update
 batch/v1 jobs Job Namespaced - all create,delete,deletecollection,get,list,patch,update,watch status:batch/v1/Job:get+patch+update
+certificates.k8s.io/v1 certificatesigningrequests CertificateSigningRequest Cluster csr - create,delete,deletecollection,get,list,patch,update,watch approval:certificates.k8s.io/v1/CertificateSigningRequest:get+patch+update,status:certificates.k8s.io/v1/CertificateSigningRequest:get+patch+update
+certificates.k8s.io/v1 clustertrustbundles ClusterTrustBundle Cluster - - create,delete,deletecollection,get,list,patch,update,watch -
+certificates.k8s.io/v1 podcertificaterequests PodCertificateRequest Namespaced - - create,delete,deletecollection,get,list,patch,update,watch status:certificates.k8s.io/v1/PodCertificateRequest:get+patch+update
 certificates.k8s.io/v1beta1 clustertrustbundles ClusterTrustBundle Cluster - - create,delete,deletecollection,get,list,patch,update,watch -
 certificates.k8s.io/v1beta1 podcertificaterequests PodCertificateRequest Namespaced - - create,delete,deletecollection,get,list,patch,update,watch status:certificates.k8s.io/v1beta1/PodCertificateRequest:get+patch+update
-certificates.k8s.io/v1 certificatesigningrequests CertificateSigningRequest Cluster csr - create,delete,deletecollection,get,list,patch,update,watch approval:certificates.k8s.io/v1/CertificateSigningRequest:get+patch+update,status:certificates.k8s.io/v1/CertificateSigningRequest:get+patch+update
 networking.k8s.io/v1 ingressclasses IngressClass Cluster - - create,delete,deletecollection,get,list,patch,update,watch -
 networking.k8s.io/v1 ingresses Ingress Namespaced ing - create,delete,deletecollection,get,list,patch,update,watch status:networking.k8s.io/v1/Ingress:get+patch+update
 networking.k8s.io/v1 ipaddresses IPAddress Cluster ip - create,delete,deletecollection,get,list,patch,update,watch -
@@ -48,7 +50,7 @@ rbac.authorization.k8s.io/v1 clusterroles ClusterRole Cluster - - create,delete,
 rbac.authorization.k8s.io/v1 rolebindings RoleBinding Namespaced - - create,delete,deletecollection,get,list,patch,update,watch -
 rbac.authorization.k8s.io/v1 roles Role Namespaced - - create,delete,deletecollection,get,list,patch,update,watch -
 storage.k8s.io/v1 csidrivers CSIDriver Cluster - - create,delete,deletecollection,get,list,patch,update,watch -
-storage.k8s.io/v1 csinodes CSINode Cluster - - create,delete,deletecollection,get,list,patch,update,watch -
+storage.k8s.io/v1 csinodes CSINode Cluster - - create,delete,deletecollection,get,list,patch,update,watch status:storage.k8s.io/v1/CSINode:get+patch+update
 storage.k8s.io/v1 csistoragecapacities CSIStorageCapacity Namespaced - - create,delete,deletecollection,get,list,patch,update,watch -
 storage.k8s.io/v1 storageclasses StorageClass Cluster sc - create,delete,deletecollection,get,list,patch,update,watch -
 storage.k8s.io/v1 volumeattachments VolumeAttachment Cluster - - create,delete,deletecollection,get,list,patch,update,watch status:storage.k8s.io/v1/VolumeAttachment:get+patch+update
@@ -65,9 +67,11 @@ coordination.k8s.io/v1 leases Lease Namespaced - - create,delete,deletecollectio
 node.k8s.io/v1 runtimeclasses RuntimeClass Cluster - - create,delete,deletecollection,get,list,patch,update,watch -
 discovery.k8s.io/v1 endpointslices EndpointSlice Namespaced - - create,delete,deletecollection,get,list,patch,update,watch -
 resource.k8s.io/v1 deviceclasses DeviceClass Cluster - - create,delete,deletecollection,get,list,patch,update,watch -
+resource.k8s.io/v1 devicetaintrules DeviceTaintRule Cluster - - create,delete,deletecollection,get,list,patch,update,watch status:resource.k8s.io/v1/DeviceTaintRule:get+patch+update
 resource.k8s.io/v1 resourceclaims ResourceClaim Namespaced - - create,delete,deletecollection,get,list,patch,update,watch status:resource.k8s.io/v1/ResourceClaim:get+patch+update
 resource.k8s.io/v1 resourceclaimtemplates ResourceClaimTemplate Namespaced - - create,delete,deletecollection,get,list,patch,update,watch -
 resource.k8s.io/v1 resourceslices ResourceSlice Cluster - - create,delete,deletecollection,get,list,patch,update,watch -
 flowcontrol.apiserver.k8s.io/v1 flowschemas FlowSchema Cluster - - create,delete,deletecollection,get,list,patch,update,watch status:flowcontrol.apiserver.k8s.io/v1/FlowSchema:get+patch+update
 flowcontrol.apiserver.k8s.io/v1 prioritylevelconfigurations PriorityLevelConfiguration Cluster - - create,delete,deletecollection,get,list,patch,update,watch status:flowcontrol.apiserver.k8s.io/v1/PriorityLevelConfiguration:get+patch+update
+storagemigration.k8s.io/v1 storageversionmigrations StorageVersionMigration Cluster - - create,delete,deletecollection,get,list,patch,update,watch status:storagemigration.k8s.io/v1/StorageVersionMigration:get+patch+update
 `

@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { ResourceRef } from '../../object/resource-ref.ts'
 import type * as admissionregistrationV1 from './types/admissionregistration-v1.ts'
 import type * as apiextensionsV1 from './types/apiextensions-v1.ts'
@@ -23,6 +23,7 @@ import type * as rbacV1 from './types/rbac-v1.ts'
 import type * as resourceV1 from './types/resource-v1.ts'
 import type * as schedulingV1 from './types/scheduling-v1.ts'
 import type * as storageV1 from './types/storage-v1.ts'
+import type * as storagemigrationV1 from './types/storagemigration-v1.ts'
 
 export const bindings: ResourceRef<coreV1.Binding> = {
   group: '',
@@ -304,7 +305,23 @@ export const certificatesigningrequests: ResourceRef<certificatesV1.CertificateS
   namespaced: false,
 }
 
-export const clustertrustbundles: ResourceRef<certificatesV1beta1.ClusterTrustBundle> = {
+export const clustertrustbundles: ResourceRef<certificatesV1.ClusterTrustBundle> = {
+  group: 'certificates.k8s.io',
+  version: 'v1',
+  resource: 'clustertrustbundles',
+  kind: 'ClusterTrustBundle',
+  namespaced: false,
+}
+
+export const podcertificaterequests: ResourceRef<certificatesV1.PodCertificateRequest> = {
+  group: 'certificates.k8s.io',
+  version: 'v1',
+  resource: 'podcertificaterequests',
+  kind: 'PodCertificateRequest',
+  namespaced: true,
+}
+
+export const certificatesV1beta1Clustertrustbundles: ResourceRef<certificatesV1beta1.ClusterTrustBundle> = {
   group: 'certificates.k8s.io',
   version: 'v1beta1',
   resource: 'clustertrustbundles',
@@ -312,7 +329,7 @@ export const clustertrustbundles: ResourceRef<certificatesV1beta1.ClusterTrustBu
   namespaced: false,
 }
 
-export const podcertificaterequests: ResourceRef<certificatesV1beta1.PodCertificateRequest> = {
+export const certificatesV1beta1Podcertificaterequests: ResourceRef<certificatesV1beta1.PodCertificateRequest> = {
   group: 'certificates.k8s.io',
   version: 'v1beta1',
   resource: 'podcertificaterequests',
@@ -544,6 +561,14 @@ export const deviceclasses: ResourceRef<resourceV1.DeviceClass> = {
   namespaced: false,
 }
 
+export const devicetaintrules: ResourceRef<resourceV1.DeviceTaintRule> = {
+  group: 'resource.k8s.io',
+  version: 'v1',
+  resource: 'devicetaintrules',
+  kind: 'DeviceTaintRule',
+  namespaced: false,
+}
+
 export const resourceclaims: ResourceRef<resourceV1.ResourceClaim> = {
   group: 'resource.k8s.io',
   version: 'v1',
@@ -581,5 +606,13 @@ export const prioritylevelconfigurations: ResourceRef<flowcontrolV1.PriorityLeve
   version: 'v1',
   resource: 'prioritylevelconfigurations',
   kind: 'PriorityLevelConfiguration',
+  namespaced: false,
+}
+
+export const storageversionmigrations: ResourceRef<storagemigrationV1.StorageVersionMigration> = {
+  group: 'storagemigration.k8s.io',
+  version: 'v1',
+  resource: 'storageversionmigrations',
+  kind: 'StorageVersionMigration',
   namespaced: false,
 }

@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 export const tables: Record<string, string> = {
 'meta-v1': `
 APIGroup kind
@@ -249,6 +249,147 @@ PodMetricsList kind
  metadata 1 meta-v1.ListMeta e
  items 2 [].PodMetrics r
 `,
+'scheduling-v1alpha3': `
+AllCompositeDisruptionMode
+AllDisruptionMode
+BasicSchedulingPolicy
+CompositeBasicSchedulingPolicy
+CompositeDisruptionMode
+ single 1 .SingleCompositeDisruptionMode pe
+ all 2 .AllCompositeDisruptionMode pe
+CompositeGangSchedulingPolicy
+ minGroupCount 1 int32 r
+CompositePodGroup kind
+ metadata 1 meta-v1.ObjectMeta e
+ spec 2 .CompositePodGroupSpec r
+ status 3 .CompositePodGroupStatus e
+CompositePodGroupList kind
+ metadata 1 meta-v1.ListMeta e
+ items 2 [].CompositePodGroup r
+CompositePodGroupSchedulingConstraints
+ topology 1 [].TopologyConstraint e list=atomic
+CompositePodGroupSchedulingPolicy
+ basic 1 .CompositeBasicSchedulingPolicy pe
+ gang 2 .CompositeGangSchedulingPolicy pe
+CompositePodGroupSpec
+ parentCompositePodGroupName 1 string pe
+ workloadRef 2 .WorkloadReference pr
+ schedulingPolicy 3 .CompositePodGroupSchedulingPolicy r
+ schedulingConstraints 4 .CompositePodGroupSchedulingConstraints pe
+ disruptionMode 5 .CompositeDisruptionMode pe default={"single": {}}
+ priorityClassName 6 string e
+ priority 7 int32 pe
+ preemptionPolicy 8 string pe go=PreemptionPolicy
+CompositePodGroupStatus
+ conditions 1 []meta-v1.Condition e list=map keys=type patch=merge key=type
+CompositePodGroupTemplate
+ name 1 string r
+ schedulingPolicy 2 .CompositePodGroupSchedulingPolicy r
+ schedulingConstraints 3 .CompositePodGroupSchedulingConstraints pe
+ disruptionMode 4 .CompositeDisruptionMode pe
+ priorityClassName 5 string e
+ priority 6 int32 pe
+ preemptionPolicy 7 string pe go=PreemptionPolicy
+ podGroupTemplates 8 [].PodGroupTemplate e list=map keys=name
+ compositePodGroupTemplates 9 [].CompositePodGroupTemplate e list=map keys=name
+DisruptionMode
+ single 1 .SingleDisruptionMode pe
+ all 2 .AllDisruptionMode pe
+GangSchedulingPolicy
+ minCount 1 int32 r
+PodGroup kind
+ metadata 1 meta-v1.ObjectMeta e
+ spec 2 .PodGroupSpec r
+ status 3 .PodGroupStatus e
+PodGroupList kind
+ metadata 1 meta-v1.ListMeta e
+ items 2 [].PodGroup r
+PodGroupResourceClaim
+ name 1 string r
+ resourceClaimName 2 string pe
+ resourceClaimTemplateName 3 string pe
+PodGroupResourceClaimStatus
+ name 1 string r
+ resourceClaimName 2 string pe
+PodGroupSchedulingConstraints
+ topology 1 [].TopologyConstraint e list=atomic
+PodGroupSchedulingPolicy
+ basic 1 .BasicSchedulingPolicy pe
+ gang 2 .GangSchedulingPolicy pe
+PodGroupSpec
+ parentCompositePodGroupName 1 string pe
+ workloadRef 2 .WorkloadReference pe
+ schedulingPolicy 3 .PodGroupSchedulingPolicy r
+ schedulingConstraints 4 .PodGroupSchedulingConstraints pe
+ resourceClaims 5 [].PodGroupResourceClaim e list=map keys=name patch=merge,retainKeys key=name
+ disruptionMode 6 .DisruptionMode pe default={"single": {}}
+ priorityClassName 7 string e
+ priority 8 int32 pe
+ preemptionPolicy 9 string pe go=PreemptionPolicy
+PodGroupStatus
+ conditions 1 []meta-v1.Condition e list=map keys=type patch=merge key=type
+ resourceClaimStatuses 2 [].PodGroupResourceClaimStatus e list=map keys=name patch=merge,retainKeys key=name
+PodGroupTemplate
+ name 1 string r
+ schedulingPolicy 2 .PodGroupSchedulingPolicy r
+ schedulingConstraints 3 .PodGroupSchedulingConstraints p
+ resourceClaims 4 [].PodGroupResourceClaim e list=map keys=name patch=merge,retainKeys key=name
+ disruptionMode 5 .DisruptionMode pe
+ priorityClassName 6 string e
+ priority 7 int32 pe
+ preemptionPolicy 8 string pe go=PreemptionPolicy
+SingleCompositeDisruptionMode
+SingleDisruptionMode
+TopologyConstraint
+ key 1 string r
+TypedLocalObjectReference
+ apiGroup 1 string e
+ kind 2 string r
+ name 3 string r
+Workload kind
+ metadata 1 meta-v1.ObjectMeta e
+ spec 2 .WorkloadSpec r
+WorkloadCompositePodGroupAllDisruptionMode
+WorkloadCompositePodGroupBasicSchedulingPolicy
+WorkloadCompositePodGroupDisruptionMode
+ single 1 .WorkloadCompositePodGroupSingleDisruptionMode pe
+ all 2 .WorkloadCompositePodGroupAllDisruptionMode pe
+WorkloadCompositePodGroupGangSchedulingPolicy
+ minGroupCount 1 int32 pe
+WorkloadCompositePodGroupSchedulingConstraints
+ topology 1 [].TopologyConstraint e list=atomic
+WorkloadCompositePodGroupSchedulingPolicy
+ basic 1 .WorkloadCompositePodGroupBasicSchedulingPolicy pe
+ gang 2 .WorkloadCompositePodGroupGangSchedulingPolicy pe
+WorkloadCompositePodGroupSingleDisruptionMode
+WorkloadList kind
+ metadata 1 meta-v1.ListMeta e
+ items 2 [].Workload r
+WorkloadPodGroupAllDisruptionMode
+WorkloadPodGroupBasicSchedulingPolicy
+WorkloadPodGroupDisruptionMode
+ single 1 .WorkloadPodGroupSingleDisruptionMode pe
+ all 2 .WorkloadPodGroupAllDisruptionMode pe
+WorkloadPodGroupGangSchedulingPolicy
+ minCount 1 int32 pe
+WorkloadPodGroupResourceClaim
+ name 1 string r
+ resourceClaimName 2 string pe
+ resourceClaimTemplateName 3 string pe
+WorkloadPodGroupSchedulingConstraints
+ topology 1 [].TopologyConstraint e list=atomic
+WorkloadPodGroupSchedulingPolicy
+ basic 1 .WorkloadPodGroupBasicSchedulingPolicy pe
+ gang 2 .WorkloadPodGroupGangSchedulingPolicy pe
+WorkloadPodGroupSingleDisruptionMode
+WorkloadReference
+ workloadName 1 string r
+ templateName 2 string r
+WorkloadSpec
+ controllerRef 1 .TypedLocalObjectReference pe
+ podGroupTemplates 2 [].PodGroupTemplate - list=map keys=name
+ compositePodGroupTemplates 3 [].CompositePodGroupTemplate e list=map keys=name
+`,
 'core-v1': `
 AWSElasticBlockStoreVolumeSource
  volumeID 1 string r
@@ -338,6 +479,7 @@ ClusterTrustBundleProjection
  labelSelector 3 meta-v1.LabelSelector pe
  optional 5 bool pe
  path 4 string r
+ user 6 int64 pe
 ComponentCondition
  type 1 string r go=ComponentConditionType
  status 2 string r go=ConditionStatus
@@ -379,6 +521,7 @@ ConfigMapVolumeSource
  items 2 [].KeyToPath e list=atomic
  defaultMode 3 int32 pe
  optional 4 bool pe
+ defaultUser 5 int64 pe
 Container
  name 1 string r
  image 2 string e
@@ -471,12 +614,15 @@ DownwardAPIVolumeFile
  fieldRef 2 .ObjectFieldSelector pe
  resourceFieldRef 3 .ResourceFieldSelector pe
  mode 4 int32 pe
+ user 5 int64 pe
 DownwardAPIVolumeSource
  items 1 [].DownwardAPIVolumeFile e list=atomic
  defaultMode 2 int32 pe
+ defaultUser 3 int64 pe
 EmptyDirVolumeSource
  medium 1 string e go=StorageMedium
  sizeLimit 2 plain.Quantity pe
+ mode 3 int32 pe
 EndpointAddress struct=atomic
  ip 1 string r
  hostname 3 string e
@@ -567,6 +713,9 @@ EventSeries
 EventSource
  component 1 string e
  host 2 string e
+EvictionResponder struct=atomic
+ name 1 string r
+ priority 2 int32 pr
 ExecAction
  command 1 []string e list=atomic
 FCVolumeSource
@@ -603,6 +752,7 @@ GCEPersistentDiskVolumeSource
 GRPCAction
  port 1 int32 r
  service 2 string p default=""
+ mode 3 string pe go=GRPCProbeMode
 GitRepoVolumeSource
  repository 1 string r
  revision 2 string e
@@ -622,6 +772,7 @@ HTTPGetAction
  host 3 string e
  scheme 4 string e go=URIScheme
  httpHeaders 5 [].HTTPHeader e list=atomic
+ protocol 6 string pe go=HTTPProtocol
 HTTPHeader
  name 1 string r
  value 2 string r
@@ -666,6 +817,7 @@ KeyToPath
  key 1 string r
  path 2 string r
  mode 3 int32 pe
+ user 4 int64 pe
 Lifecycle
  postStart 1 .LifecycleHandler pe
  preStop 2 .LifecycleHandler pe
@@ -744,10 +896,18 @@ NodeAddress
 NodeAffinity
  requiredDuringSchedulingIgnoredDuringExecution 1 .NodeSelector pe
  preferredDuringSchedulingIgnoredDuringExecution 2 [].PreferredSchedulingTerm e list=atomic
+NodeAllocatableMappedResources
+ name 1 string r go=ResourceName
+ quantity 2 plain.Quantity pr
+NodeAllocatableOverheadResources
+ name 1 string r go=ResourceName
+ perPod 2 plain.Quantity pe
+ perContainer 3 plain.Quantity pe
 NodeAllocatableResourceClaimStatus
  resourceClaimName 1 string r
  containers 2 []string e list=set
- resources 3 {}plain.Quantity r
+ mapping 4 [].NodeAllocatableMappedResources e list=map keys=name patch=merge key=name
+ overhead 5 [].NodeAllocatableOverheadResources e list=map keys=name patch=merge key=name
 NodeCondition
  type 1 string r go=NodeConditionType
  status 2 string r go=ConditionStatus
@@ -769,6 +929,8 @@ NodeFeatures
 NodeList kind
  metadata 1 meta-v1.ListMeta e
  items 2 [].Node r
+NodePodPreemptionPolicy
+ disableResizePreemption 1 []string e list=set
 NodeProxyOptions kind
  path 1 string e
 NodeRuntimeHandler
@@ -794,6 +956,7 @@ NodeSpec
  taints 5 [].Taint e list=atomic
  configSource 6 .NodeConfigSource pe
  externalID 2 string e
+ podPreemptionPolicy 8 .NodePodPreemptionPolicy pe
 NodeStatus
  capacity 1 {}plain.Quantity e
  allocatable 2 {}plain.Quantity e
@@ -823,6 +986,7 @@ NodeSystemInfo
  operatingSystem 9 string r
  architecture 10 string r
  swap 11 .NodeSwapStatus pe
+ runningInUserNamespace 12 bool pe
 ObjectFieldSelector struct=atomic
  apiVersion 1 string e
  fieldPath 2 string r
@@ -871,6 +1035,7 @@ PersistentVolumeClaimStatus
  allocatedResourceStatuses 7 {}string e go=ClaimResourceStatus map=granular
  currentVolumeAttributesClassName 8 string pe
  modifyVolumeStatus 9 .ModifyVolumeStatus pe
+ healthStatus 10 .VolumeHealthStatus pe
 PersistentVolumeClaimTemplate
  metadata 1 meta-v1.ObjectMeta e
  spec 2 .PersistentVolumeClaimSpec r
@@ -953,6 +1118,7 @@ PodCertificateProjection
  keyPath 5 string e
  certificateChainPath 6 string e
  userAnnotations 7 {}string e
+ user 8 int64 pe
 PodCondition
  type 1 string r go=PodConditionType
  observedGeneration 7 int64 e
@@ -1072,6 +1238,7 @@ PodSpec
  resources 40 .ResourceRequirements pe
  hostnameOverride 41 string pe
  schedulingGroup 43 .PodSchedulingGroup pe
+ evictionResponders 44 [].EvictionResponder e list=map keys=name patch=merge key=name
 PodStatus
  observedGeneration 17 int64 e
  phase 1 string e go=PodPhase
@@ -1093,10 +1260,8 @@ PodStatus
  extendedResourceClaimStatus 18 .PodExtendedResourceClaimStatus pe
  allocatedResources 19 {}plain.Quantity e
  resources 20 .ResourceRequirements pe
- nodeAllocatableResourceClaimStatuses 21 [].NodeAllocatableResourceClaimStatus e list=atomic
-PodStatusResult kind
- metadata 1 meta-v1.ObjectMeta e
- status 2 .PodStatus e
+ nodeAllocatableResourceClaimStatuses 21 [].NodeAllocatableResourceClaimStatus e list=map keys=resourceClaimName patch=merge key=resourceClaimName
+ volumeHealth 22 [].PodVolumeHealth e list=map keys=name
 PodTemplate kind
  metadata 1 meta-v1.ObjectMeta e
  template 2 .PodTemplateSpec e
@@ -1106,6 +1271,10 @@ PodTemplateList kind
 PodTemplateSpec
  metadata 1 meta-v1.ObjectMeta e
  spec 2 .PodSpec e
+PodVolumeHealth
+ name 1 string r
+ healthConditions 2 [].VolumeHealthCondition e list=map keys=status,reason patch=merge key=status
+ lastTransitionTime 3 meta-v1.Time e
 PortStatus
  port 1 int32 r
  protocol 2 string r go=Protocol
@@ -1140,6 +1309,7 @@ ProbeHandler
 ProjectedVolumeSource
  sources 1 [].VolumeProjection - list=atomic
  defaultMode 2 int32 pe
+ defaultUser 3 int64 pe
 QuobyteVolumeSource
  registry 1 string r
  volume 2 string r
@@ -1290,6 +1460,7 @@ SecretVolumeSource
  items 2 [].KeyToPath e list=atomic
  defaultMode 3 int32 pe
  optional 4 bool pe
+ defaultUser 5 int64 pe
 SecurityContext
  capabilities 1 .Capabilities pe
  privileged 2 bool pe
@@ -1321,6 +1492,7 @@ ServiceAccountTokenProjection
  audience 1 string e
  expirationSeconds 2 int64 pe
  path 3 string r
+ user 4 int64 pe
 ServiceList kind
  metadata 1 meta-v1.ListMeta e
  items 2 [].Service r
@@ -1419,6 +1591,13 @@ Volume
 VolumeDevice
  name 1 string r
  devicePath 2 string r
+VolumeHealthCondition
+ status 1 string r go=VolumeHealthStatusType
+ reason 2 string r
+ message 3 string e
+VolumeHealthStatus
+ healthConditions 1 [].VolumeHealthCondition e list=map keys=status,reason patch=merge key=status
+ lastTransitionTime 2 meta-v1.Time e
 VolumeMount
  name 1 string r
  readOnly 2 bool e
@@ -1427,6 +1606,7 @@ VolumeMount
  subPath 4 string e
  mountPropagation 5 string pe go=MountPropagationMode
  subPathExpr 6 string e
+ bindMountOptions 8 []string e list=set
 VolumeMountStatus
  name 1 string r
  mountPath 2 string r
@@ -1524,8 +1704,8 @@ ServiceReference
 'apps-v1': `
 ControllerRevision kind
  metadata 1 meta-v1.ObjectMeta e
- data 2 plain.RawExtension e
- revision 3 int64 r
+ data 2 plain.RawExtension r
+ revision 3 int64 -
 ControllerRevisionList kind
  metadata 1 meta-v1.ListMeta e
  items 2 [].ControllerRevision r
@@ -1534,8 +1714,8 @@ DaemonSet kind
  spec 2 .DaemonSetSpec e
  status 3 .DaemonSetStatus e
 DaemonSetCondition
- type 1 string r go=DaemonSetConditionType
- status 2 string r go=v1.ConditionStatus
+ type 1 string - go=DaemonSetConditionType
+ status 2 string - go=v1.ConditionStatus
  lastTransitionTime 3 meta-v1.Time e
  reason 4 string e
  message 5 string e
@@ -1567,8 +1747,8 @@ Deployment kind
  spec 2 .DeploymentSpec e
  status 3 .DeploymentStatus e
 DeploymentCondition
- type 1 string r go=DeploymentConditionType
- status 2 string r go=v1.ConditionStatus
+ type 1 string - go=DeploymentConditionType
+ status 2 string - go=v1.ConditionStatus
  lastUpdateTime 6 meta-v1.Time e
  lastTransitionTime 7 meta-v1.Time e
  reason 4 string e
@@ -1603,8 +1783,8 @@ ReplicaSet kind
  spec 2 .ReplicaSetSpec e
  status 3 .ReplicaSetStatus e
 ReplicaSetCondition
- type 1 string r go=ReplicaSetConditionType
- status 2 string r go=v1.ConditionStatus
+ type 1 string - go=ReplicaSetConditionType
+ status 2 string - go=v1.ConditionStatus
  lastTransitionTime 3 meta-v1.Time e
  reason 4 string e
  message 5 string e
@@ -1638,8 +1818,8 @@ StatefulSet kind
  spec 2 .StatefulSetSpec e
  status 3 .StatefulSetStatus e
 StatefulSetCondition
- type 1 string r go=StatefulSetConditionType
- status 2 string r go=v1.ConditionStatus
+ type 1 string - go=StatefulSetConditionType
+ status 2 string - go=v1.ConditionStatus
  lastTransitionTime 3 meta-v1.Time e
  reason 4 string e
  message 5 string e
@@ -1703,6 +1883,8 @@ EventSeries
  lastObservedTime 2 meta-v1.MicroTime r
 `,
 'authentication-v1': `
+AttestationValue form=stringList
+ items 1 []string e
 BoundObjectReference
  kind 1 string e
  apiVersion 2 string e
@@ -1723,6 +1905,7 @@ TokenRequestSpec
  audiences 1 []string - list=atomic
  expirationSeconds 4 int64 p
  boundObjectRef 3 .BoundObjectReference p
+ attestations 5 {}.AttestationValue e
 TokenRequestStatus
  token 1 string -
  expirationTimestamp 2 meta-v1.Time -
@@ -1854,6 +2037,7 @@ HorizontalPodAutoscalerCondition
  lastTransitionTime 3 meta-v1.Time e
  reason 4 string e
  message 5 string e
+ observedGeneration 6 int64 pe
 HorizontalPodAutoscalerList kind
  metadata 1 meta-v1.ListMeta e
  items 2 [].HorizontalPodAutoscaler r
@@ -1952,6 +2136,7 @@ HorizontalPodAutoscalerCondition
  lastTransitionTime 3 meta-v1.Time e
  reason 4 string e
  message 5 string e
+ observedGeneration 6 int64 pe
 HorizontalPodAutoscalerList kind
  metadata 1 meta-v1.ListMeta e
  items 2 [].HorizontalPodAutoscaler r
@@ -2053,6 +2238,11 @@ JobCondition
 JobList kind
  metadata 1 meta-v1.ListMeta e
  items 2 [].Job r
+JobSchedulingConfiguration
+ schedulingPolicy 1 scheduling-v1alpha3.WorkloadPodGroupSchedulingPolicy pe
+ schedulingConstraints 2 scheduling-v1alpha3.WorkloadPodGroupSchedulingConstraints pe
+ disruptionMode 3 scheduling-v1alpha3.WorkloadPodGroupDisruptionMode pe
+ resourceClaims 4 []scheduling-v1alpha3.WorkloadPodGroupResourceClaim e list=map keys=name patch=merge key=name
 JobSpec
  parallelism 1 int32 pe
  completions 2 int32 pe
@@ -2070,6 +2260,7 @@ JobSpec
  suspend 10 bool pe
  podReplacementPolicy 14 string pe go=PodReplacementPolicy
  managedBy 15 string pe
+ scheduling 17 .JobSchedulingConfiguration pe
 JobStatus
  conditions 1 [].JobCondition e list=atomic patch=merge key=type
  startTime 2 meta-v1.Time pe
@@ -2134,8 +2325,41 @@ CertificateSigningRequestSpec
 CertificateSigningRequestStatus
  conditions 1 [].CertificateSigningRequestCondition e list=map keys=type
  certificate 2 bytes e
+ClusterTrustBundle kind
+ metadata 1 meta-v1.ObjectMeta e
+ spec 2 .ClusterTrustBundleSpec r
+ClusterTrustBundleList kind
+ metadata 1 meta-v1.ListMeta e
+ items 2 [].ClusterTrustBundle r
+ClusterTrustBundleSpec
+ signerName 1 string e
+ trustBundle 2 string r
 ExtraValue form=stringList
  items 1 []string e
+PodCertificateRequest kind
+ metadata 1 meta-v1.ObjectMeta e
+ spec 2 .PodCertificateRequestSpec r
+ status 3 .PodCertificateRequestStatus e
+PodCertificateRequestList kind
+ metadata 1 meta-v1.ListMeta e
+ items 2 [].PodCertificateRequest r
+PodCertificateRequestSpec
+ signerName 1 string r
+ podName 2 string r
+ podUID 3 string r go=types.UID
+ serviceAccountName 4 string r
+ serviceAccountUID 5 string r go=types.UID
+ nodeName 6 string r go=types.NodeName
+ nodeUID 7 string r go=types.UID
+ maxExpirationSeconds 8 int32 pe default=86400
+ stubPKCS10Request 12 bytes r
+ unverifiedUserAnnotations 11 {}string e
+PodCertificateRequestStatus
+ conditions 1 []meta-v1.Condition e list=map keys=type patch=merge key=type
+ certificateChain 2 string e
+ notBefore 4 meta-v1.Time pe
+ beginRefreshAt 5 meta-v1.Time pe
+ notAfter 6 meta-v1.Time pe
 `,
 'certificates-v1beta1': `
 CertificateSigningRequest kind
@@ -2411,6 +2635,7 @@ CSIDriverSpec
 CSINode kind
  metadata 1 meta-v1.ObjectMeta e
  spec 2 .CSINodeSpec r
+ status 3 .CSINodeStatus e
 CSINodeDriver
  name 1 string r
  nodeID 2 string r
@@ -2421,6 +2646,8 @@ CSINodeList kind
  items 2 [].CSINode r
 CSINodeSpec
  drivers 1 [].CSINodeDriver r list=map keys=name patch=merge key=name
+CSINodeStatus
+ storageHealth 1 [].StorageHealth e list=map keys=name patch=merge key=name
 CSIStorageCapacity kind
  metadata 1 meta-v1.ObjectMeta e
  nodeTopology 2 meta-v1.LabelSelector pe
@@ -2442,6 +2669,16 @@ StorageClass kind
 StorageClassList kind
  metadata 1 meta-v1.ListMeta e
  items 2 [].StorageClass r
+StorageHealth
+ name 1 string r
+ healthConditions 2 [].StorageHealthCondition e list=atomic
+StorageHealthCondition
+ status 1 string r go=StorageHealthStatusType
+ reason 2 string r
+ message 3 string e
+ accessMode 4 string pe go=v1.PersistentVolumeAccessMode
+ volumeMode 5 string pe go=v1.PersistentVolumeMode
+ lastTransitionTime 6 meta-v1.Time e
 TokenRequest
  audience 1 string r
  expirationSeconds 2 int64 pe
@@ -2908,7 +3145,7 @@ Device
  bindingConditions 10 []string e list=atomic
  bindingFailureConditions 11 []string e list=atomic
  allowMultipleAllocations 12 bool pe
- nodeAllocatableResourceMappings 13 {}.NodeAllocatableResourceMapping e
+ nodeAllocatableResources 14 {}.NodeAllocatableResource e
 DeviceAllocationConfiguration
  source 1 string r go=AllocationConfigSource
  requests 2 []string e list=atomic
@@ -2937,7 +3174,7 @@ DeviceClaimConfiguration
  - 2 .DeviceConfiguration rn proto=deviceConfiguration
 DeviceClass kind
  metadata 1 meta-v1.ObjectMeta e
- spec 2 .DeviceClassSpec r
+ spec 2 .DeviceClassSpec -
 DeviceClassConfiguration
  - 1 .DeviceConfiguration rn proto=deviceConfiguration
 DeviceClassList kind
@@ -2956,6 +3193,10 @@ DeviceConstraint
 DeviceCounterConsumption
  counterSet 1 string r
  counters 2 {}.Counter e
+ compatibilityGroups 3 []string e list=atomic
+DeviceDerivedAttribute
+ name 1 string r go=FullyQualifiedName
+ expression 2 string r
 DeviceRequest
  name 1 string r
  exactly 2 .ExactDeviceRequest pe
@@ -2971,6 +3212,7 @@ DeviceRequestAllocationResult
  bindingFailureConditions 8 []string e list=atomic
  shareID 9 string pe go=types.UID
  consumedCapacity 10 {}plain.Quantity e
+ skipNodeOperations 11 []string e go=SkipNodeOperation list=set
 DeviceSelector
  cel 1 .CELDeviceSelector pe
 DeviceSubRequest
@@ -2981,11 +3223,28 @@ DeviceSubRequest
  count 5 int64 e
  tolerations 6 [].DeviceToleration e list=atomic
  capacity 7 .CapacityRequirements pe
+ derivedAttributes 8 [].DeviceDerivedAttribute e list=atomic
 DeviceTaint
  key 1 string r
  value 2 string e
  effect 3 string r go=DeviceTaintEffect
  timeAdded 4 meta-v1.Time pe
+DeviceTaintRule kind
+ metadata 1 meta-v1.ObjectMeta e
+ spec 2 .DeviceTaintRuleSpec r
+ status 3 .DeviceTaintRuleStatus e
+DeviceTaintRuleList kind
+ metadata 1 meta-v1.ListMeta e
+ items 2 [].DeviceTaintRule r
+DeviceTaintRuleSpec
+ deviceSelector 1 .DeviceTaintSelector pe
+ taint 2 .DeviceTaint e
+DeviceTaintRuleStatus
+ conditions 1 []meta-v1.Condition e list=map keys=type patch=merge key=type
+DeviceTaintSelector
+ driver 2 string pe
+ pool 3 string pe
+ device 4 string pe
 DeviceToleration
  key 1 string e
  operator 2 string e go=DeviceTolerationOperator default="Equal"
@@ -3000,19 +3259,27 @@ ExactDeviceRequest
  adminAccess 5 bool pe
  tolerations 6 [].DeviceToleration e list=atomic
  capacity 7 .CapacityRequirements pe
+ derivedAttributes 8 [].DeviceDerivedAttribute e list=atomic
 NetworkDeviceData
  interfaceName 1 string e
  ips 2 []string e list=atomic
  hardwareAddress 3 string e
-NodeAllocatableResourceMapping
+NodeAllocatableMapping
  capacityKey 1 string pe go=QualifiedName
- allocationMultiplier 2 plain.Quantity pe
+ capacityMultiplier 2 plain.Quantity pe
+ deviceMultiplier 3 plain.Quantity pe
+NodeAllocatableOverhead
+ perPod 1 plain.Quantity pe
+ perContainer 2 plain.Quantity pe
+NodeAllocatableResource
+ mapping 3 .NodeAllocatableMapping pe
+ overhead 4 .NodeAllocatableOverhead pe
 OpaqueDeviceConfiguration
  driver 1 string r
  parameters 2 plain.RawExtension r
 ResourceClaim kind
  metadata 1 meta-v1.ObjectMeta e
- spec 2 .ResourceClaimSpec r
+ spec 2 .ResourceClaimSpec -
  status 3 .ResourceClaimStatus e
 ResourceClaimConsumerReference
  apiGroup 1 string e
@@ -3030,13 +3297,13 @@ ResourceClaimStatus
  devices 4 [].AllocatedDeviceStatus e list=map keys=driver,device,pool,shareID
 ResourceClaimTemplate kind
  metadata 1 meta-v1.ObjectMeta e
- spec 2 .ResourceClaimTemplateSpec r
+ spec 2 .ResourceClaimTemplateSpec -
 ResourceClaimTemplateList kind
  metadata 1 meta-v1.ListMeta e
  items 2 [].ResourceClaimTemplate r
 ResourceClaimTemplateSpec
  metadata 1 meta-v1.ObjectMeta e
- spec 2 .ResourceClaimSpec r
+ spec 2 .ResourceClaimSpec -
 ResourcePool
  name 1 string r
  generation 2 int64 r
@@ -3056,6 +3323,8 @@ ResourceSliceSpec
  devices 6 [].Device e list=atomic
  perDeviceNodeSelection 7 bool pe
  sharedCounters 8 [].CounterSet e list=atomic
+ partitionTypeAttribute 9 string pe go=FullyQualifiedName
+ skipNodeOperations 10 []string e go=SkipNodeOperation list=set
 `,
 'flowcontrol-v1': `
 ExemptPriorityLevelConfiguration
@@ -3141,6 +3410,20 @@ Subject
  serviceAccount 4 .ServiceAccountSubject pe
 UserSubject
  name 1 string r
+`,
+'storagemigration-v1': `
+StorageVersionMigration kind
+ metadata 1 meta-v1.ObjectMeta e
+ spec 2 .StorageVersionMigrationSpec e
+ status 3 .StorageVersionMigrationStatus e
+StorageVersionMigrationList kind
+ metadata 1 meta-v1.ListMeta e
+ items 2 [].StorageVersionMigration r
+StorageVersionMigrationSpec
+ resource 1 meta-v1.GroupResource r
+StorageVersionMigrationStatus
+ conditions 1 []meta-v1.Condition e list=map keys=type patch=merge key=type
+ resourceVersion 2 string e
 `,
 'plain': `
 Quantity form=quantity

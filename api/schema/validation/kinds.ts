@@ -56,6 +56,7 @@ import { validateClusterRole, validateRole, validateRoleBinding, validateRoleBin
 import { validateClaimTemplate, validateClaim as validateDeviceClaim } from './resource/claim.ts'
 import { validateDeviceClass } from './resource/device-class.ts'
 import { validateResourceSlice } from './resource/slice.ts'
+import { validateTaintRule, validateTaintRuleStatus } from './resource/taint-rule.ts'
 import { canonicalAddress } from './rule/address.ts'
 import type { FieldErrors } from './rule/field-error.ts'
 import { dnsLabel, pathSegment } from './rule/format.ts'
@@ -67,6 +68,7 @@ import { validateStorageCapacity, validateStorageCapacityUpdate } from './storag
 import { validateStorageClass, validateStorageClassUpdate } from './storage/storage-class.ts'
 import { validateAttachment, validateAttachmentStatus } from './storage/volume-attachment.ts'
 import { validateAttributesClass, validateAttributesClassUpdate } from './storage/volume-attributes-class.ts'
+import { validateMigration } from './storagemigration/migration.ts'
 
 const admission = 'admissionregistration.k8s.io'
 const rbac = 'rbac.authorization.k8s.io'
@@ -154,6 +156,7 @@ export const rules: Record<string, Rules> = {
   'networking.k8s.io/ServiceCIDR': { create: validateServiceRange, update: validateServiceRangeUpdate },
   'node.k8s.io/RuntimeClass': { validate: validateRuntimeClass, update: immutable('handler') },
   'resource.k8s.io/DeviceClass': { validate: validateDeviceClass },
+  'resource.k8s.io/DeviceTaintRule': { validate: validateTaintRule, status: validateTaintRuleStatus },
   'resource.k8s.io/ResourceClaim': { create: validateDeviceClaim, update: immutable('spec') },
   'resource.k8s.io/ResourceClaimTemplate': { validate: validateClaimTemplate, update: immutable('spec') },
   'resource.k8s.io/ResourceSlice': {
@@ -208,5 +211,6 @@ export const rules: Record<string, Rules> = {
     update: immutable('spec'),
     status: validatePodRequestStatus,
   },
+  'storagemigration.k8s.io/StorageVersionMigration': { validate: validateMigration, update: immutable('spec') },
   'apiregistration.k8s.io/APIService': { name: pathSegment, validate: validateApiService },
 }

@@ -8,6 +8,14 @@ smallest:
     apiVersion: v1
     spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } }, storageClassName: folders }
   StorageClass: { apiVersion: storage.k8s.io/v1, provisioner: skein/local-path }
+  Job:
+    {
+      apiVersion: batch/v1,
+      spec: { template: { spec: { restartPolicy: Never, containers: [{ name: c, image: i }] } } },
+    }
+  ResourceClaim: { apiVersion: resource.k8s.io/v1 }
+  ResourceSlice:
+    { apiVersion: resource.k8s.io/v1, spec: { driver: a, allNodes: true, pool: { name: a, resourceSliceCount: 1 } } }
   Lease: { apiVersion: coordination.k8s.io/v1 }
   EndpointSlice: { apiVersion: discovery.k8s.io/v1, addressType: IPv4 }
   CustomResourceDefinition:
@@ -40,6 +48,114 @@ certificates-v1beta1.PodCertificateRequestSpec.pkixPublicKey:
   { kind: PodCertificateRequest, apiVersion: certificates.k8s.io/v1beta1, spec: { pkixPublicKey: YQ== } }
 certificates-v1beta1.PodCertificateRequestSpec.proofOfPossession:
   { kind: PodCertificateRequest, apiVersion: certificates.k8s.io/v1beta1, spec: { proofOfPossession: YQ== } }
+core-v1.NodeSpec.podPreemptionPolicy: { kind: Node, spec: { podPreemptionPolicy: { disableResizePreemption: [a] } } }
+core-v1.EmptyDirVolumeSource.mode: { kind: Pod, spec: { volumes: [{ name: v, emptyDir: { mode: 448 } }] } }
+core-v1.KeyToPath.user:
+  { kind: Pod, spec: { volumes: [{ name: v, secret: { secretName: a, items: [{ key: a, path: a, user: 1 }] } }] } }
+core-v1.SecretVolumeSource.defaultUser:
+  { kind: Pod, spec: { volumes: [{ name: v, secret: { secretName: a, defaultUser: 1 } }] } }
+core-v1.ConfigMapVolumeSource.defaultUser:
+  { kind: Pod, spec: { volumes: [{ name: v, configMap: { name: a, defaultUser: 1 } }] } }
+core-v1.DownwardAPIVolumeSource.defaultUser:
+  { kind: Pod, spec: { volumes: [{ name: v, downwardAPI: { defaultUser: 1 } }] } }
+core-v1.DownwardAPIVolumeFile.user:
+  {
+    kind: Pod,
+    spec:
+      {
+        volumes: [{ name: v, downwardAPI: { items: [{ path: a, fieldRef: { fieldPath: metadata.name }, user: 1 }] } }],
+      },
+  }
+core-v1.ProjectedVolumeSource.defaultUser:
+  { kind: Pod, spec: { volumes: [{ name: v, projected: { defaultUser: 1 } }] } }
+core-v1.ServiceAccountTokenProjection.user:
+  {
+    kind: Pod,
+    spec:
+      {
+        serviceAccountName: default,
+        volumes: [{ name: v, projected: { sources: [{ serviceAccountToken: { path: a, user: 1 } }] } }],
+      },
+  }
+core-v1.ClusterTrustBundleProjection.user:
+  {
+    kind: Pod,
+    spec: { volumes: [{ name: v, projected: { sources: [{ clusterTrustBundle: { name: a, path: a, user: 1 } }] } }] },
+  }
+core-v1.PodCertificateProjection.user:
+  {
+    kind: Pod,
+    spec:
+      {
+        volumes:
+          [
+            {
+              name: v,
+              projected:
+                { sources: [{ podCertificate: { signerName: a.b/c, keyType: ED25519, keyPath: a, user: 1 } }] },
+            },
+          ],
+      },
+  }
+core-v1.VolumeMount.bindMountOptions:
+  {
+    kind: Pod,
+    spec:
+      {
+        volumes: [{ name: v }],
+        containers: [{ name: c, image: i, volumeMounts: [{ name: v, mountPath: /a, bindMountOptions: [noexec] }] }],
+      },
+  }
+core-v1.HTTPGetAction.protocol:
+  { kind: Pod, spec: { containers: [{ name: c, image: i, startupProbe: { httpGet: { port: 1, protocol: HTTP2 } } }] } }
+core-v1.GRPCAction.mode:
+  { kind: Pod, spec: { containers: [{ name: c, image: i, livenessProbe: { grpc: { port: 1, mode: TLS } } }] } }
+core-v1.PodSpec.evictionResponders: { kind: Pod, spec: { evictionResponders: [{ name: a.b/c }] } }
+batch-v1.JobSpec.scheduling: { kind: Job, spec: { scheduling: {} } }
+resource-v1.ExactDeviceRequest.derivedAttributes:
+  {
+    kind: ResourceClaim,
+    spec:
+      {
+        devices:
+          { requests: [{ name: a, exactly: { deviceClassName: a, derivedAttributes: [{ name: a, expression: b }] } }] },
+      },
+  }
+resource-v1.DeviceSubRequest.derivedAttributes:
+  {
+    kind: ResourceClaim,
+    spec:
+      {
+        devices:
+          {
+            requests:
+              [
+                {
+                  name: a,
+                  firstAvailable: [{ name: b, deviceClassName: a, derivedAttributes: [{ name: a, expression: b }] }],
+                },
+              ],
+          },
+      },
+  }
+resource-v1.ResourceSliceSpec.partitionTypeAttribute: { kind: ResourceSlice, spec: { partitionTypeAttribute: a.b/c } }
+resource-v1.ResourceSliceSpec.skipNodeOperations: { kind: ResourceSlice, spec: { skipNodeOperations: ["*"] } }
+resource-v1.Device.nodeAllocatableResources:
+  { kind: ResourceSlice, spec: { devices: [{ name: a, nodeAllocatableResources: { cpu: {} } }] } }
+resource-v1.DeviceCounterConsumption.compatibilityGroups:
+  {
+    kind: ResourceSlice,
+    spec:
+      {
+        devices:
+          [
+            {
+              name: a,
+              consumesCounters: [{ counterSet: a, counters: { a: { value: "1" } }, compatibilityGroups: [a] }],
+            },
+          ],
+      },
+  }
 core-v1.Lifecycle.stopSignal:
   { kind: Pod, spec: { containers: [{ name: c, image: i, lifecycle: { stopSignal: SIGINT } }] } }
 core-v1.SecurityContext.windowsOptions:

@@ -17,7 +17,7 @@ import { ScalingHistory } from './history.ts'
 import type { KindReference } from './kinds.ts'
 import { askMetric, type MetricAnswer, MetricFailure } from './metric.ts'
 import { MetricSources } from './metric-sources.ts'
-import { normalize } from './normalize.ts'
+import { type Condition, normalize } from './normalize.ts'
 import type { Tolerances } from './replica-count.ts'
 import { SelectedPods, SelectorFailure } from './selected-pods.ts'
 import { StatusDraft } from './status-draft.ts'
@@ -47,6 +47,14 @@ interface Plan {
 }
 
 const usualTolerance = 0.1
+const scaledToZero: Condition = {
+  ...{ type: 'ScaledToZero', status: 'True', reason: 'ScaledToZero' },
+  message: 'the HPA controller scaled the workload to zero',
+}
+const notScaledToZero: Condition = {
+  ...{ type: 'ScaledToZero', status: 'False', reason: 'NotScaledToZero' },
+  message: 'the HPA controller did not scale the workload to zero',
+}
 
 /** Looks at one autoscaler after the other, and scales. Source: pkg/controller/podautoscaler/horizontal.go, reconcileAutoscaler. */
 export class Autoscaler {
@@ -66,7 +74,7 @@ export class Autoscaler {
 
   /** Scales if need be, and returns the new status. */
   async look(hpa: HorizontalPodAutoscaler, tell: Tell, nowMs: number): Promise<HorizontalPodAutoscalerStatus> {
-    const draft = new StatusDraft(hpa.status, nowMs)
+    const draft = new StatusDraft(hpa, nowMs)
     const target = await this.#target(hpa, draft, tell)
     if (!target) return draft.status
     const { key, current } = target
@@ -175,6 +183,7 @@ export class Autoscaler {
       await this.#options.client.resource(ref).updateScale({ metadata: { name, namespace }, spec: { replicas } })
       const message = `the HPA controller was able to update the target scale to ${replicas}`
       draft.say({ type: 'AbleToScale', status: 'True', reason: 'SucceededRescale', message })
+      draft.say(replicas === 0 ? scaledToZero : notScaledToZero)
       tell('Normal', 'SuccessfulRescale', told)
       return true
     } catch (error) {
@@ -192,7 +201,7 @@ function bounded(
   current: number,
   draft: StatusDraft,
 ): Plan | undefined {
-  if (current === 0) {
+  if (current === 0 && !draft.hasScaledToZero) {
     const message = 'scaling is disabled since the replica count of the target is zero'
     draft.say({ type: 'ScalingActive', status: 'False', reason: 'ScalingDisabled', message })
     return { reason: '', statuses: [] }

@@ -10,7 +10,7 @@ import type {
 } from '../../../../api/schema/generated/types/autoscaling-v2.ts'
 import type { Past, ScalingHistory } from './history.ts'
 
-export type Condition = Required<Omit<HorizontalPodAutoscalerCondition, 'lastTransitionTime'>>
+export type Condition = Required<Omit<HorizontalPodAutoscalerCondition, 'lastTransitionTime' | 'observedGeneration'>>
 
 export interface Wish {
   current: number

@@ -1,16 +1,20 @@
 import { timestamp } from '../../../../api/object/time.ts'
 import type {
+  HorizontalPodAutoscaler,
   HorizontalPodAutoscalerStatus,
   MetricStatus,
 } from '../../../../api/schema/generated/types/autoscaling-v2.ts'
+import { putCondition } from '../../object/condition.ts'
 import type { Condition } from './normalize.ts'
 
 /** The status of an autoscaler as it becomes while it is looked at. */
 export class StatusDraft {
   readonly #nowMs: number
+  readonly #observedGeneration: number | undefined
   #status: HorizontalPodAutoscalerStatus
 
-  constructor(status: HorizontalPodAutoscalerStatus | undefined, nowMs: number) {
+  constructor({ metadata, status }: HorizontalPodAutoscaler, nowMs: number) {
+    this.#observedGeneration = metadata?.generation
     this.#status = status ?? { desiredReplicas: 0 }
     this.#nowMs = nowMs
   }
@@ -19,17 +23,16 @@ export class StatusDraft {
     return this.#status
   }
 
-  /** The time of transition stays while the status of the condition does. */
+  /** Whether it was the autoscaler that took the last replica away, and not somebody who wants none. */
+  get hasScaledToZero(): boolean {
+    return this.#status.conditions?.some(({ type, status }) => type === 'ScaledToZero' && status === 'True') ?? false
+  }
+
   say(...said: Condition[]): void {
-    const conditions = [...(this.#status.conditions ?? [])]
     for (const condition of said) {
-      const place = conditions.findIndex(({ type }) => type === condition.type)
-      const previous = conditions[place]
-      const isSame = previous?.status === condition.status
-      const lastTransitionTime = isSame ? previous.lastTransitionTime : timestamp(this.#nowMs)
-      conditions.splice(place < 0 ? conditions.length : place, 1, { ...condition, lastTransitionTime })
+      const next = { ...condition, observedGeneration: this.#observedGeneration }
+      this.#status = { ...this.#status, conditions: putCondition(this.#status.conditions, next, this.#nowMs) }
     }
-    this.#status = { ...this.#status, conditions }
   }
 
   /** `desired` undefined: as before. */
@@ -37,6 +40,7 @@ export class StatusDraft {
     const { lastScaleTime, desiredReplicas, conditions } = this.#status
     this.#status = {
       ...{ currentReplicas: current, desiredReplicas: desired ?? desiredReplicas, currentMetrics, conditions },
+      observedGeneration: this.#observedGeneration,
       lastScaleTime: isRescaled ? timestamp(this.#nowMs) : lastScaleTime,
     }
   }

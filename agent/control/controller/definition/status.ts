@@ -1,4 +1,3 @@
-import { timestamp } from '../../../../api/object/time.ts'
 import { upgradeNeeded } from '../../../../api/schema/established.ts'
 import type {
   CustomResourceDefinition,
@@ -7,6 +6,7 @@ import type {
 } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import { resourcesServed } from '../../../../api/schema/resource.ts'
 import { validateObject } from '../../../../api/schema/validation/validation.ts'
+import { putCondition } from '../../object/condition.ts'
 import { acceptedNames } from './names.ts'
 
 type Condition = Omit<CustomResourceDefinitionCondition, 'lastTransitionTime'>
@@ -15,20 +15,12 @@ export function isTrue({ status }: CustomResourceDefinition, type: string): bool
   return status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') === true
 }
 
-/** With the condition in the place of the one of its type. */
 export function withCondition(
   status: CustomResourceDefinitionStatus,
   condition: Condition,
   nowMs: number,
 ): CustomResourceDefinitionStatus {
-  const { conditions = [] } = status
-  const before = conditions.find(({ type }) => type === condition.type)
-  const lastTransitionTime = before?.status === condition.status ? before.lastTransitionTime : timestamp(nowMs)
-  const next = { lastTransitionTime, ...condition }
-  return {
-    ...status,
-    conditions: before ? conditions.map((one) => (one === before ? next : one)) : [...conditions, next],
-  }
+  return { ...status, conditions: putCondition(status.conditions, condition, nowMs) }
 }
 
 const noNames = { plural: '', kind: '' }

@@ -1,58 +1,115 @@
+import type { Informer } from '../../../../api/client/informer.ts'
 import { deviceKey, isReservedFor } from '../../../../api/schema/device-claims.ts'
-import { pods as podsRef, resourceclaims, resourceslices } from '../../../../api/schema/generated/resources.ts'
+import {
+  devicetaintrules,
+  pods as podsRef,
+  resourceclaims,
+  resourceslices,
+} from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type {
   DeviceRequestAllocationResult,
+  DeviceTaint,
+  DeviceTaintRule,
   ResourceClaim,
   ResourceSlice,
 } from '../../../../api/schema/generated/types/resource-v1.ts'
 import type { ControlContext } from '../../loop/context.ts'
 import { type ControllerDefinition, watch } from '../../loop/controller.ts'
-import { isDeleting, keyFor, keyOf, namespaceOf } from '../../object/meta.ts'
+import { selectsDevice, taintsByRules } from '../../object/device-taints.ts'
+import { isDeleting, keyFor, keyOf, namespaceOf, uidOf } from '../../object/meta.ts'
 import { isFinished } from '../../object/pod.ts'
 import { evictForTaint, evictionTimeMs } from '../node/taint-eviction.ts'
 import { claimKeysOf } from './pod-claims.ts'
 
-const resultsOf = (claim: ResourceClaim) => claim.status?.allocation?.devices?.results ?? []
+/** How many pods this leader has evicted, by the uid of the DeviceTaintRule. */
+export type EvictedByRules = Map<string, number>
 
-const usersOf = (claim: ResourceClaim) =>
+export const resultsOf = (claim: ResourceClaim) => claim.status?.allocation?.devices?.results ?? []
+
+export const usersOf = (claim: ResourceClaim) =>
   (claim.status?.reservedFor ?? []).map(({ name }) => keyFor(namespaceOf(claim), name))
 
 function taintedIn({ spec: { driver, pool, devices = [] } }: ResourceSlice): string[] {
   return devices.filter(({ taints }) => taints).map(({ name }) => deviceKey({ driver, pool: pool.name, device: name }))
 }
 
-/** Ends pods whose device has a NoExecute taint, once their claim tolerates it no longer. */
-export function deviceTaintEvictionController({ informers, clock }: ControlContext): ControllerDefinition {
+/** When the pod has to go because of the taints of its devices; undefined: never, or it is going already. */
+export function leavesAtMs(
+  pod: Pod,
+  claims: Pick<Informer<ResourceClaim>, 'get'>,
+  taintsOf: (result: DeviceRequestAllocationResult) => DeviceTaint[],
+  nowMs: number,
+): number | undefined {
+  if (!pod.spec?.nodeName || isDeleting(pod) || isFinished(pod)) return undefined
+  const times = claimKeysOf(pod)
+    .flatMap((one) => claims.get(one) ?? [])
+    .flatMap((claim) => (isReservedFor(claim, pod) ? resultsOf(claim) : []))
+    .flatMap((result) => evictionTimeMs({ spec: result }, taintsOf(result), nowMs) ?? [])
+  return times.length === 0 ? undefined : Math.min(...times)
+}
+
+/** Ends pods whose device has a NoExecute taint, of its driver or of a rule, once their claim tolerates it no longer. */
+export function deviceTaintEvictionController(
+  { informers, clock }: ControlContext,
+  evicted: EvictedByRules,
+): ControllerDefinition {
   const pods = informers.of(podsRef)
   const claims = informers.indexed(resourceclaims, 'device', (claim) => resultsOf(claim).map(deviceKey))
   const slices = informers.indexed(resourceslices, 'pool', ({ spec }) => [`${spec.driver}/${spec.pool.name}`])
-  const taintsOf = ({ driver, pool, device }: DeviceRequestAllocationResult) => {
+  const rules = informers.of(devicetaintrules)
+  const toldOf = ({ driver, pool, device }: DeviceRequestAllocationResult) => {
     const specs = slices.byIndex('pool', `${driver}/${pool}`).map(({ spec }) => spec)
     const newest = specs.filter((spec) => !specs.some((other) => other.pool.generation > spec.pool.generation))
     return newest.flatMap(({ devices }) => devices?.find(({ name }) => name === device)?.taints ?? [])
   }
+  const taintsOf = (result: DeviceRequestAllocationResult) => [
+    ...toldOf(result),
+    ...taintsByRules(rules.list(), result),
+  ]
+  const ofRule = watch(devicetaintrules, (rule) =>
+    claims
+      .list()
+      .filter((claim) => resultsOf(claim).some((result) => selectsDevice(rule, result)))
+      .flatMap(usersOf),
+  )
+  const isFor = (pod: Pod, rule: DeviceTaintRule, nowMs: number) =>
+    (leavesAtMs(pod, claims, (result) => taintsByRules([rule], result), nowMs) ?? Number.POSITIVE_INFINITY) <= nowMs
   return {
     name: 'device-taint-eviction-controller',
     watches: [
       watch(resourceslices, (slice) =>
         taintedIn(slice).flatMap((key) => claims.byIndex('device', key).flatMap(usersOf)),
       ),
+      {
+        ...ofRule,
+        deleted(rule) {
+          evicted.delete(uidOf(rule))
+          return []
+        },
+      },
       watch(resourceclaims, usersOf),
       watch(podsRef, (pod: Pod) => (claimKeysOf(pod).length > 0 ? [keyOf(pod)] : [])),
     ],
     async reconcile(key, writer) {
       const pod = pods.get(key)
-      if (!pod?.spec?.nodeName || isDeleting(pod) || isFinished(pod)) return undefined
       const nowMs = clock.nowMs()
-      const times = claimKeysOf(pod)
-        .flatMap((one) => claims.get(one) ?? [])
-        .flatMap((claim) => (isReservedFor(claim, pod) ? resultsOf(claim) : []))
-        .flatMap((result) => evictionTimeMs({ spec: result }, taintsOf(result), nowMs) ?? [])
-      if (times.length === 0) return undefined
-      const leftMs = Math.min(...times) - nowMs
-      if (leftMs > 0) return leftMs
-      await evictForTaint(pod, 'Device', writer, nowMs)
+      const dueMs = pod && leavesAtMs(pod, claims, taintsOf, nowMs)
+      if (!pod || dueMs === undefined) return undefined
+      if (dueMs > nowMs) return dueMs - nowMs
+      // Before the pod's end is seen, at which the rules tell their counts.
+      const causes = rules
+        .list()
+        .filter((rule) => isFor(pod, rule, nowMs))
+        .map(uidOf)
+      const count = (by: number) => {
+        for (const uid of causes) evicted.set(uid, (evicted.get(uid) ?? 0) + by)
+      }
+      count(1)
+      await evictForTaint(pod, 'Device', writer, nowMs).catch((error: unknown) => {
+        count(-1)
+        throw error
+      })
       return undefined
     },
   }

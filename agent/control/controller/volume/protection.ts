@@ -7,6 +7,7 @@ import {
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../../loop/context.ts'
 import { type ControllerDefinition, watch } from '../../loop/controller.ts'
+import { putCondition } from '../../object/condition.ts'
 import {
   hasFinalizer,
   isDeleting,
@@ -25,6 +26,18 @@ const volumeFinalizer = 'kubernetes.io/pv-protection'
 /** Of worker/volume/local-path.ts: the volume's node still has its data. */
 const dataFinalizer = 'external-provisioner.volume.kubernetes.io/finalizer'
 const claimIndex = 'claim'
+const used = {
+  type: 'Unused',
+  status: 'False',
+  reason: 'PodUsingPVC',
+  message: 'A pod is currently referencing this PVC',
+}
+const unused = {
+  type: 'Unused',
+  status: 'True',
+  reason: 'NoPodsUsingPVC',
+  message: 'No pods are currently referencing this PVC',
+}
 
 /** Keys of the claims a pod uses. */
 function claimKeysOf(pod: Pod): string[] {
@@ -37,10 +50,10 @@ function uses(pod: Pod): boolean {
 }
 
 /**
- * A claim that is deleted goes only when no pod uses it.
+ * A claim that is deleted goes only when no pod uses it. One that is bound tells since when no pod does.
  * Source: k8s.io/kubernetes/pkg/controller/volume/pvcprotection/pvc_protection_controller.go.
  */
-export function claimProtectionController({ client, informers }: ControlContext): ControllerDefinition {
+export function claimProtectionController({ client, informers, clock }: ControlContext): ControllerDefinition {
   const claims = informers.of(persistentvolumeclaims)
   const pods = informers.indexed(podsRef, claimIndex, claimKeysOf)
   return {
@@ -55,6 +68,13 @@ export function claimProtectionController({ client, informers }: ControlContext)
       const isProtected = hasFinalizer(claim, claimFinalizer)
       if (!isDeleting(claim)) {
         if (!isProtected) await writer.update(persistentvolumeclaims, withFinalizer(claim, claimFinalizer))
+        else if (claim.status?.phase === 'Bound') {
+          const use = pods.byIndex(claimIndex, key).every(isFinished) ? unused : used
+          if (claim.status.conditions?.some(({ type, status }) => type === use.type && status === use.status))
+            return undefined
+          const conditions = putCondition(claim.status.conditions, use, clock.nowMs())
+          await writer.updateStatus(persistentvolumeclaims, { ...claim, status: { ...claim.status, conditions } })
+        }
       } else if (isProtected && !pods.byIndex(claimIndex, key).some(uses)) {
         // The claim's data goes for this, and the informer may not have its newest pod: the newest state has.
         const { items } = await client.resource(podsRef, namespaceOf(claim)).list()

@@ -1,9 +1,19 @@
 import type { Informer } from '../../../../api/client/informer.ts'
 import { timestamp } from '../../../../api/object/time.ts'
 import { isExtendedClaim } from '../../../../api/schema/device-claims.ts'
-import { deviceclasses, resourceclaims, resourceslices } from '../../../../api/schema/generated/resources.ts'
+import {
+  deviceclasses,
+  devicetaintrules,
+  resourceclaims,
+  resourceslices,
+} from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { DeviceClass, ResourceClaim, ResourceSlice } from '../../../../api/schema/generated/types/resource-v1.ts'
+import type {
+  DeviceClass,
+  DeviceTaintRule,
+  ResourceClaim,
+  ResourceSlice,
+} from '../../../../api/schema/generated/types/resource-v1.ts'
 import type { ControlContext } from '../../loop/context.ts'
 import { isControlledBy, namespaceOf, uidOf } from '../../object/meta.ts'
 import type { NodeInfo, PodInfo } from '../node-info.ts'
@@ -25,6 +35,7 @@ export class DeviceClaims {
   readonly #claims: Informer<ResourceClaim>
   readonly #classes: Informer<DeviceClass>
   readonly #slices: Informer<ResourceSlice>
+  readonly #rules: Informer<DeviceTaintRule>
   readonly #writer: ClaimWriter
   readonly #changed: () => void
   /** Chosen, and perhaps not shown by the informer yet. */
@@ -40,6 +51,7 @@ export class DeviceClaims {
     this.#claims = context.informers.of(resourceclaims)
     this.#classes = context.informers.of(deviceclasses)
     this.#slices = context.informers.of(resourceslices)
+    this.#rules = context.informers.of(devicetaintrules)
     this.#writer = new ClaimWriter(context, signal)
     this.#changed = () => {
       this.#stock = undefined
@@ -49,15 +61,15 @@ export class DeviceClaims {
 
   async start(): Promise<void> {
     const always = (handle: () => void) => ({ added: handle, updated: handle, deleted: handle })
-    await Promise.all([this.#claims.synced(), this.#classes.synced(), this.#slices.synced()])
+    await Promise.all([this.#claims.synced(), this.#classes.synced(), this.#slices.synced(), this.#rules.synced()])
     this.#claims.addHandler(always(this.#changed))
     this.#classes.addHandler(always(this.#changed))
-    this.#slices.addHandler(
-      always(() => {
-        this.#pools = undefined
-        this.#changed()
-      }),
-    )
+    const ofPools = always(() => {
+      this.#pools = undefined
+      this.#changed()
+    })
+    this.#slices.addHandler(ofPools)
+    this.#rules.addHandler(ofPools)
   }
 
   /** Begins an attempt to place a pod. */
@@ -85,7 +97,7 @@ export class DeviceClaims {
 
   #takeStock(): Stock {
     if (this.#stock) return this.#stock
-    this.#pools ??= poolsOf(this.#slices.list())
+    this.#pools ??= poolsOf(this.#slices.list(), this.#rules.list())
     const shown = new Map(this.#claims.list().map((claim) => [uidOf(claim), claim.status?.allocation]))
     const unseen = [...this.#promised].filter(({ claim }) => !shown.get(uidOf(claim)))
     const allocations = [...shown.values(), ...unseen.map(({ allocation }) => allocation)]

@@ -1,6 +1,7 @@
 import { deviceKey } from '../../../../api/schema/device-claims.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { Device, ResourceSlice } from '../../../../api/schema/generated/types/resource-v1.ts'
+import type { Device, DeviceTaintRule, ResourceSlice } from '../../../../api/schema/generated/types/resource-v1.ts'
+import { taintsByRules } from '../../object/device-taints.ts'
 import { nameOf } from '../../object/meta.ts'
 import { matchesNodeSelector } from '../node-selector.ts'
 import { nanosOf } from './share.ts'
@@ -35,7 +36,7 @@ export function isInReach({ nodeName, nodeSelector, allNodes = false }: Reach, n
 const byText = (a: string, b: string) => (a < b ? -1 : Number(a > b))
 
 /** The newest generation of each pool, in the order in which they are tried: those that make pods wait come last. */
-export function poolsOf(slices: readonly ResourceSlice[]): Pool[] {
+export function poolsOf(slices: readonly ResourceSlice[], rules: readonly DeviceTaintRule[] = []): Pool[] {
   const sorted = slices.toSorted(
     (a, b) =>
       byText(a.spec.driver, b.spec.driver) ||
@@ -44,10 +45,10 @@ export function poolsOf(slices: readonly ResourceSlice[]): Pool[] {
   )
   const grouped = Map.groupBy(sorted, ({ spec }) => `${spec.driver}/${spec.pool.name}`)
   const waits = ({ offers }: Pool) => Number(offers.some(({ device }) => device.bindingConditions?.length))
-  return [...grouped].map(([name, all]) => poolOf(name, all)).sort((a, b) => waits(a) - waits(b))
+  return [...grouped].map(([name, all]) => poolOf(name, all, rules)).sort((a, b) => waits(a) - waits(b))
 }
 
-function poolOf(name: string, slices: ResourceSlice[]): Pool {
+function poolOf(name: string, slices: ResourceSlice[], rules: readonly DeviceTaintRule[]): Pool {
   const newest = Math.max(...slices.map(({ spec }) => Number(spec.pool.generation ?? 0)))
   const specs = slices.map(({ spec }) => spec).filter(({ pool }) => Number(pool.generation ?? 0) === newest)
   const sets = specs.flatMap(({ sharedCounters = [] }) => sharedCounters)
@@ -64,8 +65,10 @@ function poolOf(name: string, slices: ResourceSlice[]): Pool {
       }),
     )
   const offers = specs.flatMap((spec) =>
-    (spec.devices ?? []).map((device): Offer => {
+    (spec.devices ?? []).map((told): Offer => {
       const place = { driver: spec.driver, pool: spec.pool.name }
+      const ruled = taintsByRules(rules, { ...place, device: told.name })
+      const device = ruled.length === 0 ? told : { ...told, taints: [...(told.taints ?? []), ...ruled] }
       const reach = spec.perDeviceNodeSelection ? device : spec
       return { ...place, key: deviceKey({ ...place, device: device.name }), device, reach, draws: drawsOf(device) }
     }),

@@ -23,7 +23,7 @@ function attachedFor({ pod }: PodInfo, storage: StorageView): Map<string, string
 }
 
 /**
- * Drivers say how many volumes they attach to one node.
+ * Drivers say how many volumes they attach to one node, and some that pods are to wait for a node that has them.
  * Source: k8s.io/kubernetes/pkg/scheduler/framework/plugins/nodevolumelimits/csi.go.
  */
 export const nodeVolumeLimits: Filter = {
@@ -32,9 +32,12 @@ export const nodeVolumeLimits: Filter = {
     const wanted = attachedFor(info, storage)
     if (wanted.size === 0) return undefined
     const rejection = resolvable('node(s) exceed max volume count')
+    const awaited = [...wanted.values()].filter((driver) => storage.isWaitedFor?.(driver))
     return ({ name, pods }) => {
       const drivers = storage.csiNode(name)?.spec.drivers ?? []
       const limits = new Map(drivers.map((driver) => [driver.name, driver.allocatable?.count]))
+      const missing = awaited.find((driver) => !limits.has(driver))
+      if (missing) return resolvable(`${missing} CSI driver is not installed on the node`)
       if (![...wanted.values()].some((driver) => limits.get(driver) !== undefined)) return undefined
       const all = new Map([...pods.values()].flatMap((other) => [...attachedFor(other, storage)]))
       const added = new Set([...wanted].filter(([volume]) => !all.has(volume)).map(([, driver]) => driver))

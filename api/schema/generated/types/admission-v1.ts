@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { UserInfo } from './authentication-v1.ts'
 import type { GroupVersionKind, GroupVersionResource, Status } from './meta-v1.ts'
 

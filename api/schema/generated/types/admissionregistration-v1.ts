@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { Condition, LabelSelector, ListMeta, ObjectMeta } from './meta-v1.ts'
 
 /** ApplyConfiguration defines the desired configuration values of an object. */

@@ -1,70 +1,72 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { ListMeta, ObjectMeta } from './meta-v1.ts'
 
-/** An API group-version and the server that serves it. */
+/** APIService represents a server for a particular GroupVersion. */
 export interface APIService {
   apiVersion?: 'apiregistration.k8s.io/v1'
   kind?: 'APIService'
+  /** Standard object's metadata. */
   metadata?: ObjectMeta
-  /** Where the group-version is served. */
+  /** Spec contains information for locating and communicating with a server */
   spec?: APIServiceSpec
-  /** Whether it can be reached. */
+  /** Status contains derived information about an API server */
   status?: APIServiceStatus
 }
 
-/** A condition of an APIService. */
+/** APIServiceCondition describes the state of an APIService at a particular point */
 export interface APIServiceCondition {
-  /** Type of the condition. */
+  /** Type is the type of the condition. */
   type: string
-  /** True, False or Unknown. */
+  /** Status is the status of the condition. */
   status: string
-  /** When the status last changed. */
+  /** Last time the condition transitioned from one status to another. */
   lastTransitionTime?: string
-  /** One word why. */
+  /** Unique, one-word, CamelCase reason for the condition's last transition. */
   reason?: string
-  /** Details for people. */
+  /** Human-readable message indicating details about last transition. */
   message?: string
 }
 
-/** A list of APIServices. */
+/** APIServiceList is a list of APIService objects. */
 export interface APIServiceList {
   apiVersion?: 'apiregistration.k8s.io/v1'
   kind?: 'APIServiceList'
+  /** Standard list metadata More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#metadata */
   metadata?: ListMeta
-  /** The APIServices. */
+  /** Items is the list of APIService */
   items: APIService[]
 }
 
-/** Where and how a group-version is served. */
+/** APIServiceSpec contains information for locating and communicating with a server. */
 export interface APIServiceSpec {
-  /** The Service that serves it; absent when this API server does so itself. */
+  /** Service is a reference to the service for this API server. */
   service?: ServiceReference
-  /** Name of the API group. */
+  /** Group is the API group name this server hosts */
   group?: string
-  /** Name of the version. */
+  /** Version is the API version this server hosts. */
   version?: string
-  /** Do not verify the server's certificate. */
+  /** InsecureSkipTLSVerify disables TLS certificate verification when communicating with this server. */
   insecureSkipTLSVerify?: boolean
-  /** PEM certificates that the server's certificate must be signed by. */
+  /** CABundle is a PEM encoded CA bundle which will be used to validate an API server's serving certificate. */
   caBundle?: string
-  /** Priority of the group: higher ones are listed first. */
+  /** GroupPriorityMinimum is the priority this group should have at least. */
   groupPriorityMinimum: number
-  /** Priority of the version within its group. */
+  /** VersionPriority controls the ordering of this API version inside of its group. */
   versionPriority: number
 }
 
-/** What is known of the server. */
+/** APIServiceStatus contains derived information about an API server */
 export interface APIServiceStatus {
-  /** Conditions of the APIService. */
+  /** Current service state of apiService. */
   conditions?: APIServiceCondition[]
 }
 
-/** Names a Service. */
+/** ServiceReference holds a reference to Service.legacy.k8s.io */
 export interface ServiceReference {
-  /** Namespace of the service. */
+  /** Namespace is the namespace of the service */
   namespace?: string
-  /** Name of the service. */
+  /** Name is the name of the service */
   name?: string
-  /** Port of the service. */
+  /** If specified, the port on the service that hosting webhook. */
   port?: number
 }

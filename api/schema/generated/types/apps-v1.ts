@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { PersistentVolumeClaim, PodTemplateSpec } from './core-v1.ts'
 import type { LabelSelector, ListMeta, ObjectMeta } from './meta-v1.ts'
 
@@ -9,9 +9,9 @@ export interface ControllerRevision {
   /** Standard object's metadata. */
   metadata?: ObjectMeta
   /** Data is the serialized representation of the state. */
-  data?: Record<string, unknown>
+  data: Record<string, unknown>
   /** Revision indicates the revision of the state represented by Data. */
-  revision: number
+  revision?: number
 }
 
 /** ControllerRevisionList is a resource containing a list of ControllerRevision objects. */

@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { ObjectMeta } from './meta-v1.ts'
 
 /** BoundObjectReference is a reference to an object that a token is bound to. */
@@ -36,7 +36,7 @@ export interface TokenRequest {
   /** metadata is the standard object's metadata. */
   metadata?: ObjectMeta
   /** spec holds information about the request being evaluated */
-  spec?: TokenRequestSpec
+  spec: TokenRequestSpec
   /** status is filled in by the server and indicates whether the token can be authenticated. */
   status?: TokenRequestStatus
 }
@@ -49,6 +49,8 @@ export interface TokenRequestSpec {
   expirationSeconds?: number
   /** boundObjectRef is a reference to an object that the token will be bound to. */
   boundObjectRef?: BoundObjectReference
+  /** attestations is a map of well-known keys to string-slice values. */
+  attestations?: Record<string, string[]>
 }
 
 /** TokenRequestStatus is the result of a token request. */

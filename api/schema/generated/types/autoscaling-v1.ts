@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { LabelSelector, ListMeta, ObjectMeta } from './meta-v1.ts'
 
 /** ContainerResourceMetricSource indicates how to scale on a resource metric known to Kubernetes, as specified in the requests and limits, describing a single container in each of the pods of the current scale target(e.g. */
@@ -63,7 +63,7 @@ export interface ExternalMetricStatus {
 export interface HorizontalPodAutoscaler {
   apiVersion?: 'autoscaling/v1'
   kind?: 'HorizontalPodAutoscaler'
-  /** Standard object metadata. */
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** spec defines the behaviour of autoscaler. */
   spec?: HorizontalPodAutoscalerSpec
@@ -83,6 +83,8 @@ export interface HorizontalPodAutoscalerCondition {
   reason?: string
   /** message is a human-readable explanation containing details about the transition */
   message?: string
+  /** observedGeneration represents the .metadata.generation that the condition was set based upon. */
+  observedGeneration?: number
 }
 
 /** list of horizontal pod autoscaler objects. */
@@ -97,7 +99,7 @@ export interface HorizontalPodAutoscalerList {
 
 /** specification of a horizontal pod autoscaler. */
 export interface HorizontalPodAutoscalerSpec {
-  /** reference to scaled resource; horizontal pod autoscaler will learn the current resource consumption and will set the desired number of pods by using its Scale subresource. */
+  /** scaleTargetRef is the reference to scaled resource; horizontal pod autoscaler will learn the current resource consumption and will set the desired number of pods by using its Scale subresource. */
   scaleTargetRef: CrossVersionObjectReference
   /** minReplicas is the lower limit for the number of replicas to which the autoscaler can scale down. */
   minReplicas?: number
@@ -225,7 +227,7 @@ export interface ResourceMetricStatus {
 export interface Scale {
   apiVersion?: 'autoscaling/v1'
   kind?: 'Scale'
-  /** Standard object metadata; More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#metadata. */
+  /** metadata is the standard object metadata; More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#metadata. */
   metadata?: ObjectMeta
   /** spec defines the behavior of the scale. */
   spec?: ScaleSpec

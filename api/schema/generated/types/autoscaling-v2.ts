@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { LabelSelector, ListMeta, ObjectMeta } from './meta-v1.ts'
 
 /** ContainerResourceMetricSource indicates how to scale on a resource metric known to Kubernetes, as specified in requests and limits, describing each pod in the current scale target (e.g. */
@@ -101,6 +101,8 @@ export interface HorizontalPodAutoscalerCondition {
   reason?: string
   /** message is a human-readable explanation containing details about the transition */
   message?: string
+  /** observedGeneration represents the .metadata.generation that the condition was set based upon. */
+  observedGeneration?: number
 }
 
 /** HorizontalPodAutoscalerList is a list of horizontal pod autoscaler objects. */
@@ -177,7 +179,7 @@ export interface MetricStatus {
   pods?: PodsMetricStatus
   /** resource refers to a resource metric (such as those specified in requests and limits) known to Kubernetes describing each pod in the current scale target (e.g. */
   resource?: ResourceMetricStatus
-  /** container resource refers to a resource metric (such as those specified in requests and limits) known to Kubernetes describing a single container in each pod in the current scale target (e.g. */
+  /** containerResource refers to a resource metric (such as those specified in requests and limits) known to Kubernetes describing a single container in each pod in the current scale target (e.g. */
   containerResource?: ContainerResourceMetricStatus
   /** external refers to a global metric that is not associated with any Kubernetes object. */
   external?: ExternalMetricStatus
@@ -201,7 +203,7 @@ export interface MetricValueStatus {
   value?: string
   /** averageValue is the current value of the average of the metric across all relevant pods (as a quantity) */
   averageValue?: string
-  /** currentAverageUtilization is the current value of the average of the resource metric across all relevant pods, represented as a percentage of the requested value of the resource for the pods. */
+  /** averageUtilization is the current value of the average of the resource metric across all relevant pods, represented as a percentage of the requested value of the resource for the pods. */
   averageUtilization?: number
 }
 
@@ -221,7 +223,7 @@ export interface ObjectMetricStatus {
   metric: MetricIdentifier
   /** current contains the current value for the given metric */
   current: MetricValueStatus
-  /** DescribedObject specifies the descriptions of a object,such as kind,name apiVersion */
+  /** describedObject specifies the descriptions of a object,such as kind,name apiVersion */
   describedObject: CrossVersionObjectReference
 }
 

@@ -1,6 +1,7 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { ObjectReference, PodTemplateSpec } from './core-v1.ts'
 import type { LabelSelector, ListMeta, ObjectMeta } from './meta-v1.ts'
+import type { WorkloadPodGroupDisruptionMode, WorkloadPodGroupResourceClaim, WorkloadPodGroupSchedulingConstraints, WorkloadPodGroupSchedulingPolicy } from './scheduling-v1alpha3.ts'
 
 /** CronJob represents the configuration of a single cron job. */
 export interface CronJob {
@@ -92,6 +93,18 @@ export interface JobList {
   items: Job[]
 }
 
+/** JobSchedulingConfiguration composes the reusable workload-aware scheduling building blocks. */
+export interface JobSchedulingConfiguration {
+  /** SchedulingPolicy defines the scheduling policy for this Job. */
+  schedulingPolicy?: WorkloadPodGroupSchedulingPolicy
+  /** SchedulingConstraints defines scheduling constraints (e.g. */
+  schedulingConstraints?: WorkloadPodGroupSchedulingConstraints
+  /** DisruptionMode defines the mode in which the Job's pods can be disrupted. */
+  disruptionMode?: WorkloadPodGroupDisruptionMode
+  /** ResourceClaims defines which ResourceClaims may be shared among Pods in the Job. */
+  resourceClaims?: WorkloadPodGroupResourceClaim[]
+}
+
 /** JobSpec describes how the job execution will look like. */
 export interface JobSpec {
   /** Specifies the maximum desired number of pods the job should run at any given time. */
@@ -126,6 +139,8 @@ export interface JobSpec {
   podReplacementPolicy?: string
   /** ManagedBy field indicates the controller that manages a Job. */
   managedBy?: string
+  /** scheduling defines the Workload-aware Scheduling configuration for this Job. */
+  scheduling?: JobSchedulingConfiguration
 }
 
 /** JobStatus represents the current state of a Job. */
@@ -183,7 +198,7 @@ export interface PodFailurePolicyOnPodConditionsPattern {
   /** Specifies the required Pod condition type. */
   type: string
   /** Specifies the required Pod condition status. */
-  status?: string
+  status: string
 }
 
 /** PodFailurePolicyRule describes how a pod failure is handled when the requirements are met. */

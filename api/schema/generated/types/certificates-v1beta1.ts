@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { Condition, ListMeta, ObjectMeta } from './meta-v1.ts'
 
 /** Describes a certificate signing request */
@@ -16,7 +16,7 @@ export interface CertificateSigningRequestCondition {
   /** type of the condition. */
   type: string
   /** Status of the condition, one of True, False, Unknown. */
-  status?: string
+  status: string
   /** brief reason for the request state */
   reason?: string
   /** human readable message with details about the request state */

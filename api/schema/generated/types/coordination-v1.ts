@@ -1,10 +1,11 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { ListMeta, ObjectMeta } from './meta-v1.ts'
 
 /** Lease defines a lease concept. */
 export interface Lease {
   apiVersion?: 'coordination.k8s.io/v1'
   kind?: 'Lease'
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** spec contains the specification of the Lease. */
   spec?: LeaseSpec
@@ -32,8 +33,8 @@ export interface LeaseSpec {
   renewTime?: string
   /** leaseTransitions is the number of transitions of a lease between holders. */
   leaseTransitions?: number
-  /** Strategy indicates the strategy for picking the leader for coordinated leader election. */
+  /** strategy indicates the strategy for picking the leader for coordinated leader election. */
   strategy?: string
-  /** PreferredHolder signals to a lease holder that the lease has a more optimal holder and should be given up. */
+  /** preferredHolder signals to a lease holder that the lease has a more optimal holder and should be given up. */
   preferredHolder?: string
 }

@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { Condition, LabelSelector, ListMeta, ObjectMeta, OwnerReference } from './meta-v1.ts'
 
 /** Represents a Persistent Disk resource in AWS. */
@@ -213,6 +213,8 @@ export interface ClusterTrustBundleProjection {
   optional?: boolean
   /** Relative path from the volume root to write the bundle. */
   path: string
+  /** user is Optional: The owner UID of the created file. */
+  user?: number
 }
 
 /** Information about the condition of a component. */
@@ -273,7 +275,7 @@ export interface ConfigMapEnvSource {
 export interface ConfigMapKeySelector {
   /** Name of the referent. */
   name?: string
-  /** The key to select. */
+  /** The key to select from the ConfigMap's Data field. */
   key: string
   /** Specify whether the ConfigMap or its key must be defined */
   optional?: boolean
@@ -322,6 +324,8 @@ export interface ConfigMapVolumeSource {
   defaultMode?: number
   /** optional specify whether the ConfigMap or its keys must be defined */
   optional?: boolean
+  /** defaultUser is Optional: The owner UID of the created files by default. */
+  defaultUser?: number
 }
 
 /** A single application container that you want to run within a pod. */
@@ -538,6 +542,8 @@ export interface DownwardAPIVolumeFile {
   resourceFieldRef?: ResourceFieldSelector
   /** Optional: mode bits used to set permissions on this file, must be an octal value between 0000 and 0777 or a decimal value between 0 and 511. */
   mode?: number
+  /** user is Optional: The owner UID of the created file. */
+  user?: number
 }
 
 /** DownwardAPIVolumeSource represents a volume containing downward API info. */
@@ -546,6 +552,8 @@ export interface DownwardAPIVolumeSource {
   items?: DownwardAPIVolumeFile[]
   /** Optional: mode bits to use on created files by default. */
   defaultMode?: number
+  /** defaultUser is Optional: The owner UID of the created files by default. */
+  defaultUser?: number
 }
 
 /** Represents an empty directory for a pod. */
@@ -554,6 +562,8 @@ export interface EmptyDirVolumeSource {
   medium?: string
   /** sizeLimit is the total amount of local storage required for this EmptyDir volume. */
   sizeLimit?: string
+  /** mode specifies the permission bits for the emptyDir directory, in numeric notation (e.g., 0755, 01777). */
+  mode?: number
 }
 
 /** EndpointAddress is a tuple that describes single IP address. */
@@ -822,6 +832,14 @@ export interface EventSource {
   host?: string
 }
 
+/** EvictionResponder allows you to specify the responder reacting to an Eviction. */
+export interface EvictionResponder {
+  /** name allows you to identify the responder responding to the Eviction. */
+  name: string
+  /** priority for this responder. */
+  priority: number
+}
+
 /** ExecAction describes a "run in container" action. */
 export interface ExecAction {
   /** Command is the command line to execute inside the container, the working directory for the command is root ('/') in the container's filesystem. */
@@ -908,6 +926,8 @@ export interface GRPCAction {
   port: number
   /** Service is the name of the service to place in the gRPC HealthCheckRequest (see https://github.com/grpc/grpc/blob/master/doc/health-checking.md). */
   service?: string
+  /** mode specifies the connection mode for the gRPC health probe. */
+  mode?: string
 }
 
 /** Represents a volume that is populated with the contents of a git repository. */
@@ -954,6 +974,8 @@ export interface HTTPGetAction {
   scheme?: string
   /** Custom headers to set in the request. */
   httpHeaders?: HTTPHeader[]
+  /** Protocol selects the wire protocol for the probe connection. */
+  protocol?: string
 }
 
 /** HTTPHeader describes a custom header to be used in HTTP probes */
@@ -1060,6 +1082,8 @@ export interface KeyToPath {
   path: string
   /** mode is Optional: mode bits used to set permissions on this file. */
   mode?: number
+  /** user is Optional: The owner UID of the created file. */
+  user?: number
 }
 
 /** Lifecycle describes actions that the management system should take in response to container lifecycle events. */
@@ -1271,14 +1295,34 @@ export interface NodeAffinity {
   preferredDuringSchedulingIgnoredDuringExecution?: PreferredSchedulingTerm[]
 }
 
+/** NodeAllocatableMappedResources describes mapped node allocatable resource allocations. */
+export interface NodeAllocatableMappedResources {
+  /** Name is the name of the resource (e.g., cpu, memory). */
+  name: string
+  /** Quantity is the total node allocatable resource capacity allocated for the claim. */
+  quantity: string
+}
+
+/** NodeAllocatableOverheadResources describes auxiliary overhead resource allocations. */
+export interface NodeAllocatableOverheadResources {
+  /** Name is the name of the resource (e.g., cpu, memory). */
+  name: string
+  /** PerPod is the flat overhead quantity allocated per pod. */
+  perPod?: string
+  /** PerContainer is the variable overhead quantity applied for each container referencing the claim. */
+  perContainer?: string
+}
+
 /** NodeAllocatableResourceClaimStatus describes the status of node allocatable resources allocated via DRA. */
 export interface NodeAllocatableResourceClaimStatus {
   /** ResourceClaimName is the resource claim referenced by the pod that resulted in this node allocatable resource allocation. */
   resourceClaimName: string
   /** Containers lists the names of all containers in this pod that reference the claim. */
   containers?: string[]
-  /** Resources is a map of the node-allocatable resource name to the aggregate quantity allocated to the claim. */
-  resources: Record<string, string>
+  /** Mapping contains allocations through devices mapped in the device spec's `nodeAllocatableResources[...].mapping` field. */
+  mapping?: NodeAllocatableMappedResources[]
+  /** Overhead contains allocations through devices mapped in the device spec's `nodeAllocatableResources[...].overhead` field. */
+  overhead?: NodeAllocatableOverheadResources[]
 }
 
 /** NodeCondition contains condition information for a node. */
@@ -1335,6 +1379,12 @@ export interface NodeList {
   metadata?: ListMeta
   /** List of nodes */
   items: Node[]
+}
+
+/** NodePodPreemptionPolicy defines the node-level policies governing preemption for pods on this node. */
+export interface NodePodPreemptionPolicy {
+  /** DisableResizePreemption lists the owners (e.g., autoscalers, operators, administrators) that have requested to disable scheduler and Kubelet preemption for in-place pod resize on this node. */
+  disableResizePreemption?: string[]
 }
 
 /** NodeProxyOptions is the query options to a Node's proxy call. */
@@ -1401,6 +1451,8 @@ export interface NodeSpec {
   configSource?: NodeConfigSource
   /** Deprecated. */
   externalID?: string
+  /** PodPreemptionPolicy controls the node-level preemption behaviors for pods on this node. */
+  podPreemptionPolicy?: NodePodPreemptionPolicy
 }
 
 /** NodeStatus is information about the current status of a node. */
@@ -1465,6 +1517,8 @@ export interface NodeSystemInfo {
   architecture: string
   /** Swap Info reported by the node. */
   swap?: NodeSwapStatus
+  /** Whether the node is running in a user namespace. */
+  runningInUserNamespace?: boolean
 }
 
 /** ObjectFieldSelector selects an APIVersioned field of an object. */
@@ -1583,6 +1637,8 @@ export interface PersistentVolumeClaimStatus {
   currentVolumeAttributesClassName?: string
   /** ModifyVolumeStatus represents the status object of ControllerModifyVolume operation. */
   modifyVolumeStatus?: ModifyVolumeStatus
+  /** healthStatus contains the latest controller-reported health information for the volume bound to this claim. */
+  healthStatus?: VolumeHealthStatus
 }
 
 /** PersistentVolumeClaimTemplate is used to produce PersistentVolumeClaim objects as part of an EphemeralVolumeSource. */
@@ -1821,6 +1877,8 @@ export interface PodCertificateProjection {
   certificateChainPath?: string
   /** userAnnotations allow pod authors to pass additional information to the signer implementation. */
   userAnnotations?: Record<string, string>
+  /** user is Optional: The owner UID of the created file. */
+  user?: number
 }
 
 /** PodCondition contains details for the current condition of this pod. */
@@ -2107,6 +2165,8 @@ export interface PodSpec {
   hostnameOverride?: string
   /** SchedulingGroup provides a reference to the immediate scheduling runtime grouping object that this Pod belongs to. */
   schedulingGroup?: PodSchedulingGroup
+  /** evictionResponders reference responders that react to Evictions based on EvictionRequests. */
+  evictionResponders?: EvictionResponder[]
 }
 
 /** PodStatus represents information about the status of a pod. */
@@ -2153,16 +2213,8 @@ export interface PodStatus {
   resources?: ResourceRequirements
   /** NodeAllocatableResourceClaimStatuses contains the status of node-allocatable resources that were allocated for this pod through DRA claims. */
   nodeAllocatableResourceClaimStatuses?: NodeAllocatableResourceClaimStatus[]
-}
-
-/** PodStatusResult is a wrapper for PodStatus returned by kubelet that can be encode/decoded */
-export interface PodStatusResult {
-  apiVersion?: 'v1'
-  kind?: 'PodStatusResult'
-  /** Standard object's metadata. */
-  metadata?: ObjectMeta
-  /** Most recently observed status of the pod. */
-  status?: PodStatus
+  /** volumeHealth contains node-reported health for each volume the pod is using. */
+  volumeHealth?: PodVolumeHealth[]
 }
 
 /** PodTemplate describes a template for creating copies of a predefined pod. */
@@ -2191,6 +2243,16 @@ export interface PodTemplateSpec {
   metadata?: ObjectMeta
   /** Specification of the desired behavior of the pod. */
   spec?: PodSpec
+}
+
+/** PodVolumeHealth contains health information for a volume used by a pod, reported by the CSI node plugin via the kubelet. */
+export interface PodVolumeHealth {
+  /** name matches an entry in pod.spec.volumes. */
+  name: string
+  /** conditions is the set of adverse conditions reported by the CSI node plugin for this volume on this node. */
+  healthConditions?: VolumeHealthCondition[]
+  /** lastTransitionTime is when the current set of conditions first appeared. */
+  lastTransitionTime?: string
 }
 
 /** PortStatus represents the error condition of a service port */
@@ -2281,6 +2343,8 @@ export interface ProjectedVolumeSource {
   sources?: VolumeProjection[]
   /** defaultMode are the mode bits used to set permissions on created files by default. */
   defaultMode?: number
+  /** defaultUser is Optional: The owner UID of the created files by default. */
+  defaultUser?: number
 }
 
 /** Represents a Quobyte mount that lasts the lifetime of a pod. */
@@ -2657,6 +2721,8 @@ export interface SecretVolumeSource {
   defaultMode?: number
   /** optional field specify whether the Secret or its keys must be defined */
   optional?: boolean
+  /** defaultUser is Optional: The owner UID of the created files by default. */
+  defaultUser?: number
 }
 
 /** SecurityContext holds security configuration that will be applied to a container. */
@@ -2739,6 +2805,8 @@ export interface ServiceAccountTokenProjection {
   expirationSeconds?: number
   /** path is the path relative to the mount point of the file to project the token into. */
   path: string
+  /** user is Optional: The owner UID of the created file. */
+  user?: number
 }
 
 /** ServiceList holds a list of services. */
@@ -3039,6 +3107,24 @@ export interface VolumeDevice {
   devicePath: string
 }
 
+/** VolumeHealthCondition represents an adverse health condition reported for a volume. */
+export interface VolumeHealthCondition {
+  /** status is the machine-parseable health category. */
+  status: string
+  /** reason is a brief CamelCase machine-parseable reason. */
+  reason: string
+  /** message is a human-readable description. */
+  message?: string
+}
+
+/** VolumeHealthStatus contains health information for a volume reported by the CSI controller plugin. */
+export interface VolumeHealthStatus {
+  /** conditions is the set of adverse conditions reported by the CSI controller plugin. */
+  healthConditions?: VolumeHealthCondition[]
+  /** lastTransitionTime is when the current set of conditions first appeared. */
+  lastTransitionTime?: string
+}
+
 /** VolumeMount describes a mounting of a Volume within a container. */
 export interface VolumeMount {
   /** This must match the Name of a Volume. */
@@ -3055,6 +3141,8 @@ export interface VolumeMount {
   mountPropagation?: string
   /** Expanded path within the volume from which the container's volume should be mounted. */
   subPathExpr?: string
+  /** bindMountOptions is the list of additional bind mount options to apply when mounting this volume into the container. */
+  bindMountOptions?: string[]
 }
 
 /** VolumeMountStatus shows status of volume mounts. */

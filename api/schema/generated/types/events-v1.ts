@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { EventSource, ObjectReference } from './core-v1.ts'
 import type { ListMeta, ObjectMeta } from './meta-v1.ts'
 
@@ -6,7 +6,7 @@ import type { ListMeta, ObjectMeta } from './meta-v1.ts'
 export interface Event {
   apiVersion?: 'events.k8s.io/v1'
   kind?: 'Event'
-  /** Standard object's metadata. */
+  /** metadata is the standard object's metadata. */
   metadata?: ObjectMeta
   /** eventTime is the time when this Event was first observed. */
   eventTime: string
@@ -42,7 +42,7 @@ export interface Event {
 export interface EventList {
   apiVersion?: 'events.k8s.io/v1'
   kind?: 'EventList'
-  /** Standard list metadata. */
+  /** metadata is the standard list metadata. */
   metadata?: ListMeta
   /** items is a list of schema objects. */
   items: Event[]

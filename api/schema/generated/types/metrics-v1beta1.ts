@@ -1,54 +1,56 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { ListMeta, ObjectMeta } from './meta-v1.ts'
 
-/** What a container uses. */
+/** ContainerMetrics sets resource usage metrics of a container. */
 export interface ContainerMetrics {
-  /** Name of the container in the pod. */
+  /** Container name corresponding to the one from pod.spec.containers. */
   name: string
-  /** Processor time as a rate over the window, and memory as the working set. */
+  /** The memory usage is the memory working set. */
   usage: Record<string, string>
 }
 
-/** What a node uses. */
+/** NodeMetrics sets resource usage metrics of a node. */
 export interface NodeMetrics {
   apiVersion?: 'metrics.k8s.io/v1beta1'
   kind?: 'NodeMetrics'
+  /** Standard object's metadata. */
   metadata?: ObjectMeta
-  /** End of the time that was measured. */
+  /** The following fields define time interval from which metrics were collected from the interval [Timestamp-Window, Timestamp]. */
   timestamp: string
-  /** Length of the time that was measured. */
   window: string
-  /** Processor time as a rate over the window, and memory as the working set. */
+  /** The memory usage is the memory working set. */
   usage: Record<string, string>
 }
 
-/** A list of NodeMetrics. */
+/** NodeMetricsList is a list of NodeMetrics. */
 export interface NodeMetricsList {
   apiVersion?: 'metrics.k8s.io/v1beta1'
   kind?: 'NodeMetricsList'
+  /** Standard list metadata. */
   metadata?: ListMeta
-  /** What each node uses. */
+  /** List of node metrics. */
   items: NodeMetrics[]
 }
 
-/** What a pod uses. */
+/** PodMetrics sets resource usage metrics of a pod. */
 export interface PodMetrics {
   apiVersion?: 'metrics.k8s.io/v1beta1'
   kind?: 'PodMetrics'
+  /** Standard object's metadata. */
   metadata?: ObjectMeta
-  /** End of the time that was measured. */
+  /** The following fields define time interval from which metrics were collected from the interval [Timestamp-Window, Timestamp]. */
   timestamp: string
-  /** Length of the time that was measured. */
   window: string
-  /** What each container uses. */
+  /** Metrics for all containers are collected within the same time window. */
   containers: ContainerMetrics[]
 }
 
-/** A list of PodMetrics. */
+/** PodMetricsList is a list of PodMetrics. */
 export interface PodMetricsList {
   apiVersion?: 'metrics.k8s.io/v1beta1'
   kind?: 'PodMetricsList'
+  /** Standard list metadata. */
   metadata?: ListMeta
-  /** What each pod uses. */
+  /** List of pod metrics. */
   items: PodMetrics[]
 }

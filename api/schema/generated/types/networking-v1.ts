@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { TypedLocalObjectReference } from './core-v1.ts'
 import type { Condition, LabelSelector, ListMeta, ObjectMeta } from './meta-v1.ts'
 
@@ -22,7 +22,7 @@ export interface HTTPIngressRuleValue {
 export interface IPAddress {
   apiVersion?: 'networking.k8s.io/v1'
   kind?: 'IPAddress'
-  /** Standard object's metadata. */
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** spec is the desired state of the IPAddress. */
   spec?: IPAddressSpec
@@ -40,7 +40,7 @@ export interface IPAddressList {
 
 /** IPAddressSpec describe the attributes in an IP Address. */
 export interface IPAddressSpec {
-  /** ParentRef references the resource that an IPAddress is attached to. */
+  /** parentRef references the resource that an IPAddress is attached to. */
   parentRef?: ParentReference
 }
 
@@ -56,7 +56,7 @@ export interface IPBlock {
 export interface Ingress {
   apiVersion?: 'networking.k8s.io/v1'
   kind?: 'Ingress'
-  /** Standard object's metadata. */
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** spec is the desired state of the Ingress. */
   spec?: IngressSpec
@@ -76,7 +76,7 @@ export interface IngressBackend {
 export interface IngressClass {
   apiVersion?: 'networking.k8s.io/v1'
   kind?: 'IngressClass'
-  /** Standard object's metadata. */
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** spec is the desired state of the IngressClass. */
   spec?: IngressClassSpec
@@ -154,11 +154,13 @@ export interface IngressPortStatus {
 export interface IngressRule {
   /** host is the fully qualified domain name of a network host, as defined by RFC 3986. */
   host?: string
+  /** http is a HTTP IngressRuleValue, which contains a list of http selectors */
   http?: HTTPIngressRuleValue
 }
 
 /** IngressRuleValue represents a rule to apply against incoming requests. */
 export interface IngressRuleValue {
+  /** http is a HTTP IngressRuleValue, which contains a list of http selectors */
   http?: HTTPIngressRuleValue
 }
 
@@ -200,7 +202,7 @@ export interface IngressTLS {
 export interface NetworkPolicy {
   apiVersion?: 'networking.k8s.io/v1'
   kind?: 'NetworkPolicy'
-  /** Standard object's metadata. */
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** spec represents the specification of the desired behavior for this NetworkPolicy. */
   spec?: NetworkPolicySpec
@@ -266,13 +268,13 @@ export interface NetworkPolicySpec {
 
 /** ParentReference describes a reference to a parent object. */
 export interface ParentReference {
-  /** Group is the group of the object being referenced. */
+  /** group is the group of the object being referenced. */
   group?: string
-  /** Resource is the resource of the object being referenced. */
+  /** resource is the resource of the object being referenced. */
   resource?: string
-  /** Namespace is the namespace of the object being referenced. */
+  /** namespace is the namespace of the object being referenced. */
   namespace?: string
-  /** Name is the name of the object being referenced. */
+  /** name is the name of the object being referenced. */
   name?: string
 }
 
@@ -288,7 +290,7 @@ export interface ServiceBackendPort {
 export interface ServiceCIDR {
   apiVersion?: 'networking.k8s.io/v1'
   kind?: 'ServiceCIDR'
-  /** Standard object's metadata. */
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** spec is the desired state of the ServiceCIDR. */
   spec?: ServiceCIDRSpec
@@ -308,7 +310,7 @@ export interface ServiceCIDRList {
 
 /** ServiceCIDRSpec define the CIDRs the user wants to use for allocating ClusterIPs for Services. */
 export interface ServiceCIDRSpec {
-  /** CIDRs defines the IP blocks in CIDR notation (e.g. */
+  /** cidrs defines the IP blocks in CIDR notation (e.g. */
   cidrs?: string[]
 }
 

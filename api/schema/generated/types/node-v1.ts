@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { Toleration } from './core-v1.ts'
 import type { ListMeta, ObjectMeta } from './meta-v1.ts'
 
@@ -12,6 +12,7 @@ export interface Overhead {
 export interface RuntimeClass {
   apiVersion?: 'node.k8s.io/v1'
   kind?: 'RuntimeClass'
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** handler specifies the underlying runtime and configuration that the CRI implementation will use to handle pods of this class. */
   handler: string

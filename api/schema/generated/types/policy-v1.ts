@@ -1,13 +1,13 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { Condition, DeleteOptions, LabelSelector, ListMeta, ObjectMeta } from './meta-v1.ts'
 
 /** Eviction evicts a pod from its node subject to certain policies and safety constraints. */
 export interface Eviction {
   apiVersion?: 'policy/v1'
   kind?: 'Eviction'
-  /** ObjectMeta describes the pod that is being evicted. */
+  /** metadata describes the pod that is being evicted. */
   metadata?: ObjectMeta
-  /** DeleteOptions may be provided */
+  /** deleteOptions may be provided */
   deleteOptions?: DeleteOptions
 }
 
@@ -15,11 +15,11 @@ export interface Eviction {
 export interface PodDisruptionBudget {
   apiVersion?: 'policy/v1'
   kind?: 'PodDisruptionBudget'
-  /** Standard object's metadata. */
+  /** metadata is the standard object's metadata. */
   metadata?: ObjectMeta
-  /** Specification of the desired behavior of the PodDisruptionBudget. */
+  /** spec is the specification of the desired behavior of the PodDisruptionBudget. */
   spec?: PodDisruptionBudgetSpec
-  /** Most recently observed status of the PodDisruptionBudget. */
+  /** status is the most recently observed status of the PodDisruptionBudget. */
   status?: PodDisruptionBudgetStatus
 }
 
@@ -35,13 +35,13 @@ export interface PodDisruptionBudgetList {
 
 /** PodDisruptionBudgetSpec is a description of a PodDisruptionBudget. */
 export interface PodDisruptionBudgetSpec {
-  /** An eviction is allowed if at least "minAvailable" pods selected by "selector" will still be available after the eviction, i.e. */
+  /** minAvailable indicates that an eviction is allowed if at least "minAvailable" pods selected by "selector" will still be available after the eviction, i.e. */
   minAvailable?: number | string
-  /** Label query over pods whose evictions are managed by the disruption budget. */
+  /** selector is a label query over pods whose evictions are managed by the disruption budget. */
   selector?: LabelSelector
-  /** An eviction is allowed if at most "maxUnavailable" pods selected by "selector" are unavailable after the eviction, i.e. */
+  /** maxUnavailable indicates that an eviction is allowed if at most "maxUnavailable" pods selected by "selector" are unavailable after the eviction, i.e. */
   maxUnavailable?: number | string
-  /** UnhealthyPodEvictionPolicy defines the criteria for when unhealthy pods should be considered for eviction. */
+  /** unhealthyPodEvictionPolicy defines the criteria for when unhealthy pods should be considered for eviction. */
   unhealthyPodEvictionPolicy?: string
 }
 

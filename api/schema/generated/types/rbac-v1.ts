@@ -1,9 +1,9 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { LabelSelector, ListMeta, ObjectMeta } from './meta-v1.ts'
 
 /** AggregationRule describes how to locate ClusterRoles to aggregate into the ClusterRole */
 export interface AggregationRule {
-  /** ClusterRoleSelectors holds a list of selectors which will be used to find ClusterRoles and create the rules. */
+  /** clusterRoleSelectors holds a list of selectors which will be used to find ClusterRoles and create the rules. */
   clusterRoleSelectors?: LabelSelector[]
 }
 
@@ -11,11 +11,11 @@ export interface AggregationRule {
 export interface ClusterRole {
   apiVersion?: 'rbac.authorization.k8s.io/v1'
   kind?: 'ClusterRole'
-  /** Standard object's metadata. */
+  /** metadata is the standard object's metadata. */
   metadata?: ObjectMeta
-  /** Rules holds all the PolicyRules for this ClusterRole */
+  /** rules holds all the PolicyRules for this ClusterRole */
   rules?: PolicyRule[]
-  /** AggregationRule is an optional field that describes how to build the Rules for this ClusterRole. */
+  /** aggregationRule is an optional field that describes how to build the Rules for this ClusterRole. */
   aggregationRule?: AggregationRule
 }
 
@@ -23,11 +23,11 @@ export interface ClusterRole {
 export interface ClusterRoleBinding {
   apiVersion?: 'rbac.authorization.k8s.io/v1'
   kind?: 'ClusterRoleBinding'
-  /** Standard object's metadata. */
+  /** metadata is the standard object's metadata. */
   metadata?: ObjectMeta
-  /** Subjects holds references to the objects the role applies to. */
+  /** subjects holds references to the objects the role applies to. */
   subjects?: Subject[]
-  /** RoleRef can only reference a ClusterRole in the global namespace. */
+  /** roleRef can only reference a ClusterRole in the global namespace. */
   roleRef: RoleRef
 }
 
@@ -53,15 +53,15 @@ export interface ClusterRoleList {
 
 /** PolicyRule holds information that describes a policy rule, but does not contain information about who the rule applies to or which namespace the rule applies to. */
 export interface PolicyRule {
-  /** Verbs is a list of Verbs that apply to ALL the ResourceKinds contained in this rule. */
+  /** verbs is a list of Verbs that apply to ALL the ResourceKinds contained in this rule. */
   verbs: string[]
-  /** APIGroups is the name of the APIGroup that contains the resources. */
+  /** apiGroups is the name of the APIGroup that contains the resources. */
   apiGroups?: string[]
-  /** Resources is a list of resources this rule applies to. */
+  /** resources is a list of resources this rule applies to. */
   resources?: string[]
-  /** ResourceNames is an optional white list of names that the rule applies to. */
+  /** resourceNames is an optional white list of names that the rule applies to. */
   resourceNames?: string[]
-  /** NonResourceURLs is a set of partial urls that a user should have access to. */
+  /** nonResourceURLs is a set of partial urls that a user should have access to. */
   nonResourceURLs?: string[]
 }
 
@@ -69,9 +69,9 @@ export interface PolicyRule {
 export interface Role {
   apiVersion?: 'rbac.authorization.k8s.io/v1'
   kind?: 'Role'
-  /** Standard object's metadata. */
+  /** metadata is the standard object's metadata. */
   metadata?: ObjectMeta
-  /** Rules holds all the PolicyRules for this Role */
+  /** rules holds all the PolicyRules for this Role */
   rules?: PolicyRule[]
 }
 
@@ -79,11 +79,11 @@ export interface Role {
 export interface RoleBinding {
   apiVersion?: 'rbac.authorization.k8s.io/v1'
   kind?: 'RoleBinding'
-  /** Standard object's metadata. */
+  /** metadata is the standard object's metadata. */
   metadata?: ObjectMeta
-  /** Subjects holds references to the objects the role applies to. */
+  /** subjects holds references to the objects the role applies to. */
   subjects?: Subject[]
-  /** RoleRef can reference a Role in the current namespace or a ClusterRole in the global namespace. */
+  /** roleRef can reference a Role in the current namespace or a ClusterRole in the global namespace. */
   roleRef: RoleRef
 }
 
@@ -109,22 +109,22 @@ export interface RoleList {
 
 /** RoleRef contains information that points to the role being used */
 export interface RoleRef {
-  /** APIGroup is the group for the resource being referenced */
+  /** apiGroup is the group for the resource being referenced */
   apiGroup?: string
-  /** Kind is the type of resource being referenced */
+  /** kind is the type of resource being referenced */
   kind: string
-  /** Name is the name of resource being referenced */
+  /** name is the name of resource being referenced */
   name: string
 }
 
 /** Subject contains a reference to the object or user identities a role binding applies to. */
 export interface Subject {
-  /** Kind of object being referenced. */
+  /** kind of object being referenced. */
   kind: string
-  /** APIGroup holds the API group of the referenced subject. */
+  /** apiGroup holds the API group of the referenced subject. */
   apiGroup?: string
-  /** Name of the object being referenced. */
+  /** name of the object being referenced. */
   name: string
-  /** Namespace of the referenced object. */
+  /** namespace of the referenced object. */
   namespace?: string
 }

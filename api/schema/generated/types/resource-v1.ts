@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { NodeSelector } from './core-v1.ts'
 import type { Condition, ListMeta, ObjectMeta } from './meta-v1.ts'
 
@@ -102,8 +102,8 @@ export interface Device {
   bindingFailureConditions?: string[]
   /** AllowMultipleAllocations marks whether the device is allowed to be allocated to multiple DeviceRequests. */
   allowMultipleAllocations?: boolean
-  /** NodeAllocatableResourceMappings defines the mapping of node resources that are managed by the DRA driver exposing this device. */
-  nodeAllocatableResourceMappings?: Record<string, NodeAllocatableResourceMapping>
+  /** NodeAllocatableResources defines the mapping of node resources that are managed by the DRA driver exposing this device. */
+  nodeAllocatableResources?: Record<string, NodeAllocatableResource>
 }
 
 /** DeviceAllocationConfiguration gets embedded in an AllocationResult. */
@@ -228,6 +228,16 @@ export interface DeviceCounterConsumption {
   counterSet: string
   /** Counters defines the counters that will be consumed by the device. */
   counters?: Record<string, Counter>
+  /** CompatibilityGroups is a list of opaque group names for this counter set consumption. */
+  compatibilityGroups?: string[]
+}
+
+/** DeviceDerivedAttribute defines a derived attribute computed via CEL. */
+export interface DeviceDerivedAttribute {
+  /** Name is the identifier for this derived attribute, used in constraints. */
+  name: string
+  /** Expression is a CEL expression evaluated against each candidate device. */
+  expression: string
 }
 
 /** DeviceRequest is a request for devices required for a claim. */
@@ -262,6 +272,8 @@ export interface DeviceRequestAllocationResult {
   shareID?: string
   /** ConsumedCapacity tracks the amount of capacity consumed per device as part of the claim request. */
   consumedCapacity?: Record<string, string>
+  /** SkipNodeOperations lists node-local resource operations (gRPC calls) that will be skipped for this allocated device when determining whether operations are necessary on the node. */
+  skipNodeOperations?: string[]
 }
 
 /** DeviceSelector must have exactly one field set. */
@@ -286,6 +298,8 @@ export interface DeviceSubRequest {
   tolerations?: DeviceToleration[]
   /** Capacity define resource requirements against each capacity. */
   capacity?: CapacityRequirements
+  /** DerivedAttributes defines a set of virtual attributes computed via CEL expressions for each candidate device. */
+  derivedAttributes?: DeviceDerivedAttribute[]
 }
 
 /** The device this taint is attached to has the "effect" on any claim which does not tolerate the taint and, through the claim, to pods using the claim. */
@@ -298,6 +312,52 @@ export interface DeviceTaint {
   effect: string
   /** TimeAdded represents the time at which the taint was added or (only in a DeviceTaintRule) the effect was modified. */
   timeAdded?: string
+}
+
+/** DeviceTaintRule adds one taint to all devices which match the selector. */
+export interface DeviceTaintRule {
+  apiVersion?: 'resource.k8s.io/v1'
+  kind?: 'DeviceTaintRule'
+  /** Standard object metadata */
+  metadata?: ObjectMeta
+  /** Spec specifies the selector and one taint. */
+  spec: DeviceTaintRuleSpec
+  /** Status provides information about what was requested in the spec. */
+  status?: DeviceTaintRuleStatus
+}
+
+/** DeviceTaintRuleList is a collection of DeviceTaintRules. */
+export interface DeviceTaintRuleList {
+  apiVersion?: 'resource.k8s.io/v1'
+  kind?: 'DeviceTaintRuleList'
+  /** Standard list metadata */
+  metadata?: ListMeta
+  /** Items is the list of DeviceTaintRules. */
+  items: DeviceTaintRule[]
+}
+
+/** DeviceTaintRuleSpec specifies the selector and one taint. */
+export interface DeviceTaintRuleSpec {
+  /** DeviceSelector defines which device(s) the taint is applied to. */
+  deviceSelector?: DeviceTaintSelector
+  /** The taint that gets applied to matching devices. */
+  taint?: DeviceTaint
+}
+
+/** DeviceTaintRuleStatus provides information about an on-going pod eviction. */
+export interface DeviceTaintRuleStatus {
+  /** Conditions provide information about the state of the DeviceTaintRule and the cluster at some point in time, in a machine-readable and human-readable format. */
+  conditions?: Condition[]
+}
+
+/** DeviceTaintSelector defines which device(s) a DeviceTaintRule applies to. */
+export interface DeviceTaintSelector {
+  /** If driver is set, only devices from that driver are selected. */
+  driver?: string
+  /** If pool is set, only devices in that pool are selected. */
+  pool?: string
+  /** If device is set, only devices with that name are selected. */
+  device?: string
 }
 
 /** The ResourceClaim this DeviceToleration is attached to tolerates any taint that matches the triple <key,value,effect> using the matching operator <operator>. */
@@ -330,6 +390,8 @@ export interface ExactDeviceRequest {
   tolerations?: DeviceToleration[]
   /** Capacity define resource requirements against each capacity. */
   capacity?: CapacityRequirements
+  /** DerivedAttributes defines a set of virtual attributes computed via CEL expressions for each candidate device. */
+  derivedAttributes?: DeviceDerivedAttribute[]
 }
 
 /** NetworkDeviceData provides network-related details for the allocated device. */
@@ -342,12 +404,30 @@ export interface NetworkDeviceData {
   hardwareAddress?: string
 }
 
-/** NodeAllocatableResourceMapping defines the translation between the DRA device/capacity units requested to the corresponding quantity of the node allocatable resource. */
-export interface NodeAllocatableResourceMapping {
+/** NodeAllocatableMapping defines how a DRA allocation directly translates into a node allocatable resource quantity. */
+export interface NodeAllocatableMapping {
   /** CapacityKey references a capacity name defined as a key in the `spec.devices[*].capacity` map. */
   capacityKey?: string
-  /** AllocationMultiplier is used as a multiplier for the allocated device count or the allocated capacity in the claim. */
-  allocationMultiplier?: string
+  /** CapacityMultiplier is used as a multiplier for the allocated capacity consumed. */
+  capacityMultiplier?: string
+  /** DeviceMultiplier is used as a multiplier for the allocated device count in the claim. */
+  deviceMultiplier?: string
+}
+
+/** NodeAllocatableOverhead defines auxiliary resource overheads incurred when allocating a device. */
+export interface NodeAllocatableOverhead {
+  /** PerPod is overhead applied once per pod referencing the claim on this node. */
+  perPod?: string
+  /** PerContainer is applied per container reference to the claim. */
+  perContainer?: string
+}
+
+/** NodeAllocatableResource defines the translation between the DRA device/capacity units requested to the corresponding quantity of the node allocatable resource. */
+export interface NodeAllocatableResource {
+  /** Mapping is used when the device directly models a node allocatable resource like standard CPU or memory (e.g., with a CPU DRA driver). */
+  mapping?: NodeAllocatableMapping
+  /** Overhead contains fields for modeling auxiliary overhead incurred on node allocatable resources when allocating devices that are not themselves modeling a node allocatable resource (e.g., host memory overhead for GPUs). */
+  overhead?: NodeAllocatableOverhead
 }
 
 /** OpaqueDeviceConfiguration contains configuration parameters for a driver in a format defined by the driver vendor. */
@@ -484,4 +564,8 @@ export interface ResourceSliceSpec {
   perDeviceNodeSelection?: boolean
   /** SharedCounters defines a list of counter sets, each of which has a name and a list of counters available. */
   sharedCounters?: CounterSet[]
+  /** PartitionTypeAttribute names a string device attribute (by fully qualified name, e.g. */
+  partitionTypeAttribute?: string
+  /** SkipNodeOperations lists node-local resource operations (gRPC calls) that will be skipped for the devices in this slice when determining whether operations are necessary on the node. */
+  skipNodeOperations?: string[]
 }

@@ -1,11 +1,11 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { ListMeta, ObjectMeta } from './meta-v1.ts'
 
 /** PriorityClass defines mapping from a priority class name to the priority integer value. */
 export interface PriorityClass {
   apiVersion?: 'scheduling.k8s.io/v1'
   kind?: 'PriorityClass'
-  /** Standard object's metadata. */
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** value represents the integer value of this priority class. */
   value?: number

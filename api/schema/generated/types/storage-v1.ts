@@ -1,4 +1,4 @@
-// Made by scripts/generate from the Kubernetes 1.36 API types. Do not edit.
+// Made by scripts/generate from the Kubernetes 1.37 API types. Do not edit.
 import type { PersistentVolumeSpec, TopologySelectorTerm } from './core-v1.ts'
 import type { LabelSelector, ListMeta, ObjectMeta } from './meta-v1.ts'
 
@@ -6,7 +6,7 @@ import type { LabelSelector, ListMeta, ObjectMeta } from './meta-v1.ts'
 export interface CSIDriver {
   apiVersion?: 'storage.k8s.io/v1'
   kind?: 'CSIDriver'
-  /** Standard object metadata. */
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** spec represents the specification of the CSI Driver. */
   spec: CSIDriverSpec
@@ -44,7 +44,7 @@ export interface CSIDriverSpec {
   nodeAllocatableUpdatePeriodSeconds?: number
   /** serviceAccountTokenInSecrets is an opt-in for CSI drivers to indicate that service account tokens should be passed via the Secrets field in NodePublishVolumeRequest instead of the VolumeContext field. */
   serviceAccountTokenInSecrets?: boolean
-  /** PreventPodSchedulingIfMissing indicates that the CSI driver wants to prevent pod scheduling if the CSI driver on the node is missing. */
+  /** preventPodSchedulingIfMissing indicates that the CSI driver wants to prevent pod scheduling if the CSI driver on the node is missing. */
   preventPodSchedulingIfMissing?: boolean
 }
 
@@ -52,10 +52,12 @@ export interface CSIDriverSpec {
 export interface CSINode {
   apiVersion?: 'storage.k8s.io/v1'
   kind?: 'CSINode'
-  /** Standard object's metadata. */
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** spec is the specification of CSINode */
   spec: CSINodeSpec
+  /** status contains health and status information for the node's storage. */
+  status?: CSINodeStatus
 }
 
 /** CSINodeDriver holds information about the specification of one CSI driver installed on a node */
@@ -86,11 +88,17 @@ export interface CSINodeSpec {
   drivers: CSINodeDriver[]
 }
 
+/** CSINodeStatus contains health and status information for storage on a node. */
+export interface CSINodeStatus {
+  /** storageHealth contains backend health reports for CSI drivers registered on the node. */
+  storageHealth?: StorageHealth[]
+}
+
 /** CSIStorageCapacity stores the result of one CSI GetCapacity call. */
 export interface CSIStorageCapacity {
   apiVersion?: 'storage.k8s.io/v1'
   kind?: 'CSIStorageCapacity'
-  /** Standard object's metadata. */
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** nodeTopology defines which nodes have access to the storage for which capacity was reported. */
   nodeTopology?: LabelSelector
@@ -116,7 +124,7 @@ export interface CSIStorageCapacityList {
 export interface StorageClass {
   apiVersion?: 'storage.k8s.io/v1'
   kind?: 'StorageClass'
-  /** Standard object's metadata. */
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** provisioner indicates the type of the provisioner. */
   provisioner: string
@@ -144,6 +152,30 @@ export interface StorageClassList {
   items: StorageClass[]
 }
 
+/** StorageHealth contains storage backend health reported by a CSI driver on a node. */
+export interface StorageHealth {
+  /** name is the CSI driver name, matching CSINodeDriver.name. */
+  name: string
+  /** healthConditions are the adverse storage backend conditions reported by the CSI driver. */
+  healthConditions?: StorageHealthCondition[]
+}
+
+/** StorageHealthCondition represents an adverse health condition reported by a CSI driver for its storage backend on a node. */
+export interface StorageHealthCondition {
+  /** status is the health status category. */
+  status: string
+  /** reason is a brief CamelCase machine-parseable reason. */
+  reason: string
+  /** message is a human-readable description. */
+  message?: string
+  /** accessMode is the access mode affected. */
+  accessMode?: string
+  /** volumeMode is the volume mode affected. */
+  volumeMode?: string
+  /** lastTransitionTime is when this condition first appeared at its current state. */
+  lastTransitionTime?: string
+}
+
 /** TokenRequest contains parameters of a service account token. */
 export interface TokenRequest {
   /** audience is the intended audience of the token in "TokenRequestSpec". */
@@ -156,7 +188,7 @@ export interface TokenRequest {
 export interface VolumeAttachment {
   apiVersion?: 'storage.k8s.io/v1'
   kind?: 'VolumeAttachment'
-  /** Standard object metadata. */
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
   /** spec represents specification of the desired attach/detach volume behavior. */
   spec: VolumeAttachmentSpec
@@ -208,9 +240,9 @@ export interface VolumeAttachmentStatus {
 export interface VolumeAttributesClass {
   apiVersion?: 'storage.k8s.io/v1'
   kind?: 'VolumeAttributesClass'
-  /** Standard object's metadata. */
+  /** metadata is the standard object metadata. */
   metadata?: ObjectMeta
-  /** Name of the CSI driver This field is immutable. */
+  /** driverName is the name of the CSI driver This field is immutable. */
   driverName: string
   /** parameters hold volume attributes defined by the CSI driver. */
   parameters?: Record<string, string>

@@ -10,8 +10,8 @@ const selections = ['Disabled', 'Max', 'Min']
 
 export function validateAutoscaler({ spec }: autoscaling.HorizontalPodAutoscaler, errors: FieldErrors): void {
   const { minReplicas, maxReplicas = 0, scaleTargetRef, metrics, behavior } = spec ?? {}
-  if (minReplicas !== undefined && minReplicas < 1) {
-    errors.invalid('spec.minReplicas', minReplicas, 'must be greater than or equal to 1')
+  if (minReplicas !== undefined && minReplicas < 0) {
+    errors.invalid('spec.minReplicas', minReplicas, 'must be greater than or equal to 0')
   }
   if (maxReplicas === 0) errors.required('spec.maxReplicas', 'must be set and greater than 0')
   else if (maxReplicas < 0) errors.invalid('spec.maxReplicas', maxReplicas, 'must be greater than or equal to 1')

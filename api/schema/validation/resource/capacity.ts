@@ -76,8 +76,9 @@ function validateRange(
     errors.invalid(`${path}.step`, step, `one step is larger than capacity value: ${capacity}`)
   }
   for (const value of max === undefined ? [standard] : [standard, max]) {
-    const size = wholeOf(step)
-    if (size !== 0n && (wholeOf(value) - wholeOf(min)) % size === 0n) continue
+    const isOnStep = (of: (text: string) => bigint) => of(step) !== 0n && (of(value) - of(min)) % of(step) === 0n
+    // Kubernetes 1.36 rounds each of them up, and what it takes stays right.
+    if (isOnStep(nanosOf) || isOnStep(wholeOf)) continue
     errors.invalid(`${path}.step`, value, `value is not a multiple of a given step (${step}) from (${min})`)
   }
 }

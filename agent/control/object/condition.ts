@@ -1,0 +1,19 @@
+import { timestamp } from '../../../api/object/time.ts'
+
+interface Condition {
+  type: string
+  status: string
+  lastTransitionTime?: string
+}
+
+/** With the condition in the place of the one of its type; the time of transition stays while its status does. */
+export function putCondition<T extends Condition>(
+  conditions: readonly T[] | undefined = [],
+  condition: Omit<T, 'lastTransitionTime'>,
+  nowMs: number,
+): T[] {
+  const before = conditions.find(({ type }) => type === condition.type)
+  const lastTransitionTime = before?.status === condition.status ? before.lastTransitionTime : timestamp(nowMs)
+  const next = { lastTransitionTime, ...condition } as T
+  return before ? conditions.map((one) => (one === before ? next : one)) : [...conditions, next]
+}
