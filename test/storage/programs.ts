@@ -18,7 +18,7 @@ const images = {
   'sig-storage/csi-attacher:v4.12.0': 'csi-attacher',
   'sig-storage/csi-resizer:v2.2.0': 'csi-resizer',
   'sig-storage/csi-snapshotter:v8.6.0': 'csi-snapshotter',
-  'sig-storage/snapshot-controller:v8.6.0': 'snapshot-controller',
+  'sig-storage/snapshot-controller:v8.5.0': 'snapshot-controller',
   'sig-storage/csi-node-driver-registrar:v2.13.0': 'csi-node-driver-registrar',
   'sig-storage/csi-node-driver-registrar:v2.17.0': 'csi-node-driver-registrar',
   'sig-storage/livenessprobe:v2.15.0': 'livenessprobe',
