@@ -117,6 +117,6 @@ export function convert(object: ApiObject, definition: ResourceDefinition): ApiO
 export function toStored(object: ApiObject, definition: ResourceDefinition): ApiObject {
   if (isStoredForm(definition) || definition.convertOutside) return object
   const converted = definition.conversion?.toStored(object) ?? { ...object }
-  converted.apiVersion = apiVersionOf(definition.storage.group, definition.storage.version)
+  converted.apiVersion = storedVersionOf(definition)
   return converted
 }

@@ -222,8 +222,8 @@ async function tryUpdate(
     !vanishes &&
     (Buffer.compare(value, currentItem.value) === 0 || isEqualJson(withoutVersion(object), withoutVersion(current)))
   // Migrations write objects as they are, to have them stored in today's version.
-  const isMigrated = () => isOfEarlierVersion(registry.cacheOf(definition).get(key) ?? currentItem, definition)
-  if (isSame && draft.changes.length === 0 && !isMigrated()) return currentItem
+  const isOutdated = () => isOfEarlierVersion(registry.cacheOf(definition).get(key) ?? currentItem, definition)
+  if (isSame && draft.changes.length === 0 && !isOutdated()) return currentItem
   if (context.dryRun) return new Item(key, namespace, name, value, currentItem.revision)
   draft.changes.push({ key, value: vanishes ? null : value })
   const committed = await sent(
