@@ -31,3 +31,13 @@ test('busy resources share a bound, and a quiet one keeps its events', () => {
   for (const ring of [quiet!, ...busy]) ring.reset(revision)
   expect(room.usedBytes).toBe(0)
 })
+
+test('a few huge objects, which no ring gives up, take nothing from the others', () => {
+  const room = new RingRoom({ maxEvents: 8192, maxBytes: 1_000_000 })
+  const [huge, small] = [new EventRing(0, room), new EventRing(0, room)]
+  for (let revision = 1; revision <= 110; revision++) {
+    const [ring, sizeBytes] = revision <= 10 ? [huge, 200_000] : [small, 100]
+    ring.push({ type: 'ADDED', revision, item: new Item('k', '', 'k', new Uint8Array(sizeBytes), revision) })
+  }
+  expect([huge.completeAfter, small.completeAfter]).toEqual([0, 0])
+})

@@ -36,8 +36,13 @@ export class RingRoom {
   makeRoom(): void {
     while (this.usedBytes > this.limits.maxBytes) {
       let largest: EventRing | undefined
-      for (const ring of this.rings) if (ring.spareBytes > (largest?.spareBytes ?? 0)) largest = ring
-      if (!largest) return
+      // What no ring gives up does not count: else a few huge objects would keep all the others short.
+      let spareBytes = 0
+      for (const ring of this.rings) {
+        spareBytes += ring.spareBytes
+        if (ring.spareBytes > (largest?.spareBytes ?? 0)) largest = ring
+      }
+      if (!largest || spareBytes <= this.limits.maxBytes) return
       largest.shorten()
     }
   }
