@@ -191,9 +191,10 @@ function open(file: string): Database {
 
 function create(database: Database): void {
   database.transaction(() => {
+    // With row ids: in the tree of the keys, values make a write three times as dear. Older files have them there, and work the same.
     database.run(
       'CREATE TABLE entries(key TEXT PRIMARY KEY, value BLOB NOT NULL, revision INT NOT NULL, created INT NOT NULL, ' +
-        'expires INT NOT NULL) WITHOUT ROWID',
+        'expires INT NOT NULL)',
     )
     database.run(
       'CREATE TABLE changes(key TEXT NOT NULL, revision INT NOT NULL, created INT NOT NULL, time INT NOT NULL, ' +
