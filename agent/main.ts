@@ -3,7 +3,7 @@
 import 'reflect-metadata'
 import { writeSync } from 'node:fs'
 import { isatty } from 'node:tty'
-import { restartWithAllocatorSettings } from '../mesh/thread/allocator.ts'
+import { restartWithRuntimeSettings } from '../mesh/thread/runtime-settings.ts'
 import { packedToken } from './cluster/token-source.ts'
 import { runCommandLine, type Terminal } from './command/command-line.ts'
 
@@ -30,7 +30,7 @@ function commandLine(): string[] {
 
 const words = commandLine()
 // Here, and not in the command: what a node loads would be loaded twice.
-if (words[0] === 'start') restartWithAllocatorSettings()
+if (words[0] === 'start') restartWithRuntimeSettings()
 
 // kubectl runs a file of this name as `kubectl skein`.
 const isPlugin = /(^|\/)kubectl-skein$/.test(process.argv0)

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { pods } from '../../api/schema/generated/resources.ts'
-import { allocatorSettings } from '../../mesh/thread/allocator.ts'
+import { runtimeSettings } from '../../mesh/thread/runtime-settings.ts'
 import { quantile } from '../../scripts/benchmark/quantile.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
 import { readHostFacts } from './runtime/host.ts'
@@ -21,7 +21,7 @@ const restMs = Number(values.rest) * 1000
 
 if (!insideNamespace) {
   const command = ['unshare', '--net', '--mount', '--propagation', 'private', process.execPath, import.meta.path]
-  const env = { ...allocatorSettings, ...process.env, SKEIN_WORKER_NAMESPACE: '1' }
+  const env = { ...runtimeSettings, ...process.env, SKEIN_WORKER_NAMESPACE: '1' }
   process.exit(
     Bun.spawnSync([...command, ...process.argv.slice(2)], { env, stdio: ['ignore', 'inherit', 'inherit'] }).exitCode,
   )

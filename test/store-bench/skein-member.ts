@@ -5,11 +5,13 @@ import { Consensus } from '../../mesh/consensus/consensus.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
 import { LocalState } from '../../mesh/store/local-state.ts'
 import { ReplicatedStore } from '../../mesh/store/replicated.ts'
+import { restartWithRuntimeSettings } from '../../mesh/thread/runtime-settings.ts'
 import { openTunnels } from '../../mesh/tunnel/open-tunnels.ts'
 import { say, serveLines } from './lines.ts'
 import { load, measured } from './load.ts'
 import { identities, openBenchLinks, readerNumber, seed, voterCount } from './skein-links.ts'
 
+restartWithRuntimeSettings()
 // Without the one that started it there is nothing to do, wherever this is.
 process.stdin.on('end', () => process.exit(0))
 const [number, directory] = [Number(process.argv[2]), process.argv[3]!]

@@ -1,9 +1,9 @@
 import { expect, test } from 'bun:test'
 import { join } from 'node:path'
-import { allocatorSettings } from './allocator.ts'
+import { runtimeSettings } from './runtime-settings.ts'
 
-const script = `import { restartWithAllocatorSettings } from ${JSON.stringify(join(import.meta.dir, 'allocator.ts'))}
-  restartWithAllocatorSettings()
+const script = `import { restartWithRuntimeSettings } from ${JSON.stringify(join(import.meta.dir, 'runtime-settings.ts'))}
+  restartWithRuntimeSettings()
   console.log(JSON.stringify({ pid: process.pid, words: process.argv.slice(1), input: await Bun.stdin.text() }))`
 
 /** What the program prints, and the allocator's own list of its options at the last start. */
@@ -19,13 +19,20 @@ function run(env: Record<string, string>) {
 test('the allocator takes the settings, and the process keeps its pid, arguments and input', () => {
   const { pid, said, delay, holes } = run({})
   expect(said).toEqual({ pid, words: ['two words', '', 'ä'], input: 'a token' })
-  expect(delay).toBe(allocatorSettings.MIMALLOC_PURGE_DELAY)
-  expect(holes).toBe(allocatorSettings.MIMALLOC_PURGE_HOLES_MIN_INTERVAL)
+  expect(delay).toBe(runtimeSettings.MIMALLOC_PURGE_DELAY)
+  expect(holes).toBe(runtimeSettings.MIMALLOC_PURGE_HOLES_MIN_INTERVAL)
 })
 
 test("the user's own setting stays", () => {
   expect(run({ MIMALLOC_PURGE_DELAY: '7' })).toMatchObject({
     delay: '7',
-    holes: allocatorSettings.MIMALLOC_PURGE_HOLES_MIN_INTERVAL,
+    holes: runtimeSettings.MIMALLOC_PURGE_HOLES_MIN_INTERVAL,
   })
+})
+
+test('compiler and collector take theirs', () => {
+  const { stderr } = Bun.spawnSync([process.execPath, '-e', script], { env: { BUN_JSC_dumpOptions: '1' } })
+  const options = Object.entries(runtimeSettings).filter(([name]) => name.startsWith('BUN_JSC_'))
+  expect(options).not.toBeEmpty()
+  for (const [name, value] of options) expect(`${stderr}`).toContain(`${name.slice('BUN_JSC_'.length)}=${value} `)
 })

@@ -1,0 +1,25 @@
+import { existsSync, readFileSync } from 'node:fs'
+
+/** Where Bun 1.4.5 is made for short programs, or large machines. */
+export const runtimeSettings = {
+  // In ms. Left to itself, the allocator walks the heap for free pages ten times a second, which takes as much of a processor as all
+  // else that a node does at rest, and gives back what a large answer needs again at once.
+  MIMALLOC_PURGE_HOLES_MIN_INTERVAL: '5000',
+  MIMALLOC_PURGE_DELAY: '3000',
+  // The dearest compiler takes a function after some 100,000 calls, when that pays. By itself after 4,000: a third of the processor
+  // time of a node's first 10,000 writes.
+  BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: '1500000',
+  // The heap grows to twice what lives in it, not three times. Nothing is ever moved, so much of what it has had once stays.
+  BUN_JSC_heapGrowthMaxIncrease: '1',
+}
+
+/**
+ * Bun reads these settings from the environment alone, before any script runs. So this process begins anew with them, under
+ * its pid; it returns only where they are set already, also by the user. To be called before anything is opened or said.
+ */
+export function restartWithRuntimeSettings(): void {
+  if (Object.keys(runtimeSettings).every((name) => name in process.env) || !existsSync(process.execPath)) return
+  // `process.argv` of an executable is not what it was started with.
+  const words = readFileSync('/proc/self/cmdline', 'utf8').split('\0').slice(0, -1)
+  process.execve!(process.execPath, words, { ...runtimeSettings, ...process.env })
+}
