@@ -177,6 +177,45 @@ test('a peer that has less than is needed is asked again after a pause, which le
   await cluster.close()
 }, 120_000)
 
+/** A lone voter whose time moves only when the test says so. */
+async function aloneInTime() {
+  const cluster = logsOf(['1'])
+  const time = { ms: 0 }
+  cluster.clock = { nowMs: Date.now, monotonicMs: () => time.ms }
+  await cluster.all()
+  return { cluster, time, log: cluster.logs.get('1')! }
+}
+
+test('proposals that come turn after turn share a write, and do not wait for the last of them', async () => {
+  const { cluster, time, log } = await aloneInTime()
+  const writesOf = async (count: number, turnMs: number) => {
+    const before = log.durations.append.count
+    const proposals: Promise<void>[] = []
+    for (; proposals.length < count; time.ms += turnMs) {
+      const turn = new Promise(setImmediate)
+      proposals.push(log.propose(Buffer.from('one more')))
+      await turn
+    }
+    await Promise.all(proposals)
+    return log.durations.append.count - before
+  }
+  expect(await writesOf(50, 0)).toBe(1)
+  expect(await writesOf(50, 1)).toBeGreaterThan(1)
+  await cluster.close()
+}, 120_000)
+
+test('minutes after a load its entries leave the memory, and all is there after a restart', async () => {
+  const { cluster, time, log } = await aloneInTime()
+  for (let at = 0; at < 80; at++) await log.propose(Buffer.alloc(100_000, 'x'))
+  expect(log.status.logBytes).toBeGreaterThan(8e6)
+  for (let minutes = 0; minutes < 8; minutes++, time.ms += 60_000) await log.propose(Buffer.from('at rest'))
+  expect(log.status.logBytes).toBeLessThan(2.2e6)
+  await cluster.close()
+  await cluster.all()
+  expect(await cluster.caughtUp('1')).toHaveLength(88)
+  await cluster.close()
+}, 120_000)
+
 test('damaged datagrams are dropped', async () => {
   const cluster = await logsOf(['1', '2', '3']).all()
   const stranger = cluster.network.transport('9')

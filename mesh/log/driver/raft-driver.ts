@@ -9,6 +9,7 @@ import { Raft, type RaftStatus } from '../../raft/raft.ts'
 import { Refusal } from '../../raft/refusal.ts'
 import { Durations } from '../durations.ts'
 import type { RaftLog } from '../raft-log/raft-log.ts'
+import { KeptEntries } from './kept-entries.ts'
 import { mergeWrites } from './write-queue.ts'
 
 interface RaftDriverOptions {
@@ -44,21 +45,24 @@ export type Fate = LogPosition | Refusal | 'lost' | 'unknown'
 
 const defaultTickMs = 100
 const minElectionTicks = defaultLimits.electionTicks
-/** Beyond this the older half of what is applied is forgotten. The rest serves voters that lag. */
-const maxKeptBytes = 16 * 1024 * 1024
 /** The log is told what is committed along with a write, and no more often: that costs a write of two cores. */
 const tellCommittedMs = 250
+/** For so long proposals wait for further ones, while each turn of the loop brings some: a write costs more than an entry in it. */
+const maxGatheringMs = 5
 
 /** Does what the core asks for: disk, messages, applying; turns time and messages into its inputs. */
 export class RaftDriver {
   readonly #options: RaftDriverOptions
   readonly #raft: Raft
+  readonly #kept: KeptEntries
   /** Of writes to the Raft log, until they are on the disk. */
   readonly writeDurations = new Durations()
   readonly #timer: ReturnType<typeof setInterval>
   #lastTickMs: number
   #electionTicks: number
   #isScheduled = false
+  /** In this turn of the loop. */
+  #hasProposed = false
   #writes: Effects[] = []
   #isWriting = false
   /** What is applied here, and when the log was last told. */
@@ -75,6 +79,7 @@ export class RaftDriver {
     this.#options = options
     const { base, hardState, committed } = log
     this.#raft = new Raft({ id, base, entries, hardState, applied, committed, random, limits })
+    this.#kept = new KeptEntries(options.maxKeptBytes)
     this.#lastTickMs = clock.monotonicMs()
     this.#electionTicks = limits?.electionTicks ?? minElectionTicks
     this.#timer = setInterval(() => this.#tick(tickMs), tickMs)
@@ -104,6 +109,7 @@ export class RaftDriver {
       this.#run(() => {
         const proposed = this.#raft.propose(data)
         if (proposed instanceof Refusal) return resolve(proposed)
+        this.#hasProposed = true
         this.#proposals.set(proposed.index, { term: proposed.term, settle: resolve })
       })
       if (this.#stopped !== undefined) resolve('unknown')
@@ -191,20 +197,28 @@ export class RaftDriver {
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
-    setImmediate(() => {
-      this.#isScheduled = false
-      try {
-        if (this.#unasked) this.#reads.push({ ticket: this.#raft.readIndex(), ...this.#unasked })
-        this.#unasked = undefined
-        while (this.#stopped === undefined) {
-          const effects = this.#raft.takeEffects()
-          if (effects === undefined) break
-          this.#handle(effects)
-        }
-      } catch (error) {
-        this.fail(error as Error)
+    setImmediate(this.#endTurn, this.#options.clock.monotonicMs() + maxGatheringMs)
+  }
+
+  readonly #endTurn = (latestMs: number): void => {
+    const gathers = this.#hasProposed && !this.#unasked && this.#options.clock.monotonicMs() < latestMs
+    this.#hasProposed = false
+    if (gathers) {
+      setImmediate(this.#endTurn, latestMs)
+      return
+    }
+    this.#isScheduled = false
+    try {
+      if (this.#unasked) this.#reads.push({ ticket: this.#raft.readIndex(), ...this.#unasked })
+      this.#unasked = undefined
+      while (this.#stopped === undefined) {
+        const effects = this.#raft.takeEffects()
+        if (effects === undefined) break
+        this.#handle(effects)
       }
-    })
+    } catch (error) {
+      this.fail(error as Error)
+    }
   }
 
   #handle(effects: Effects): void {
@@ -277,10 +291,10 @@ export class RaftDriver {
 
   async #compact(applied: Index): Promise<void> {
     const { base, logBytes } = this.#raft.tail
-    if (logBytes < (this.#options.maxKeptBytes ?? maxKeptBytes) || this.#stopped !== undefined) return
-    const half = base.index + Math.ceil((applied - base.index) / 2)
+    const needless = this.#kept.needless({ base: base.index, applied, logBytes }, this.#options.clock.monotonicMs())
+    if (needless <= base.index || this.#stopped !== undefined) return
     const durable = Math.min(applied, this.#options.durable())
-    const next = this.#raft.snapshotMetadata(Math.min(half, durable))
+    const next = this.#raft.snapshotMetadata(Math.min(needless, durable))
     if (next === undefined || next.index <= base.index) return
     await this.#options.log.compact(next, this.#raft.snapshotMetadata(durable))
     this.#run(() => this.#raft.compact(next.index))

@@ -10,7 +10,7 @@ import { openStorage } from '../storage.ts'
 import { MemoryNetwork } from './memory-transport.ts'
 
 export const seed = new Uint8Array(32).fill(7)
-const shared = { seed, generation: 1, cluster: 'k', clock: systemClock, random: Math.random, logger: silentLogger }
+const shared = { seed, generation: 1, cluster: 'k', random: Math.random, logger: silentLogger }
 
 /** Nodes of one log in one process, each with its own directory. */
 export class TestLogs {
@@ -25,6 +25,7 @@ export class TestLogs {
   readonly silent = new Set<string>()
   /** Of those that start from now on. */
   proposeTimeoutMs = 60_000
+  clock = systemClock
 
   constructor(
     readonly directory: string,
@@ -36,6 +37,7 @@ export class TestLogs {
   async start(id: string, voters = this.ids): Promise<MemberLog> {
     const log = await MemberLog.open({
       ...shared,
+      clock: this.clock,
       id,
       voters,
       directory: join(this.directory, id),
