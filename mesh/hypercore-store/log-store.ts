@@ -38,8 +38,6 @@ export class LogStore implements Backend, LogListener {
   #log: Log | undefined
   #settling: Settling | undefined
   #memtable = new Memtable()
-  /** What the memtable will be when the batches under way are durable. */
-  #staged: Memtable | undefined
 
   constructor(directory: string, options: LogStoreOptions = {}) {
     this.#directory = directory
@@ -114,18 +112,10 @@ export class LogStore implements Backend, LogListener {
   }
 
   /** From the Log. */
-  staged(batches: Batch[]): void {
-    const next = this.#memtable.snapshot()
-    for (const { operations } of batches) for (const operation of operations) next.apply(operation)
-    this.#staged = next
-  }
-
-  /** From the Log. */
   saved(batches: Batch[]): void {
-    this.#memtable = this.#staged!
-    this.#staged = undefined
     for (const { operations } of batches) {
       for (const operation of operations) {
+        this.#memtable.apply(operation)
         if (operation.kind !== 'deleteRange') continue
         if (this.#settling!.freed(operation.start, operation.end, this.#memtable.deleted)) this.#log?.rotate()
       }
@@ -134,10 +124,7 @@ export class LogStore implements Backend, LogListener {
 
   /** From the Log. */
   applied(operations: Operation[]): void {
-    for (const operation of operations) {
-      this.#memtable.apply(operation)
-      this.#staged?.apply(operation)
-    }
+    for (const operation of operations) this.#memtable.apply(operation)
   }
 
   /** From the Log. */

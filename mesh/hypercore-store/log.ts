@@ -19,9 +19,7 @@ const hintDelayMs = 60_000
 const maxShared = 4
 
 export interface LogListener {
-  /** These batches are on their way to the disk; there is time to make ready what readers will see. */
-  staged(batches: Batch[]): void
-  /** The staged batches are durable: readers may see them. */
+  /** These batches are durable: readers may see them. */
   saved(batches: Batch[]): void
   /** A hint, which readers may see at once. */
   applied(operations: Operation[]): void
@@ -231,7 +229,6 @@ export class Log {
       this.#preparing = this.#prepare(group.segment + 1)
       this.#preparing.catch((error) => this.poison(error))
     }
-    this.#listener.staged(group.batches)
     this.#listener.synced(await saved)
   }
 

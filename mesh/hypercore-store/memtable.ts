@@ -13,6 +13,8 @@ const byBytes = (a: ByteString, b: ByteString): number => (a < b ? -1 : a > b ? 
  */
 export class Memtable<Value = Uint8Array> {
   readonly #tree: SortedMap<ByteString, Value | null>
+  /** Newer than the tree. Most keys are never asked for in order, and to sort each in costs a tenth of an append. */
+  readonly #unsorted = new Map<ByteString, Value | null>()
   #deleted: RangeSet
 
   constructor(tree = new SortedMap<ByteString, Value | null>(undefined, byBytes), deleted = RangeSet.empty) {
@@ -23,10 +25,6 @@ export class Memtable<Value = Uint8Array> {
   /** Ranges that hide what is older, but nothing of this memtable. */
   get deleted(): RangeSet {
     return this.#deleted
-  }
-
-  get size(): number {
-    return this.#tree.size
   }
 
   /** Keeps the values by reference. */
@@ -45,39 +43,52 @@ export class Memtable<Value = Uint8Array> {
 
   /** Null: the key is deleted. */
   set(key: ByteString, slot: Value | null): void {
-    this.#tree.set(key, slot)
+    this.#unsorted.set(key, slot)
   }
 
   deleteRange(start: ByteString, end: ByteString): void {
     if (start >= end) return
-    this.#tree.deleteRange(start, end, false)
+    this.#sorted().deleteRange(start, end, false)
     this.#deleted = this.#deleted.with(start, end)
   }
 
   /** Undefined: ask what is older. */
   get(key: ByteString): Value | null | undefined {
-    const slot = this.#tree.get(key)
+    const newest = this.#unsorted.get(key)
+    const slot = newest === undefined ? this.#tree.get(key) : newest
     if (slot !== undefined) return slot
     return this.#deleted.covers(key) ? null : undefined
   }
 
-  /** As it is now; costs nothing but a copy of the nodes that are changed after. */
+  /** As it is now; shares the tree's nodes until they are changed. */
   snapshot(): Memtable<Value> {
-    return new Memtable(this.#tree.clone(), this.#deleted)
+    return new Memtable(this.#sorted().clone(), this.#deleted)
   }
 
   /** Not to be used after a change of this memtable: scan a snapshot. */
   *scan({ start, end }: KeyRange, reverse: boolean): Generator<[ByteString, Value | null]> {
     if (!reverse) {
-      for (const entry of this.#tree.entries(start)) {
+      for (const entry of this.#sorted().entries(start)) {
         if (end !== undefined && entry[0] >= end) return
         yield entry
       }
       return
     }
-    for (const entry of this.#tree.entriesReversed(end, undefined, end !== undefined)) {
+    for (const entry of this.#sorted().entriesReversed(end, undefined, end !== undefined)) {
       if (entry[0] < start) return
       yield entry
     }
+  }
+
+  /** All that it has, in order; quicker than a scan. */
+  keys(): ByteString[] {
+    const older = this.#tree.keysArray().filter((key) => !this.#unsorted.has(key))
+    return [...older, ...this.#unsorted.keys()].sort()
+  }
+
+  #sorted(): SortedMap<ByteString, Value | null> {
+    for (const [key, slot] of this.#unsorted) this.#tree.set(key, slot)
+    this.#unsorted.clear()
+    return this.#tree
   }
 }

@@ -124,7 +124,8 @@ const calls = {
     const bytes = readFileSync(path)
     const memtable = indexSegment({ segment, path, bytes }, manifest.sequence, sequence)
     const writer = new TableWriter(directory, nextTable)
-    for (const [key, place] of memtable.scan({ start: '', end: undefined }, false)) {
+    for (const key of memtable.keys()) {
+      const place = memtable.get(key) ?? null
       if (typeof place === 'number') writer.copyPut(key, bytes, place)
       else writer.add(key, place)
     }
