@@ -6,6 +6,7 @@ import { ClientCertificates } from '../../auth/client-certificate.ts'
 import type { RequestInfo } from '../request/request-info.ts'
 import type { Via } from '../request/via.ts'
 import { BytePipe, type Pausable } from '../stream/byte-pipe.ts'
+import { giveBack } from '../stream/give-back.ts'
 import { SocketTransport } from '../stream/spdy/socket-transport.ts'
 import type { UpgradedConnection, UpgradeTransport } from '../stream/upgraded-connection.ts'
 import { type AwaitedHeads, Http1Answers, Http2Answers } from './early-heads.ts'
@@ -213,7 +214,10 @@ export class TlsFront {
       data: undefined,
       socket: {
         open: (backend) => this.#join(socket, source, backend),
-        data: (_, chunk) => answers.pass(holds.passed(chunk, source), write),
+        data(_, chunk) {
+          answers.pass(holds.passed(chunk, source), write)
+          giveBack(chunk)
+        },
         drain: () => data.toBackend?.drain(),
         end: () => data.toClient?.end(),
         close: () => {

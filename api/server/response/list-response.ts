@@ -64,7 +64,7 @@ const withoutKind = ({ kind: _1, apiVersion: _2, ...rest }: ApiObject) => rest
 const sizeOf = ({ items }: ListResult) => items.reduce((sum, { value }) => sum + value.length, 0)
 
 function streamed(call: Call, mediaType: MediaType, chunks: Iterator<Buffer>): Response {
-  const { body, isCompressed } = bodyOf(chunks, call.acceptsGzip, call.seat)
+  const { body, isCompressed } = bodyOf(chunks, call)
   const headers = headersFor(call, contentTypes[mediaType])
   if (isCompressed) headers.set('content-encoding', 'gzip')
   return new Response(body, { headers })

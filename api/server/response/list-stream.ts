@@ -1,5 +1,6 @@
 import type { Item } from '../../resource/cache/item.ts'
-import type { Seat } from '../request/seat.ts'
+import type { Call } from '../request/call.ts'
+import { giveBack } from '../stream/give-back.ts'
 
 /** What others wait for when it is made and sent, about a millisecond. */
 const chunkBytes = 128 * 1024
@@ -96,8 +97,7 @@ export function* joined(pieces: readonly Buffer[]): Generator<Buffer> {
  */
 export function bodyOf(
   chunks: Iterator<Buffer>,
-  isGzip: boolean,
-  seat?: Seat,
+  { acceptsGzip: isGzip, seat, via, isPretty }: Call,
 ): { body: ReadableStream<Uint8Array> | Uint8Array<ArrayBuffer>; isCompressed: boolean } {
   const first = chunks.next().value as Buffer
   const second = chunks.next()
@@ -107,8 +107,13 @@ export function bodyOf(
   }
   const waiting: Buffer[] = [first, second.value]
   seat?.keep()
+  // Bun.serve has copied a chunk when it asks for the next; readers in this process keep them.
+  const isCopied = via !== undefined && !isPretty
+  let sent: Buffer | undefined
   const send = (controller: ReadableStreamDefaultController<Uint8Array>) => {
+    if (sent && isCopied) giveBack(sent)
     const chunk = waiting.shift() ?? chunks.next().value
+    sent = chunk
     if (chunk !== undefined) controller.enqueue(isGzip ? gzip(chunk) : bytes(chunk))
     else {
       controller.close()
