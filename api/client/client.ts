@@ -25,6 +25,8 @@ export interface WatchOptions {
   fieldSelector?: string
   /** Events after this one. Absent or '0': begin with synthetic ADDED events of the present state. */
   resourceVersion?: string
+  /** Objects have their namespace, name and resourceVersion, and nothing else: none is read for this. */
+  namesOnly?: boolean
   signal?: AbortSignal
 }
 

@@ -210,6 +210,16 @@ test('a watch with a selector sees objects come into it and leave it', async () 
   ])
 })
 
+test('a watch for names tells which object changed, and nothing of it', async () => {
+  const maps = client.resource(configmaps, 'default')
+  const { resourceVersion } = (await maps.list()).metadata
+  const made = await maps.create({ metadata: { name: 'm', labels: { a: '1' } }, data: { n: '1' } })
+  const events = maps.watch({ resourceVersion, namesOnly: true })[Symbol.asyncIterator]()
+  const metadata = { namespace: 'default', name: 'm', resourceVersion: made.metadata!.resourceVersion }
+  expect((await events.next()).value).toEqual({ type: 'ADDED', object: { metadata } })
+  await events.return?.()
+})
+
 test('a watch ends when the API stops, and one from a revision that is gone is Expired', async () => {
   const events: WatchEvent<Pod>[] = []
   const read = async (from: LocalApi, resourceVersion: string) => {

@@ -128,13 +128,14 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
     const revision = parseRevision(options.resourceVersion)
     if (revision === undefined) await registry.refresh()
     const watch = watchObjects(registry, definition, filter, { after: revision || undefined })
+    const shown = options.namesOnly ? named : typed
     const close = () => watch.close()
     options.signal?.addEventListener('abort', close)
     try {
       let isInitial = !watch.initialDone
       while (!options.signal?.aborted && !watch.isClosed) {
         const events = watch.take(eventsPerTake)
-        for (const { type, item } of events) yield { type, object: typed<T>(item, definition) }
+        for (const { type, item } of events) yield { type, object: shown<T>(item, definition) }
         if (isInitial && watch.initialDone) {
           isInitial = false
           yield { type: 'BOOKMARK', resourceVersion: String(watch.initialRevision) }
@@ -293,4 +294,8 @@ function conformed(object: KubernetesObject, definition: ResourceDefinition): Ap
 
 function typed<T>(item: Item, definition: ResourceDefinition): T {
   return (isStoredForm(definition) ? item.object : convert(item.parse(), definition)) as unknown as T
+}
+
+function named<T>({ namespace, name, revision }: Item): T {
+  return { metadata: { namespace: namespace || undefined, name, resourceVersion: String(revision) } } as T
 }

@@ -54,7 +54,7 @@ export class SourceWatch {
     while (!signal.aborted) {
       try {
         resourceVersion ??= (await resource.list({ resourceVersion: '0', limit: 1 })).metadata.resourceVersion
-        for await (const event of resource.watch({ resourceVersion, signal })) {
+        for await (const event of resource.watch({ resourceVersion, signal, namesOnly: true })) {
           if (event.type === 'BOOKMARK') {
             resourceVersion = event.resourceVersion
             continue

@@ -12,7 +12,12 @@ const maxSimilar = 10
 const similarIntervalMs = 600_000
 const combined = '(combined from similar events): '
 
-export type EventWrite = { kind: 'create'; event: Event } | { kind: 'update'; event: Event }
+export interface EventWrite {
+  kind: 'create' | 'update'
+  event: Event
+  /** By which it is known again. */
+  key: string
+}
 
 interface Bucket {
   tokens: number
@@ -48,12 +53,12 @@ export class EventCorrelator {
       ? { ...known, message, count: (known.count ?? 1) + 1, lastTimestamp: timestamp(nowMs) }
       : newEvent(happening, message, nowMs, suffix)
     keep(this.#events, key, event)
-    return { kind: known ? 'update' : 'create', event }
+    return { kind: known ? 'update' : 'create', event, key }
   }
 
   /** The server no longer has the event: the next of its kind is a new one. */
-  forget(event: Event): void {
-    for (const [key, known] of this.#events) if (known.metadata.name === event.metadata.name) this.#events.delete(key)
+  forget({ key, event }: EventWrite): void {
+    if (this.#events.get(key)?.metadata.name === event.metadata.name) this.#events.delete(key)
   }
 
   #isCombined(key: string, message: string, nowMs: number): boolean {

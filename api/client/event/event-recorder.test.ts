@@ -4,7 +4,7 @@ import { silentLogger } from '../../../mesh/logger/logger.ts'
 import type { MemoryStore } from '../../../mesh/store/test/memory.ts'
 import type { LocalApi } from '../../local/local-api.ts'
 import { closeMemoryApi, openMemoryApi } from '../../local/test/memory-api.ts'
-import { events } from '../../schema/generated/resources.ts'
+import { events, namespaces } from '../../schema/generated/resources.ts'
 import type { Client } from '../client.ts'
 import { EventRecorder } from './event-recorder.ts'
 import type { Happening } from './event-sink.ts'
@@ -53,4 +53,15 @@ test('ten of one reason become one, and who says too much is not heard', async (
   expect(all).toHaveLength(10)
   expect(all.map(({ count }) => count!).sort((one, other) => one - other)).toEqual([1, 1, 1, 1, 1, 1, 1, 1, 1, 16])
   expect(all.find(({ count }) => count === 16)?.message).toBe('(combined from similar events): try 24')
+})
+
+test('an event that could not be written is a new one when it is said again', async () => {
+  const recorder = new EventRecorder(client, systemClock, silentLogger)
+  const elsewhere = { ...pulled, object: { ...pulled.object, metadata: { ...metadata, namespace: 'later' } } }
+  recorder.record(elsewhere)
+  await recorder.flushed()
+  await client.resource(namespaces).create({ metadata: { name: 'later' } })
+  recorder.record(elsewhere)
+  await recorder.flushed()
+  expect((await client.resource(events, 'later').list()).items).toMatchObject([{ count: 1 }])
 })

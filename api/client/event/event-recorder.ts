@@ -75,12 +75,13 @@ export class EventRecorder implements EventSink {
     }
   }
 
-  async #write({ kind, event }: EventWrite): Promise<void> {
+  async #write(write: EventWrite): Promise<void> {
+    const { kind, event } = write
     try {
       if (kind === 'update' && (await this.#update(event))) return
       await this.#client.resource(events).create(event)
     } catch (error) {
-      this.#correlator.forget(event)
+      this.#correlator.forget(write)
       // An event of a namespace that is going, or of a leader that is no longer one, is no loss.
       if (!(error instanceof ApiError)) this.#log.warn('an event could not be written', { error: String(error) })
     }
