@@ -11,7 +11,7 @@ import {
   checkedMeta,
   decodeFoot,
   footBytes,
-  type TableMeta,
+  type TableIndex,
   tableName,
 } from './table-format.ts'
 
@@ -21,7 +21,7 @@ const aheadBytes = 2 ** 19
 export class TableFile implements SettledTable {
   readonly id: number
   readonly sizeBytes: number
-  readonly meta: TableMeta
+  readonly meta: TableIndex
   readonly #path: string
 
   constructor(directory: string, id: number) {
@@ -42,11 +42,11 @@ export class TableFile implements SettledTable {
   }
 
   get first(): ByteString {
-    return this.meta.blocks[0]?.first ?? ''
+    return this.meta.first
   }
 
   get last(): ByteString {
-    return this.meta.blocks.at(-1)?.last ?? ''
+    return this.meta.last
   }
 
   run(): TableRun {
@@ -69,7 +69,7 @@ export class TableRun implements Run {
   #aheadOffset = 0
   #key: ByteString | undefined
 
-  constructor({ blocks, deleted }: TableMeta, path: string) {
+  constructor({ blocks, deleted }: TableIndex, path: string) {
     this.deleted = deleted
     this.#path = path
     this.#blocks = blocks

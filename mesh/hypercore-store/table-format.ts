@@ -27,7 +27,7 @@ export interface BlockInfo {
   checksum: number
 }
 
-export interface TableMeta {
+interface TableMeta {
   blocks: BlockInfo[]
   /** Hides what is older than this table, nothing in it. */
   deleted: RangeSet
@@ -168,17 +168,44 @@ export function encodeMeta({ blocks, deleted }: TableMeta): Buffer {
   return to.written()
 }
 
-function decodeMeta(bytes: Buffer): TableMeta {
-  const reader = new ByteReader(bytes)
-  const blocks = Array.from({ length: reader.u32() }, () => ({
+/**
+ * A table's meta as it is kept. The blocks of most tables are never asked for, and as objects they would lie all over the heap for as long
+ * as the history does: they are read from the bytes when somebody wants them.
+ */
+export class TableIndex implements TableMeta {
+  readonly first: ByteString
+  readonly last: ByteString
+  readonly deleted: RangeSet
+  readonly #bytes: Buffer
+  #blocks: WeakRef<BlockInfo[]> | undefined
+
+  constructor(bytes: Buffer) {
+    const reader = new ByteReader(bytes)
+    const blocks = readBlocks(reader)
+    const spans = Array.from({ length: reader.u32() }, () => ({ start: reader.string(), end: reader.string() }))
+    this.first = blocks[0]?.first ?? ''
+    this.last = blocks.at(-1)?.last ?? ''
+    this.deleted = new RangeSet(spans)
+    this.#bytes = bytes
+  }
+
+  get blocks(): BlockInfo[] {
+    const known = this.#blocks?.deref()
+    if (known) return known
+    const blocks = readBlocks(new ByteReader(this.#bytes))
+    this.#blocks = new WeakRef(blocks)
+    return blocks
+  }
+}
+
+function readBlocks(reader: ByteReader): BlockInfo[] {
+  return Array.from({ length: reader.u32() }, () => ({
     first: reader.string(),
     last: reader.string(),
     offset: reader.u48(),
     sizeBytes: reader.u32(),
     checksum: reader.u32(),
   }))
-  const spans = Array.from({ length: reader.u32() }, () => ({ start: reader.string(), end: reader.string() }))
-  return { blocks, deleted: new RangeSet(spans) }
 }
 
 export function encodeFoot(meta: Buffer, metaOffset: number): Buffer {
@@ -216,9 +243,9 @@ export function checkedMeta(
   bytes: Buffer,
   path: string,
   { offset, checksum: expected }: { offset: number; checksum: number },
-): TableMeta {
+): TableIndex {
   if (checksum(bytes, 0) !== expected) throw new DamagedFile(path, offset, 'the meta of the table is not whole')
-  return decodeMeta(bytes)
+  return new TableIndex(bytes)
 }
 
 export function checkBlock(bytes: Buffer, path: string, block: BlockInfo): void {

@@ -11,7 +11,7 @@ import {
   checkedMeta,
   decodeFoot,
   footBytes,
-  type TableMeta,
+  type TableIndex,
   tableName,
 } from './table-format.ts'
 
@@ -22,7 +22,7 @@ const statFile = promisify(fstat)
 export class Table {
   readonly id: number
   readonly sizeBytes: number
-  readonly meta: TableMeta
+  readonly meta: TableIndex
   readonly #path: string
   /** No FileHandle: Bun 1.4.5 throws out of nowhere when a forgotten view's is collected. */
   readonly #fd: number
@@ -31,7 +31,7 @@ export class Table {
   readonly #loading = new Map<number, Promise<BlockReader>>()
   #references = 0
 
-  private constructor(id: number, path: string, sizeBytes: number, meta: TableMeta, fd: number, cache: BlockCache) {
+  private constructor(id: number, path: string, sizeBytes: number, meta: TableIndex, fd: number, cache: BlockCache) {
     this.id = id
     this.sizeBytes = sizeBytes
     this.meta = meta
@@ -55,11 +55,11 @@ export class Table {
   }
 
   get first(): ByteString {
-    return this.meta.blocks[0]?.first ?? ''
+    return this.meta.first
   }
 
   get last(): ByteString {
-    return this.meta.blocks.at(-1)?.last ?? ''
+    return this.meta.last
   }
 
   /** Undefined: ask what is older. The slot is a view of a cached block: copy it. */

@@ -84,8 +84,9 @@ export class Version {
 }
 
 /** Of the table's blocks that lie within. */
-function bytesOf({ first, last, sizeBytes, meta: { blocks } }: Table, start: ByteString, end: ByteString): number {
+function bytesOf({ first, last, sizeBytes, meta }: Table, start: ByteString, end: ByteString): number {
   if (start <= first && last < end) return sizeBytes
+  const { blocks } = meta
   let total = 0
   for (let index = blockFrom(blocks, start); index < blocks.length && blocks[index]!.last < end; index++) {
     if (blocks[index]!.first >= start) total += blocks[index]!.sizeBytes
