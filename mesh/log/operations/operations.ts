@@ -54,6 +54,8 @@ export class Operations {
     this.#hasTail = this.#durableLength < core.length
     this.#floor = floor
     this.#pruning = new TreePruning(core)
+    // What came while it was connecting began to wait for more.
+    core.on('peer-add', () => this.hurry())
   }
 
   /** Blocks that came beyond a missing one count only when that one is here too. Throws UpgradeNeeded. */
