@@ -52,7 +52,8 @@ interface Scope {
   context: ControlContext
   jobs: Informer<Job>
   pods: OwnedPods
-  rows: Map<string, FailureRow>
+  /** By key, so that the row of a Job that is deleted before its end is found. */
+  rows: Map<string, { uid: string; row: FailureRow }>
 }
 
 /** Source: k8s.io/kubernetes/pkg/controller/job/job_controller.go. */
@@ -83,12 +84,13 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
     return undefined
   }
   const job = scope.jobs.get(key)
+  if (!job || rows.get(key)?.uid !== uidOf(job)) rows.delete(key)
   await releaseOrphans(scope, key, job, writer)
   if (!job) return undefined
   if (job.spec?.managedBy !== undefined && job.spec.managedBy !== 'kubernetes.io/job-controller') return undefined
   const found = claim(job, labelPredicate(job.spec?.selector), scope.pods.claimable(job))
   if (await adoptAndRelease(context, writer, jobsRef, job, podsRef, found, trackingFinalizer)) return 1
-  const plan = planJob(job, found.owned, rows.get(uidOf(job)), context.clock.nowMs())
+  const plan = planJob(job, found.owned, rows.get(key)?.row, context.clock.nowMs())
   for (const pod of plan.withdraw) {
     await release(pod, writer)
     await writer.delete(podsRef, pod)
@@ -100,11 +102,11 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   }
   const failure = await createPods(job, plan, writer)
   if (!isEquivalent(plan.status, job.status)) await writer.updateStatus(jobsRef, { ...job, status: plan.status })
-  rows.set(uidOf(job), plan.row)
+  rows.set(key, { uid: uidOf(job), row: plan.row })
   // Only now: a pod that is let go before its uid stands in the status would never be counted.
   for (const pod of plan.release) await release(pod, writer)
   for (const { type, reason, message } of plan.events) writer.event(job, type, reason, message)
-  if (isJobFinished({ ...job, status: plan.status })) rows.delete(uidOf(job))
+  if (isJobFinished({ ...job, status: plan.status })) rows.delete(key)
   if (failure !== undefined) throw failure
   return plan.checkAfterMs
 }
