@@ -2,10 +2,11 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { connect } from 'node:http2'
 import { get } from 'node:https'
 import type { Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { startTestServer, type TestServer } from '../../../test/kubectl/test-server.ts'
 import { configmaps } from '../../schema/generated/resources.ts'
 
-// The memory of a list's pieces is used again at once: whoever reads it, however slowly, gets each as it was.
+// The memory of a list's pieces is used again at once: whoever reads it, however late, gets each as it was.
 
 const headers = { authorization: 'Bearer reader' }
 const path = '/api/v1/namespaces/default/configmaps?labelSelector=long'
@@ -22,26 +23,20 @@ beforeAll(async () => {
 }, 120_000)
 afterAll(() => t.stop())
 
-const valuesIn = (text: string) => JSON.parse(text).items.map(({ data }: { data: { value: string } }) => data.value)
-const isWhole = (text: string) => Bun.deepEquals(valuesIn(text), values)
+const valuesIn = (list: string) => JSON.parse(list).items.map(({ data }: { data: { value: string } }) => data.value)
+const isWhole = (list: string) => Bun.deepEquals(valuesIn(list), values)
 
-async function readSlowly(body: Readable): Promise<string> {
-  const chunks: Buffer[] = []
-  for await (const chunk of body) {
-    chunks.push(chunk)
-    await Bun.sleep(1)
-  }
-  return Buffer.concat(chunks).toString()
-}
-
-test('slow readers of HTTP/1.1 and HTTP/2, side by side', async () => {
+test('readers of HTTP/1.1 and HTTP/2 that begin late, side by side', async () => {
   const [base, ca] = [`https://127.0.0.1:${t.server.ports[0]}`, t.authority.certificatePem]
   const session = connect(base, { ca })
   const bodies = [1, 2].flatMap(() => [
     new Promise<Readable>((resolve) => get(base + path, { ca, headers }, resolve)),
     session.request({ ':path': path, ...headers }),
   ])
-  const texts = await Promise.all(bodies.map(async (body) => readSlowly(await body)))
+  const begun = await Promise.all(bodies)
+  // Lists take turns: when another is through, these have filled all that lies between server and reader.
+  await (await t.fetch(path)).bytes()
+  const texts = await Promise.all(begun.map(text))
   session.close()
   expect(texts.map(isWhole)).toEqual([true, true, true, true])
 }, 300_000)
