@@ -1,6 +1,7 @@
 import { timestamp } from '../../object/time.ts'
 import type { Event } from '../../schema/generated/types/core-v1.ts'
 import type { Happening } from './event-sink.ts'
+import { hashOf, NumberRows } from './number-rows.ts'
 
 /** Source of all figures: k8s.io/client-go/tools/record/events_cache.go. */
 const maxKept = 4096
@@ -15,31 +16,34 @@ const combined = '(combined from similar events): '
 export interface EventWrite {
   kind: 'create' | 'update'
   event: Event
-  /** By which it is known again. */
+  /** By these it is known again. */
   key: string
+  serial: number
 }
 
-interface Bucket {
-  tokens: number
-  sinceMs: number
-}
-
-interface Similar {
-  messages: Set<string>
-  sinceMs: number
+/** How often an event was said, and when first. */
+interface Said {
+  count: number
+  firstMs: number
+  /** Tells apart the names of one millisecond. */
+  serial: number
 }
 
 /**
  * Makes one Event with a count of the same thing said again, one of many similar ones, and nothing at all of a source
- * that cannot stop. Pure: time and names come in.
+ * that cannot stop. Pure: time comes in.
  */
 export class EventCorrelator {
-  #events = new Map<string, Event>()
-  #buckets = new Map<string, Bucket>()
-  #similar = new Map<string, Similar>()
+  /** What `Said` has, in its order. */
+  readonly #events = new NumberRows(maxKept, 3)
+  /** How much of the burst is used, and when that was. */
+  readonly #buckets = new NumberRows(maxKept, 2)
+  /** When the last came, how many messages differ, and their hashes. */
+  readonly #similar = new NumberRows(maxKept, 2 + maxSimilar)
+  #serial = 0
 
   /** What to write, or undefined when the source said too much. */
-  correlate(happening: Happening, nowMs: number, suffix: string): EventWrite | undefined {
+  correlate(happening: Happening, nowMs: number): EventWrite | undefined {
     const { object, component, host = '', type, reason, fieldPath = '' } = happening
     const { namespace = '', name, uid } = object.metadata ?? {}
     const source = `${component}/${host}/${object.kind}/${namespace}/${name}/${uid}`
@@ -48,52 +52,46 @@ export class EventCorrelator {
     const message = isCombined ? combined + happening.message : happening.message
     if (!this.#takeToken(source, nowMs)) return undefined
     const key = isCombined ? similarKey : `${similarKey}/${fieldPath}/${message}`
-    const known = this.#events.get(key)
-    const event = known
-      ? { ...known, message, count: (known.count ?? 1) + 1, lastTimestamp: timestamp(nowMs) }
-      : newEvent(happening, message, nowMs, suffix)
-    keep(this.#events, key, event)
-    return { kind: known ? 'update' : 'create', event, key }
+    const row = this.#events.of(key)
+    if (row[0] === 0) row.set([0, nowMs, this.#serial++ % 1_000_000])
+    const said = { count: ++row[0]!, firstMs: row[1]!, serial: row[2]! }
+    const event = eventOf(happening, message, said, nowMs)
+    return { kind: said.count > 1 ? 'update' : 'create', event, key, serial: said.serial }
   }
 
   /** The server no longer has the event: the next of its kind is a new one. */
-  forget({ key, event }: EventWrite): void {
-    if (this.#events.get(key)?.metadata.name === event.metadata.name) this.#events.delete(key)
+  forget({ key, serial }: EventWrite): void {
+    const row = this.#events.of(key)
+    if (row[2] === serial) row.fill(0)
   }
 
   #isCombined(key: string, message: string, nowMs: number): boolean {
-    let similar = this.#similar.get(key)
-    if (!similar || nowMs - similar.sinceMs > similarIntervalMs) similar = { messages: new Set(), sinceMs: nowMs }
-    similar.sinceMs = nowMs
-    if (similar.messages.size < maxSimilar || similar.messages.has(message)) similar.messages.add(message)
-    keep(this.#similar, key, similar)
-    return similar.messages.size >= maxSimilar
+    const row = this.#similar.of(key)
+    let count = nowMs - row[0]! > similarIntervalMs ? 0 : row[1]!
+    const hash = hashOf(message)
+    if (count < maxSimilar && !row.subarray(2, 2 + count).includes(hash)) row[2 + count++] = hash
+    row.set([nowMs, count])
+    return count >= maxSimilar
   }
 
   #takeToken(source: string, nowMs: number): boolean {
-    const bucket = this.#buckets.get(source) ?? { tokens: burst, sinceMs: nowMs }
-    const tokens = Math.min(burst, bucket.tokens + Math.max(0, nowMs - bucket.sinceMs) / refillMs)
-    const isAllowed = tokens >= 1
-    keep(this.#buckets, source, { tokens: isAllowed ? tokens - 1 : tokens, sinceMs: nowMs })
+    const row = this.#buckets.of(source)
+    const used = Math.max(0, row[0]! - Math.max(0, nowMs - row[1]!) / refillMs)
+    const isAllowed = used <= burst - 1
+    row.set([isAllowed ? used + 1 : used, nowMs])
     return isAllowed
   }
 }
 
-/** Sets and makes newest; the oldest goes when there are too many. */
-function keep<V>(map: Map<string, V>, key: string, value: V): void {
-  map.delete(key)
-  map.set(key, value)
-  if (map.size > maxKept) map.delete(map.keys().next().value!)
-}
-
-function newEvent(
+function eventOf(
   { object, fieldPath, type, reason, component, host }: Happening,
   message: string,
+  { count, firstMs, serial }: Said,
   nowMs: number,
-  suffix: string,
 ): Event {
   const { namespace, name, uid, resourceVersion } = object.metadata ?? {}
-  const now = timestamp(nowMs)
+  // Upstream's is the time in nanoseconds.
+  const suffix = (BigInt(Math.floor(firstMs)) * 1_000_000n + BigInt(serial)).toString(16)
   return {
     apiVersion: 'v1',
     kind: 'Event',
@@ -108,8 +106,8 @@ function newEvent(
     source: { component, host },
     reportingComponent: component,
     reportingInstance: host,
-    firstTimestamp: now,
-    lastTimestamp: now,
-    count: 1,
+    firstTimestamp: timestamp(firstMs),
+    lastTimestamp: timestamp(nowMs),
+    count,
   }
 }

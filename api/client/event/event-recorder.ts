@@ -21,7 +21,6 @@ export class EventRecorder implements EventSink {
   /** Names of the events that are being written: a count must not overtake its event. */
   readonly #writing = new Set<string>()
   #dropped = 0
-  #counter = 0
   #isStopped = false
   #idle = Promise.withResolvers<void>()
 
@@ -37,10 +36,7 @@ export class EventRecorder implements EventSink {
       if (this.#dropped++ % maxWaiting === 0) this.#log.warn('too many events wait, some are dropped')
       return
     }
-    const nowMs = this.#clock.nowMs()
-    // Upstream's suffix is the time in nanoseconds; the counter stands for what a millisecond does not tell apart.
-    const suffix = (BigInt(Math.floor(nowMs)) * 1_000_000n + BigInt(this.#counter++ % 1_000_000)).toString(16)
-    const write = this.#correlator.correlate(happening, nowMs, suffix)
+    const write = this.#correlator.correlate(happening, this.#clock.nowMs())
     if (!write) return
     this.#waiting.push(write)
     this.#next()
