@@ -13,8 +13,9 @@ import { importImage, replaceView } from './import-image.ts'
 import { decodeTransaction, encodeTransaction } from './operation.ts'
 import { Past } from './past.ts'
 import { recentEvents } from './recent-events.ts'
+import type { Outcome } from './recent-ids.ts'
 import { type KeptHistory, Retention, type RetentionOptions } from './retention.ts'
-import { idOf, type Outcome, State } from './state.ts'
+import { idOf, State } from './state.ts'
 import {
   type Committed,
   type Entry,

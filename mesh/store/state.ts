@@ -1,9 +1,9 @@
 import { SortedMap } from '../sorted-map/sorted-map.ts'
 import { StateChecksum } from './checksum.ts'
 import { compareKeys } from './key-order.ts'
+import { type Outcome, RecentIds } from './recent-ids.ts'
 import type { StateEntry } from './state-entry.ts'
 import {
-  type Committed,
   type Entry,
   type Listing,
   type ListOptions,
@@ -12,8 +12,6 @@ import {
   type StoreEvent,
   type Transaction,
 } from './store.ts'
-
-export type Outcome = { committed: Committed } | { refused: StoreError }
 
 /** What one revision changed. */
 export interface RevisionBatch {
@@ -34,7 +32,7 @@ export interface Applied {
 
 /** An applied id and its outcome, kept for a while so that a transaction sent twice is done once. */
 export interface RecentId {
-  id: string
+  id: Transaction['id']
   outcome: Outcome
 }
 
@@ -47,8 +45,6 @@ interface RestoredState {
   term: number
 }
 
-/** How many applied ids are remembered. A transaction is never sent again after this many others. */
-export const maxRecentIds = 8192
 const maxExpiriesPerOperation = 1000
 const expiryDigits = 16
 
@@ -59,10 +55,7 @@ export class State {
   readonly #order = new SortedMap<string, undefined>(undefined, compareKeys)
   /** Time of expiry in fixed width, then the key: in order of expiry. */
   readonly #expiries = new SortedMap<string, string>()
-  readonly #recent = new Map<string, Outcome>()
-  /** Its keys in a ring: to ask a Map for its oldest key again and again walks over those that were deleted. */
-  readonly #recentIds: string[] = []
-  #oldestId = 0
+  readonly #recent = new RecentIds()
   readonly #checksum = new StateChecksum()
   #revision: Revision = 0
   #term = 0
@@ -86,7 +79,7 @@ export class State {
   /** Puts back what a view kept, before the first apply. */
   restore(restored: RestoredState): void {
     for (const entry of restored.entries) this.#put(entry)
-    for (const { id, outcome } of restored.recent) this.#remember(id, outcome)
+    for (const { id, outcome } of restored.recent) this.#recent.add(id, outcome)
     this.#revision = restored.revision
     this.#timeMs = restored.timeMs
     this.#term = restored.term
@@ -103,11 +96,11 @@ export class State {
     else this.#expire(applied, timeMs)
     this.#timeMs = timeMs
     if (transaction === undefined) return applied
-    const id = idOf(transaction)
+    const { id } = transaction
     applied.outcome = this.#recent.get(id)
     if (applied.outcome !== undefined) return { ...applied, isRepeated: true }
     applied.outcome = this.#decide(applied, timeMs, transaction)
-    this.#remember(id, applied.outcome)
+    this.#recent.add(id, applied.outcome)
     return applied
   }
 
@@ -207,17 +200,6 @@ export class State {
   #discount(entry: StateEntry): void {
     this.#checksum.remove(entry)
     if (entry.expiresMs > 0) this.#expiries.delete(expiryMark(entry))
-  }
-
-  #remember(id: string, outcome: Outcome): void {
-    this.#recent.set(id, outcome)
-    if (this.#recentIds.length < maxRecentIds) {
-      this.#recentIds.push(id)
-      return
-    }
-    this.#recent.delete(this.#recentIds[this.#oldestId]!)
-    this.#recentIds[this.#oldestId] = id
-    this.#oldestId = (this.#oldestId + 1) % maxRecentIds
   }
 }
 

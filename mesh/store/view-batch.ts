@@ -1,5 +1,6 @@
 import type { CommittedBlock } from '../log/committed-log.ts'
-import { type Applied, idOf, type Outcome, type RecentId, type State } from './state.ts'
+import type { Outcome } from './recent-ids.ts'
+import { type Applied, idOf, type RecentId, type State } from './state.ts'
 import { StoreError, type StoreErrorCode, type Transaction } from './store.ts'
 import type { RecentRow, ViewBatch } from './view-rows.ts'
 
@@ -51,7 +52,9 @@ function recentRow(id: string, outcome: Outcome): RecentRow {
 }
 
 export function recentIdOf(row: RecentRow): RecentId {
-  const { id, revision, timeMs } = row
+  const { revision, timeMs } = row
+  const space = row.id.lastIndexOf(' ')
+  const id = { origin: row.id.slice(0, space), counter: Number(row.id.slice(space + 1)) }
   if (row.refusal === '') return { id, outcome: { committed: { revision, timeMs } } }
   const { code, message, detail } = JSON.parse(row.refusal) as { code: StoreErrorCode; message: string; detail: object }
   return { id, outcome: { refused: new StoreError(code, message, detail) } }

@@ -1,6 +1,6 @@
 import { Database, type Statement } from 'bun:sqlite'
 import { type PackedBatch, unpackBatch } from './packed-batch.ts'
-import { maxRecentIds } from './state.ts'
+import { maxRecentIds } from './recent-ids.ts'
 import type { Revision } from './store.ts'
 import {
   type BlockRow,
