@@ -135,3 +135,33 @@ test('an index holds the values that objects have now, through changes, deletion
   cache.of(prefix).reset([item!], store.revision)
   expect(held()).toEqual(['three'])
 })
+
+test('old events of namespaces go, and a quiet watch still knows whether its namespace is the same', async () => {
+  let laterMs = 0
+  const own = new MemoryStore({ clock: { ...systemClock, nowMs: () => Date.now() + laterMs } })
+  const roomy = new Cache(own, silentLogger)
+  await roomy.start()
+  const namespaces = 'registry/core/namespaces/'
+  const write = async (name: string, value: string | null) => {
+    const changes = [{ key: namespaces + name, value: value === null ? null : Buffer.from(value) }]
+    const author = { user: 'test', peer: 'p' }
+    const id = { origin: 'test', counter: ++counter }
+    await roomy.waitFor((await own.commit({ id, class: 'durable', author, preconditions: [], changes })).revision)
+  }
+  for (const name of ['same', 'anew']) await write(name, '{}')
+  const [same, anew] = ['same', 'anew'].map(
+    (namespace) => new ResourceWatch(roomy.of(prefix), new ItemFilter({ namespace }), { after: roomy.revision }),
+  )
+  await write('anew', null)
+  await write('anew', '{}')
+  for (let at = 0; at < 100; at++) await write(`other-${at}`, '{}')
+  for (const minutes of [1, 7]) {
+    laterMs = minutes * 60_000
+    await write(`after-${minutes}`, '{}')
+  }
+  expect(roomy.of(namespaces).ring.has(10)).toBe(false)
+  expect(same!.take(1)).toEqual([])
+  expect(() => anew!.take(1)).toThrow('made again')
+  await roomy.stop()
+  await own.close()
+})

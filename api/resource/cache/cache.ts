@@ -279,20 +279,24 @@ export class Cache {
       touched.add(cache)
     }
     const last = events.at(-1)
+    const before = this.horizon
     if (last) this.#note(last)
     this.#advance(revision)
     for (const cache of touched) cache.notify()
+    if (this.horizon !== before) this.#forgetOld()
   }
 
   #note({ revision, timeMs }: StoreEvent): void {
-    const before = this.horizon
     this.#horizon.note(revision, timeMs)
     this.#newestMs = timeMs
-    if (this.horizon === before) return
-    for (const { prefix, ring } of this.#resources.values()) {
-      // Quiet watches read those of namespaces when they wake, however late (`SameNamespace`).
-      if (prefix !== namespacesPrefix) ring.forgetUntil(this.horizon)
+  }
+
+  #forgetOld(): void {
+    // Quiet watches have yet to read those of namespaces (`SameNamespace`).
+    if (this.of(namespacesPrefix).ring.countOld(this.horizon) > 0) {
+      for (const cache of this.#resources.values()) cache.notify()
     }
+    for (const { ring } of this.#resources.values()) ring.forgetUntil(this.horizon)
   }
 
   #advance(revision: Revision): void {

@@ -88,10 +88,15 @@ export class EventRing {
     this.#drop(Math.max(1, this.#events.length >> 2))
   }
 
+  /** How many events `forgetUntil` would drop. */
+  countOld(revision: Revision): number {
+    return Math.max(0, (this.sequenceAfter(revision) ?? this.#first) - this.#first - keptOldEvents)
+  }
+
   /** Gives back the memory of what no client may ask for any more. */
   forgetUntil(revision: Revision): void {
-    const old = (this.sequenceAfter(revision) ?? this.#first) - this.#first
-    if (old > keptOldEvents) this.#drop(old - keptOldEvents)
+    const old = this.countOld(revision)
+    if (old > 0) this.#drop(old)
   }
 
   /** The event of this number; undefined beyond the end, and when it fell off (see `has`). */

@@ -60,6 +60,12 @@ export class SameNamespace {
 
   /** False also when too much happened since to tell. */
   get holds(): boolean {
+    this.catchUp()
+    return this.#holds
+  }
+
+  /** Reads what has happened to namespaces, before that is forgotten. */
+  catchUp(): void {
     const { ring } = this.#namespaces
     if (!ring.has(this.#sequence)) this.#holds = false
     for (; this.#holds && this.#sequence < ring.end; this.#sequence++) {
@@ -68,6 +74,5 @@ export class SameNamespace {
       if (type === 'DELETED') this.#isGone = true
       else if (this.#isGone) this.#holds = false
     }
-    return this.#holds
   }
 }

@@ -70,6 +70,7 @@ export class ResourceWatch {
     }
     this.#namespace = SameNamespace.of(cache, filter)
     this.#unlisten = cache.listen(() => {
+      this.#namespace?.catchUp()
       this.#wake?.()
       this.changed?.()
     })
