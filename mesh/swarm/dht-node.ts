@@ -37,6 +37,12 @@ export class DhtNode extends HyperDHT {
     return super.onrequest(request)
   }
 
+  /** dht-rpc 6.27 would list a known node twice, never hear from the older entry again, and then drop the node from its table. */
+  override addNode(address: Address): void {
+    const known = this.toArray({ limit: Number.POSITIVE_INFINITY })
+    if (!known.some(({ host, port }) => host === address.host && port === address.port)) super.addNode(address)
+  }
+
   /** Whether packets of this stream go by a relay just now. */
   isRelayed(raw: UDXStream): boolean {
     return raw.remoteHost !== null && this.#relayEnds.has(`${raw.remoteHost}:${raw.remotePort}`)
