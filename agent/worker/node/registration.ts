@@ -5,6 +5,7 @@ import { leases, nodes } from '../../../api/schema/generated/resources.ts'
 import type { Lease } from '../../../api/schema/generated/types/coordination-v1.ts'
 import type { ContainerImage, Node, NodeStatus } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
+import { Ending } from '../../../mesh/clock/ending.ts'
 import { msUntilMark } from '../../../mesh/clock/marks.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { Room } from '../../../mesh/room/room.ts'
@@ -49,7 +50,7 @@ export class NodeRegistration {
   #lastWritten = ''
   #lastWrittenMs = Number.NEGATIVE_INFINITY
   #renewal: { time: string | undefined; seenMs: number } | undefined
-  readonly #stopping = Promise.withResolvers<void>()
+  readonly #stopping = new Ending()
   /** One status at a time, so that an older one is never the last. */
   readonly #turn = new Room(1)
   #isRefreshing = false
@@ -92,7 +93,7 @@ export class NodeRegistration {
 
   async stop(): Promise<void> {
     this.#stopped = true
-    this.#stopping.resolve()
+    this.#stopping.come()
     await Promise.all(this.#loops)
   }
 
@@ -108,7 +109,7 @@ export class NodeRegistration {
       const interval = new Promise<void>((resolve) => {
         timer = setTimeout(resolve, msUntilMark(this.#options.clock.nowMs(), intervalMs))
       })
-      await Promise.race([interval, this.#stopping.promise])
+      await this.#stopping.race(interval)
       clearTimeout(timer)
     }
   }

@@ -1,6 +1,7 @@
 import { closeSync, constants, openSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { ExecOptions } from '../../../api/server/pod/pod-streams.ts'
+import { Ending } from '../../../mesh/clock/ending.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { makeFifo } from '../runtime/mount.ts'
 
@@ -23,7 +24,7 @@ export class ExecPipes {
   readonly #stdout: OutputPipe | undefined
   readonly #stderr: OutputPipe | undefined
   readonly #outputs: OutputPipe[]
-  readonly #ended = Promise.withResolvers<void>()
+  readonly #ended = new Ending()
 
   constructor(folder: string, { stdin, stdout, stderr, tty }: ExecOptions) {
     this.#folder = folder
@@ -70,7 +71,7 @@ export class ExecPipes {
     const writer = Bun.file(this.#input).writer({ highWaterMark: chunkBytes })
     const finish = async () => {
       if (this.#input === undefined) return
-      await Promise.race([Promise.resolve(writer.end()), this.#ended.promise])
+      await this.#ended.race(Promise.resolve(writer.end()))
       this.#closeInput()
       await closeInput()
     }
@@ -79,7 +80,7 @@ export class ExecPipes {
         for (let at = 0; at < chunk.length && this.#input !== undefined; at += chunkBytes) {
           writer.write(chunk.slice(at, at + chunkBytes))
           // A command that ends without reading must not hold the writer for ever.
-          await Promise.race([Promise.resolve(writer.flush()), this.#ended.promise])
+          await this.#ended.race(Promise.resolve(writer.flush()))
         }
       },
       close: finish,
@@ -94,7 +95,7 @@ export class ExecPipes {
 
   /** The command has ended: what is still to be written goes nowhere. */
   endInput(): void {
-    this.#ended.resolve()
+    this.#ended.come()
   }
 
   /** Done only once the command has ended or was never begun. */

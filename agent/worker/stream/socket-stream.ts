@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import { type ByteStream, resetByPod } from '../../../api/server/pod/pod-streams.ts'
+import { Ending } from '../../../mesh/clock/ending.ts'
 
 /** What was read and waits to be taken, at most: with more the socket is read no further. */
 const maxUnreadBytes = 64 * 1024
@@ -10,16 +11,14 @@ const maxUnreadBytes = 64 * 1024
  */
 export function socketStream(socket: Socket): ByteStream {
   socket.on('error', () => {})
-  const closed = new Promise<never>((_, reject) => {
-    socket.on('close', () => reject(new Error(resetByPod)))
-  })
-  closed.catch(() => {})
+  const closing = new Ending()
+  socket.on('close', () => closing.come())
   const writable = new WritableStream<Uint8Array>({
-    write(chunk) {
+    async write(chunk) {
       const written = new Promise<void>((resolve, reject) => {
         socket.write(chunk, (error) => (error ? reject(error) : resolve()))
       })
-      return Promise.race([written, closed])
+      if (!(await closing.race(written))) throw new Error(resetByPod)
     },
     close() {
       socket.end()
