@@ -1,84 +1,104 @@
-/** Small platforms come and go, ten at a time. PLATFORMS: how many, 10,000 by default. */
-import { afterAll, expect, test } from 'bun:test'
+/** Small platforms come and go. PLATFORMS: how many, 10,000 by default. */
+import { expect, test } from 'bun:test'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { run } from '../lab/command.ts'
 import { Lab } from '../lab/lab.ts'
-import { processUse } from '../lab/process-use.ts'
-import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
+import { processUse, untilMemoryRests } from '../lab/process-use.ts'
+import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
-import { untilEqual } from '../lab/until.ts'
+import { until } from '../lab/until.ts'
 
 const first = 100
 const all = Number(process.env.PLATFORMS ?? 10_000)
-const together = 10
-/** One ten comes while another goes. */
-const lanes = ['a', 'b']
-/** Until watches' events are forgotten, and Bun has made the last of its collections at rest. */
-const restMs = 11 * 60_000
+const together = 30
 const patienceMs = 1800_000
 
-let lab: Lab | undefined
-afterAll(() => lab?.close(), 600_000)
-
-function platform(namespace: string, lane: string): object[] {
-  const [metadata, labels] = [{ name: 'web', namespace, labels: { lane } }, { app: 'web' }]
+/** Its objects, by where each is sent. */
+function platform(namespace: string): Record<string, object> {
+  const [metadata, labels] = [{ name: 'web' }, { app: 'web' }]
   const data = { volumes: [claimed('data')], mounts: [{ name: 'data', mountPath: '/data' }] }
   const template = {
     metadata: { labels },
-    spec: scriptPod('web', 'exec sleep 3600', { ...data, terminationGracePeriodSeconds: 1 }).spec,
+    spec: scriptPod('web', 'trap exit TERM; sleep 3600 & wait', data).spec,
   }
   const job = { template: { spec: scriptPod('job', 'true', { restartPolicy: 'Never', mounts: [] }).spec } }
-  return [
-    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: { lane } } },
-    { ...claim('data'), metadata: { name: 'data', namespace } },
-    { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { selector: { matchLabels: labels }, template } },
-    { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: labels, ports: [{ port: 80 }] } },
-    { apiVersion: 'batch/v1', kind: 'Job', metadata, spec: job },
-  ]
+  const within = `namespaces/${namespace}`
+  return {
+    'api/v1/namespaces': { metadata: { name: namespace } },
+    [`api/v1/${within}/persistentvolumeclaims`]: { ...claim('data'), metadata: { name: 'data' } },
+    [`apis/apps/v1/${within}/deployments`]: { metadata, spec: { selector: { matchLabels: labels }, template } },
+    [`api/v1/${within}/services`]: { metadata, spec: { selector: labels, ports: [{ port: 80 }] } },
+    [`apis/batch/v1/${within}/jobs`]: { metadata, spec: job },
+  }
 }
 
-async function comeAndGo(server: Server, lane: string, from: number): Promise<void> {
-  const objects = Array.from({ length: together }, (_, index) => platform(`platform-${from + index}`, lane)).flat()
-  const patiently = { timeoutMs: patienceMs }
-  await server.kubectl(['create', '--validate=false', '-f', '-'], { stdin: manifest(...objects), ...patiently })
-  const path = 'jsonpath={range .items[*].status}{.readyReplicas}{.succeeded}{end}'
-  const done = async () => {
-    await Bun.sleep(2000)
-    return server.kubectl(['get', 'deployments,jobs', '-A', '-l', `lane=${lane}`, '-o', path], patiently)
+/** Through `kubectl proxy` at that socket: a kubectl for each step would take as much of the processors as the platform. */
+async function comeAndGo(unix: string, namespace: string): Promise<void> {
+  const ask = (path: string, request?: RequestInit) => fetch(`http://localhost/${path}`, { unix, ...request })
+  const change = async (method: string, path: string, object = {}) => {
+    const headers = { 'content-type': 'application/json' }
+    const answer = await ask(path, { method, headers, body: JSON.stringify(object) })
+    const text = await answer.text()
+    if (!answer.ok) throw new Error(`${method} ${path}: ${text}`)
   }
-  await untilEqual('each runs, and its job is done', done, '11'.repeat(together), patienceMs)
-  await server.kubectl(['delete', 'namespaces', '-l', `lane=${lane}`], patiently)
+  const untilSays = (path: string, words: string) => {
+    const says = async () => (await (await ask(path)).text()).includes(words) || Bun.sleep(1000).then(() => false)
+    return until(`${path} says ${words}`, says, patienceMs)
+  }
+  for (const [path, object] of Object.entries(platform(namespace))) await change('POST', path, object)
+  await untilSays(`apis/apps/v1/namespaces/${namespace}/deployments/web`, '"readyReplicas":1')
+  await untilSays(`apis/batch/v1/namespaces/${namespace}/jobs/web`, '"succeeded":1')
+  await change('DELETE', `api/v1/namespaces/${namespace}`)
+  await untilSays(`api/v1/namespaces/${namespace}`, '"NotFound"')
+}
+
+/** What a new node holds at rest, after that many. */
+async function useAfter(count: number): Promise<{ rssMb: number; files: number }> {
+  const lab = await Lab.forTest(`platforms-${count}`)
+  let proxy: Bun.Subprocess | undefined
+  try {
+    const server = await lab.publicServer('s1', 1, { flags: ['--dht', 'none'], images: ['busybox'] })
+    await server.up()
+    const socket = join(server.directory, 'proxy.sock')
+    const command = ['kubectl', '--kubeconfig', server.kubeconfig, 'proxy', '--unix-socket', socket]
+    proxy = Bun.spawn(server.host.command(command), { stdout: 'ignore' })
+    await until('the proxy listens', () => existsSync(socket))
+    await tell(server, 'at the start')
+    let made = 0
+    const follow = async () => {
+      while (made < count) {
+        const number = ++made
+        await comeAndGo(socket, `platform-${number}`)
+        if (number % 100 === 0) await tell(server, `at ${number} of ${count}`)
+      }
+    }
+    await Promise.all(Array.from({ length: together }, follow))
+    await untilMemoryRests()
+    return await tell(server, `at rest after ${count}`)
+  } finally {
+    proxy?.kill()
+    await lab.close()
+  }
+}
+
+async function tell({ pid }: Server, when: string): Promise<{ rssMb: number; files: number }> {
+  // Each table of the history is open, for as long as that is kept.
+  const open = await run(['find', `/proc/${pid}/fd`, '-type', 'l', '!', '-lname', '*.table', '-printf', '.'])
+  const [{ rssMb, ownMb }, files] = [processUse(pid!), open.stdout.length]
+  console.log(
+    `${when}: ${rssMb.toFixed(0)} MB, ${ownMb.toFixed(0)} without pages of files; ${files} open files beside tables`,
+  )
+  return { rssMb, files }
 }
 
 test(
-  `after ${all} small platforms came and went a node is where it was after ${first}`,
+  `after ${all} small platforms came and went a node is where one is after ${first}`,
   async () => {
-    lab = await Lab.forTest('platforms')
-    const server = await lab.publicServer('s1', 1, { flags: ['--dht', 'none'], images: ['busybox'] })
-    await server.up()
-    const tell = async (when: string) => {
-      // Each table of the history is open, for as long as that is kept.
-      const open = await run(['find', `/proc/${server.pid}/fd`, '-type', 'l', '!', '-lname', '*.table', '-printf', '.'])
-      const use = { rssMb: processUse(server.pid!).rssMb, files: open.stdout.length }
-      console.log(`${when}: ${use.rssMb.toFixed(0)} MB, ${use.files} open files beside tables`)
-      return use
-    }
-    let made = 0
-    const useAfter = async (count: number) => {
-      const follow = async (lane: string) => {
-        while (made < count) {
-          const from = made
-          made += together
-          await comeAndGo(server, lane, from)
-          if (from % 100 === 0) await tell(`at ${from}`)
-        }
-      }
-      await Promise.all(lanes.map(follow))
-      await Bun.sleep(restMs)
-      return tell(`at rest after ${count}`)
-    }
-    await tell('at the start')
-    const early = await useAfter(first)
-    const late = await useAfter(all)
+    const both = [useAfter(first), useAfter(all)] as const
+    // Each removes its lab, also when the other has failed.
+    await Promise.allSettled(both)
+    const [early, late] = await Promise.all(both)
     expect(late.rssMb).toBeLessThan(early.rssMb * 1.2)
     expect(late.files).toBeLessThan(early.files * 1.2)
   },

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { TestedCluster } from './cluster.ts'
 import { build } from './programs.ts'
-import type { TestChoice } from './run.ts'
+import { conformanceRuns, type TestChoice } from './run.ts'
 
 /** Over the names of the tests. */
 const focus = process.env.SKEIN_PATTERN ?? process.env.SKEIN_CONFORMANCE ?? '\\[Conformance\\]'
@@ -27,10 +27,8 @@ async function run(choice: Omit<TestChoice, 'focus'>): Promise<void> {
   expect(failures).toEqual([])
 }
 
-const atOnce = { name: 'parallel', labels: '!Serial && !Disruptive', processes: 6 }
+const { atOnce, alone } = conformanceRuns
 test("Kubernetes' own tests pass, several at once", () => run(atOnce), 12 * hours)
-
-const alone = { name: 'serial', labels: 'Serial || Disruptive', processes: 1 }
 test('those that need the cluster for themselves pass, one after the other', () => run(alone), 12 * hours)
 
 test('there are tests with such names', () => {

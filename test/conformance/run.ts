@@ -18,6 +18,12 @@ export interface TestChoice {
   processes: number
 }
 
+/** The two runs that all tests fall into. */
+export const conformanceRuns = {
+  atOnce: { name: 'parallel', labels: '!Serial && !Disruptive', processes: 6 },
+  alone: { name: 'serial', labels: 'Serial || Disruptive', processes: 1 },
+}
+
 interface Target {
   /** Where the tests run. */
   host: Host

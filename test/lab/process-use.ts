@@ -7,6 +7,8 @@ const clockTicksPerSecond = 100
 export interface ProcessUse {
   /** Resident megabytes. */
   rssMb: number
+  /** Those of them that are no pages of files. */
+  ownMb: number
   /** Since it began. */
   cpuSeconds: number
 }
@@ -24,12 +26,17 @@ export async function serverUse(server: Server): Promise<ServerUse> {
 }
 
 export function processUse(pid: number): ProcessUse {
-  const rssKb = Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1])
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8')
+  const megabytes = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(status)![1]) / 1024
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')
     .replace(/^.*\) /, '')
     .split(' ')
-  return { rssMb: rssKb / 1024, cpuSeconds: (Number(fields[11]) + Number(fields[12])) / clockTicksPerSecond }
+  const cpuSeconds = (Number(fields[11]) + Number(fields[12])) / clockTicksPerSecond
+  return { rssMb: megabytes('VmRSS'), ownMb: megabytes('RssAnon'), cpuSeconds }
 }
+
+/** Until watches' events are forgotten, and Bun has made the last of its collections at rest: both go by the clock. */
+export const untilMemoryRests = (): Promise<void> => Bun.sleep(11 * 60_000)
 
 export function containerdPid(server: Server): number {
   const { stdout } = Bun.spawnSync(['pgrep', '-f', `containerd --config ${server.dataDirectory}/`])
