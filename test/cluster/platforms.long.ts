@@ -1,4 +1,4 @@
-/** Small platforms come and go. PLATFORMS: how many, 10,000 by default. */
+/** Small platforms come and go. PLATFORMS: how many, 10,000 by default, which take hours. */
 import { expect, test } from 'bun:test'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -54,7 +54,7 @@ async function comeAndGo(unix: string, namespace: string): Promise<void> {
 }
 
 /** What a new node holds at rest, after that many. */
-async function useAfter(count: number): Promise<{ rssMb: number; files: number }> {
+async function useAfter(count: number): Promise<{ ownMb: number; files: number }> {
   const lab = await Lab.forTest(`platforms-${count}`)
   let proxy: Bun.Subprocess | undefined
   try {
@@ -82,14 +82,14 @@ async function useAfter(count: number): Promise<{ rssMb: number; files: number }
   }
 }
 
-async function tell({ pid }: Server, when: string): Promise<{ rssMb: number; files: number }> {
+async function tell({ pid }: Server, when: string): Promise<{ ownMb: number; files: number }> {
   // Each table of the history is open, for as long as that is kept.
   const open = await run(['find', `/proc/${pid}/fd`, '-type', 'l', '!', '-lname', '*.table', '-printf', '.'])
   const [{ rssMb, ownMb }, files] = [processUse(pid!), open.stdout.length]
   console.log(
     `${when}: ${rssMb.toFixed(0)} MB, ${ownMb.toFixed(0)} without pages of files; ${files} open files beside tables`,
   )
-  return { rssMb, files }
+  return { ownMb, files }
 }
 
 test(
@@ -99,7 +99,7 @@ test(
     // Each removes its lab, also when the other has failed.
     await Promise.allSettled(both)
     const [early, late] = await Promise.all(both)
-    expect(late.rssMb).toBeLessThan(early.rssMb * 1.2)
+    expect(late.ownMb).toBeLessThan(early.ownMb * 1.2)
     expect(late.files).toBeLessThan(early.files * 1.2)
   },
   24 * 3600_000,
