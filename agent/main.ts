@@ -4,8 +4,8 @@ import 'reflect-metadata'
 import { writeSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import { restartWithRuntimeSettings } from '../mesh/thread/runtime-settings.ts'
+import { runCommandLine, type Terminal } from './cli/command-line.ts'
 import { packedToken } from './cluster/token-source.ts'
-import { runCommandLine, type Terminal } from './command/command-line.ts'
 
 /** Whole and in order before the process ends; a reader that has gone (`skein help | head -1`) is no failure. */
 function write(fd: number, text: string): void {
@@ -34,7 +34,7 @@ if (words[0] === 'start') restartWithRuntimeSettings()
 
 // kubectl runs a file of this name as `kubectl skein`.
 const isPlugin = /(^|\/)kubectl-skein$/.test(process.argv0)
-const table = isPlugin ? (await import('./command/history/plugin.ts')).pluginTable : undefined
+const table = isPlugin ? (await import('./cli/kubectl-plugin.ts')).pluginTable : undefined
 
 const terminal: Terminal = {
   out: (text) => write(1, text),

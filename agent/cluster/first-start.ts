@@ -5,10 +5,10 @@ import { dirname, join, relative } from 'node:path'
 import type { Keyring } from '../../mesh/identity/keyring.ts'
 import { parseToken } from '../../mesh/identity/token.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
-import { type DataDirectory, dataDirectoryAt } from '../place/data-directory.ts'
-import type { NodeOptions } from '../place/node-options.ts'
-import type { NodePlace } from '../place/node-place.ts'
+import { type DataDirectory, dataDirectoryAt } from '../framework/data-directory.ts'
+import type { NodeOptions } from '../node/node-options.ts'
 import { digestOf, innerRecord, type NodeRecord, outerRecords, outerRecordsOf, recordNode } from './node-record.ts'
+import type { NodePlace } from './place/node-place.ts'
 import { findToken } from './token-source.ts'
 
 /** What a start does about its cluster. */

@@ -1,5 +1,5 @@
 import type { ConsensusStatus } from '../../mesh/consensus/consensus.ts'
-import { type NodePlace, writePlace } from '../place/node-place.ts'
+import { type NodePlace, writePlace } from './place/node-place.ts'
 
 export const removedReason =
   'this node was taken out of its cluster: skein uninstall --state, which keeps its volumes and images, then join it anew'

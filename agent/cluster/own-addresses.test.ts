@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { nodeOptions } from '../place/node-options.ts'
+import { nodeOptions } from '../node/node-options.ts'
 import { reachableAt } from './own-addresses.ts'
 
 const at = (flags: object, addresses: string[]) => reachableAt(nodeOptions({ name: 'a', ...flags }).mesh, addresses)

@@ -9,7 +9,7 @@ import { Membership } from '../../mesh/identity/membership.ts'
 import type { PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../mesh/store/test/memory.ts'
-import { nodeOptions } from '../place/node-options.ts'
+import { nodeOptions } from '../node/node-options.ts'
 import { type KeptMesh, PeersKeeper } from './peers-keeper.ts'
 import { readRemembered } from './remembered.ts'
 

@@ -1,5 +1,5 @@
 import { StoreError } from '../../mesh/store/store.ts'
-import { type AdminHandlers, AdminRefusal } from '../admin/admin-socket.ts'
+import { type AdminHandlers, AdminRefusal } from '../framework/admin-rpc.ts'
 import type { OpenCluster } from './cluster.ts'
 import type { Mesh } from './mesh.ts'
 

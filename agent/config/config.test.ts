@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { checkedOptions, settingKeys } from '../command/node-settings.ts'
+import { checkedOptions, settingKeys } from '../cli/flags/node-settings.ts'
 import { mergeEntries, readConfig } from './config-files.ts'
 import { changeText, planChange } from './plan-change.ts'
 import { prepareConfig } from './save-config.ts'

@@ -4,13 +4,13 @@ import { type Clock, systemClock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { MeshAddresses } from '../cluster/mesh-addresses.ts'
 import { hostAddresses } from '../cluster/own-addresses.ts'
+import type { ClusterAddresses } from '../cluster/place/cluster-addresses.ts'
+import type { NodePlace } from '../cluster/place/node-place.ts'
+import type { DataDirectory } from '../framework/data-directory.ts'
 import type { NetworkOptions } from '../network/network.ts'
 import type { Payload } from '../payload/payload.ts'
-import type { ClusterAddresses } from '../place/cluster-addresses.ts'
-import type { DataDirectory } from '../place/data-directory.ts'
-import type { NodeOptions } from '../place/node-options.ts'
-import type { NodePlace } from '../place/node-place.ts'
 import type { WorkerOptions } from '../worker/worker.ts'
+import type { NodeOptions } from './node-options.ts'
 
 /** What the options of parts follow from: the same at start and when a node is removed. */
 export interface PartSources {

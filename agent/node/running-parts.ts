@@ -1,8 +1,8 @@
 import type { Figure } from '../../api/server/metrics.ts'
-import type { AdminHandler } from '../admin/admin-socket.ts'
-import { failureText } from '../status/health.ts'
-import type { NodeStatus, PartName, StatusBoard } from '../status/status.ts'
-import type { Part, PartList, Started } from './part.ts'
+import type { AdminHandler } from '../framework/admin-rpc.ts'
+import type { Part, PartList, Started } from '../framework/feature.ts'
+import { failureText } from '../framework/health.ts'
+import type { NodeStatus, PartName, StatusBoard } from '../framework/status.ts'
 import { release } from './release.ts'
 
 type Running = Started<unknown> & Pick<Part<never, unknown>, 'name'>

@@ -2,7 +2,7 @@
 export type LogFields = Record<string, string | number | boolean | undefined>
 
 /**
- * Structured logging as every part sees it. The process makes the one real logger (`agent/logging`) and hands
+ * Structured logging as every part sees it. The process makes the one real logger (`agent/framework/logging`) and hands
  * each part a child that names its component.
  */
 export interface Logger {

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { BunPlugin } from 'bun'
-import { bundlePage } from '../../agent/page/assets/bundle.ts'
+import { bundlePage } from '../../agent/feature/dashboard/assets/bundle.ts'
 
 /** Builds the page, and puts it in the place of its embedded.ts: as files, which take no memory until they are asked for. */
 export async function embedPagePlugin(dist: string): Promise<BunPlugin> {
@@ -16,7 +16,7 @@ export async function embedPagePlugin(dist: string): Promise<BunPlugin> {
   return {
     name: 'skein-embed-page',
     setup(build) {
-      build.onLoad({ filter: /\/agent\/page\/assets\/embedded\.ts$/ }, () => ({ contents, loader: 'ts' }))
+      build.onLoad({ filter: /\/agent\/feature\/dashboard\/assets\/embedded\.ts$/ }, () => ({ contents, loader: 'ts' }))
     },
   }
 }

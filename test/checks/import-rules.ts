@@ -79,7 +79,7 @@ export const importRules: readonly ImportRule[] = [
       // What the API does with a pod that is given to it, the node does with those of its own folder.
       'api/codec/body.ts',
       'api/kind/pod-qos.ts',
-      'agent/status/health.ts',
+      'agent/framework/health.ts',
     ],
   },
   {
@@ -91,20 +91,26 @@ export const importRules: readonly ImportRule[] = [
       'mesh/tunnel',
       'mesh/udx/udp-sender.ts',
       'mesh/udx/network-changes.ts',
-      'agent/status/health.ts',
+      'agent/framework/health.ts',
       'agent/payload',
     ],
   },
   // The authority of sites follows from the cluster's.
   {
-    from: 'agent/network/certificates',
-    to: [...common, ...cluster, 'agent/network/ingress', 'mesh/identity/certificate.ts'],
+    from: 'agent/feature/site-certificates',
+    to: [...common, ...cluster, 'agent/feature/ingress', 'mesh/identity/certificate.ts'],
   },
   // What runs in a browser.
-  { from: 'agent/page/model', to: ['api/object', 'api/schema'] },
+  { from: 'agent/feature/dashboard/model', to: ['api/object', 'api/schema'] },
   {
-    from: 'agent/page/browser',
-    to: ['api/object', 'api/schema', 'agent/page/protocol.ts', 'agent/page/model', 'agent/history/api/kinds.ts'],
+    from: 'agent/feature/dashboard/browser',
+    to: [
+      'api/object',
+      'api/schema',
+      'agent/feature/dashboard/protocol.ts',
+      'agent/feature/dashboard/model',
+      'agent/feature/history/api/kinds.ts',
+    ],
   },
   { from: 'api', to: ofApi },
   ...apiOrder.map((from, place) => ({ from, to: [...ofApi, ...apiOrder.slice(0, place)] })),

@@ -2,9 +2,9 @@ import { expect, test } from 'bun:test'
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
-import { runCommandLine } from '../../agent/command/command-line.ts'
-import { optionsOf } from '../../agent/command/node-flags.ts'
-import { commandTable } from '../../agent/command/table.ts'
+import { runCommandLine } from '../../agent/cli/command-line.ts'
+import { optionsOf } from '../../agent/cli/flags/node-flags.ts'
+import { commandTable } from '../../agent/cli/table.ts'
 import { readSource, root, sourceFiles } from './source-files.ts'
 
 const documents = [

@@ -20,5 +20,7 @@ test('the types are right (tsc --noEmit, strict)', async () => {
 }, 300_000)
 
 test("the page's types are right, which are those of a browser", async () => {
-  expect(await run(process.execPath, 'node_modules/.bin/tsc', '-p', 'agent/page/browser', '--pretty', 'false')).toBe('')
+  expect(
+    await run(process.execPath, 'node_modules/.bin/tsc', '-p', 'agent/feature/dashboard/browser', '--pretty', 'false'),
+  ).toBe('')
 }, 300_000)

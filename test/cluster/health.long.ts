@@ -1,6 +1,6 @@
 import { Database } from 'bun:sqlite'
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { dataDirectoryAt } from '../../agent/place/data-directory.ts'
+import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import {
   askAcross,

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { existsSync } from 'node:fs'
 import { cp, mkdir } from 'node:fs/promises'
-import { dataDirectoryAt } from '../../agent/place/data-directory.ts'
+import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import { clusterKeyPair } from '../../mesh/identity/cluster-key.ts'
 import { formatToken, parseToken, tokenKeyPair } from '../../mesh/identity/token.ts'
 import { Lab } from '../lab/lab.ts'

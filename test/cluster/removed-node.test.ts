@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { removedReason } from '../../agent/cluster/leave.ts'
-import { endedForGood } from '../../agent/systemd/unit.ts'
+import { endedForGood } from '../../agent/host/systemd/unit.ts'
 import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'

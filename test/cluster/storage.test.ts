@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { readdirSync, readFileSync, rmSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
-import { dataDirectoryAt } from '../../agent/place/data-directory.ts'
+import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import { makeImages } from '../fixtures/images/make.ts'
 import { output } from '../lab/command.ts'
 import { messageOf } from '../lab/failure.ts'

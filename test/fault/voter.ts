@@ -1,6 +1,6 @@
 import { join } from 'node:path'
-import { LeaderLoops } from '../../agent/cluster/leader-loops.ts'
 import { startControl } from '../../agent/control/control.ts'
+import { LeaderLoops } from '../../agent/framework/leader-loops.ts'
 import { type LocalApi, startLocalApi } from '../../api/local/local-api.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { MemberLog } from '../../mesh/log/member-log.ts'

@@ -5,7 +5,7 @@
 import { afterAll, expect, test } from 'bun:test'
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { gatewayDefinitions } from '../../agent/network/ingress/gateway/definitions.ts'
+import { gatewayDefinitions } from '../../agent/feature/ingress/gateway/definitions.ts'
 import type { CustomResourceDefinition, JSONSchemaProps } from '../../api/schema/generated/types/apiextensions-v1.ts'
 import { Lab } from '../lab/lab.ts'
 import { writeProgramImage } from '../operators/images.ts'

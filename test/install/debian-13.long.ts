@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { resolve } from 'node:path'
-import type { Finding } from '../../agent/check/finding.ts'
+import type { Finding } from '../../agent/host/check/finding.ts'
 import { makeImages } from '../fixtures/images/make.ts'
 import { Machine } from '../lab/machine.ts'
 

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'bun:test'
-import { linesOf } from '../../agent/command/running-node.ts'
-import { historyApiVersion, historyPath, type Operation } from '../../agent/history/api/kinds.ts'
+import { historyApiVersion, historyPath, type Operation } from '../../agent/feature/history/api/kinds.ts'
+import { linesOf } from '../../agent/framework/command/running-node.ts'
 import { until } from '../lab/until.ts'
 import { startHistoryCluster } from './history-cluster.ts'
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { until } from '../../../test/lab/until.ts'
-import type { HealthFailure } from '../../status/health.ts'
+import type { HealthFailure } from '../../framework/health.ts'
 import type { NodeFacts } from '../services/frontend.ts'
 import { packedNft } from '../services/nft-program.ts'
 import { removeServiceRules, ServiceRules } from '../services/service-rules.ts'

@@ -1,5 +1,5 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import type { HealthFailure } from '../../status/health.ts'
+import type { HealthFailure } from '../../framework/health.ts'
 import type { Nftables } from '../services/nftables.ts'
 import {
   type Hook,

@@ -6,9 +6,9 @@ import {
   grantsOf,
   type PortGrants,
 } from '../../../api/schema/service/port-grants.ts'
+import { type ProxyState, proxyStateOf } from '../../feature/ingress/node-state.ts'
+import type { ApiAddress } from '../../feature/load-balancer/announce/api-address.ts'
 import { addressOf, type Cidr, contains, parseCidr } from '../address/address.ts'
-import type { ApiAddress } from '../announce/api-address.ts'
-import { type ProxyState, proxyStateOf } from '../ingress/node-state.ts'
 import { type Claim, everyAddressOf, nodesClass, type Place, statusAddresses } from './claims.ts'
 import { isIpv4, type NodeReport, reportOf } from './node-report.ts'
 

@@ -1,5 +1,5 @@
 /** What each failing probe tells the administrator. Pure. */
-import type { HealthFailure } from '../../status/health.ts'
+import type { HealthFailure } from '../../framework/health.ts'
 import { probePort } from './addresses.ts'
 
 const rules = 'see nft list ruleset and iptables-legacy -S'

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { NetworkChanges } from '../../../mesh/udx/network-changes.ts'
-import type { HealthFailure } from '../../status/health.ts'
+import type { HealthFailure } from '../../framework/health.ts'
 import { rcodes, types } from '../dns/wire.ts'
 import { RouteNetlink } from '../netlink/route.ts'
 import { families, NetlinkSocket } from '../netlink/socket.ts'

@@ -1,5 +1,5 @@
 import { isProxied } from '../../../api/schema/service/port-claims.ts'
-import { isAddressed } from '../announce/plan.ts'
+import { isAddressed } from '../../feature/load-balancer/announce/plan.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { maxSrvRecords, type ServiceNameView } from '../dns/view.ts'
 import type { OwnPods } from '../own-pods.ts'

@@ -1,6 +1,6 @@
 import { timestamp } from '../../../api/object/time.ts'
 import type { NodeCondition } from '../../../api/schema/generated/types/core-v1.ts'
-import { failureText, type HealthFailure } from '../../status/health.ts'
+import { failureText, type HealthFailure } from '../../framework/health.ts'
 
 /** Not `NetworkUnavailable` or `Ready`: those taint the Node, and a failing probe must not move pods. */
 const type = 'HealthCheckFailing'

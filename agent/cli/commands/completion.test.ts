@@ -1,0 +1,98 @@
+import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { runCommandLine } from '../command-line.ts'
+import { declaredProgram } from '../program.ts'
+
+async function skein(...argv: string[]) {
+  const said = { out: '', err: '' }
+  const write = (stream: 'out' | 'err') => (text: string) => {
+    said[stream] += text
+  }
+  const terminal = { out: write('out'), err: write('err'), isOutTerminal: false, isErrTerminal: false, env: {} }
+  return { status: await runCommandLine(argv, terminal), ...said }
+}
+
+/** Each prints `<WORD>` for what its shell offers after a line that is not finished. `$1` is our script. */
+const askers = {
+  bash: `
+    source "$1"; shift
+    COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _skein
+    printf '<%s>\\n' "\${COMPREPLY[@]}"`,
+  fish: `
+    source $argv[1]
+    complete --do-complete "$argv[2..]" | string replace --regex '\\t.*|$' '>' | string replace --regex '^' '<'`,
+  // Completion works only in a line editor: one in a terminal of its own, whose compadd prints what it is given.
+  zsh: `
+    zmodload zsh/zpty
+    zpty asked "PS1= TERM=dumb $ZSH_NAME -f -i"
+    zpty -w asked 'autoload compinit; compinit -C -d '$1'.dump; source '$1'
+      compadd() {
+        [[ " $* " == *" -"[OAD]" "* ]] && { builtin compadd "$@"; return }
+        local -a hits; builtin compadd -A hits "$@"; print -l -- "<"\${^hits}">"
+      }
+      finish() { print "(done)"; exit }; zle -C ask complete-word _main_complete; zle -N finish
+      bindkey "^I" ask; bindkey "^X" finish; print "(ready)"'
+    while zpty -r asked line && [[ $line != "(ready)"* ]]; do :; done
+    shift
+    zpty -w -n asked "$*"$'\\t'$'\\x18'
+    while zpty -r asked line && [[ $line != *"(done)"* ]]; do print -rn -- $line; done`,
+}
+
+const scratch = mkdtempSync(join(tmpdir(), 'skein-completion-'))
+afterAll(() => rmSync(scratch, { recursive: true }))
+
+describe.each(Object.keys(askers) as (keyof typeof askers)[])('%s', (shell) => {
+  const program = Bun.which(shell)
+  const script = join(scratch, `skein.${shell}`)
+
+  beforeAll(async () => {
+    const { status, out, err } = await skein('completion', shell)
+    expect({ status, err }).toEqual({ status: 0, err: '' })
+    writeFileSync(script, out)
+  })
+
+  test.if(program !== null).each([
+    ['nod', ['node']],
+    ['node ', ['list', 'remove', 'voters']],
+    ['completion ', ['bash', 'fish', 'zsh']],
+    ['--output js', ['json']],
+    ['status --output ', ['json', 'text']],
+    ['--output json token r', ['revoke']],
+    ['start --join x --rec', ['--recovery-key-file']],
+    ['help unin', ['uninstall']],
+    // As bash takes it apart; the others get it whole.
+    ...(shell === 'bash' ? ([['status --output = js', ['json']]] as [string, string[]][]) : []),
+    ['snapshot restore /etc/hostn', ['hostname']],
+  ])('skein %s', (line, offered) => {
+    const flags = {
+      bash: ['--norc', '-c', askers.bash, shell],
+      fish: ['--no-config', '-c', askers.fish],
+      zsh: ['-f', '-c', askers.zsh, shell],
+    }
+    const asked = shell === 'bash' ? ['skein', ...line.split(' ')] : [`skein ${line}`]
+    const { stdout, stderr } = Bun.spawnSync([program!, ...flags[shell], script, ...asked], { stdin: 'ignore' })
+    const words = [...stdout.toString().matchAll(/<([^<>]+)>/g)].map(([, word]) => basename(word!))
+    expect({ words: words.sort(), err: stderr.toString() }).toEqual({ words: offered, err: '' })
+  })
+})
+
+test('a flag takes the same in every command, as the script for bash has it', async () => {
+  const kinds = new Map<string, Set<string>>()
+  for (const { options } of (await declaredProgram()).commands) {
+    for (const { long, flags } of options) {
+      const kind = /<(file|directory)|</.exec(flags)?.[0] ?? 'nothing'
+      kinds.set(long!, (kinds.get(long!) ?? new Set()).add(kind))
+    }
+  }
+  expect([...kinds].filter(([, { size }]) => size > 1)).toEqual([])
+})
+
+test('another shell is refused in one sentence', async () => {
+  expect(await skein('completion', 'tcsh')).toEqual({
+    status: 2,
+    out: '',
+    err: "skein: the shell is bash, zsh or fish, not 'tcsh'\n",
+  })
+})

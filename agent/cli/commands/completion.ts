@@ -1,0 +1,17 @@
+import { choice } from '../../framework/command/choice.ts'
+import type { CommandModule } from '../../framework/command/command.ts'
+import { bashCompletion } from '../shells/bash.ts'
+import { fishCompletion } from '../shells/fish.ts'
+import { zshCompletion } from '../shells/zsh.ts'
+
+const shells = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion }
+
+export const command: CommandModule = {
+  declare(command) {
+    command.addArgument(choice('shell', ['bash', 'zsh', 'fish']))
+  },
+  async run(_flags, [shell], context) {
+    context.print(shells[shell as keyof typeof shells](await context.program()).trimEnd())
+    return 0
+  },
+}

@@ -1,0 +1,209 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { parseKeyring } from '../../../mesh/identity/keyring.ts'
+import { writePrivateFile } from '../../../mesh/identity/private-file.ts'
+import { parseToken } from '../../../mesh/identity/token.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import { assertSameCluster } from '../../cluster/enter.ts'
+import {
+  type Entry,
+  hasUnusedToken,
+  isMember,
+  otherNode,
+  otherNodeReason,
+  plannedEntry,
+  recordEntry,
+} from '../../cluster/first-start.ts'
+import { removedReason } from '../../cluster/leave.ts'
+import { readPlace } from '../../cluster/place/node-place.ts'
+import { assertAgrees } from '../../cluster/place/wished-place.ts'
+import { tokenOfFlag } from '../../cluster/token-source.ts'
+import { defaultConfigFile, hasOwnConfigDirectory } from '../../config/location.ts'
+import { nearestKey } from '../../config/nearest-key.ts'
+import { changeText, type PlannedChange, planChange } from '../../config/plan-change.ts'
+import { firstStartKeys, prepareConfig } from '../../config/save-config.ts'
+import { isSameValue, type SettingValue, settingsOf } from '../../config/setting.ts'
+import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
+import { dataDirectoryAt } from '../../framework/data-directory.ts'
+import { assertSystemdRuns, installUnit } from '../../host/systemd/install.ts'
+import { otherWriters } from '../../host/systemd/other-writers.ts'
+import type { NodeFlags, NodeOptions } from '../../node/node-options.ts'
+import { declareStartFlags } from '../flags/node-flags.ts'
+import {
+  checkedOptions,
+  dataDirectoryOf,
+  readConfiguration,
+  settingKeys,
+  type UnitSettings,
+  unitSettings,
+  withAbsolutePaths,
+} from '../flags/node-settings.ts'
+
+type InstallFlags = NodeFlags & { unset?: string[] }
+
+export const command: CommandModule<InstallFlags> = {
+  configured: 'itself',
+  declare(command) {
+    declareStartFlags(command)
+    command.option('--unset <key...>', 'remove settings from the configuration file, such as snapshots')
+  },
+  /**
+   * The flags are those of `skein start`, and are merged into the configuration file. Everything is checked before that file is
+   * written, and the unit loses its own flags only afterwards, so an interrupted run can simply be repeated.
+   */
+  async run(flags, _args, context) {
+    if (process.getuid!() !== 0) throw new CommandError('skein install writes a systemd unit: run it as root')
+    assertSystemdRuns()
+    if (hasOwnConfigDirectory()) {
+      throw new CommandError('the service would not see SKEIN_CONFIG_DIRECTORY: unset it, and name a file by --config')
+    }
+    const { log } = context
+    const unit = unitSettings()
+    if (unit?.problem !== undefined) {
+      throw new CommandError(
+        `${unit.file}: the flags of its ExecStart cannot be taken over: ${unit.problem}. Write them out or remove them there, then run skein install again`,
+      )
+    }
+    const { file, entries } = readConfiguration(context.configFile, unit, false)
+    const before = readConfiguration(undefined, unit, false)
+    const edits = wantedEdits(flags, unit)
+    const plan = planChange({ file, entries, before: before.settings, edits })
+    const write = prepareConfig(file, plan.edits, settingKeys)
+    // A value that cannot be used is refused now, not by a unit that fails at each boot.
+    const given = new Map([...plan.edits].filter((edit): edit is [string, SettingValue] => edit[1] !== undefined))
+    checkedOptions(plan.entries, given)
+    const configured = { ...checkedOptions(plan.entries, new Map()), configFile: file }
+    const directory = dataDirectoryAt(configured.dataDirectory)
+    if (unit?.isDropIn) assertDropInAgrees(unit, edits, file === before.file)
+    const token = flags.join ?? (isMember(directory) ? undefined : (unit?.settings.get('join') as string | undefined))
+    // The service does not inherit this process's environment, so SKEIN_TOKEN is stored like the flag.
+    const inherited = configured.join.token === undefined ? process.env.SKEIN_TOKEN || undefined : undefined
+    const tokenText = token === undefined ? inherited : await tokenOfFlag(token)
+    if (tokenText !== undefined) parseToken(tokenText)
+    const options = { ...configured, join: { ...configured.join, token: tokenText ?? configured.join.token } }
+
+    const previous = dataDirectoryOf(before.settings)
+    const isTokenUnused = await hasUnusedToken(options)
+    // A node of an earlier release has no record yet.
+    if (unit?.isInUse) await recordMember(previous, file, log)
+    const entry = await checkedEntry(options, tokenText)
+    if (entry === 'creates') checkNewCluster(options, previous, flags.dataDir !== undefined, log)
+    if (isTokenUnused) {
+      log.warn(
+        'the join token is not used, because this node is in a cluster already. To join another cluster, or one that was restored or recovered on another server, run skein uninstall --state first',
+      )
+    }
+    // The configuration and the unit are readable by everybody.
+    if (tokenText !== undefined && entry === 'joins') await writePrivateFile(directory.joinToken, `${tokenText}\n`)
+    // The earlier release knows no --config: put back in this one's place, it fails instead of running without the settings.
+    const namesFile = file !== defaultConfigFile() || plan.entries.some(({ key }) => !firstStartKeys.includes(key))
+    if (plan.edits.size > 0 || (namesFile && !existsSync(file))) await write()
+    await recordMember(directory.root, file, log)
+    warnOfOtherWriters([process.execPath, file].filter(existsSync), log)
+    if (context.output === 'text') context.print(changesText(file, plan))
+    const unitFlags = namesFile ? ['--config', file] : []
+    const unitFile = await installUnit({
+      executable: process.execPath,
+      flags: unitFlags,
+      dataDirectory: directory.root,
+    })
+    if (unit?.isDropIn) {
+      log.warn(`${unit.file} replaces the unit's command, and its flags override ${file}: remove its ExecStart lines`)
+    }
+    const answer = { configFile: file, unitFile, dataDirectory: directory.root, entry, changes: plan.changes }
+    const news = { creates: `a new cluster is created in ${directory.root}\n`, joins: '', resumes: '' }[entry]
+    context.print(
+      context.output === 'json'
+        ? JSON.stringify(answer)
+        : `${news}the node starts now and at every boot, by ${unitFile}: skein status --watch shows how far it is`,
+    )
+    return 0
+  },
+}
+
+/** The unit's flags, then those of this command, then its `--unset`. Never a token. */
+function wantedEdits(flags: InstallFlags, unit: UnitSettings | undefined): Map<string, SettingValue | undefined> {
+  const given = withAbsolutePaths(settingsOf(flags, settingKeys), process.cwd())
+  const edits = new Map<string, SettingValue | undefined>([...(unit?.settings ?? []), ...given])
+  edits.delete('join')
+  for (const key of flags.unset?.flatMap((keys) => keys.split(',')) ?? []) {
+    if (!settingKeys.has(key)) {
+      const nearest = nearestKey(key, settingKeys.keys())
+      throw new CommandError(`--unset ${key}: there is no such key; the nearest valid key is "${nearest}"`, usageStatus)
+    }
+    if (given.has(key)) throw new CommandError(`--${key} and --unset ${key} contradict each other`, usageStatus)
+    edits.set(key, undefined)
+  }
+  return edits
+}
+
+/** A systemd drop-in belongs to its author and is not edited, so a change that its command would override is refused. */
+function assertDropInAgrees(
+  unit: UnitSettings,
+  edits: Map<string, SettingValue | undefined>,
+  isSameFile: boolean,
+): void {
+  const [key] =
+    [...edits].find(([key, value]) => unit.settings.has(key) && !isSameValue(unit.settings.get(key), value)) ?? []
+  if (key === undefined && isSameFile) return
+  throw new CommandError(
+    `${unit.file} replaces the unit's command, so --${key ?? 'config'} would have no effect. Run skein install without flags, which copies that command's flags into the configuration file; remove the ExecStart lines there; then repeat this command`,
+  )
+}
+
+/** What the node will do when it starts. Throws what would stop it. */
+async function checkedEntry(options: NodeOptions, givenToken: string | undefined): Promise<Entry> {
+  const entry = await plannedEntry(options)
+  const place = entry === 'resumes' ? await readPlace(dataDirectoryAt(options.dataDirectory).place) : undefined
+  if (place?.removed === 'gone') throw new CommandError(removedReason)
+  if (place !== undefined) assertAgrees(options, place)
+  if (place !== undefined && givenToken !== undefined) {
+    const { keyring } = dataDirectoryAt(options.dataDirectory)
+    assertSameCluster(
+      { text: givenToken, from: 'this command' },
+      place,
+      parseKeyring(keyring, readFileSync(keyring, 'utf8')),
+    )
+  }
+  const { recoveryKeyFile } = options
+  const isBegun = existsSync(dataDirectoryAt(options.dataDirectory).nodeKey)
+  if (entry === 'creates' && !isBegun && recoveryKeyFile !== undefined && existsSync(recoveryKeyFile)) {
+    throw new CommandError(`--recovery-key-file ${recoveryKeyFile} is there already: name a new file`)
+  }
+  return entry
+}
+
+async function recordMember(dataDirectory: string, configFile: string, log: Logger): Promise<void> {
+  const directory = dataDirectoryAt(dataDirectory)
+  // A damaged place is the node's to report, and no reason to refuse other settings.
+  const place = isMember(directory) ? await readPlace(directory.place).catch(() => undefined) : undefined
+  const options = { dataDirectory, configFile, join: { replace: false } }
+  if (place !== undefined) await recordEntry({ options, directory, place, log })
+}
+
+function checkNewCluster(options: NodeOptions, previous: string, isDirectoryGiven: boolean, log: Logger): void {
+  const { dataDirectory, recoveryKeyFile } = options
+  const other = otherNode(previous)
+  if (other !== undefined && !isDirectoryGiven) throw new CommandError(otherNodeReason(dataDirectory, other))
+  if (other !== undefined) log.warn(`${other} holds another node, whose data the new cluster does not use`)
+  if (recoveryKeyFile !== undefined) return
+  log.warn(
+    'without --recovery-key-file a new cluster has no recovery key: only a copy of identity/keyring.json will open its snapshots',
+  )
+}
+
+function warnOfOtherWriters(files: string[], log: Logger): void {
+  for (const file of files) {
+    const others = otherWriters(file)
+    if (others === undefined) continue
+    log.warn(
+      file === process.execPath
+        ? `root will run ${file} at every boot, and ${others}: install it again from a place that only root writes, such as /usr/local/bin`
+        : `root will read its settings from ${file} at every boot, and ${others}: keep it where only root writes`,
+    )
+  }
+}
+
+function changesText(file: string, { changes }: PlannedChange): string {
+  if (changes.length === 0) return `no setting changes in ${file}`
+  return [`settings in ${file}:`, ...changes.map((change) => `  ${changeText(change)}`)].join('\n')
+}

@@ -1,0 +1,45 @@
+import { resolve } from 'node:path'
+import { parseKeyring } from '../../../mesh/identity/keyring.ts'
+import { readPrivateFile } from '../../../mesh/identity/private-file.ts'
+import { makeKubeconfig } from '../../cluster/certificate/kubeconfig.ts'
+import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
+import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
+import { readStatus } from '../../framework/status.ts'
+
+interface Flags {
+  dataDir: string
+  server?: string
+  user: string
+  group?: string[]
+  days: string
+}
+
+export const command: CommandModule<Flags> = {
+  declare(command) {
+    command
+      .option('--data-dir <directory>', 'where the node keeps its data', defaultDataDirectory)
+      .option(
+        '--server <url>',
+        'address of the API in the kubeconfig (default: by --api-address, else https://127.0.0.1:6443)',
+      )
+      .option('--user <name>', 'name of the user', 'admin')
+      .option('--group <names...>', 'groups of the user; without --user and --group an administrator')
+      .option('--days <number>', 'how long the certificate is valid', '365')
+  },
+  async run(flags, _args, context) {
+    const days = Number(flags.days)
+    if (!(days > 0 && days <= 3650)) throw new CommandError('--days is a number from 1 to 3650', usageStatus)
+    const { root, keyring: path, statusSocket } = dataDirectoryAt(resolve(flags.dataDir))
+    const text = await readPrivateFile(path)
+    if (text === undefined) throw new CommandError(`${root} holds no cluster: start one by skein start`)
+    const { authority, clusterName } = parseKeyring(path, text)
+    const status = await readStatus(statusSocket)
+    const server = flags.server ?? `https://${status?.apiAddresses?.[0] ?? '127.0.0.1:6443'}`
+    const nowMs = Date.parse(status?.clusterTime ?? new Date().toISOString())
+    const groups = flags.group ?? (flags.user === 'admin' ? ['system:masters'] : [])
+    const lifetimeMs = days * 24 * 3600_000
+    const request = { authority, clusterName, server, user: flags.user, groups, nowMs, lifetimeMs }
+    context.print((await makeKubeconfig(request)).trimEnd())
+    return 0
+  },
+}

@@ -1,0 +1,98 @@
+import { raisePriority } from '../../../mesh/thread/priority.ts'
+import { isMember, otherNode, otherNodeReason, plannedEntry } from '../../cluster/first-start.ts'
+import { removedReason } from '../../cluster/leave.ts'
+import { settingsOf } from '../../config/setting.ts'
+import { type CommandContext, CommandError, type CommandModule } from '../../framework/command/command.ts'
+import { untilSignal } from '../../framework/command/signal.ts'
+import { dataDirectoryAt } from '../../framework/data-directory.ts'
+import { notifySystemd } from '../../host/systemd/notify.ts'
+import { endedForGood } from '../../host/systemd/unit.ts'
+import { type Node, startNode } from '../../node/node.ts'
+import type { NodeFlags, NodeOptions } from '../../node/node-options.ts'
+import { declareStartFlags } from '../flags/node-flags.ts'
+import {
+  checkedOptions,
+  dataDirectoryOf,
+  isSameDirectory,
+  readConfiguration,
+  settingKeys,
+  unitSettings,
+} from '../flags/node-settings.ts'
+
+export const command: CommandModule<NodeFlags> = {
+  isServer: true,
+  configured: 'itself',
+  declare(command) {
+    declareStartFlags(command)
+  },
+  /** Runs until SIGTERM or SIGINT; a second signal ends it at once. */
+  async run(flags, _args, context) {
+    if (process.getuid!() !== 0) {
+      throw new CommandError('a node makes containers and networks: run skein start as root, such as by sudo')
+    }
+    const options = await startOptions(flags, context)
+    raisePriority()
+    const stopping = new AbortController()
+    const stop = new Error('stopped by a signal')
+    void untilSignal().then(() => {
+      context.log.info('stopping; pods keep running')
+      notifySystemd('STOPPING=1')
+      stopping.abort(stop)
+      untilSignal().then(() => process.exit(1))
+    })
+    const ended = new Promise<void>((resolve) => stopping.signal.addEventListener('abort', () => resolve()))
+    try {
+      const node = await startNode(options, context.log, {
+        signal: stopping.signal,
+        ended: (reason) => stopping.abort(new Error(reason)),
+      })
+      notifySystemd('READY=1')
+      if (node.news !== undefined) context.print(newsText(node.news))
+      await ended
+      await node.stop()
+    } catch (error) {
+      if (error !== stop) throw failure(error)
+    }
+    if (stopping.signal.reason !== stop) throw failure(stopping.signal.reason)
+    return 0
+  },
+}
+
+/** The flags over the configuration files. Throws where the start would create a cluster by mistake. */
+async function startOptions(flags: NodeFlags, context: CommandContext): Promise<NodeOptions> {
+  const { file, entries, settings } = readConfiguration(context.configFile, undefined)
+  const options = checkedOptions(entries, settingsOf(flags, settingKeys), context.isTerminal)
+  // The token file that the configuration names may be deleted once the node has joined.
+  if (flags.join === undefined && isMember(dataDirectoryAt(options.dataDirectory))) options.join.token = undefined
+  // A unit of an earlier release names the data directory by a flag.
+  const unit = unitSettings()
+  const configured = dataDirectoryOf(new Map([...settings, ...(unit?.settings ?? [])]))
+  const isConfigured = flags.dataDir === undefined || isSameDirectory(configured, options.dataDirectory)
+  if (isConfigured) options.configFile = file
+  const isDirectoryGiven = flags.dataDir !== undefined || settings.has('data-dir')
+  const other = (await plannedEntry(options)) === 'creates' && !isDirectoryGiven ? otherNode(configured) : undefined
+  if (other !== undefined) throw new CommandError(otherNodeReason(options.dataDirectory, other))
+  return options
+}
+
+/** A node that is no member any more is not to be started again and again. */
+function failure(error: unknown): unknown {
+  const isRemoved = error instanceof Error && error.message === removedReason
+  return isRemoved ? new CommandError(removedReason, endedForGood) : error
+}
+
+function newsText({ recoveryKey, joinToken }: NonNullable<Node['news']>): string {
+  const recovery = [
+    'The recovery key of this cluster, shown this once. Keep it away from the servers: it opens snapshots.',
+    '',
+    `  ${recoveryKey}`,
+    '',
+  ]
+  const join = [
+    'To join other servers (24 hours, 16 servers), run there as root:',
+    '',
+    `  skein start --join ${joinToken}`,
+    '',
+  ]
+  return [...(recoveryKey === undefined ? [] : recovery), ...join].join('\n')
+}

@@ -1,0 +1,79 @@
+import type { KeptHistory } from '../../../mesh/store/retention.ts'
+import { statusRow } from '../../feature/backup/scheduled/report.ts'
+import type { NamedLink, NodeStatus, PartStatus, QuorumStatus } from '../../framework/status.ts'
+import type { Upkeep } from '../../node/status/upkeep.ts'
+import type { PullStatus } from '../../worker/image/images.ts'
+
+/** A node's status for people. */
+export function statusText(status: NodeStatus): string {
+  const { node, cluster, ready, version, pid, parts, quorum, upkeep, links = [], pulls = [], remarks = [] } = status
+  const who = node === '' ? 'this node is in no cluster yet, and' : `node ${node} of cluster ${cluster}`
+  const head = `${who} is ${ready ? healthText(status) : 'not ready'} (skein ${version}, pid ${pid})`
+  const rows = parts.map((part) => partRow(part, status))
+  if (quorum !== undefined) rows.push(['quorum', quorum.role, quorumText(quorum)])
+  if (status.history !== undefined) rows.push(['history', 'kept', historyText(status.history)])
+  if (upkeep !== undefined) rows.push(['upkeep', upkeep.freeBytes > 0 ? 'ok' : 'full', upkeepText(upkeep)])
+  if (status.snapshots !== undefined) rows.push(['snapshots', ...statusRow(status.snapshots)])
+  if (status.apiAddresses !== undefined) rows.push(['api address', 'shared', status.apiAddresses.join(', ')])
+  for (const link of links) rows.push([`link ${link.node}`, link.state, linkText(link)])
+  for (const pull of pulls) rows.push([`image ${pull.image}`, 'pulling', pullText(pull)])
+  const widths = [0, 1].map((column) => Math.max(...rows.map((row) => row[column]!.length)))
+  const lines = rows.map(
+    ([name, state, text]) => `  ${name!.padEnd(widths[0]!)}  ${state!.padEnd(widths[1]!)}  ${text}`,
+  )
+  return [head, ...lines.map((line) => line.trimEnd()), ...remarks.map((remark) => `! ${remark}`)].join('\n')
+}
+
+function healthText({ failures = [] }: NodeStatus): string {
+  if (failures.length === 0) return 'ready'
+  return `unhealthy: ${failures.length === 1 ? '1 health check fails' : `${failures.length} health checks fail`}`
+}
+
+function partRow({ name, state, message }: PartStatus, { failures = [] }: NodeStatus): string[] {
+  const checks = new Set(failures.filter(({ part }) => part === name).map(({ check }) => check))
+  return state === 'ready' && checks.size > 0 ? [name, 'failing', [...checks].join(', ')] : [name, state, message]
+}
+
+function historyText({ sinceMs, durable, transient }: KeptHistory): string {
+  const since = sinceMs === null ? '' : ` since ${new Date(sinceMs).toISOString().slice(0, 16)}Z`
+  const limits = `at most ${durable.maxAgeMs / 86_400_000} d or ${bytesText(durable.maxBytes)}`
+  const reports = `${bytesText(transient.bytes)} of passing reports (${transient.maxAgeMs / 60_000} min)`
+  return `${bytesText(durable.bytes)} of changes${since} (${limits}); ${reports}`
+}
+
+function quorumText({ leader, term, voters, learners, heldBack }: QuorumStatus): string {
+  const parts = [leader === null ? 'no leader' : `led by ${leader} in term ${term}`]
+  if (voters.length > 0) parts.push(`voters ${voters.join(', ')}`)
+  if (learners.length > 0) parts.push(`learners ${learners.join(', ')}`)
+  parts.push(...heldBack.map(({ node, reason }) => `${node} does not vote yet: ${reason}`))
+  return parts.join('; ')
+}
+
+function upkeepText({ freeBytes, totalBytes, authorityEnds, hasRecoveryKey }: Upkeep): string {
+  const key = hasRecoveryKey
+    ? 'snapshots are sealed by the recovery key'
+    : 'no recovery key: keep a copy of identity/keyring.json, which opens snapshots'
+  const disk = `${bytesText(freeBytes)} of ${bytesText(totalBytes)} free`
+  return `${disk}; the cluster's keys are good until ${authorityEnds.slice(0, 10)}; ${key}`
+}
+
+function pullText({ progress, sinceMs }: PullStatus): string {
+  const far = progress && `${bytesText(progress.receivedBytes)} of ${bytesText(progress.totalBytes)}`
+  return [far, `since ${new Date(sinceMs).toISOString()}`].filter(Boolean).join(', ')
+}
+
+/** Its counters are in the JSON form, and at /metrics. */
+function linkText({ way, via, rttMs, sinceMs, lastError }: NamedLink): string {
+  const parts: string[] = []
+  if (way !== undefined) parts.push(via === undefined ? way : `${way} ${via}`)
+  if (rttMs !== undefined) parts.push(`${rttMs.toFixed(1)} ms`)
+  if (sinceMs !== undefined) parts.push(`since ${new Date(sinceMs).toISOString()}`)
+  if (lastError !== undefined) parts.push(lastError)
+  return parts.join(', ')
+}
+
+function bytesText(bytes: number): string {
+  const units = ['B', 'kB', 'MB', 'GB', 'TB']
+  const power = Math.min(bytes < 1000 ? 0 : Math.floor(Math.log10(bytes) / 3), units.length - 1)
+  return `${(bytes / 1000 ** power).toFixed(power === 0 ? 0 : 1)} ${units[power]}`
+}

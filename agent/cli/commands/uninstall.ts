@@ -1,0 +1,107 @@
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { isMember } from '../../cluster/first-start.ts'
+import { changeText, planChange } from '../../config/plan-change.ts'
+import { firstStartKeys, prepareConfig } from '../../config/save-config.ts'
+import { type SettingValue, settingsOf } from '../../config/setting.ts'
+import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
+import { dataDirectoryAt } from '../../framework/data-directory.ts'
+import { removeUnit } from '../../host/systemd/install.ts'
+import { uninstall } from '../../host/uninstall/uninstall.ts'
+import type { NodeFlags } from '../../node/node-options.ts'
+import { diskUsage } from '../../worker/volume/disk-usage.ts'
+import { declareNodeFlags } from '../flags/node-flags.ts'
+import {
+  type Configuration,
+  checkedOptions,
+  dataDirectoryOf,
+  isSameDirectory,
+  readConfiguration,
+  settingKeys,
+  unitSettings,
+} from '../flags/node-settings.ts'
+
+/** They say what the node has made, and where. */
+const placeFlags = ['--data-dir', '--cgroup-root', '--container-runtime-endpoint']
+
+export const command: CommandModule<NodeFlags & { state?: boolean; data?: boolean; volumes?: boolean }> = {
+  configured: 'itself',
+  declare(command) {
+    declareNodeFlags(command)
+    // The others of a start are taken, since scripts pass the same to both, and change nothing here.
+    for (const option of command.options) if (!placeFlags.includes(option.long!)) option.hideHelp()
+    command
+      .option(
+        '--state',
+        "also remove the node's keys and cluster state, before a restore or a new join; images, audit log and volumes stay",
+      )
+      .option(
+        '--data',
+        'also remove keys, state, images and audit log, but not volumes: the cluster is lost when this is its last node',
+      )
+      .option('--volumes', 'with --data: also delete the volumes of class local-path, which are listed first')
+  },
+  async run(flags, _args, context) {
+    const { state = false, data = false, volumes = false } = flags
+    if (volumes && !data) throw new CommandError('--volumes goes with --data', usageStatus)
+    if (state && data)
+      throw new CommandError('--data removes all that --state does, and more: give one of them', usageStatus)
+    const configuration = readConfiguration(context.configFile, unitSettings(), context.configFile !== undefined)
+    const { entries, settings, unit } = configuration
+    // Without a directory named, it is the configured node.
+    const isConfigured =
+      flags.dataDir === undefined || isSameDirectory(resolve(flags.dataDir), dataDirectoryOf(settings))
+    const given = new Map([...(isConfigured ? (unit?.settings ?? []) : []), ...settingsOf(flags, settingKeys)])
+    const options = checkedOptions(entries, given)
+    const kept = isConfigured ? await keepSettings(configuration) : []
+    if (isConfigured && unit !== undefined) await removeUnit()
+    const answer = { volumes: [] as string[], volumesDeleted: volumes, stays: [] as string[] }
+    const isText = context.output === 'text'
+    const listed = async (paths: string[]) => {
+      answer.volumes = paths
+      if (!isText || paths.length === 0) return
+      context.print(
+        volumes ? 'volumes that are deleted:' : 'volumes that stay; skein uninstall --data --volumes deletes them:',
+      )
+      for (const path of paths) context.print(`  ${path}  ${await sizeOf(path)}`)
+    }
+    answer.stays = [...(await uninstall(options, { state, data, volumes, listed }, context.log)), ...kept]
+    if (!isText) context.print(JSON.stringify(answer))
+    else for (const sentence of answer.stays) context.print(sentence)
+    return 0
+  },
+}
+
+/**
+ * The configuration file stays for a restore or the next install. It takes the flags of the unit that is about to be removed, and
+ * loses what was meant for the node's first start only. Gives lines for the user.
+ */
+async function keepSettings({ file, entries, settings, unit }: Configuration): Promise<string[]> {
+  // A drop-in stays, and so do its flags.
+  const wanted = new Map<string, SettingValue | undefined>(unit?.isDropIn || unit?.problem ? [] : unit?.settings)
+  wanted.delete('join')
+  const hasUnitFlags = wanted.size > 0
+  if (isMember(dataDirectoryAt(dataDirectoryOf(settings)))) for (const key of firstStartKeys) wanted.set(key, undefined)
+  const main = entries.filter((entry) => entry.file === file)
+  const { edits, changes } = planChange({ file, entries: main, before: settings, edits: wanted })
+  try {
+    if (edits.size > 0) await prepareConfig(file, edits, settingKeys)()
+  } catch (error) {
+    // A full or read-only disk must not prevent the removal, unless settings would be lost with the unit.
+    if (hasUnitFlags) throw error
+    return [
+      `${file} could not be written (${(error as Error).message}): remove ${[...edits.keys()].join(', ')} from it`,
+    ]
+  }
+  if (!existsSync(file)) return []
+  const lines = changes.filter(({ key }) => edits.has(key)).map((change) => `  ${changeText(change)}`)
+  return [[`${file} stays: the next skein install or skein start uses its settings`, ...lines].join('\n')]
+}
+
+const countedBytes = 10e9
+
+/** Counting all of a large volume would take minutes. */
+async function sizeOf(path: string): Promise<string> {
+  const bytes = await diskUsage(path, (counted) => counted > countedBytes)
+  return bytes > countedBytes ? 'more than 10 GB' : `${(bytes / 1e6).toFixed(1)} MB`
+}

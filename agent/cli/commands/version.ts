@@ -1,0 +1,50 @@
+import type { CommandContext, CommandModule } from '../../framework/command/command.ts'
+import { release } from '../../node/release.ts'
+
+interface VersionFlags {
+  parts?: boolean
+}
+
+export const command: CommandModule<VersionFlags> = {
+  declare(command) {
+    command.option('--parts', 'name the packages inside too: containerd, runc, CNI plugins, libraries')
+  },
+  async run(flags, _args, context) {
+    const parts = flags.parts ? await readParts() : undefined
+    if (context.output === 'json') context.print(JSON.stringify({ ...release, parts }))
+    else {
+      context.print(`skein ${release.version} (commit ${release.commit}, bun ${release.bun}, ${release.target})`)
+      if (parts) await printParts(parts, context)
+    }
+    return 0
+  },
+}
+
+interface Part {
+  name: string
+  /** As its distributor writes it, so that it can be compared with a security notice. */
+  version: string
+  /** e.g. `Debian trixie`. */
+  from: string
+}
+
+/** Loads what it needs by itself: `skein version` alone does not pay for it. */
+async function readParts(): Promise<Part[]> {
+  const [{ embeddedPayload }, { readManifest }] = await Promise.all([
+    import('../../payload/embedded.ts'),
+    import('../../payload/unpack.ts'),
+  ])
+  const payload = embeddedPayload()
+  if (!payload) return []
+  const { packages } = await readManifest(payload.locate())
+  return packages.map(({ name, version, suite }) => ({ name, version, from: `Debian ${suite}` }))
+}
+
+async function printParts(parts: readonly Part[], context: CommandContext): Promise<void> {
+  const { tableText } = await import('../../framework/command/table-text.ts')
+  if (parts.length === 0) context.print('no packed parts: this skein carries no container runtime')
+  else {
+    const rows = parts.map(({ name, version, from }) => [name, version, from])
+    context.print(tableText(['PART', 'VERSION', 'FROM'], rows))
+  }
+}

@@ -1,0 +1,59 @@
+import { createPrivateKey } from 'node:crypto'
+import { writeYaml } from '../../../api/codec/yaml/write.ts'
+import { issueCertificate, type KeyedCertificate, validAuthority } from '../../../mesh/identity/certificate.ts'
+
+export interface KubeconfigRequest {
+  authority: KeyedCertificate
+  clusterName: string
+  /** e.g. https://127.0.0.1:6443 */
+  server: string
+  user: string
+  groups: string[]
+  nowMs: number
+  lifetimeMs: number
+}
+
+/** The key in the form that names its kind: Java's fabric8 (7.3) takes every other for RSA. */
+function ecKeyPem(keyPem: string): string {
+  return createPrivateKey(keyPem).export({ type: 'sec1', format: 'pem' }) as string
+}
+
+/** A kubeconfig (v1 Config) with a client certificate of its own; holds a private key. */
+export async function makeKubeconfig(request: KubeconfigRequest): Promise<string> {
+  const { clusterName, user } = request
+  const authority = await validAuthority(request.authority, request.nowMs)
+  const certificate = await issueCertificate(authority, {
+    commonName: user,
+    organizations: request.groups,
+    uses: ['client'],
+    nowMs: request.nowMs,
+    lifetimeMs: request.lifetimeMs,
+  })
+  const base64 = (text: string) => Buffer.from(text).toString('base64')
+  const context = `${user}@${clusterName}`
+  const kubeconfig = {
+    apiVersion: 'v1',
+    kind: 'Config',
+    'current-context': context,
+    clusters: [
+      {
+        name: clusterName,
+        cluster: {
+          server: request.server,
+          'certificate-authority-data': base64(authority.certificatePem),
+        },
+      },
+    ],
+    contexts: [{ name: context, context: { cluster: clusterName, user } }],
+    users: [
+      {
+        name: user,
+        user: {
+          'client-certificate-data': base64(certificate.certificatePem),
+          'client-key-data': base64(ecKeyPem(certificate.keyPem)),
+        },
+      },
+    ],
+  }
+  return `${writeYaml(kubeconfig)}\n`
+}

@@ -1,0 +1,95 @@
+import { isIP } from 'node:net'
+import type { Clock } from '../../../mesh/clock/clock.ts'
+import type { KeyedCertificate } from '../../../mesh/identity/certificate.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import { isRenewalDue, openServingCertificate, type ServingNames } from './serving.ts'
+
+export interface RenewalOptions {
+  /** File of the certificate. */
+  path: string
+  authority: KeyedCertificate
+  names: ServingNames
+  clock: Clock
+  log: Logger
+  /** Default a year. */
+  lifetimeMs?: number
+  /** Between two looks. Default 10 s, or less for a very short life. */
+  lookMs?: number
+}
+
+/** Cluster time may be set right at any moment, on a machine without a battery by years, and machines sleep. */
+const longestLookMs = 10_000
+const looksALife = 60
+/** After a renewal, whatever came of it: a full disk, or an authority that is over, must not keep this node busy. */
+const pauseLooks = 6
+
+/** The serving certificate of this node, renewed at two thirds of its life. Asks no other node: each peer has the authority. */
+export class CertificateRenewal {
+  readonly #options: RenewalOptions
+  readonly #serve: (certificate: KeyedCertificate) => void
+  #current: KeyedCertificate
+  /** Names and addresses beside those of the options. */
+  #hosts: string[] = []
+  #opening: Promise<unknown> | undefined
+  #timer: ReturnType<typeof setTimeout> | undefined
+  #renewing: Promise<void> | undefined
+  #isStopped = false
+
+  /** `current` is served already; `serve` takes each later one. */
+  constructor(options: RenewalOptions, current: KeyedCertificate, serve: (certificate: KeyedCertificate) => void) {
+    this.#options = options
+    this.#current = current
+    this.#serve = serve
+    this.#lookAfter(1)
+  }
+
+  /** Resolves once a certificate is served that is good for these names and addresses too, as all later ones will be. */
+  cover(hosts: string[]): Promise<void> {
+    this.#hosts = hosts
+    return this.#open()
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    clearTimeout(this.#timer)
+    await this.#renewing
+    await this.#opening
+  }
+
+  #lookAfter(looks: number): void {
+    if (this.#isStopped) return
+    const { clock, lifetimeMs = Number.POSITIVE_INFINITY } = this.#options
+    const { lookMs = Math.min(longestLookMs, lifetimeMs / looksALife) } = this.#options
+    this.#timer = setTimeout(() => {
+      if (isRenewalDue(this.#current, clock.nowMs(), this.#options.lifetimeMs)) this.#renewing = this.#renew()
+      else this.#lookAfter(1)
+    }, looks * lookMs)
+  }
+
+  /** One after the other: they write the same file. */
+  #open(): Promise<void> {
+    const opened = Promise.resolve(this.#opening).then(async () => {
+      const { path, authority, names, clock, lifetimeMs } = this.#options
+      const dnsNames = [...names.dnsNames, ...this.#hosts.filter((host) => !isIP(host))]
+      const addresses = [...names.addresses, ...this.#hosts.filter(isIP)]
+      const next = await openServingCertificate(path, authority, { dnsNames, addresses }, clock.nowMs(), lifetimeMs)
+      if (next.certificatePem !== this.#current.certificatePem) this.#serve(next)
+      this.#current = next
+    })
+    this.#opening = Promise.allSettled([opened])
+    return opened
+  }
+
+  async #renew(): Promise<void> {
+    const { log } = this.#options
+    try {
+      await this.#open()
+      log.info('the serving certificate was renewed')
+    } catch (error) {
+      log.warn('the serving certificate could not be renewed, which is tried again', {
+        error: (error as Error).message,
+      })
+    }
+    this.#lookAfter(pauseLooks)
+  }
+}

@@ -1,0 +1,49 @@
+import { hostname } from 'node:os'
+import { type NodeOptions, nodeName, OptionError } from '../../node/node-options.ts'
+import { firstNodeNumber } from './cluster-addresses.ts'
+import type { ClusterSettings, NodePlace } from './node-place.ts'
+
+const defaults: ClusterSettings = {
+  clusterName: 'skein',
+  clusterDomain: 'cluster.local',
+  clusterCidr: '10.42.0.0/16',
+  serviceCidr: '10.43.0.0/16',
+  nodeCidr: '10.44.0.0/16',
+}
+
+const flags: Record<keyof ClusterSettings | 'nodeName', string> = {
+  clusterName: '--cluster-name',
+  clusterDomain: '--cluster-domain',
+  clusterCidr: '--cluster-cidr',
+  serviceCidr: '--service-cidr',
+  nodeCidr: '--node-cidr',
+  nodeName: '--name',
+}
+
+/** How a node calls itself when nobody has named it. Throws OptionError when the host's name cannot serve. */
+export function wishedName(options: NodeOptions): string {
+  return options.place.nodeName ?? nodeName(hostname().toLowerCase())
+}
+
+/** Of the first node of a new cluster. */
+export function firstPlace(options: NodeOptions): NodePlace {
+  return {
+    format: 1,
+    ...defaults,
+    ...options.place,
+    nodeName: wishedName(options),
+    nodeNumber: firstNodeNumber,
+    isFounder: true,
+  }
+}
+
+/** Throws OptionError when a flag was given that says something else than what the node is already. */
+export function assertAgrees(options: NodeOptions, place: NodePlace): void {
+  for (const [key, flag] of Object.entries(flags) as [keyof typeof flags, string][]) {
+    const given = options.place[key]
+    if (given === undefined || given === place[key]) continue
+    throw new OptionError(
+      `${flag} ${given}: this node is in a cluster where it is ${place[key]}; leave the flag out (skein install --unset ${flag.slice(2)} removes it from the configuration file), or start with an empty --data-dir`,
+    )
+  }
+}

@@ -1,0 +1,68 @@
+import { closeSync, constants, openSync, readdirSync, realpathSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { ApiError } from '../../../api/object/api-error.ts'
+import { openBelow, pathOf } from '../../worker/volume/below.ts'
+
+const notThere = (path: string) => new ApiError(404, 'NotFound', `there is no log ${JSON.stringify(path)} on this node`)
+
+/**
+ * A file of the host's logs, or, of a path that ends with a slash, the names in a folder as a page of links: what Go's
+ * file server gives a kubelet's clients. A link may lead to another log, and to nothing else of the host: pods that may
+ * write there make links too. Throws ApiError.
+ */
+export function readHostLog(path: string, root = '/var/log'): ReadableStream<Uint8Array> {
+  let fd: number
+  try {
+    const top = realpathSync(root)
+    const real = realpathSync(join(top, ...path.split('/').filter((name) => name !== '..')))
+    if (real !== top && !real.startsWith(`${top}/`)) throw notThere(path)
+    fd = openBelow(top, real.slice(top.length).split('/').filter(Boolean))
+  } catch {
+    throw notThere(path)
+  }
+  try {
+    const stat = statSync(pathOf(fd))
+    if (stat.isDirectory() !== (path === '' || path.endsWith('/'))) {
+      const isFolder = stat.isDirectory()
+      throw new ApiError(400, 'BadRequest', isFolder ? `${path} is a folder: ask for ${path}/` : `${path} is no folder`)
+    }
+    if (stat.isDirectory()) return new Blob([listing(pathOf(fd))]).stream()
+    if (!stat.isFile()) throw notThere(path)
+    return fileStream(openSync(pathOf(fd), constants.O_RDONLY))
+  } finally {
+    closeSync(fd)
+  }
+}
+
+function listing(folder: string): string {
+  const entries = readdirSync(folder, { withFileTypes: true }).map(
+    (entry) => entry.name + (entry.isDirectory() ? '/' : ''),
+  )
+  const links = entries.sort().map((name) => `<a href="${encodeURI(name)}">${Bun.escapeHTML(name)}</a>\n`)
+  return `<pre>\n${links.join('')}</pre>\n`
+}
+
+/** As far as it went when it was asked for, read as fast as it is taken. */
+function fileStream(fd: number): ReadableStream<Uint8Array> {
+  const { size } = statSync(pathOf(fd))
+  const reader = Bun.file(pathOf(fd)).slice(0, size).stream().getReader()
+  const close = async () => {
+    await reader.cancel().catch(() => {})
+    closeSync(fd)
+  }
+  return new ReadableStream<Uint8Array>(
+    {
+      async pull(controller) {
+        const { done, value } = await reader.read()
+        if (!done) {
+          controller.enqueue(value)
+          return
+        }
+        controller.close()
+        await close()
+      },
+      cancel: close,
+    },
+    { highWaterMark: 0 },
+  )
+}

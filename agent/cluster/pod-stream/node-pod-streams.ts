@@ -1,0 +1,119 @@
+import { ApiError } from '../../../api/object/api-error.ts'
+import type {
+  AttachOptions,
+  ByteStream,
+  ExecOptions,
+  ExecSession,
+  LogOptions,
+  PodRef,
+  PodStreams,
+} from '../../../api/server/pod/pod-streams.ts'
+import type { PeerKey } from '../../../mesh/link/links.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import { Counts } from '../../../mesh/room/counts.ts'
+import type { Tunnels } from '../../../mesh/tunnel/tunnels.ts'
+import { readHostLog } from './node-files.ts'
+import { RemotePodStreams } from './remote-pod-streams.ts'
+import { servePodStreams } from './serve-pod-streams.ts'
+
+/** Makes a page of this node; `ofWorker` gives what its worker has under the same path. */
+type Page = (ofWorker: () => Promise<string>) => string | Promise<string>
+
+/** Leads to the worker of the node that runs a pod. The API serves before its own worker does, hence `connect`. */
+export class NodePodStreams implements PodStreams {
+  readonly #nodeName: string
+  readonly #configuration: object
+  readonly #remoteStreams = new Counts()
+  #local: PodStreams | undefined
+  #pages = new Map<string, Page>()
+  #others: { tunnels: Tunnels; peerOf: (nodeName: string) => PeerKey | undefined } | undefined
+
+  /** `configuration`: what a kubelet would tell of its own. */
+  constructor(nodeName: string, configuration: object = {}) {
+    this.#nodeName = nodeName
+    this.#configuration = configuration
+  }
+
+  /** The worker of this node is ready. */
+  connect(local: PodStreams): void {
+    this.#local = local
+  }
+
+  /** Pages of this node that are not its worker's alone, by path. */
+  offer(pages: Record<string, Page>): void {
+    this.#pages = new Map(Object.entries(pages))
+  }
+
+  /**
+   * From here on the pods of other nodes can be reached, and theirs reach those of this node. To be called before the
+   * links know any peer. `peerOf`: the key of the member with this node name.
+   */
+  join(tunnels: Tunnels, peerOf: (nodeName: string) => PeerKey | undefined, log: Logger): void {
+    this.#others = { tunnels, peerOf }
+    const ownPods: PodStreams = {
+      logs: async (pod, options) => this.#own().logs(pod, options),
+      exec: async (pod, options) => this.#own().exec(pod, options),
+      attach: async (pod, options) => this.#own().attach(pod, options),
+      portForward: async (pod, port, byAddress) => this.#own().portForward(pod, port, byAddress),
+      nodePage: (_, path) => this.#ownPage(path),
+      nodeFile: async (_, path) => this.#ownFile(path),
+    }
+    servePodStreams(tunnels, ownPods, log)
+  }
+
+  async logs(pod: PodRef, options: LogOptions): Promise<ReadableStream<Uint8Array>> {
+    return this.#of(pod).logs(pod, options)
+  }
+
+  async exec(pod: PodRef, options: ExecOptions): Promise<ExecSession> {
+    return this.#of(pod).exec(pod, options)
+  }
+
+  async attach(pod: PodRef, options: AttachOptions): Promise<ExecSession> {
+    return this.#of(pod).attach(pod, options)
+  }
+
+  async portForward(pod: PodRef, port: number, byAddress?: boolean): Promise<ByteStream> {
+    return this.#of(pod).portForward(pod, port, byAddress)
+  }
+
+  async nodePage(nodeName: string, path: string): Promise<ReadableStream<Uint8Array>> {
+    return nodeName === this.#nodeName ? this.#ownPage(path) : this.#peerOf(nodeName).nodePage(nodeName, path)
+  }
+
+  async #ownPage(path: string): Promise<ReadableStream<Uint8Array>> {
+    const ofWorker = () => this.#own().nodePage(this.#nodeName, path)
+    const page = this.#pages.get(path)
+    if (page === undefined) return await ofWorker()
+    return new Blob([await page(async () => new Response(await ofWorker()).text())]).stream()
+  }
+
+  async nodeFile(nodeName: string, path: string): Promise<ReadableStream<Uint8Array>> {
+    if (nodeName === this.#nodeName) return this.#ownFile(path)
+    return this.#peerOf(nodeName).nodeFile(nodeName, path)
+  }
+
+  /** The node's own: it takes no container runtime. */
+  #ownFile(path: string): ReadableStream<Uint8Array> {
+    if (path !== 'configz') return readHostLog(path.replace(/^logs\//, ''))
+    return new Blob([JSON.stringify({ kubeletconfig: this.#configuration })]).stream()
+  }
+
+  #of({ nodeName }: Pick<PodRef, 'nodeName'>): PodStreams {
+    return nodeName === this.#nodeName ? this.#own() : this.#peerOf(nodeName)
+  }
+
+  #peerOf(nodeName: string): RemotePodStreams {
+    const peer = this.#others?.peerOf(nodeName)
+    if (peer === undefined) {
+      throw new ApiError(503, 'ServiceUnavailable', `node "${nodeName}" is no member that "${this.#nodeName}" knows`)
+    }
+    return new RemotePodStreams(this.#others!.tunnels, peer, this.#remoteStreams)
+  }
+
+  #own(): PodStreams {
+    if (this.#local !== undefined) return this.#local
+    const message = `the container runtime of node "${this.#nodeName}" is still starting: try again`
+    throw new ApiError(503, 'ServiceUnavailable', message)
+  }
+}

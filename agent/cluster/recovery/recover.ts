@@ -1,0 +1,207 @@
+import { constants, existsSync } from 'node:fs'
+import { copyFile, rm, stat } from 'node:fs/promises'
+import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import { stateKeys } from '../../../mesh/identity/member.ts'
+import { readPrivateFile, removeForGood, writePrivateFile } from '../../../mesh/identity/private-file.ts'
+import type { MemberLogOptions } from '../../../mesh/log/member-log.ts'
+import { assertStateIsHere } from '../../../mesh/log/open-member-log.ts'
+import { openStoredLog } from '../../../mesh/log/stored-log.ts'
+import { type Logger, silentLogger } from '../../../mesh/logger/logger.ts'
+import { votersOf } from '../../../mesh/raft/configuration.ts'
+import { encodeImage } from '../../../mesh/store/image-file.ts'
+import { importImage } from '../../../mesh/store/import-image.ts'
+import { LocalState } from '../../../mesh/store/local-state.ts'
+import { ReplicatedStore } from '../../../mesh/store/replicated.ts'
+import { type AdminHandlers, AdminRefusal } from '../../framework/admin-rpc.ts'
+import type { DataDirectory } from '../../framework/data-directory.ts'
+import type { NodePlace } from '../place/node-place.ts'
+import { readRemembered } from '../remembered.ts'
+import { makeNextState, type NextLife, takeNextState } from './next-state.ts'
+
+/** A voter of the log, and whether it answered just now; this node always does. */
+export interface VoterAnswer {
+  name: string
+  answers: boolean
+}
+
+/** What a person is told before the quorum is given up. */
+export interface RecoveryOutlook {
+  clusterName: string
+  voters: VoterAnswer[]
+  majorityAnswers: boolean
+  revision: number
+}
+
+/** Admin requests: what it would mean, and doing it at the next start. */
+export const outlookRequest = 'recovery-outlook'
+export const recoverRequest = 'recover'
+
+export interface RecoverySources {
+  directory: DataDirectory
+  place: NodePlace
+  keyring: Keyring
+  /** Asks each voter, waiting a few seconds at most. */
+  whoAnswers(): Promise<VoterAnswer[]>
+  revision(): number
+  log: Logger
+}
+
+/** Kept from the request until the recovery is done, over any crash in between, or until most voters answer. */
+interface RecoveryOrder {
+  format: 1
+  /** The generation that begins. */
+  generation: number
+}
+
+export function recoveryHandlers(sources: RecoverySources): AdminHandlers {
+  const { directory, place, keyring, whoAnswers, revision, log } = sources
+  const outlook = async (): Promise<RecoveryOutlook> => {
+    const voters = await whoAnswers()
+    const majorityAnswers = voters.filter(({ answers }) => answers).length > voters.length / 2
+    return { clusterName: place.clusterName, voters, majorityAnswers, revision: revision() }
+  }
+  return {
+    [outlookRequest]: outlook,
+    async [recoverRequest](request) {
+      const { clusterName } = (request ?? {}) as { clusterName?: unknown }
+      if (clusterName !== place.clusterName) throw new AdminRefusal('the cluster is not called that: nothing was done')
+      assertNoMajority(await outlook())
+      const order: RecoveryOrder = { format: 1, generation: keyring.operations.generation + 1 }
+      await writePrivateFile(directory.recoveryOrder, `${JSON.stringify(order)}\n`)
+      void withdraw(directory.recoveryOrder, outlook, log)
+    },
+  }
+}
+
+/** Between two looks at the voters while an order waits for the next start. */
+const lookMs = 1000
+
+/** An order is for a cluster that has no majority: with one it would only make a second cluster, at whichever start comes next. */
+async function withdraw(path: string, outlook: () => Promise<RecoveryOutlook>, log: Logger): Promise<void> {
+  while (existsSync(path)) {
+    try {
+      if ((await outlook()).majorityAnswers) {
+        await removeForGood(path)
+        log.warn(isVoid, { reason: majorityIsBack })
+      }
+    } catch (error) {
+      log.debug('the voters cannot be asked: the next start does', { error: (error as Error).message })
+      return
+    }
+    await new Promise((resolve) => setTimeout(resolve, lookMs).unref())
+  }
+}
+
+const isVoid = 'the order to recover from this node alone is void, and nothing was done'
+const majorityIsBack = 'most voters answer'
+/** By then the others may have gone on without this node, and be gone again. */
+const maxOrderMs = 3600_000
+
+/** Throws AdminRefusal when most voters answer: two clusters of one name would be worse than none. */
+export function assertNoMajority({ voters, majorityAnswers }: RecoveryOutlook): void {
+  if (!majorityAnswers) return
+  const answering = voters.filter(({ answers }) => answers).map(({ name }) => name)
+  throw new AdminRefusal(
+    `${answering.length} of ${voters.length} voters answer (${answering.join(', ')}): the cluster has its quorum, nothing was done`,
+  )
+}
+
+export interface RecoveryOptions
+  extends Pick<MemberLogOptions, 'seed' | 'secret' | 'cluster' | 'id' | 'clock' | 'logger'> {
+  directory: DataDirectory
+  place: NodePlace
+  keyring: Keyring
+  /** Those of these voters that answer, this node included; waits a few seconds for most of them. */
+  answering(voters: readonly string[]): Promise<readonly string[]>
+}
+
+/**
+ * Does what `recover` was asked for, before anything else is opened: all that this node's disk has of the log is committed,
+ * and the state begins a new generation with this node as its only voter and member. The old one is kept beside it. Gives keyring
+ * and place as they are then, or undefined when nothing was asked for, or most voters answer. Goes on after a crash.
+ */
+export async function recoverIfAsked(options: RecoveryOptions): Promise<NextLife | undefined> {
+  const { directory, place, keyring, logger } = options
+  const order = await readOrder(directory.recoveryOrder)
+  if (order === undefined) return undefined
+  const { generation } = order
+  if (keyring.operations.generation >= generation) {
+    await removeForGood(directory.recoveryOrder)
+    return undefined
+  }
+  // Of a build that removed the old state before the new one was in its place: this is all that there is.
+  const saved = Bun.file(`${directory.recoveryOrder}.image`)
+  const isBegun = await saved.exists()
+  const reason = isBegun ? undefined : await faultOf(options)
+  if (reason !== undefined) {
+    await removeForGood(directory.recoveryOrder)
+    logger.warn(isVoid, { reason })
+    return undefined
+  }
+  const life: NextLife = {
+    keyring: { ...keyring, operations: { ...keyring.operations, generation } },
+    place: { ...place, isFounder: true, removed: undefined },
+  }
+  const own = ownKeys(options)
+  const drops = (key: string) => key.startsWith(stateKeys.all) && !own.has(key)
+  await makeNextState(directory, life, (viewFile) => {
+    const take = (image: AsyncIterable<Uint8Array>) => importImage(image, { viewFile, logger, as: 'anew', drops })
+    return isBegun ? take(saved.stream()) : readPresent(options, `${viewFile}.present`, take)
+  })
+  logger.warn('the cluster goes on from this node alone', { generation })
+  return takeNextState(directory, logger)
+}
+
+/** Why an order that was kept is not carried out any more. */
+async function faultOf(options: RecoveryOptions): Promise<string | undefined> {
+  const { mtimeMs } = await stat(options.directory.recoveryOrder)
+  if (options.clock.nowMs() - mtimeMs > maxOrderMs)
+    return 'it is more than an hour old: ask for it again if it is still wanted'
+  const log = await openStoredLog(logOf(options))
+  await log.close()
+  const known = votersOf(log.configuration)
+  // One that has not been told who votes goes by all members.
+  const voters =
+    known.length > 0 ? known : [options.id, ...(await readRemembered(options.directory.peers)).peers.keys()]
+  return (await options.answering(voters)).length > voters.length / 2 ? majorityIsBack : undefined
+}
+
+/** Of all members only this one stays. */
+function ownKeys({ id, place }: RecoveryOptions): Set<string> {
+  const { member, name, number, addressesOf } = stateKeys
+  return new Set([member(id), name(place.nodeName), number(place.nodeNumber), addressesOf(id)])
+}
+
+function logOf(options: RecoveryOptions) {
+  const { directory, keyring } = options
+  return { ...options, directory: directory.operationsLog, generation: keyring.operations.generation }
+}
+
+/** Gives an image of what the log on this disk makes of the state, read over a copy of its view: the present one stays as it is. */
+async function readPresent(
+  options: RecoveryOptions,
+  copy: string,
+  take: (image: AsyncIterable<Uint8Array>) => Promise<unknown>,
+): Promise<void> {
+  const { directory, clock, logger } = options
+  await assertStateIsHere({ ...logOf(options), isFounder: true, state: new LocalState(directory.view, logger) })
+  const files = ['', '-wal'].filter((suffix) => existsSync(directory.view + suffix))
+  for (const suffix of files) await copyFile(directory.view + suffix, copy + suffix, constants.COPYFILE_FICLONE)
+  const log = await openStoredLog(logOf(options))
+  try {
+    // Silent, since it would tell again and again that nothing can be written.
+    const store = await ReplicatedStore.open({ log, viewFile: copy, clock, logger: silentLogger })
+    await take(encodeImage(store.image(false))).finally(() => store.close())
+  } finally {
+    await log.close()
+    for (const suffix of ['', '-wal', '-shm']) await rm(copy + suffix, { force: true })
+  }
+}
+
+async function readOrder(path: string): Promise<RecoveryOrder | undefined> {
+  const text = await readPrivateFile(path)
+  if (text === undefined) return undefined
+  const order = JSON.parse(text) as RecoveryOrder
+  if (order.format !== 1) throw new Error(`${path} has format ${order.format}, this build knows 1: upgrade this node`)
+  return order
+}

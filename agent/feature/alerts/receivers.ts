@@ -1,0 +1,47 @@
+import type { Client } from '../../../api/client/client.ts'
+import { isReason } from '../../../api/object/api-error.ts'
+import { secrets } from '../../../api/schema/generated/resources.ts'
+import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
+import { AdminRefusal } from '../../framework/admin-rpc.ts'
+import { parseReceiver, type Receiver, receiverSecrets } from './receiver.ts'
+
+const { namespace, type, prefix } = receiverSecrets
+
+/** The receivers that Secrets stand for, and a remark for each that makes no sense. */
+export function receiversOf(stored: readonly Secret[]): { receivers: Receiver[]; remarks: string[] } {
+  const receivers: Receiver[] = []
+  const remarks: string[] = []
+  for (const { metadata: { name = '' } = {}, data = {} } of stored) {
+    try {
+      if (!name.startsWith(prefix)) throw new Error(`its name has to begin with ${prefix}`)
+      const settings = Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()])
+      receivers.push(parseReceiver(name.slice(prefix.length), Object.fromEntries(settings)))
+    } catch (error) {
+      remarks.push(`nobody is told by the Secret ${namespace}/${name}: ${(error as Error).message}`)
+    }
+  }
+  return { receivers, remarks }
+}
+
+export async function addReceiver(client: Client, name: string, settings: Record<string, string>): Promise<void> {
+  if (!/^[a-z0-9-]{1,63}$/.test(name) || name.endsWith('-')) {
+    throw new AdminRefusal(`${name}: a receiver's name is lower-case letters, digits and '-'`)
+  }
+  parseReceiver(name, settings)
+  try {
+    await client.resource(secrets, namespace).create({ metadata: { name: prefix + name }, type, stringData: settings })
+  } catch (error) {
+    throw isReason(error, 'AlreadyExists')
+      ? new AdminRefusal(`${name} is there already: skein notify remove ${name} first`)
+      : error
+  }
+}
+
+export async function removeReceiver(client: Client, stored: readonly Secret[], name: string): Promise<void> {
+  if (!stored.some(({ metadata }) => metadata?.name === prefix + name)) throw unknownReceiver(name)
+  await client.resource(secrets, namespace).delete(prefix + name)
+}
+
+export function unknownReceiver(name: string): AdminRefusal {
+  return new AdminRefusal(`there is no receiver ${name}: skein notify list shows them`)
+}

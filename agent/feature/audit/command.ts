@@ -1,0 +1,81 @@
+import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
+import { declareDataDirectory, nodeLines, type RunningNodeFlags } from '../../framework/command/running-node.ts'
+import { durationMs } from '../../framework/duration.ts'
+import type { SeenEvent } from './event-query.ts'
+
+interface AuditFlags extends RunningNodeFlags {
+  since?: string
+  follow?: boolean
+  user?: string
+  namespace?: string
+}
+
+export const command: CommandModule<AuditFlags> = {
+  declare(command) {
+    command
+      .option('--since <time>', 'only what came later: a duration such as 2h, or a time such as 2026-01-31T08:00:00Z')
+      .option('--follow', 'go on with what comes, until interrupted')
+      .option('--user <name>', 'only what this user did, or somebody as this user')
+      .option('--namespace <name>', 'only what was done in this namespace')
+    declareDataDirectory(command)
+  },
+  /** Exit status 1 when a node's events are missing. */
+  async run({ dataDir, since, follow, user, namespace }, _args, context) {
+    const query = { follow, user, namespace, since: since === undefined ? undefined : timeOf(since) }
+    let isWhole = true
+    let isEmpty = true
+    for await (const line of nodeLines({ dataDir }, 'audit-events', query)) {
+      const told = JSON.parse(line) as ShownEvent | { node: string; problem: string }
+      if ('problem' in told) {
+        isWhole = false
+        context.log.warn('the events of a node are missing', { node: told.node, why: told.problem })
+      } else {
+        isEmpty = false
+        if (context.output === 'json') context.print(line)
+        else if (told.stage !== 'RequestReceived') context.print(eventText(told))
+      }
+    }
+    if (isEmpty && isWhole) context.log.info('nobody did such a thing, as far as the audit policy tells')
+    return isWhole ? 0 : 1
+  },
+}
+
+function timeOf(text: string): string {
+  const agoMs = durationMs(text)
+  const timeMs = agoMs === undefined ? Date.parse(text) : Date.now() - agoMs
+  if (Number.isNaN(timeMs)) {
+    throw new CommandError(
+      `--since ${text}: expected a duration such as 2h, or a time such as 2026-01-31T08:00:00Z`,
+      usageStatus,
+    )
+  }
+  return new Date(timeMs).toISOString()
+}
+
+interface ShownEvent extends SeenEvent {
+  node: string
+  stage: string
+  verb: string
+  requestURI: string
+  responseStatus?: { code?: number; message?: string }
+}
+
+/** One line: when, where, who, what, and how it went. */
+export function eventText(event: ShownEvent): string {
+  const { node, stage, stageTimestamp, verb, user, impersonatedUser, objectRef, responseStatus = {} } = event
+  const who = user?.username ?? 'nobody known'
+  const as = impersonatedUser ? ` as ${impersonatedUser.username}` : ''
+  const { code = 0, message } = responseStatus
+  const how = code >= 400 && message ? `${code} ${message}` : `${code}`
+  const isBegun = stage === 'ResponseStarted' && code < 400
+  const what = objectRef ? objectText(objectRef) : event.requestURI
+  const line = `${stageTimestamp.slice(0, 19)}Z ${node} ${who}${as}: ${verb} ${what}: ${how}${isBegun ? ', begun' : ''}`
+  // People choose names and messages: they are text, and no commands for a terminal.
+  return line.replaceAll(/\p{C}/gu, ' ')
+}
+
+function objectText({ resource = '', apiGroup, subresource, namespace, name }: NonNullable<SeenEvent['objectRef']>) {
+  const kind = `${resource}${apiGroup ? `.${apiGroup}` : ''}${subresource ? `/${subresource}` : ''}`
+  const isNamespace = resource === 'namespaces'
+  return [kind, [isNamespace ? undefined : namespace, name].filter(Boolean).join('/')].filter(Boolean).join(' ')
+}

@@ -1,0 +1,35 @@
+import { realpath } from 'node:fs/promises'
+import { readPrivateFile } from '../../../../mesh/identity/private-file.ts'
+
+const names = [
+  ...(['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN', 'AWS_REGION', 'AWS_ENDPOINT_URL'] as const),
+  ...(['SFTP_HOST_KEY', 'SFTP_KEY_FILE', 'SFTP_KEY_PASSPHRASE', 'SFTP_PASSWORD'] as const),
+]
+
+export type Credentials = Partial<Record<(typeof names)[number], string>>
+
+/** Read at each use, so that a changed password needs no restart. Refuses a file that others may read. */
+export async function readCredentials(file: string | undefined): Promise<Credentials> {
+  if (file === undefined) throw new Error('it needs --snapshots-credentials FILE')
+  const text = await readPrivateFile(await realpath(file).catch(() => file))
+  if (text === undefined) throw new Error(`${file} of --snapshots-credentials is not there`)
+  return parseCredentials(file, text)
+}
+
+/** Lines `NAME=VALUE`, as a shell or systemd takes them. Errors name a line by its number: any part of it may be secret. */
+export function parseCredentials(file: string, text: string): Credentials {
+  const credentials: Credentials = {}
+  for (const [index, whole] of text.split('\n').entries()) {
+    const line = whole.trim().replace(/^export /, '')
+    if (line === '' || line.startsWith('#')) continue
+    const [before = '', ...after] = line.split('=')
+    const name = names.find((known) => known === before.trim().toUpperCase())
+    if (name === undefined || after.length === 0) {
+      throw new Error(`line ${index + 1} of ${file}: expected NAME=VALUE with one of ${names.join(', ')}`)
+    }
+    if (name in credentials) throw new Error(`line ${index + 1} of ${file}: ${name} is there twice; remove one`)
+    const value = after.join('=').trim()
+    credentials[name] = /^(?:".*"|'.*')$/.test(value) ? value.slice(1, -1) : value
+  }
+  return credentials
+}

@@ -1,0 +1,63 @@
+import { within } from '../../../../mesh/clock/deadline.ts'
+import type { Address } from './address.ts'
+import type { Credentials } from './credentials.ts'
+import { type Destination, patienceMs, type StoredFile } from './destination.ts'
+
+/** The least that S3 takes as a part of an upload; also what is read at a time. */
+const partBytes = 5 * 1024 * 1024
+/** A part over a line of 64 kbit/s. */
+const partPatienceMs = 15 * 60_000
+
+/** By Bun's own client. The bucket has to be there. */
+export function bucketAt({ bucket, prefix }: Address & { kind: 's3' }, credentials: Credentials): Destination {
+  const client = new Bun.S3Client({ bucket, ...accessOf(credentials) })
+  return {
+    async list() {
+      const files: StoredFile[] = []
+      let continuationToken: string | undefined
+      do {
+        const page = await answered(client.list({ prefix, delimiter: '/', continuationToken }))
+        for (const { key, size = 0 } of page.contents ?? [])
+          files.push({ name: key.slice(prefix.length), sizeBytes: size })
+        continuationToken = page.isTruncated ? page.nextContinuationToken : undefined
+      } while (continuationToken !== undefined)
+      return files
+    },
+    async *read(name) {
+      const file = client.file(prefix + name)
+      const { size } = await answered(file.stat())
+      for (let at = 0; at < size; at += partBytes) {
+        yield await answered(file.slice(at, Math.min(at + partBytes, size)).bytes(), partPatienceMs)
+      }
+    },
+    async write(name, chunks) {
+      const stream = new Response(chunks as AsyncGenerator<Uint8Array>)
+      const written = client.write(prefix + name, stream, { partSize: partBytes, queueSize: 2 })
+      await answered(written, 8 * partPatienceMs)
+    },
+    remove: (name) => answered(client.delete(prefix + name)),
+  }
+}
+
+/** The server is always named: the client would take what is left out from the environment. */
+function accessOf(credentials: Credentials): Bun.S3Options {
+  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey, AWS_REGION: region } = credentials
+  const endpoint = credentials.AWS_ENDPOINT_URL || (region && `https://s3.${region}.amazonaws.com`)
+  if (!accessKeyId || !secretAccessKey || !endpoint) {
+    throw new Error('its credentials need AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and AWS_ENDPOINT_URL or AWS_REGION')
+  }
+  return {
+    accessKeyId,
+    secretAccessKey,
+    endpoint,
+    region: region || 'us-east-1',
+    sessionToken: credentials.AWS_SESSION_TOKEN,
+  }
+}
+
+function answered<T>(asked: Promise<T>, timeoutMs = patienceMs): Promise<T> {
+  const told = asked.catch(({ code, message }: NodeJS.ErrnoException) => {
+    throw new Error(code === undefined ? message : `${message} (${code})`)
+  })
+  return within(timeoutMs, told, () => new Error(`the server has not answered in ${timeoutMs / 60_000} minutes`))
+}

@@ -1,0 +1,114 @@
+import { createHash } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { Client, type FileEntryWithStats, type SFTPWrapper } from 'ssh2'
+import { within } from '../../../../mesh/clock/deadline.ts'
+import type { Address } from './address.ts'
+import type { Credentials } from './credentials.ts'
+import { type Destination, partialName, patienceMs } from './destination.ts'
+
+type SftpAddress = Address & { kind: 'sftp' }
+
+/** SSH_FX_NO_SUCH_FILE. */
+const noSuchFile = 2
+const readBytes = 128 * 1024
+
+/** Logs in, if the server shows the key that the credentials name. The folder has to be there. */
+export async function sftpAt(address: SftpAddress, credentials: Credentials): Promise<Destination> {
+  const client = new Client()
+  try {
+    await logIn(client, address, credentials)
+    const sftp = await call<SFTPWrapper>((done) => client.sftp(done))
+    // Each call under way is told of it.
+    sftp.on('error', () => {})
+    return { ...filesOf(sftp, address.path), close: () => void client.end() }
+  } catch (error) {
+    client.destroy()
+    throw error
+  }
+}
+
+async function logIn(client: Client, { host, port, user }: SftpAddress, credentials: Credentials): Promise<void> {
+  const { SFTP_KEY_FILE: keyFile, SFTP_KEY_PASSPHRASE: passphrase, SFTP_PASSWORD: password } = credentials
+  if (!keyFile && !password) throw new Error('its credentials need SFTP_KEY_FILE or SFTP_PASSWORD')
+  const privateKey = keyFile ? await readFile(keyFile) : undefined
+  const trusted = credentials.SFTP_HOST_KEY?.split(/[\s,]/) ?? []
+  const { promise, resolve, reject } = Promise.withResolvers<void>()
+  const hostVerifier = (key: Buffer) => {
+    const fingerprint = `SHA256:${createHash('sha256').update(key).digest('base64').replace('=', '')}`
+    if (trusted.includes(fingerprint) || trusted.includes(key.toString('base64'))) return true
+    reject(
+      new Error(
+        `the server shows the key ${fingerprint}: if that is its own, name it as SFTP_HOST_KEY in the credentials`,
+      ),
+    )
+    return false
+  }
+  client.on('ready', resolve).on('close', () => reject(new Error('the server has hung up')))
+  client.on('error', (error) => {
+    const isRefused = error.level === 'client-authentication'
+    reject(
+      isRefused
+        ? new Error(`the server does not let ${user} in: look at the key or password in the credentials`)
+        : error,
+    )
+  })
+  client.connect({ host, port, username: user, privateKey, passphrase, password, hostVerifier, readyTimeout: 30_000 })
+  client.setNoDelay(true)
+  await promise
+}
+
+function filesOf(sftp: SFTPWrapper, folder: string): Destination {
+  const pathOf = (name: string) => `${folder}/${name}`
+  const remove = (name: string) =>
+    call((done) => sftp.unlink(pathOf(name), done)).catch((error) => {
+      if (error.code !== noSuchFile) throw error
+    })
+  return {
+    async list() {
+      const entries = await call<FileEntryWithStats[]>((done) => sftp.readdir(folder, done)).catch((error) => {
+        throw error.code === noSuchFile ? new Error('the server has no such folder: make it') : error
+      })
+      return entries.flatMap(({ filename, attrs }) =>
+        attrs.isFile() ? [{ name: filename, sizeBytes: attrs.size }] : [],
+      )
+    },
+    async *read(name) {
+      // Handles that are left open end with the connection.
+      const handle = await call<Buffer>((done) => sftp.open(pathOf(name), 'r', done))
+      for (let at = 0; ; ) {
+        const buffer = Buffer.alloc(readBytes)
+        const count = await call<number>((done) => sftp.read(handle, buffer, 0, readBytes, at, done))
+        if (count === 0) return
+        at += count
+        yield buffer.subarray(0, count)
+      }
+    },
+    async write(name, chunks) {
+      const partial = partialName(name)
+      const handle = await call<Buffer>((done) => sftp.open(pathOf(partial), 'wx', 0o600, done))
+      try {
+        let at = 0
+        for await (const chunk of chunks) {
+          await call((done) => sftp.write(handle, Buffer.from(chunk), 0, chunk.byteLength, at, done))
+          at += chunk.byteLength
+        }
+        await call((done) => sftp.close(handle, done))
+        // SFTP renames onto no file that is there.
+        await remove(name)
+        await call((done) => sftp.rename(pathOf(partial), pathOf(name), done))
+      } catch (error) {
+        // Where the connection is lost, it goes with the next snapshot.
+        await remove(partial).catch(() => {})
+        throw error
+      }
+    },
+    remove,
+  }
+}
+
+function call<T = void>(begin: (done: (error?: Error | null, result?: T) => void) => unknown): Promise<T> {
+  const answer = new Promise<T>((resolve, reject) =>
+    begin((error, result) => (error ? reject(error) : resolve(result!))),
+  )
+  return within(patienceMs, answer, () => new Error(`the server has not answered in ${patienceMs / 1000} s`))
+}

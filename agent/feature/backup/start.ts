@@ -1,0 +1,115 @@
+import { existsSync } from 'node:fs'
+import type { Client } from '../../../api/client/client.ts'
+import { createInformer } from '../../../api/client/reflector.ts'
+import type { LocalApi } from '../../../api/local/local-api.ts'
+import { isReason } from '../../../api/object/api-error.ts'
+import { configmaps } from '../../../api/schema/generated/resources.ts'
+import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { OpenCluster } from '../../cluster/cluster.ts'
+import type { Mesh } from '../../cluster/mesh.ts'
+import type { NodePlace } from '../../cluster/place/node-place.ts'
+import type { DataDirectory } from '../../framework/data-directory.ts'
+import { part } from '../../framework/feature.ts'
+import { gauge } from '../../framework/metrics.ts'
+import { Rounds } from '../../framework/reconciler.ts'
+import type { NodeOptions } from '../../node/node-options.ts'
+import { answerPeers } from './scheduled/holdings.ts'
+import type { Keeper } from './scheduled/keeper.ts'
+import type { SnapshotStatus } from './scheduled/report.ts'
+import { parseSchedule, scheduleByDefault, scheduleObject } from './scheduled/schedule.ts'
+
+interface Needs {
+  options: NodeOptions
+  directory: DataDirectory
+  place: NodePlace
+  keyring: Keyring
+  mesh: Mesh
+  cluster: OpenCluster
+  localApi: LocalApi
+  log: Logger
+}
+
+/** Before the first round: links come up, and pods go first. Less where there is something to tell of. */
+const firstPauseMs = { usual: 10 * 60_000, inUse: 10_000, restored: 0 }
+
+/** The snapshots that the cluster takes by itself. What does it is loaded with the first round or question. */
+export const snapshots = part({
+  async start({ options, directory, place, keyring, mesh, cluster, localApi, ...node }: Needs) {
+    const log = node.log.child('snapshots')
+    const client = localApi.client('system:skein:snapshots')
+    const { namespace, name } = scheduleObject
+    const schedules = createInformer(client, configmaps, { namespace, fieldSelector: `metadata.name=${name}`, log })
+    const schedule = () => schedules.list()[0]?.data
+    const peers = { links: mesh.links, tunnels: mesh.tunnels, members: () => cluster.membership.members }
+    let keeper: Keeper | undefined
+    const open = async () => {
+      const [{ Keeper }] = await Promise.all([import('./scheduled/keeper.ts'), schedules.synced()])
+      const sources = { store: cluster.store, keyring, place, clock: mesh.consensus.clock, log }
+      const files = { folder: directory.snapshots, dueFile: directory.snapshotDue }
+      const readSchedule = () => currentSchedule(client)
+      keeper ??= new Keeper({ ...sources, ...options.snapshots, ...files, peers, schedule, readSchedule })
+      return keeper
+    }
+    answerPeers(mesh.tunnels, open)
+    const isInUse = options.snapshots.destinations.length > 0 || existsSync(directory.snapshots)
+    const situation = existsSync(directory.snapshotDue) ? 'restored' : isInUse ? 'inUse' : 'usual'
+    const rounds = new Rounds(firstPauseMs[situation], async () => (await open()).round(), log)
+    const wake = () => rounds.wake()
+    schedules.addHandler({ added: wake, updated: wake, deleted: wake })
+    return {
+      async stop() {
+        rounds.stop()
+        schedules.stop()
+      },
+      status: () => keeper?.status ?? {},
+      figures: () => figuresOf(keeper?.status.snapshots),
+      admin: {
+        'snapshot-take': async () => ({ name: await (await open()).take() }),
+        'snapshot-list': async () => (await open()).list(),
+        'snapshot-prune': async () => ({ problems: await (await open()).pruneEverywhere() }),
+        'snapshot-check': async () => (await open()).check(),
+        'snapshot-schedule': (changes) => changeSchedule(client, schedule(), changes as Record<string, string>),
+      },
+    }
+  },
+})
+
+/** A read without a resourceVersion is linearizable. */
+async function currentSchedule(client: Client): Promise<Record<string, string> | undefined> {
+  try {
+    return (await client.resource(configmaps, scheduleObject.namespace).get(scheduleObject.name)).data
+  } catch (error) {
+    if (isReason(error, 'NotFound')) return undefined
+    throw error
+  }
+}
+
+async function changeSchedule(
+  client: Client,
+  present: Record<string, string> | undefined,
+  changes: Record<string, string>,
+) {
+  const data = { ...scheduleByDefault, ...present, ...changes }
+  parseSchedule(data)
+  if (Object.keys(changes).length === 0) return data
+  const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: scheduleObject, data }
+  await client
+    .resource(configmaps, scheduleObject.namespace)
+    .patch(scheduleObject.name, object, { type: 'apply', force: true, fieldManager: 'skein' })
+  return data
+}
+
+function figuresOf({ everyMs = Number.NaN, newest, checked = '', surplus = 0 }: SnapshotStatus = {}) {
+  return [
+    gauge('skein_snapshot_interval_seconds', 'Between two snapshots, by the schedule.', everyMs / 1000),
+    gauge(
+      'skein_snapshot_newest_timestamp_seconds',
+      "When the cluster's newest snapshot was taken.",
+      Date.parse(newest?.taken ?? '') / 1000,
+    ),
+    gauge('skein_snapshot_copies', 'Nodes that hold the newest snapshot.', newest?.nodes.length ?? Number.NaN),
+    gauge('skein_snapshot_surplus', 'Snapshots beyond keep on the fullest node or destination.', surplus),
+    gauge('skein_snapshot_checked_timestamp_seconds', 'When a trial restore last passed.', Date.parse(checked) / 1000),
+  ].filter(({ value }) => !Number.isNaN(value))
+}

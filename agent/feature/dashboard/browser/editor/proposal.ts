@@ -1,0 +1,61 @@
+/** What the server would make of a manifest, asked by a dry run; and the way to do just that. */
+import { structuredPatch } from 'diff'
+import { isEqualJson } from '../../../../../api/object/json-value.ts'
+import type { ApiObject } from '../../../../../api/object/object.ts'
+import { editable, rebase, yamlText } from '../../model/edit.ts'
+import { discover, type Kind, kindNamed, pathOf } from '../cluster/kinds.ts'
+import { type Asking, askApi, withQuery } from '../cluster/request.ts'
+import { chosenNamespace, linkToObject } from '../route.ts'
+import { texts } from '../texts.ts'
+
+export interface Proposal {
+  /** Empty: nothing would change. */
+  diff: string[]
+  warnings: string[]
+  apply(): Promise<ApiObject>
+}
+
+const words = texts.editor
+
+function diffOf(before: ApiObject | undefined, after: ApiObject): string[] {
+  const { hunks } = structuredPatch('', '', before ? yamlText(editable(before)) : '', yamlText(editable(after)))
+  return hunks.flatMap(({ lines }) => ['@@', ...lines]).slice(1)
+}
+
+const write = (path: string, asking: Asking, dryRun?: 'All') =>
+  askApi<ApiObject>(withQuery(path, { dryRun, fieldValidation: 'Strict' }), asking)
+
+/** `base`: the object that the edit began with. What others have changed since is kept. */
+export async function proposeEdit(kind: Kind, base: ApiObject, edited: object): Promise<Proposal> {
+  const path = pathOf(kind, base.metadata)
+  const overlay = (newest: ApiObject) => rebase(editable(base), editable(edited), newest)
+  const reviewed = await askApi<ApiObject>(path)
+  const { merged, clashes } = overlay(reviewed)
+  const warnings = [...clashes.map(words.clash), ...('status' in edited ? [words.statusIgnored] : [])]
+  const result = await write(path, { method: 'PUT', body: merged, warn: (text) => warnings.push(text) }, 'All')
+  const apply = async () => {
+    // Its status may have moved on during the review, but nothing that was reviewed.
+    const newest = await askApi<ApiObject>(path)
+    if (!isEqualJson(editable(newest), editable(reviewed))) throw new Error(words.changedMeanwhile)
+    return write(path, { method: 'PUT', body: overlay(newest).merged })
+  }
+  return { diff: diffOf(reviewed, result), warnings, apply }
+}
+
+export async function proposeNew(body: Partial<ApiObject>): Promise<Proposal> {
+  const kind = kindNamed(await discover(), body)
+  const apiVersion = String(body.apiVersion)
+  if (!kind || !/^v\w+$/.test(apiVersion.replace(`${kind.group}/`, ''))) throw new Error(words.unknownKind)
+  const path = pathOf(
+    { ...kind, apiVersion },
+    { namespace: body.metadata?.namespace || chosenNamespace.value || 'default' },
+  )
+  const warnings: string[] = []
+  const result = await write(path, { body, warn: (text) => warnings.push(text) }, 'All')
+  const apply = async () => {
+    const made = await write(path, { body })
+    location.hash = linkToObject(kind.id, made.metadata)
+    return made
+  }
+  return { diff: diffOf(undefined, result), warnings, apply }
+}

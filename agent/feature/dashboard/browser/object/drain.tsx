@@ -1,0 +1,84 @@
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
+import type { ApiObject } from '../../../../../api/object/object.ts'
+import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { drainFate } from '../../model/workload.ts'
+import { pathOf, pods } from '../cluster/kinds.ts'
+import { askApi, patch, type Refusal, withQuery } from '../cluster/request.ts'
+import { pause } from '../live.ts'
+import { texts } from '../texts.ts'
+import { Check } from '../widget/controls.tsx'
+import { Confirm } from '../widget/dialog.tsx'
+import { Badge } from '../widget/figures.tsx'
+import { Failure } from '../widget/layout.tsx'
+import { type Deed, framed, podSelectionOf, type Subject, usePodsOf } from './subject.ts'
+
+const words = texts.drain
+const roundMs = 2000
+
+const hasToLeave = (pod: Pod) => drainFate(pod) !== 'stays'
+const isLoss = (pod: Pod) => drainFate(pod) !== 'moves'
+
+/** By eviction, which disruption budgets may refuse for a while: then it gives their words. */
+async function evict(
+  { metadata: { name, namespace, uid } }: ApiObject,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const body = {
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: { name, namespace },
+    deleteOptions: { preconditions: { uid } },
+  }
+  try {
+    await askApi(`${pathOf(pods, { name, namespace })}/eviction`, { body, signal })
+  } catch (error) {
+    const { code, message } = error as Refusal
+    if (code === 429) return message
+    const isGone = code === 404 || code === 409
+    if (!isGone) throw error
+  }
+  return undefined
+}
+
+/** Until the node is empty; rejects at the signal. `held`: why pods have not left, by their uids. */
+async function drain(node: Subject, mayLose: boolean, signal: AbortSignal, held: (why: Map<unknown, unknown>) => void) {
+  await patch(pathOf(node.kind, node.object.metadata), { spec: { unschedulable: true } })
+  for (; ; await pause(roundMs)) {
+    const path = withQuery(pathOf(pods), { ...podSelectionOf(node) })
+    const left = (await askApi<{ items: (ApiObject & Pod)[] }>(path, { signal })).items.filter(hasToLeave)
+    if (left.length === 0) return
+    if (!mayLose && left.some(isLoss)) throw new Error(words.consentNeeded)
+    const reasons = new Map()
+    for (const pod of left) if (!pod.metadata.deletionTimestamp) reasons.set(pod.metadata.uid, await evict(pod, signal))
+    held(reasons)
+  }
+}
+
+export function Drain(deed: Deed) {
+  const { pods: all, isLoading, error } = usePodsOf(deed)
+  const leaving = all.filter(hasToLeave)
+  const [mayLose, setMayLose] = useState(false)
+  const [reasons, setReasons] = useState(new Map())
+  const closing = useMemo(() => new AbortController(), [])
+  useLayoutEffect(() => () => closing.abort(), [])
+  const isClear = !isLoading && !error && (mayLose || !leaving.some(isLoss))
+  const act = isClear ? () => drain(deed, mayLose, closing.signal, setReasons) : undefined
+  return (
+    <Confirm {...framed('drain', deed, act)} look="danger">
+      <p>{words.means}</p>
+      <Failure error={error} />
+      <ul class="stack">
+        {leaving.map((pod) => (
+          <li key={pod.metadata.uid} class="row">
+            <Badge tone={isLoss(pod) ? 'bad' : 'moving'}>
+              {pod.metadata.deletionTimestamp ? words.leaving : words.fates[drainFate(pod)]}
+            </Badge>
+            {`${pod.metadata.namespace}/${pod.metadata.name}`}
+            <small>{reasons.get(pod.metadata.uid)}</small>
+          </li>
+        ))}
+      </ul>
+      {leaving.some(isLoss) && <Check label={words.consent} value={mayLose} set={setMayLose} />}
+    </Confirm>
+  )
+}

@@ -1,0 +1,54 @@
+import type { Tunnel } from '../../../../mesh/tunnel/tunnels.ts'
+import { hostAddresses } from '../../../cluster/own-addresses.ts'
+import { send } from '../../../framework/frame.ts'
+import type { NamedLink, QuorumStatus } from '../../../framework/status.ts'
+import type { NodeWay } from '../../../network/admin.ts'
+import type { RunningParts } from '../../../node/running-parts.ts'
+
+/** In a tunnel of this purpose come lines: a `NodeReport` in JSON, or nothing as a sign of life. Fields are only added. */
+export const reportPurpose = 'node-reports'
+export const beatMs = 500
+
+/** What a node tells of itself while somebody looks at the page of another. */
+export interface NodeReport {
+  version: string
+  remarks: string[]
+  quorum?: Pick<QuorumStatus, 'leader' | 'voters'>
+  /** Of its own devices: a node that is seen at another one is behind NAT. */
+  addresses: string[]
+  links: (Pick<NamedLink, 'node' | 'way' | 'via' | 'host' | 'rttMs' | 'lastError'> & { loss?: number })[]
+}
+
+export async function ownReport(parts: RunningParts): Promise<NodeReport> {
+  const status = await parts.status()
+  const ways = ((await parts.admin['network-ways']?.({}, new AbortController().signal)) ?? []) as NodeWay[]
+  // The network's probes go all the time; a busy link has no need to ping, so its own round trip may be old.
+  const probed = new Map(ways.map((way) => [way.node, way]))
+  const unready = status.parts
+    .filter(({ state }) => state !== 'ready')
+    .map(({ name, state, message }) => `${name} ${state}${message === '' ? '' : `: ${message}`}`)
+  return {
+    version: status.version,
+    remarks: [...unready, ...(status.remarks ?? [])],
+    quorum: status.quorum && { leader: status.quorum.leader, voters: status.quorum.voters },
+    addresses: hostAddresses(),
+    links: (status.links ?? []).map(({ node, state, way, via, host, rttMs, lastError }) =>
+      state === 'connected'
+        ? { node, way, via, host, rttMs: probed.get(node)?.roundTripMs ?? rttMs, loss: probed.get(node)?.loss }
+        : { node, lastError },
+    ),
+  }
+}
+
+/** Until the tunnel is gone, which rejects. */
+export async function sendReports(tunnel: Tunnel, read: () => Promise<NodeReport>): Promise<never> {
+  for (;;) {
+    const report = await read()
+    // All reports together grow with the square of the nodes: of many they come less often.
+    const beats = Math.max(4, report.links.length / 2)
+    for (let beat = 0; beat < beats; beat++) {
+      await send(tunnel, Buffer.from(beat === 0 ? `${JSON.stringify(report)}\n` : '\n'))
+      await Bun.sleep(beatMs)
+    }
+  }
+}

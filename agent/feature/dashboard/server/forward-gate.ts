@@ -1,0 +1,68 @@
+/** Who gets through a port-forward link, and what the pod sees of their request. Pure. */
+import { headText, parseHead } from '../../../../api/codec/http-head.ts'
+import { digestOf } from './secrets.ts'
+
+export const entryPath = '/.skein-forward/'
+const cookiePrefix = 'skein-forward-'
+
+export interface Gate {
+  secret: string
+  ownPort: number
+  isSecure: boolean
+}
+
+/** Our own answer; or the head for the pod, and how many bytes may follow it. */
+export type Verdict = { answer: string } | { head: string; bodyBytes: number }
+
+export function plainAnswer(status: string, text: string, own: string[] = []): string {
+  const headers = new Headers({
+    'content-type': 'text/plain; charset=utf-8',
+    'content-length': String(Buffer.byteLength(text)),
+    'x-content-type-options': 'nosniff',
+    'cache-control': 'no-store',
+    'referrer-policy': 'no-referrer',
+    connection: 'close',
+  })
+  return `${headText(`HTTP/1.1 ${status}`, headers, own)}${text}`
+}
+
+const refuse = (status: string, text: string): Verdict => ({ answer: plainAnswer(status, `${text}\n`) })
+
+/** `text`: the head of a request without its empty line. */
+export function judge(text: string, { secret, ownPort, isSecure }: Gate): Verdict {
+  const parsed = parseHead(text)
+  if (!parsed) return refuse('400 Bad Request', 'This link carries HTTP alone: use kubectl port-forward.')
+  const { first, headers } = parsed
+  const ownCookie = `${cookiePrefix}${ownPort}=${secret}`
+  if (digestOf(first) === digestOf(`GET ${entryPath}${secret} HTTP/1.1`)) {
+    const cookie = `set-cookie: ${ownCookie}; Path=/; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`
+    // No redirect: after one the next request would still count as coming from the page.
+    return { answer: plainAnswer('200 OK', '\n', [cookie, 'refresh: 0; url=/']) }
+  }
+  const cookies = (headers.get('cookie') ?? '').split(';').map((cookie) => cookie.trim())
+  const hasCookie = cookies.map(digestOf).includes(digestOf(ownCookie))
+  // Cookies know no ports: what another forward's pod has the browser send comes with this one's cookie too.
+  if (!hasCookie || isFromElsewhere(headers)) return refuse('403 Forbidden', "Open this by its link on Skein's page.")
+  // One would outlive the forward, and see what is served on this port later.
+  if (headers.has('service-worker')) return refuse('403 Forbidden', 'A forwarded port installs no service worker.')
+  const length = headers.get('content-length') ?? '0'
+  if (headers.has('transfer-encoding') || !/^\d+$/.test(length)) {
+    return refuse('411 Length Required', 'A request through this link has to tell its length.')
+  }
+  const others = cookies.filter((cookie) => !cookie.startsWith(cookiePrefix))
+  if (others.length > 0) headers.set('cookie', others.join('; '))
+  else headers.delete('cookie')
+  headers.set('x-forwarded-proto', isSecure ? 'https' : 'http')
+  const isWebSocket = headers.get('upgrade')?.toLowerCase() === 'websocket'
+  // One request a connection, so that each passes here.
+  if (!isWebSocket) headers.set('connection', 'close')
+  return { head: headText(first, headers, []), bodyBytes: isWebSocket ? Number.POSITIVE_INFINITY : Number(length) }
+}
+
+/** Whether a browser says that another origin made it send this. */
+export function isFromElsewhere(headers: Headers): boolean {
+  const site = headers.get('sec-fetch-site')
+  if (site !== null) return site !== 'same-origin' && site !== 'none'
+  const origin = headers.get('origin')
+  return origin !== null && URL.parse(origin)?.host !== headers.get('host')
+}

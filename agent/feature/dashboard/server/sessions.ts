@@ -1,0 +1,120 @@
+import { ApiError } from '../../../../api/object/api-error.ts'
+import { tooManyRequests } from '../../../../api/object/status.ts'
+import { tenantOf, type UserInfo } from '../../../../api/object/user.ts'
+import type { Gateway, Visitor } from '../../../../api/server/gateway.ts'
+import type { Clock } from '../../../../mesh/clock/clock.ts'
+import { FairSlots } from '../../../../mesh/room/fair-slots.ts'
+import type { SignIn } from '../protocol.ts'
+import { provenCertificate } from './certificate-proof.ts'
+import { digestOf, newSecret, SingleUse } from './secrets.ts'
+
+const linkLifetimeMs = 5 * 60_000
+const challengeLifetimeMs = 60_000
+const sessionLifetimeMs = 12 * 3600_000
+/** One more ends that user's oldest. */
+const maxOfOneUser = 16
+/** The same for all service accounts of one namespace. */
+const maxOfOneTenant = 64
+/** One more ends the oldest of the tenant with the most. If each has only one, only links sign in: root is never locked out. */
+const maxSessions = 1024
+/** What stays open is asked this often whether it still may. */
+export const reviewMs = 1000
+
+export interface Session {
+  readonly digest: string
+  readonly credentials: Omit<Visitor, 'address'>
+  readonly user: UserInfo
+  /** By the monotonic clock. */
+  readonly endMs: number
+}
+
+/** A session, as it comes with one request. */
+export interface SignedIn {
+  session: Session
+  visitor: Visitor
+}
+
+const refused = (message: string) => new ApiError(401, 'Unauthorized', message)
+const over = () => refused('the session is over: sign in again')
+
+/** Who is signed in at this node. In memory alone: nothing that was shown is ever stored. Refusals are ApiErrors. */
+export class Sessions {
+  readonly #open = new Map<string, Session>()
+  readonly #slots = new FairSlots<Session>(maxSessions, maxOfOneTenant, () => true)
+  readonly #links: SingleUse<UserInfo>
+  readonly #challenges: SingleUse<true>
+
+  constructor(
+    private readonly gateway: Gateway,
+    private readonly clock: Clock,
+    private readonly authorityPem: string,
+  ) {
+    this.#links = new SingleUse(clock, linkLifetimeMs)
+    this.#challenges = new SingleUse(clock, challengeLifetimeMs)
+  }
+
+  /** The secret of a link that signs this user in. */
+  link({ name, groups }: UserInfo): string {
+    return this.#links.issue({ name, groups: [...groups, 'system:authenticated'] }, name)
+  }
+
+  /** `address`: where the request comes from. */
+  challenge(address: string): string {
+    return this.#challenges.issue(true, address)
+  }
+
+  /** Gives the new session's secret. */
+  async signIn(shown: SignIn, origin: string): Promise<string> {
+    const credentials = this.#credentialsOf(shown, origin)
+    const user = await this.gateway.identify({ ...credentials, address: '' }).catch(() => {
+      throw 'token' in shown
+        ? refused('the cluster does not take this token: make a new one by kubectl create token')
+        : refused('this certificate has run out, or is not valid yet: make a new one by skein kubeconfig')
+    })
+    const nowMs = this.clock.monotonicMs()
+    for (const session of this.#open.values()) if (session.endMs < nowMs) this.end(session)
+    const own = [...this.#open.values()].filter((session) => session.user.name === user.name)
+    if (own.length >= maxOfOneUser) this.end(own[0]!)
+    if (!this.#slots.makeRoom(tenantOf(user), (oldest) => this.end(oldest)) && !('link' in shown)) {
+      throw tooManyRequests(`${maxSessions} sessions are open here: use a link of skein page, or another node`, 60)
+    }
+    const secret = newSecret()
+    const digest = digestOf(secret)
+    const session = { digest, credentials, user, endMs: nowMs + sessionLifetimeMs }
+    this.#open.set(digest, session)
+    this.#slots.add(tenantOf(user), session)
+    return secret
+  }
+
+  async find(secret: string, address: string): Promise<SignedIn> {
+    const session = this.#open.get(digestOf(secret))
+    if (!session || !(await this.isLive(session))) throw over()
+    return { session, visitor: { ...session.credentials, address } }
+  }
+
+  /** A session is worth what it was begun with: it ends when that token or certificate does. */
+  async isLive(session: Session): Promise<boolean> {
+    if (session.endMs < this.clock.monotonicMs()) this.end(session)
+    await this.gateway.identify({ ...session.credentials, address: '' }).catch(() => this.end(session))
+    return this.#open.has(session.digest)
+  }
+
+  end(session: Session): void {
+    this.#open.delete(session.digest)
+    this.#slots.delete(session)
+  }
+
+  #credentialsOf(shown: SignIn, origin: string): Session['credentials'] {
+    if ('token' in shown) return { token: shown.token }
+    if ('link' in shown) {
+      const user = this.#links.take(shown.link)
+      if (!user) throw refused('this link was used already, or is older than five minutes: skein page prints a new one')
+      // Root of a node can make a certificate for anybody; the link stands for one.
+      return { certificate: { user, fromMs: 0, toMs: Number.POSITIVE_INFINITY } }
+    }
+    if (!this.#challenges.take(shown.challenge)) throw refused('signing in took too long: try again')
+    const certificate = provenCertificate(shown, origin, this.authorityPem)
+    if (!certificate) throw refused('this is no client certificate of this cluster: make one by skein kubeconfig')
+    return { certificate }
+  }
+}

@@ -1,0 +1,10 @@
+import { part } from '../../framework/feature.ts'
+import { DiskHealth } from './disk-health.ts'
+
+/** Remarks on disks of this machine that begin to fail. */
+export const diskHealth = part({
+  async start() {
+    const health = new DiskHealth()
+    return { status: async () => ({ remarks: await health.remarks() }), stop: async () => health.close() }
+  },
+})

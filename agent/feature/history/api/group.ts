@@ -1,0 +1,25 @@
+import { listSchema, versionSchema } from '../../../../api/custom/version-schema.ts'
+import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
+import type { AnsweringResource } from '../../../../api/server/verb/virtual.ts'
+import type { Sources } from '../inquiry.ts'
+import { historyGroup } from './kinds.ts'
+import { schemas } from './schemas.ts'
+
+/**
+ * Serves history.skein.local. Its kinds are in no namespace and cannot be deleted, so collectors, quotas and backups pass them
+ * by. What answers is loaded with the first request.
+ */
+export function serveHistory(sources: Sources): void {
+  for (const [kind, openAPIV3Schema] of Object.entries(schemas)) {
+    const definition = { spec: { versions: [{ name: 'v1', schema: { openAPIV3Schema } }] } } as CustomResourceDefinition
+    const schema = versionSchema(() => definition, historyGroup, 'v1', kind)
+    const singular = kind.toLowerCase()
+    const resource: AnsweringResource = {
+      ...{ group: historyGroup, version: 'v1', resource: `${singular}s`, singular, kind, namespaced: false },
+      ...{ shortNames: [], categories: [], subresources: [], schema, listSchema: listSchema(schema) },
+      verbs: kind === 'Operation' ? ['get', 'list', 'watch'] : ['create'],
+      answer: async (...request) => (await import('./answer.ts')).answer(sources, resource, ...request),
+    }
+    sources.registry.define(resource)
+  }
+}

@@ -1,0 +1,99 @@
+import { ageOf, columnsOf, printer } from '../../../../api/codec/printer/column.ts'
+import { makeTable } from '../../../../api/codec/printer/table.ts'
+import { ApiError, isReason } from '../../../../api/object/api-error.ts'
+import type { ApiObject } from '../../../../api/object/object.ts'
+import type { Call } from '../../../../api/server/request/call.ts'
+import { isTrue } from '../../../../api/server/request/query.ts'
+import { partialMetadata } from '../../../../api/server/response/partial-metadata.ts'
+import { includedObject } from '../../../../api/server/response/respond.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import { outlineOf } from '../behind.ts'
+import type { Inquiry } from '../inquiry.ts'
+import { changesOf, described, operationAt } from '../operation.ts'
+import { log } from '../queries.ts'
+import { historyApiVersion, historyGroup, type Operation } from './kinds.ts'
+import { gathered, unauditedResponse } from './response.ts'
+import { type Selection, selectionOf } from './selection.ts'
+
+const columns = printer<Operation>(
+  columnsOf('Name', 'Age', 'User', 'Change', 'Loops#', 'Reason', '*Tool', '*Node'),
+  (operation, nowMs) => {
+    const { user, message, loops = 0, commit, reason = commit, tool, node } = operation.spec
+    const plain = (text = '') => text.replaceAll(/\p{C}/gu, ' ')
+    return [
+      operation.metadata.name,
+      ageOf(operation, nowMs),
+      plain(user),
+      plain(message),
+      loops,
+      plain(reason),
+      plain(tool),
+      node,
+    ]
+  },
+)
+
+export function operationOf(spec: Operation['spec']): Operation {
+  const name = String(spec.revision)
+  const uid = `00000000-0000-8000-8000-${spec.revision.toString(16).padStart(12, '0')}`
+  const metadata = { name, uid, resourceVersion: name, creationTimestamp: `${spec.time.slice(0, 19)}Z` }
+  return { apiVersion: historyApiVersion, kind: 'Operation', metadata, spec }
+}
+
+/** In the form that was asked for. */
+export function presented(call: Call, operation: Operation, nowMs = call.nowMs): object {
+  const { as } = call.format
+  const metadata = { resourceVersion: operation.metadata.resourceVersion }
+  if (as === 'Table') return makeTable([operation], columns, { include: includedObject(call), nowMs, metadata })
+  return as ? partialMetadata(operation as unknown as ApiObject) : operation
+}
+
+async function named(inquiry: Inquiry, name: string) {
+  try {
+    if (!/^\d{1,15}$/.test(name)) throw new AdminRefusal(`${name}: an operation is named by its revision, a number`)
+    return await operationAt(inquiry, Number(name))
+  } catch (error) {
+    if (!(error instanceof AdminRefusal)) throw error
+    throw new ApiError(404, 'NotFound', error.message, { name, group: historyGroup, kind: 'operations' })
+  }
+}
+
+export async function getOperation(inquiry: Inquiry, call: Call): Promise<Response> {
+  const found = await named(inquiry, call.info.name)
+  const changes = await gathered(changesOf(inquiry, found, isTrue(call.query, 'secrets')))
+  const operation = { ...operationOf(await described(inquiry, outlineOf(found))), status: { changes } }
+  return unauditedResponse(call, presented(call, operation))
+}
+
+/** One page, newest first, of those until a revision. */
+export async function selected(inquiry: Inquiry, { request, name, isNone }: Selection, revision: number) {
+  if (isNone) return { operations: [] }
+  if (name === undefined) return await log(inquiry, { ...request, before: request.before ?? revision + 1 })
+  try {
+    return { operations: [await described(inquiry, outlineOf(await named(inquiry, name)))] }
+  } catch (error) {
+    if (isReason(error, 'NotFound')) return { operations: [] }
+    throw error
+  }
+}
+
+export async function listOperations(inquiry: Inquiry, call: Call): Promise<Response> {
+  const selection = selectionOf(call.query)
+  const { revision } = inquiry.store
+  const page = await selected(inquiry, selection, revision)
+  // Of the last change of an old object nothing before is kept.
+  const earlier = 'goOnBefore' in page && page.goOnBefore! > inquiry.store.compacted ? page.goOnBefore : undefined
+  const operations = page.operations.map(operationOf)
+  const metadata = { resourceVersion: String(revision), continue: selection.isPaged ? earlier?.toString() : undefined }
+  const { as } = call.format
+  if (as === 'Table') {
+    if (earlier && !selection.isPaged)
+      call.warn('these are the newest: --field-selector spec.since=7d shows all since then')
+    return unauditedResponse(
+      call,
+      makeTable(operations, columns, { include: includedObject(call), nowMs: call.nowMs, metadata }),
+    )
+  }
+  const [apiVersion, kind] = as ? ['meta.k8s.io/v1', 'PartialObjectMetadataList'] : [historyApiVersion, 'OperationList']
+  return unauditedResponse(call, { apiVersion, kind, metadata, items: operations.map((one) => presented(call, one)) })
+}

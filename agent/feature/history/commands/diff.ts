@@ -1,0 +1,50 @@
+import { nameText, type ObjectDiff } from '../api/kinds.ts'
+import { momentForms } from '../moment.ts'
+import { onNode } from './history-command.ts'
+import { momentIn, plain } from './log.ts'
+
+interface DiffFlags {
+  namespace?: string
+  selector?: string
+  secrets?: boolean
+}
+
+export const command = onNode<DiffFlags>({
+  declare(command) {
+    command
+      .argument('<from>', momentForms)
+      .argument('[to]', 'the same; now, unless it is said')
+      .argument('[objects...]', 'only these, such as deployment/web')
+      .option('-n, --namespace <name>', 'only what is in this namespace')
+      .option('-l, --selector <labels>', 'only objects that have these labels now')
+      .option('--secrets', 'with the values of Secrets')
+      // -2h is a time.
+      .allowUnknownOption()
+  },
+  async run(flags, [from = '', ...rest], context, history) {
+    const { namespace, selector, secrets = false } = flags
+    const to = rest[0]?.includes('/') ? undefined : rest.shift()
+    const moments = { from: momentIn(from), ...(to !== undefined && { to: momentIn(to) }) }
+    const request = { ...moments, objects: rest, namespace, selector, secrets }
+    let isFirst = true
+    for await (const diff of history.diff(request)) {
+      const text = context.output === 'json' ? JSON.stringify(diff) : diffText(diff, context.color)
+      context.print(context.output === 'json' || isFirst ? text : `\n${text}`)
+      isFirst = false
+    }
+    if (isFirst) context.log.info('nothing is different')
+    return 0
+  },
+})
+
+const colors: Record<string, string> = { '-': '\x1b[31m', '+': '\x1b[32m' }
+
+/** The object's name, and below it the lines that differ. */
+export function diffText({ change, lines, note, ...name }: ObjectDiff, color: boolean): string {
+  const head = `${nameText(name)}: ${change}${note ? `; ${note}` : ''}`
+  const shown = lines.map((line) => {
+    const sign = colors[line[0]!]
+    return color && sign ? `${sign}${plain(line)}\x1b[0m` : plain(line)
+  })
+  return [plain(head), ...shown].join('\n')
+}

@@ -1,0 +1,57 @@
+import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs'
+import { CommandError } from '../../../framework/command/command.ts'
+import type { Exported } from '../export/commits.ts'
+import { commitText, fileText } from '../export/fast-import.ts'
+
+/** Makes a Git repository in a new or empty directory. Says how many commits it has, and how much the node lacked. */
+export async function writeRepository(
+  directory: string,
+  history: AsyncIterable<Exported>,
+): Promise<{ commits: number; missing: number }> {
+  if (Bun.which('git') === null) throw new CommandError('--export needs git: install it, such as by apt install git')
+  if (existsSync(directory) && (!statSync(directory).isDirectory() || readdirSync(directory).length > 0)) {
+    throw new CommandError(`--export ${directory}: something is there already; name a new or empty directory`)
+  }
+  const items = history[Symbol.asyncIterator]()
+  // What the node refuses leaves no directory behind.
+  let next = await items.next()
+  const counts = { commits: 0, missing: 0 }
+  async function* stream() {
+    for (; !next.done; next = await items.next()) {
+      const item = next.value
+      if ('missing' in item) counts.missing = item.missing
+      else yield 'file' in item ? fileText(item.file) : commitText(item.operation)
+      if ('operation' in item) counts.commits++
+    }
+    yield 'done\n'
+  }
+  // Objects hold passwords in more places than Secrets.
+  const mask = process.umask(0o077)
+  try {
+    mkdirSync(directory, { recursive: true })
+    await git(directory, ['init', '--quiet', '--initial-branch=main'])
+    await git(directory, ['fast-import', '--quiet', '--done'], stream())
+    if (counts.commits > 0) await git(directory, ['reset', '--quiet', '--hard'])
+  } finally {
+    process.umask(mask)
+  }
+  return counts
+}
+
+async function git(cwd: string, words: string[], input: AsyncIterable<string> | [] = []): Promise<void> {
+  // Without GIT_DIR and the like, which would turn it on another repository.
+  const env = { PATH: process.env.PATH }
+  await using child = Bun.spawn(['git', ...words], { cwd, env, stdin: 'pipe', stdout: 'ignore', stderr: 'pipe' })
+  const said = child.stderr.text()
+  try {
+    for await (const text of input) {
+      await child.stdin.write(text)
+      await child.stdin.flush()
+    }
+    await child.stdin.end()
+  } catch (error) {
+    // Git has ended, and says why.
+    if ((error as NodeJS.ErrnoException).code !== 'EPIPE') throw error
+  }
+  if ((await child.exited) !== 0) throw new CommandError(`git ${words[0]} in ${cwd}: ${(await said).split('\n')[0]}`)
+}

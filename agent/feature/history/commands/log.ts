@@ -1,0 +1,109 @@
+import { CommandError, usageStatus } from '../../../framework/command/command.ts'
+import type { LoggedOperation, Moment, ShownOperation } from '../api/kinds.ts'
+import { momentForms, momentOf } from '../moment.ts'
+import type { LogRequest } from '../queries.ts'
+import { writeRepository } from './git-export.ts'
+import { onNode } from './history-command.ts'
+
+interface LogFlags {
+  namespace?: string
+  selector?: string
+  author?: string
+  since?: string
+  before?: string
+  limit?: string
+  export?: string
+  secrets?: boolean
+  all?: boolean
+  follow?: boolean
+}
+
+export const command = onNode<LogFlags>({
+  declare(command) {
+    command
+      .argument('[objects...]', 'only what changed these, such as deployment/web')
+      .option('-n, --namespace <name>', 'only what changed something in this namespace')
+      .option('-l, --selector <labels>', 'only what changed objects that have these labels now')
+      .option('--author <name>', 'only what this user did')
+      .option('--since <time>', 'only what came later: a duration such as 2h, or a time such as "yesterday 14:00"')
+      .option('--before <revision>', 'only what came before this revision')
+      .option('--limit <count>', 'at most so many lines (default: 100)')
+      .option('--follow', 'oldest first, and go on with what comes, until interrupted')
+      .option('--all', 'what loops did line by line too, instead of with the change that caused it')
+      .option('--export <directory>', 'write it as files and commits of a new Git repository')
+      .option('--secrets', 'with --export: with the values of Secrets')
+  },
+  async run(flags, objects, context, history) {
+    const { namespace, selector, author, since, before, limit, all, follow, secrets = false } = flags
+    const scope = { objects, namespace, selector, author, isAll: all }
+    const request: LogRequest = {
+      ...scope,
+      limit: numberOf('--limit', limit ?? '100'),
+      ...(since && { sinceMs: sinceMsOf(since) }),
+    }
+    if (flags.export !== undefined) {
+      const [unfit] =
+        Object.entries({ author, before, limit, all, follow }).find(([, value]) => value !== undefined) ?? []
+      if (unfit) throw new CommandError(`--export writes every change: leave --${unfit} out`, usageStatus)
+      const written = await writeRepository(flags.export, history.exported({ ...request, secrets }))
+      if (written.missing > 0)
+        context.log.warn(`${written.missing} older changes are not on this node: export on one that joined earlier`)
+      context.print(
+        context.output === 'json' ? JSON.stringify(written) : `${written.commits} commits are in ${flags.export}`,
+      )
+      return 0
+    }
+    if (secrets) throw new CommandError('--secrets is for --export: the log has no values', usageStatus)
+    if (before !== undefined) request.before = numberOf('--before', before)
+    const print = (one: LoggedOperation) =>
+      context.print(context.output === 'json' ? JSON.stringify(one) : operationText(one))
+    if (follow) {
+      if (before !== undefined) throw new CommandError('--follow goes on from now: leave --before out', usageStatus)
+      for await (const one of history.follow(request)) print(one)
+      return 0
+    }
+    const { operations, goOnBefore } = await history.log(request)
+    for (const one of operations) print(one)
+    if (operations.length === 0 && goOnBefore === undefined) context.log.info('nothing was changed')
+    if (goOnBefore !== undefined) context.log.info(`what came earlier: --before ${goOnBefore}`)
+    return 0
+  },
+})
+
+function numberOf(flag: string, text: string): number {
+  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text)
+  throw new CommandError(`${flag} ${text}: expected a number from 1 on`, usageStatus)
+}
+
+function sinceMsOf(text: string): number {
+  const moment = momentOf(text, new Date())
+  if (moment !== undefined && 'timeMs' in moment) return moment.timeMs
+  throw new CommandError(
+    `--since ${text}: expected a duration such as 2h, or a time such as "yesterday 14:00"`,
+    usageStatus,
+  )
+}
+
+/** A state as an argument names it. */
+export function momentIn(text: string): Moment {
+  const moment = momentOf(text, new Date())
+  if (moment !== undefined) return moment
+  throw new CommandError(`${text}: expected ${momentForms}`, usageStatus)
+}
+
+/** One line: when, which revision, who, what, and how much loops did for it. */
+function operationText(operation: LoggedOperation): string {
+  const { time, revision, user, message, loops } = operation
+  const more = loops === 0 ? '' : ` (and ${loops} by loops)`
+  return plain(`${time.slice(0, 19)}Z ${revision} ${user}: ${message}${more}${reasonText(operation)}`)
+}
+
+/** What its author said of it, to stand at the end of a line. */
+export function reasonText({ reason, commit }: ShownOperation): string {
+  return `${commit ? ` from commit ${commit}` : ''}${reason ? ` "${reason}"` : ''}`
+}
+
+/** People choose names and values: they are text, and no commands for a terminal. */
+export function plain(line: string): string {
+  return line.replaceAll(/\p{C}/gu, ' ')
+}

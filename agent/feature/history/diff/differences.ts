@@ -1,0 +1,60 @@
+import type { Past } from '../../../../mesh/store/past.ts'
+import type { Revision } from '../../../../mesh/store/store.ts'
+import type { KeyRange } from '../../../../mesh/store/view-rows.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import type { ObjectDiff } from '../api/kinds.ts'
+import { type Inquiry, slicesOf } from '../inquiry.ts'
+import { closedSecret } from '../rights.ts'
+import { controllerOf, nameOf, parsedObject } from '../stored-object.ts'
+import { bareDiff, objectDiff, parsedDiff } from './shown-object.ts'
+
+interface Asked {
+  from: Revision
+  to: Revision
+  ranges: readonly KeyRange[]
+  secrets: boolean
+  /** Also what loops made for other objects. */
+  isOwnedToo: boolean
+}
+
+/** Names only are held; most are those of pods that came and went. */
+const maxChangedObjects = 200_000
+
+/** The keys of the objects that were changed after one revision and until another. Throws AdminRefusal for too many. */
+export async function changedObjects(past: Past, ranges: readonly KeyRange[], after: Revision, until: Revision) {
+  const keys = await past.changedKeys(ranges, after, until, maxChangedObjects + 1)
+  if (keys.length <= maxChangedObjects) return keys.filter((key) => nameOf(key) !== undefined)
+  throw new AdminRefusal(`more than ${maxChangedObjects} objects were changed: name a namespace, or objects`)
+}
+
+/** How objects differ between two states, in the order of their keys; without status, which is no one's wish. */
+export async function* differences(inquiry: Inquiry, asked: Asked): AsyncGenerator<ObjectDiff> {
+  const { from, to, ranges, secrets, isOwnedToo } = asked
+  const showing = { secrets, status: false }
+  for (const keys of slicesOf(await changedObjects(inquiry.past, ranges, Math.min(from, to), Math.max(from, to)))) {
+    const [earlier, later] = await Promise.all([seenAt(inquiry, keys, from), seenAt(inquiry, keys, to)])
+    for (const key of keys) {
+      const [before, after] = [earlier.get(key), later.get(key)]
+      const [was, is] = [parsedObject(before), parsedObject(after)]
+      if (!isOwnedToo && controllerOf(is ?? was)) continue
+      const isClosed = async (value: unknown, revision: Revision) =>
+        value !== null && !(await inquiry.rights.mayOpen(key, revision))
+      if ((await isClosed(before, from)) || (await isClosed(after, to))) {
+        yield bareDiff(key, before, after, closedSecret)
+        continue
+      }
+      const isKept = before !== undefined && after !== undefined
+      const diff = isKept ? parsedDiff(key, was, is, showing) : objectDiff(key, before, after, showing)
+      if (diff !== undefined) yield diff
+    }
+  }
+}
+
+/** By key; undefined: no longer kept. What may not be read is absent. */
+async function seenAt({ past, rights }: Inquiry, keys: readonly string[], revision: Revision) {
+  const seen = new Map<string, Uint8Array | null | undefined>(keys.map((key) => [key, null]))
+  const readable: string[] = []
+  for (const key of keys) if (await rights.mayRead(key, revision)) readable.push(key)
+  for (const [at, found] of (await past.valuesAt(readable, revision)).entries()) seen.set(readable[at]!, found?.value)
+  return seen
+}

@@ -1,0 +1,91 @@
+import { hostClaimsAnnotation } from '../../../../api/object/host-claims.ts'
+import { isEqualJson, isObject, type JsonObject } from '../../../../api/object/json-value.ts'
+import type { ApiObject } from '../../../../api/object/object.ts'
+import { resourcePrefix } from '../../../../api/resource/cache/key.ts'
+import { claimsAnnotation as portClaimsAnnotation } from '../../../../api/schema/service/port-claims.ts'
+import type { ObjectDiff } from '../api/kinds.ts'
+import { nameOf, parsedObject } from '../stored-object.ts'
+import { fieldDiff } from './field-diff.ts'
+
+export interface Showing {
+  /** The values of Secrets too. */
+  secrets: boolean
+  /** Also what the cluster says of the object. */
+  status: boolean
+}
+
+const secretsPrefix = resourcePrefix({ group: '', resource: 'secrets' })
+export const appliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration'
+
+/** Undefined when nothing that is shown differs, or the key is no object's. A value that is undefined is no longer kept. */
+export function objectDiff(
+  key: string,
+  before: Uint8Array | null | undefined,
+  after: Uint8Array | null | undefined,
+  showing: Showing,
+): ObjectDiff | undefined {
+  if (nameOf(key) === undefined) return undefined
+  if (before !== undefined && after !== undefined)
+    return parsedDiff(key, parsedObject(before), parsedObject(after), showing)
+  return bareDiff(key, before, after, 'what it was is no longer kept')
+}
+
+/** That an object was written, and why nothing more is told. */
+export function bareDiff(key: string, before: unknown, after: unknown, note: string): ObjectDiff {
+  const change = before === null ? 'created' : after === null ? 'deleted' : 'changed'
+  return { ...nameOf(key)!, change, lines: [], note }
+}
+
+/** The same of objects, which it changes. One that is undefined is absent. */
+export function parsedDiff(
+  key: string,
+  before: ApiObject | undefined,
+  after: ApiObject | undefined,
+  showing: Showing,
+): ObjectDiff | undefined {
+  const change = before === undefined ? 'created' : after === undefined ? 'deleted' : 'changed'
+  const [was, is] = [shown(before, showing), shown(after, showing)]
+  if (key.startsWith(secretsPrefix) && !showing.secrets) hideValues(was, is)
+  const lines = fieldDiff(was, is)
+  if (lines.length === 0) return undefined
+  return { ...nameOf(key)!, change, lines }
+}
+
+/** Without what repeats the rest: who manages which field, how often it changed, and what kubectl was given. */
+function shown(object: JsonObject | undefined, { status }: Showing): JsonObject | undefined {
+  if (object === undefined) return undefined
+  if (!status) delete object.status
+  const { metadata } = object
+  if (!isObject(metadata)) return object
+  delete metadata.managedFields
+  delete metadata.generation
+  if (isObject(metadata.annotations)) {
+    delete metadata.annotations[appliedAnnotation]
+    delete metadata.annotations[hostClaimsAnnotation]
+    delete metadata.annotations[portClaimsAnnotation]
+    if (Object.keys(metadata.annotations).length === 0) delete metadata.annotations
+  }
+  return object
+}
+
+/** The object as an export has it. */
+export function exportedObject(key: string, object: ApiObject, secrets: boolean): JsonObject {
+  const plain = shown(object, { secrets, status: false })!
+  if (key.startsWith(secretsPrefix) && !secrets) hideValues(plain, undefined)
+  return plain
+}
+
+/** That a value changed is seen, and nothing else of it. */
+function hideValues(was: JsonObject | undefined, is: JsonObject | undefined): void {
+  for (const field of ['data', 'stringData']) {
+    const old = was?.[field]
+    const now = is?.[field]
+    const before = isObject(old) ? { ...old } : {}
+    if (isObject(old)) for (const name of Object.keys(old)) old[name] = '(hidden)'
+    if (!isObject(now)) continue
+    for (const name of Object.keys(now)) {
+      const isOther = Object.hasOwn(before, name) && !isEqualJson(before[name], now[name])
+      now[name] = isOther ? '(hidden, another one)' : '(hidden)'
+    }
+  }
+}

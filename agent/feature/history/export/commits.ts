@@ -1,0 +1,100 @@
+import { writeYaml } from '../../../../api/codec/yaml/write.ts'
+import type { Revision } from '../../../../mesh/store/store.ts'
+import type { KeyRange } from '../../../../mesh/store/view-rows.ts'
+import type { ObjectName, Scope, ShownOperation } from '../api/kinds.ts'
+import { isOfStatus, outlineOf } from '../behind.ts'
+import { changedObjects } from '../diff/differences.ts'
+import { exportedObject } from '../diff/shown-object.ts'
+import { type Inquiry, readAtOnce, slicesOf } from '../inquiry.ts'
+import { assertPast, described } from '../operation.ts'
+import { contentOf } from '../reversal/content.ts'
+import { assertKnown, rangesOf, rangesOfCluster } from '../scope.ts'
+import { isDerived, isReport, living, nameOf, parsedObject } from '../stored-object.ts'
+
+export interface ExportRequest extends Scope {
+  sinceMs?: number
+  secrets: boolean
+}
+
+/** Without `yaml` it is deleted. */
+export type ExportedFile = ObjectName & { yaml?: string }
+
+/** An operation is followed by its files. At the end: how many operations and objects this node lacked. */
+export type Exported = { operation: ShownOperation } | { file: ExportedFile } | { missing: number }
+
+/** Oldest first: the state with which it begins, then each operation that changed what somebody wants. */
+export async function* exported(
+  inquiry: Inquiry,
+  { sinceMs = 0, secrets, ...scope }: ExportRequest,
+): AsyncGenerator<Exported> {
+  const { past, store, registry } = inquiry
+  assertPast(inquiry, sinceMs)
+  const ranges = await rangesOf(inquiry, scope)
+  await assertKnown(inquiry, scope, ranges)
+  const end = store.revision
+  const begin = Math.max(store.compacted, (await past.until(sinceMs))?.revision ?? 0)
+  const files = new Files(ranges, secrets)
+  let missing = 0
+  if (begin > 0) {
+    const time = new Date((await past.first(begin))?.timeMs ?? registry.clock.nowMs()).toISOString()
+    yield { operation: { revision: begin, time, user: 'skein', node: registry.peer, message: 'the state before' } }
+    for (const keys of slicesOf((await keysAround(inquiry, ranges, begin)).filter((key) => files.wants(key)))) {
+      for (const [at, found] of (await past.valuesAt(keys, begin)).entries()) {
+        if (found === undefined) missing++
+        else yield* files.changed(keys[at]!, found.value)
+      }
+    }
+  }
+  for (let after = begin; after < end; ) {
+    const places = (await past.after(after, readAtOnce)).filter(({ revision }) => revision <= end)
+    for (const operation of await Promise.all(places.map((place) => past.read(place)))) {
+      if (operation === undefined) missing++
+      if (operation === undefined || isOfStatus(operation)) continue
+      const changed = operation.changes.flatMap(({ key, value }) => files.changed(key, value))
+      if (changed.length > 0) yield* [{ operation: await described(inquiry, outlineOf(operation)) }, ...changed]
+    }
+    after = places.at(-1)?.revision ?? end
+  }
+  yield { missing }
+}
+
+/** What was there at a revision is there now, or was changed since. */
+async function keysAround(
+  { past, store }: Inquiry,
+  ranges: KeyRange[] | undefined,
+  revision: Revision,
+): Promise<string[]> {
+  const present = (await store.list('')).entries.map(({ key }) => key)
+  const changed = await changedObjects(past, ranges ?? (await rangesOfCluster(past)), revision, store.revision)
+  return [...new Set([...present, ...changed])]
+}
+
+class Files {
+  /** Of each that is there, with what is hidden in it. */
+  readonly #hashes = new Map<string, number | bigint>()
+
+  constructor(
+    private readonly ranges: readonly KeyRange[] | undefined,
+    private readonly secrets: boolean,
+  ) {}
+
+  wants(key: string): boolean {
+    const name = nameOf(key)
+    return (
+      name !== undefined && !isReport(name) && (this.ranges?.some(({ from, to }) => from <= key && key <= to) ?? true)
+    )
+  }
+
+  /** None when it is as it was. */
+  changed(key: string, value: Uint8Array | null): { file: ExportedFile }[] {
+    if (!this.wants(key)) return []
+    const name = nameOf(key)!
+    const object = living(parsedObject(value))
+    if (object === undefined || isDerived(name, object)) return this.#hashes.delete(key) ? [{ file: name }] : []
+    const content = contentOf(object, undefined, [['status']])
+    const hash = Bun.hash(JSON.stringify(content))
+    if (this.#hashes.get(key) === hash) return []
+    this.#hashes.set(key, hash)
+    return [{ file: { ...name, yaml: `${writeYaml(exportedObject(key, content, this.secrets))}\n` } }]
+  }
+}

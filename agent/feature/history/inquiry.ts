@@ -1,0 +1,26 @@
+import type { Registry } from '../../../api/resource/registry.ts'
+import type { Past } from '../../../mesh/store/past.ts'
+import type { ReplicatedStore } from '../../../mesh/store/replicated.ts'
+import type { Rights } from './rights.ts'
+
+export interface Sources {
+  store: ReplicatedStore
+  registry: Registry
+}
+
+/** What one question is answered from, and for whom: the same for root's commands and for the API. */
+export interface Inquiry extends Sources {
+  past: Past
+  rights: Rights
+}
+
+export function inquiryOf({ store, registry }: Sources, rights: Rights): Inquiry {
+  return { store, registry, past: store.past, rights }
+}
+
+/** With the largest objects, 50 MB. */
+export const readAtOnce = 32
+
+export function* slicesOf<T>(items: readonly T[], size = readAtOnce): Generator<T[]> {
+  for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size)
+}

@@ -1,0 +1,67 @@
+import { parseMessage } from '../../../../api/object/trailers.ts'
+import type { Revision } from '../../../../mesh/store/store.ts'
+import type { OperationPlace } from '../../../../mesh/store/view-rows.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import { isByLoop, isOfStatus, isReversal, type Outline, outlineOf, subjectOf } from '../behind.ts'
+import { type Inquiry, readAtOnce, slicesOf } from '../inquiry.ts'
+import { maxReadOperations } from '../log.ts'
+import { rootUser } from '../rights.ts'
+import { rangesOf } from '../scope.ts'
+import { nameOf } from '../stored-object.ts'
+import { retentionSuffix } from './postponement.ts'
+
+/** Between two writes of one command there is no more time than this, and no more of others' operations. */
+const maxPauseMs = 60_000
+const maxOthers = 2000
+
+/** Those that this node has, in the order of the places. */
+export async function* outlinesAt({ past }: Inquiry, places: readonly OperationPlace[]): AsyncGenerator<Outline> {
+  for (const slice of slicesOf(places)) {
+    for (const operation of await Promise.all(slice.map((place) => past.read(place)))) {
+      if (operation !== undefined) yield outlineOf(operation)
+    }
+  }
+}
+
+/** The other operations of the command that made this one: the earlier ones, nearest first, then the later ones. */
+export async function* othersOfCommand(inquiry: Inquiry, operation: Outline): AsyncGenerator<Outline> {
+  const { past } = inquiry
+  const { session } = parseMessage(operation.message)
+  if (session === undefined) return
+  const isOfIt = ({ author, message }: Outline) =>
+    author.user === operation.author.user && parseMessage(message).session === session
+  const page = 8 * readAtOnce
+  for (const next of [(from: Revision) => past.before(from, page), (from: Revision) => past.after(from, page)]) {
+    let lastMs = operation.timeMs
+    for (let others = 0, from = operation.revision; others < maxOthers; ) {
+      const places = (await next(from)).filter(({ timeMs }) => Math.abs(timeMs - lastMs) <= maxPauseMs)
+      if (places.length === 0) break
+      from = places.at(-1)!.revision
+      others += places.length
+      for await (const one of outlinesAt(inquiry, places)) {
+        if (!isOfIt(one)) continue
+        others = 0
+        lastMs = one.timeMs
+        yield one
+      }
+    }
+  }
+}
+
+/** The newest change of who asks; for root, of any person. Throws AdminRefusal. */
+export async function lastChange(inquiry: Inquiry, namespace: string | undefined): Promise<Outline> {
+  const { past, store, rights } = inquiry
+  const isRoot = rights.user === rootUser
+  const places = await past.before(store.revision + 1, maxReadOperations, await rangesOf(inquiry, { namespace }))
+  for await (const operation of outlinesAt(inquiry, places)) {
+    const { user } = operation.author
+    if (isByLoop(operation) || isOfStatus(operation) || nameOf(subjectOf(operation)) === undefined) continue
+    // It only prepared an undo, which a second `undo --last` is meant to finish.
+    if (isReversal(operation) && parseMessage(operation.message).message.endsWith(retentionSuffix)) continue
+    if (isRoot ? user === 'system:admin' || !user.startsWith('system:') : user === rights.user.name) return operation
+  }
+  const whose = isRoot ? "a person's" : 'yours'
+  throw new AdminRefusal(
+    `none of the newest ${maxReadOperations} changes is ${whose}: name a revision that skein log shows`,
+  )
+}

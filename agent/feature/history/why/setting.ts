@@ -1,0 +1,65 @@
+import { isEqualJson } from '../../../../api/object/json-value.ts'
+import { type ApiObject, valueAt } from '../../../../api/object/object.ts'
+import type { PodSpec } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { Revision } from '../../../../mesh/store/store.ts'
+import type { Sentence } from '../api/kinds.ts'
+import type { Inquiry } from '../inquiry.ts'
+import { valueText } from '../reversal/plan.ts'
+import { controllerOf, keyOfOwner, nameOf } from '../stored-object.ts'
+import { authorText, type Deed, dayText, deedsOf, subjectText } from './deed.ts'
+import type { Setting, Trouble } from './trouble.ts'
+
+const podSpecPaths = ['spec', 'spec.template.spec', 'spec.jobTemplate.spec.template.spec'].map((path) =>
+  path.split('.'),
+)
+
+function podSpecOf(object: ApiObject | undefined): PodSpec | undefined {
+  const specs = podSpecPaths.map((path) => valueAt(object, path) as PodSpec | undefined)
+  return specs.find((spec) => Array.isArray(spec?.containers))
+}
+
+/** The trouble of an object, with who gave the setting behind it its value, and when. */
+export async function troubleSentence(
+  inquiry: Inquiry,
+  key: string,
+  object: ApiObject,
+  { text, setting }: Trouble,
+): Promise<Sentence> {
+  if (setting === undefined) return { text: `${text}.`, depth: 0 }
+  const value = setting.in(podSpecOf(object)!)
+  const head = `${text}: ${setting.called} is ${valueText(value)}`
+  const deed = await deedThatSet(inquiry, key, inquiry.store.revision + 1, setting, value)
+  if (deed === undefined) return { text: `${head}.`, depth: 0 }
+  const { operation, verb, after } = deed
+  const earlier = podSpecOf(deed.before)
+  const since = `since ${dayText(operation.timeMs)}${earlier ? `, ${valueText(setting.in(earlier))} before` : ''}`
+  const by = `${subjectText(deed.key, after)} was ${verb} ${await authorText(inquiry, operation)}`
+  return { text: `${head} ${since}; ${by}.`, depth: 0, revision: operation.revision }
+}
+
+/** What an object had from its beginning it has from its owner's template, if that had it too. */
+async function deedThatSet(
+  inquiry: Inquiry,
+  key: string,
+  before: Revision,
+  setting: Setting,
+  value: unknown,
+): Promise<Deed | undefined> {
+  const has = (object: ApiObject | undefined) => {
+    const spec = podSpecOf(object)
+    return spec !== undefined && isEqualJson(setting.in(spec), value)
+  }
+  for await (const deed of deedsOf(inquiry, key, before)) {
+    if (!has(deed.after) || has(deed.before)) continue
+    if (deed.verb !== 'created') return deed.before && deed
+    const owner = ownerKeyOf(inquiry, deed)
+    // One transaction may make both, as a restore does: then this is as far back as it goes.
+    return (owner && (await deedThatSet(inquiry, owner, deed.operation.revision, setting, value))) || deed
+  }
+  return undefined
+}
+
+export function ownerKeyOf({ registry }: Inquiry, { key, before, after }: Deed): string | undefined {
+  const owner = controllerOf(after ?? before)
+  return owner && keyOfOwner(registry, nameOf(key)!.namespace, owner)
+}

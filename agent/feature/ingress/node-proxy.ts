@@ -1,0 +1,283 @@
+import { availableParallelism, networkInterfaces } from 'node:os'
+import { join } from 'node:path'
+import type { Client } from '../../../api/client/client.ts'
+import {
+  configmaps,
+  ingresses,
+  namespaces,
+  nodes,
+  pods,
+  secrets,
+  services,
+} from '../../../api/schema/generated/resources.ts'
+import type { Clock } from '../../../mesh/clock/clock.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { NetworkAccess } from '../../network/network-access.ts'
+import { EndpointUpdates } from './endpoint-updates.ts'
+import type { FollowedObjects } from './followed-objects.ts'
+import { backendtlspolicies, gatewayGroup, referencegrants, routeKinds } from './gateway/kinds.ts'
+import { type Configuration, configure, type Machine, withClosed } from './haproxy/configuration.ts'
+import { Haproxy, NotLoaded } from './haproxy/haproxy.ts'
+import { servePasswords } from './haproxy/password-server.ts'
+import { passwordSocket, programDirectory, proxyDirectory } from './haproxy/places.ts'
+import { type ProxyState, runsProxy, stateAnnotation } from './node-state.ts'
+import { readCertificates } from './plan/certificates.ts'
+import { digestOf } from './plan/model.ts'
+import { challengesName, makePlan, type Plan } from './plan/plan.ts'
+import { claimedPorts, hasIpv6, isFree, ownPods } from './ports.ts'
+import { changesPlan } from './relevance.ts'
+import { Rounds } from './rounds.ts'
+import { type Overview, overviewOf } from './status/overview.ts'
+import { Reporter } from './status/reporter.ts'
+import { Unloadable } from './unloadable.ts'
+
+export interface IngressOptions {
+  client: Client
+  network: Pick<NetworkAccess, 'slices' | 'followServices' | 'admit'>
+  nodeName: string
+  serviceCidr: string
+  /** Where the node itself listens. */
+  reservedPorts: readonly number[]
+  /** Of the node's data directory. */
+  directory: { run: string; network: string }
+  payload?: { path(name: string): string }
+  /** A certificate that nobody trusts, with its key, as PEM. */
+  makeStandIn(): Promise<string>
+  clock: Clock
+  log: Logger
+}
+
+const maxThreads = 8
+/** A port has to be free at so many looks in a row, a second apart: its program may only be restarting. */
+const freeLooks = 10
+/** Certificates expire, and events are forgotten, without a change of any object. */
+const replanMs = 10 * 60_000
+
+/** Keeps this node's HAProxy as the cluster's Ingresses and Gateways ask. */
+export class NodeProxy {
+  readonly #options: IngressOptions
+  readonly #objects: FollowedObjects
+  readonly #haproxy: Haproxy
+  readonly #rounds: Rounds
+  /** Apart from the rounds: routes are served though no majority takes a write. */
+  readonly #telling: Rounds
+  readonly #endpoints: EndpointUpdates
+  readonly #unloadable: Unloadable
+  /** Ports of other programs, with how often each was found free since. */
+  readonly #busy = new Map<number, number>()
+  #machine: Machine | undefined
+  #plan: Plan | undefined
+  #used: Plan['used'] = new Set()
+  #plannedMs = 0
+  #state: ProxyState = { ports: [], taken: [] }
+  #failure: string | undefined
+  #reporter: Reporter | undefined
+  #passwords: { stop(): Promise<void> } | undefined
+  /** Of the plan before too, which is served until the reload is done. */
+  #passwordFiles: Plan['passwords'] = new Map()
+  #looks: ReturnType<typeof setInterval> | undefined
+
+  constructor(options: IngressOptions, objects: FollowedObjects) {
+    this.#options = options
+    this.#objects = objects
+    const { directory, payload, nodeName, log } = options
+    this.#haproxy = new Haproxy({
+      directory: proxyDirectory(directory.run),
+      program: programDirectory(directory.network),
+      payload,
+      log,
+    })
+    this.#unloadable = new Unloadable(this.#haproxy)
+    this.#endpoints = new EndpointUpdates(this.#haproxy, () => this.#replan(), log)
+    this.#rounds = new Rounds(
+      () => this.#planAndServe(),
+      ({ message }) => {
+        if (this.#failure === undefined) log.error('routes cannot be put in force', { error: message })
+        this.#failure = message
+        this.#telling.ask()
+      },
+    )
+    this.#telling = new Rounds(
+      () => this.#tell(),
+      ({ message }) => log.debug('others are not told of the proxy yet', { error: message }),
+    )
+    for (const ref of [services, namespaces, nodes]) objects.follow(ref)
+    objects.follow(secrets, { fieldSelector: 'type!=helm.sh/release.v1' })
+    objects.follow(configmaps, { namespace: 'kube-system', fieldSelector: `metadata.name=${challengesName}` })
+    objects.follow(pods, { fieldSelector: 'spec.hostNetwork=true' })
+    objects.follow(ownPods, { fieldSelector: `spec.nodeName=${nodeName}` })
+    objects.followCustom(...routeKinds, referencegrants, backendtlspolicies)
+    options.network.followServices((key) => this.#endpoints.serviceChanged(key))
+    objects.changed = (ref, object, before) => {
+      if (changesPlan(this.#used, ref, object, before)) this.#replan()
+      else if (ref === ingresses || ref.group === gatewayGroup) this.#reporter?.report(this.#plan)
+    }
+    this.#replan()
+  }
+
+  get reloads(): number {
+    return this.#haproxy.reloads
+  }
+
+  get remarks(): string[] {
+    return [
+      ...this.#state.taken.map(({ port, by }) => `routes are not served at port ${port} of this node: ${by} has it`),
+      ...this.#unloadable
+        .backendsOf(this.#endpoints.configuration)
+        .slice(0, 3)
+        .map((name) => `the route ${name} answers 503: HAProxy refuses one of its annotations or filters`),
+      ...(this.#failure ? [`routes cannot be put in force on this node: ${this.#failure}`] : []),
+    ]
+  }
+
+  overview(): Overview[] {
+    return this.#plan ? overviewOf(this.#plan, this.#objects) : []
+  }
+
+  lead(term: number | undefined): void {
+    if (term === this.#reporter?.term || this.#rounds.isStopped) return
+    // What it still writes is refused: its term is over.
+    void this.#reporter?.stop()
+    this.#reporter = term === undefined ? undefined : new Reporter(term, this.#options, this.#objects)
+    this.#reporter?.report(this.#plan)
+  }
+
+  async stop(): Promise<void> {
+    // Writes are not waited for: without a majority they take long, and nothing depends on them.
+    void this.#telling.stop()
+    void this.#reporter?.stop()
+    await Promise.all([this.#rounds.stop(), this.#endpoints.stop()])
+    clearInterval(this.#looks)
+    await this.#passwords?.stop()
+  }
+
+  #replan(): void {
+    this.#rounds.ask()
+  }
+
+  async #planAndServe(): Promise<void> {
+    await this.#objects.synced()
+    await readCertificates(this.#objects.list(secrets))
+    for (;;) {
+      // A definition may have come meanwhile, whose objects would seem to be gone.
+      await this.#objects.synced()
+      if (this.#rounds.isStopped) return
+      const plan = this.#makePlan()
+      try {
+        if (!(await this.#serve(plan))) continue
+      } catch (error) {
+        if (error instanceof NotLoaded && (await this.#learn(error, plan))) continue
+        // The other nodes may serve it, whatever is wrong here.
+        this.#plan = plan
+        throw error
+      }
+      this.#plan = plan
+      this.#failure = undefined
+      this.#telling.ask()
+      return
+    }
+  }
+
+  #makePlan(): Plan {
+    const { nodeName, serviceCidr, reservedPorts, clock } = this.#options
+    const hostAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
+    const plan = makePlan(this.#objects, {
+      nodeName,
+      serviceCidr,
+      reservedPorts,
+      hostAddresses,
+      unloadable: this.#unloadable.ids,
+      nowMs: clock.nowMs(),
+    })
+    this.#used = plan.used
+    this.#endpoints.planned(plan)
+    this.#plannedMs = performance.now()
+    return plan
+  }
+
+  /** False where HAProxy's complaint names nothing that the next try could leave out. */
+  async #learn({ ports, culprits }: NotLoaded, plan: Plan): Promise<boolean> {
+    const hasNewPort = ports.some((port) => !this.#busy.has(port))
+    for (const port of ports) this.#busy.set(port, 0)
+    return (await this.#unloadable.learn(culprits, plan)) || hasNewPort
+  }
+
+  /** False if the plan has a pattern that HAProxy refuses, and has to be made again. */
+  async #serve(plan: Plan): Promise<boolean> {
+    const { nodeName, directory } = this.#options
+    const wanted = runsProxy(this.#objects.get(nodes, nodeName))
+      ? [...plan.ports].sort(([one], [other]) => one - other)
+      : []
+    const holders = claimedPorts(this.#objects, nodeName)
+    for (const port of this.#busy.keys()) if (!holders.has(port)) holders.set(port, 'another program')
+    const ports = new Map(wanted.filter(([port]) => !holders.has(port)))
+    let configuration: Configuration | undefined
+    if (ports.size === 0) await this.#haproxy.close()
+    else {
+      this.#machine ??= await this.#describeMachine()
+      await this.#haproxy.prepare()
+      if (await this.#unloadable.findBadPatterns(plan)) return false
+      this.#passwordFiles = new Map([...(this.#plan?.passwords ?? []), ...plan.passwords])
+      if (plan.passwords.size > 0) {
+        this.#passwords ??= servePasswords(
+          join(proxyDirectory(directory.run), passwordSocket),
+          () => this.#passwordFiles,
+        )
+      }
+      const whole = configure({ ...plan, ports }, this.#machine)
+      configuration = withClosed(whole, this.#unloadable.backendsOf(whole))
+      await this.#haproxy.load(configuration)
+    }
+    await this.#endpoints.loaded(plan, configuration)
+    // As NodePorts and load balancers do, which are forwarded.
+    this.#options.network.admit(
+      'proxy',
+      [...ports.keys()].map((port) => ({ protocol: 'tcp', port })),
+    )
+    const taken = wanted.flatMap(([port]) => (holders.has(port) ? { port, by: holders.get(port)! } : []))
+    this.#state = { ports: [...ports.keys()], taken }
+    this.#unloadable.keepOnly(plan, configuration)
+    if (plan.ports.size > 0) this.#looks ??= setInterval(() => void this.#look(), 1000)
+    else {
+      clearInterval(this.#looks)
+      this.#looks = undefined
+      this.#busy.clear()
+    }
+    return true
+  }
+
+  async #describeMachine(): Promise<Machine> {
+    const pem = await this.#options.makeStandIn()
+    return {
+      threads: Math.min(maxThreads, availableParallelism()),
+      hasIpv6: hasIpv6(),
+      standIn: { id: digestOf(pem), pem, names: [] },
+    }
+  }
+
+  /** For what no event tells. */
+  async #look(): Promise<void> {
+    for (const [port, looks] of this.#busy) {
+      this.#busy.set(port, isFree(port) ? looks + 1 : 0)
+      if (looks < freeLooks) continue
+      this.#busy.delete(port)
+      this.#replan()
+    }
+    if (performance.now() - this.#plannedMs > replanMs) this.#replan()
+    if (!(await this.#haproxy.hasDied())) return
+    this.#options.log.warn('the proxy has ended, and is started again')
+    this.#state = { ...this.#state, ports: [] }
+    this.#replan()
+  }
+
+  async #tell(): Promise<void> {
+    const { client, nodeName } = this.#options
+    this.#reporter?.report(this.#plan)
+    const node = this.#objects.get(nodes, nodeName)
+    const text = this.#state.ports.length + this.#state.taken.length > 0 ? JSON.stringify(this.#state) : null
+    if (!node || (node.metadata?.annotations?.[stateAnnotation] ?? null) === text) return
+    await client
+      .resource(nodes)
+      .patch(nodeName, { metadata: { annotations: { [stateAnnotation]: text } } }, { type: 'merge' })
+  }
+}

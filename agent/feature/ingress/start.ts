@@ -1,0 +1,50 @@
+import type { LocalApi } from '../../../api/local/local-api.ts'
+import { createAuthority, issueCertificate } from '../../../mesh/identity/certificate.ts'
+import type { Mesh } from '../../cluster/mesh.ts'
+import { part } from '../../framework/feature.ts'
+import type { NetworkAccess } from '../../network/network-access.ts'
+import type { OwnPorts } from '../../network/own-ports.ts'
+import type { PartSources } from '../../node/part-options.ts'
+import { IngressWatch } from './ingress.ts'
+
+interface Needs extends PartSources {
+  mesh: Mesh
+  localApi: LocalApi
+  ownPorts: OwnPorts
+  networkAccess: NetworkAccess
+}
+
+/** The proxy for Ingresses and Gateways, from when the first one asks for it. Nothing waits for it. */
+export const ingress = part({
+  async start({ options, place, directory, payload, mesh, localApi, ownPorts, networkAccess, log }: Needs) {
+    const { clock } = mesh.consensus
+    const watch = new IngressWatch({
+      ...{ directory, payload, clock, nodeName: place.nodeName, serviceCidr: place.serviceCidr },
+      network: networkAccess,
+      client: localApi.client('system:skein-proxy'),
+      reservedPorts: [...[...options.listen, options.mesh.listen].map(({ port }) => port), ...Object.values(ownPorts)],
+      makeStandIn: () => standInCertificate(clock.nowMs()),
+      log: log.child('ingress'),
+    })
+    await mesh.leadership.follow(async ({ role, term }) => watch.lead(role === 'leader' ? term : undefined))
+    return {
+      stop: () => watch.stop(),
+      status: () => ({ remarks: watch.proxy?.remarks ?? [] }),
+      admin: { 'ingress-list': async () => watch.proxy?.overview() ?? [] },
+    }
+  },
+})
+
+/** Of an authority that is thrown away: its key is worth nothing to who gets it out of the proxy. */
+async function standInCertificate(nowMs: number): Promise<string> {
+  const [commonName, lifetimeMs] = ['Skein: no certificate for this host', 3650 * 86_400_000]
+  const authority = await createAuthority('Skein stand-in', nowMs, lifetimeMs)
+  const made = await issueCertificate(authority, {
+    commonName,
+    dnsNames: ['skein.invalid'],
+    uses: ['server'],
+    nowMs,
+    lifetimeMs,
+  })
+  return `${made.certificatePem}\n${made.keyPem}\n`
+}

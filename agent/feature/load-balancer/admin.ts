@@ -1,0 +1,94 @@
+import type { Client } from '../../../api/client/client.ts'
+import { ApiError, isReason } from '../../../api/object/api-error.ts'
+import { customresourcedefinitions, namespaces } from '../../../api/schema/generated/resources.ts'
+import { AdminRefusal } from '../../framework/admin-rpc.ts'
+import type { AnnouncedAddresses } from './announce/announced-addresses.ts'
+import { poolDefinitions } from './controller/definitions.ts'
+import { advertisementsRef, type IPAddressPool, poolNamespaces, poolsRef } from './controller/kinds.ts'
+import { readPools } from './controller/pool.ts'
+
+/** What `skein pool list` shows. */
+export interface PoolList {
+  pools: { name: string; addresses: string[]; fault?: string }[]
+  /** `node` is absent where the node that was asked hears nobody answer. */
+  addresses: { address: string; pool?: string; services: string[]; node?: string }[]
+}
+
+const namespace = poolNamespaces[0]!
+const servedWithinMs = 30_000
+
+function unlessThere(error: unknown): void {
+  if (!isReason(error, 'AlreadyExists')) throw error
+}
+
+/** Has the cluster take pools and advertisements. Definitions that are there, such as MetalLB's own, stay as they are. */
+export async function enablePools(client: Client): Promise<object> {
+  await client
+    .resource(namespaces)
+    .create({ metadata: { name: namespace } })
+    .catch(unlessThere)
+  for (const definition of poolDefinitions)
+    await client.resource(customresourcedefinitions).create(definition).catch(unlessThere)
+  for (const endMs = performance.now() + servedWithinMs; ; await Bun.sleep(50)) {
+    try {
+      await Promise.all([client.resource(poolsRef).list(), client.resource(advertisementsRef).list()])
+      return {}
+    } catch (error) {
+      if (!isReason(error, 'NotFound')) throw error
+      if (performance.now() > endMs)
+        throw new AdminRefusal('pools are not served yet: kubectl describe crd ipaddresspools.metallb.io says why')
+    }
+  }
+}
+
+/** A pool and its advertisement, of the same name. */
+export async function addPool(client: Client, request: unknown): Promise<object> {
+  const { name, addresses } = (request ?? {}) as { name?: unknown; addresses?: unknown }
+  if (typeof name !== 'string' || !Array.isArray(addresses) || addresses.length === 0)
+    throw new AdminRefusal('a pool needs a name and addresses: skein pool add shop 192.168.1.240-192.168.1.250')
+  const spec = { addresses: addresses.map(String) }
+  const pool = { metadata: { name, namespace }, spec }
+  const others = await poolsOf(client)
+  if (others.some(({ metadata }) => metadata?.name === name && metadata.namespace === namespace))
+    throw new AdminRefusal(
+      `the pool ${name} is there already: change it by kubectl -n ${namespace} edit ipaddresspool ${name}`,
+    )
+  const youngest = { spec, metadata: { ...pool.metadata, creationTimestamp: '9999-01-01T00:00:00Z' } }
+  const { fault } = readPools([...others, youngest], []).at(-1)!
+  if (fault) throw new AdminRefusal(fault)
+  await enablePools(client)
+  try {
+    // First, so that no service is warned that there is none.
+    await client
+      .resource(advertisementsRef)
+      .create({ metadata: pool.metadata, spec: { ipAddressPools: [name] } })
+      .catch(unlessThere)
+    await client.resource(poolsRef).create(pool)
+  } catch (error) {
+    throw error instanceof ApiError ? new AdminRefusal(error.message) : error
+  }
+  return { name, ...spec }
+}
+
+export async function listPools(client: Client, { plan, api, announcer }: AnnouncedAddresses): Promise<PoolList> {
+  const pools = readPools(await poolsOf(client), []).map(({ name, object, fault }) => ({
+    name,
+    addresses: object.spec?.addresses ?? [],
+    fault: fault ?? (object.status?.conditions?.[0]?.message || undefined),
+  }))
+  const used = [
+    ...api.map(({ host }) => ({ address: host, services: ['default/kubernetes'] })),
+    ...plan.addresses.map(({ address, pool, services }) => ({ address, pool, services })),
+  ]
+  const holders = announcer?.holders
+  return { pools, addresses: used.map((one) => ({ ...one, node: holders?.get(one.address) })) }
+}
+
+async function poolsOf(client: Client): Promise<IPAddressPool[]> {
+  try {
+    return (await client.resource(poolsRef).list({ resourceVersion: '0' })).items
+  } catch (error) {
+    if (isReason(error, 'NotFound')) return []
+    throw error
+  }
+}

@@ -1,0 +1,90 @@
+import { createWorkQueue } from '../../../../api/client/work-queue.ts'
+import { configmaps } from '../../../../api/schema/generated/resources.ts'
+import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.ts'
+import { followSystemConfigMap } from '../../../network/system-config-map.ts'
+import type { Announcer, AnnouncerOptions } from './announcer.ts'
+import { type ApiAddress, apiAddressesOf, apiAddressName, apiAddressText } from './api-address.ts'
+import { planName, readPlan } from './plan.ts'
+
+export interface AnnouncedAddressesOptions extends AnnouncerOptions {
+  /** What this node was given by `--api-address`. */
+  ownApiAddresses: readonly ApiAddress[]
+  /** Resolves once the API's certificate is good for these too. */
+  certify(hosts: string[]): Promise<void>
+}
+
+/** Follows which addresses the cluster has of its own. All that announces them is loaded with the first. */
+export class AnnouncedAddresses {
+  plan = readPlan(undefined)
+  announcer: Announcer | undefined
+  readonly #options: AnnouncedAddressesOptions
+  readonly #queue
+  readonly #informers
+  #stored: ConfigMap | undefined
+  #isStopped = false
+
+  constructor(options: AnnouncedAddressesOptions) {
+    this.#options = options
+    const work = (key: string) => (key === 'store' ? this.#storeOwn() : this.#announce())
+    this.#queue = createWorkQueue({ work, log: options.log, concurrency: 2, maxDelayMs: 30_000 })
+    this.#informers = [
+      followSystemConfigMap(options, planName, (configMap) => {
+        this.plan = readPlan(configMap)
+        this.#queue.add('announce')
+      }),
+      followSystemConfigMap(options, apiAddressName, (configMap) => this.#apiChanged(configMap)),
+    ]
+  }
+
+  async start(): Promise<void> {
+    await Promise.all(this.#informers.map((informer) => informer.synced()))
+    this.#apiChanged(this.#stored)
+  }
+
+  /** This node's flag holds here before the cluster can be told of it. */
+  get api(): ApiAddress[] {
+    return apiAddressesOf({ ...this.#stored?.data, [this.#options.nodeName]: this.#ownText })
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    for (const informer of this.#informers) informer.stop()
+    // Not waited for: without a majority a write takes seconds to fail.
+    void this.#queue.stop()
+    await this.announcer?.stop()
+  }
+
+  get #ownText(): string {
+    return this.#options.ownApiAddresses.map(apiAddressText).join(' ')
+  }
+
+  #apiChanged(configMap: ConfigMap | undefined): void {
+    this.#stored = configMap
+    this.#queue.add('announce')
+    this.#queue.add('store')
+  }
+
+  async #announce(): Promise<void> {
+    const { plan, api } = this
+    if (this.announcer === undefined && plan.addresses.length + api.length === 0) return
+    const { Announcer } = await import('./announcer.ts')
+    if (this.#isStopped) return
+    this.announcer ??= new Announcer(this.#options)
+    let certified: ApiAddress[] = []
+    try {
+      await this.#options.certify(api.map(({ host }) => host))
+      certified = api
+    } finally {
+      this.announcer.set(plan, certified)
+    }
+  }
+
+  async #storeOwn(): Promise<void> {
+    const { client, nodeName } = this.#options
+    const text = this.#ownText
+    if ((this.#stored?.data?.[nodeName] ?? '') === text) return
+    const all = client.resource(configmaps, 'kube-system')
+    if (this.#stored === undefined) await all.create({ metadata: { name: apiAddressName }, data: { [nodeName]: text } })
+    else await all.patch(apiAddressName, { data: { [nodeName]: text || null } }, { type: 'merge' })
+  }
+}

@@ -1,0 +1,203 @@
+import type { Client } from '../../../../api/client/client.ts'
+import type { EventSink, EventType } from '../../../../api/client/event/event-sink.ts'
+import { nodes } from '../../../../api/schema/generated/resources.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { startThread } from '../../../../mesh/thread/thread.ts'
+import { contains, parseAddress } from '../../../network/address/address.ts'
+import { RouteNetlink } from '../../../network/netlink/route.ts'
+import type { NetworkAccess } from '../../../network/network-access.ts'
+import { OrderedThread } from '../../../network/ordered-thread.ts'
+import type { Frontend } from '../../../network/services/frontend.ts'
+import type { ApiAddress } from './api-address.ts'
+import { type HostNetwork, localNetworks, placeWishes, takenAddresses } from './devices.ts'
+import { networksAnnotation, networksOf, type Plan } from './plan.ts'
+import type { SixRelay } from './six-relay.ts'
+import type { RelayFaults } from './six-relay.worker.ts'
+import type { WiresOrder, WiresReport } from './wires.worker.ts'
+import { servedOfApi, servedOfPlan } from './wishes.ts'
+
+export interface AnnouncerOptions {
+  client: Client
+  events: EventSink
+  access: NetworkAccess
+  nodeName: string
+  /** Where this node's API listens. */
+  apiEndpoint: ApiAddress
+  /** The cluster's, for bids. */
+  key: Uint8Array
+  log: Logger
+}
+
+/** How often the host's devices are read. One that loses its carrier is noticed by the others, at once. */
+const lookMs = 3000
+
+type Fault = [address: string, sentence: string]
+
+/** Has this node answer for its share of the pools' addresses and the API's. */
+export class Announcer {
+  readonly #options: AnnouncerOptions
+  readonly #netlink = new RouteNetlink()
+  readonly #wires: OrderedThread<WiresOrder, WiresReport>
+  readonly #relays: OrderedThread<SixRelay[], RelayFaults>
+  #plan: Plan = { addresses: [], groups: [] }
+  #services = new Set<string>()
+  #api: ApiAddress[] = []
+  #refused: Fault[] = []
+  #told = new Set<string>()
+  #timer: ReturnType<typeof setTimeout> | undefined
+  #isDue = false
+  #isTellingNetworks = false
+  #isStopped = false
+
+  constructor(options: AnnouncerOptions) {
+    this.#options = options
+    const tell = () => this.#tell()
+    this.#wires = new OrderedThread(
+      () => startThread('agent/feature/load-balancer/announce/wires.worker.ts'),
+      tell,
+      options.log,
+    )
+    this.#relays = new OrderedThread(
+      () => startThread('agent/feature/load-balancer/announce/six-relay.worker.ts'),
+      tell,
+      options.log,
+    )
+    options.access.followServices((key) => this.#services.has(key) && this.#lookSoon())
+  }
+
+  set(plan: Plan, api: ApiAddress[]): void {
+    this.#plan = plan
+    this.#services = new Set(plan.addresses.flatMap(({ services }) => services))
+    this.#api = api
+    this.#lookSoon()
+  }
+
+  /** By address, the node that answers; known of those for which this node would. */
+  get holders(): Map<string, string> {
+    return new Map(this.#wires.report?.holders)
+  }
+
+  get remarks(): string[] {
+    return [
+      ...this.#faults.map(([, sentence]) => sentence),
+      ...(this.#wires.report?.faults ?? []),
+      ...this.#unreachedApi,
+    ]
+  }
+
+  /** Other nodes take over at once. */
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    clearTimeout(this.#timer)
+    await Promise.all([this.#wires.stop(), this.#relays.stop()])
+    this.#netlink.close()
+  }
+
+  #lookSoon(): void {
+    if (this.#isDue || this.#isStopped) return
+    this.#isDue = true
+    clearTimeout(this.#timer)
+    this.#timer = setTimeout(() => {
+      this.#isDue = false
+      if (this.#plan.addresses.length + this.#api.length > 0) this.#timer = setTimeout(() => this.#lookSoon(), lookMs)
+      try {
+        this.#look()
+      } catch (error) {
+        this.#options.log.error('addresses cannot be announced; trying again', { error: (error as Error).message })
+      }
+    })
+  }
+
+  #look(): void {
+    const { access, nodeName, apiEndpoint, key } = this.#options
+    const host = { links: this.#netlink.links(), routes: this.#netlink.routes(), addresses: this.#netlink.addresses() }
+    const taken = takenAddresses(host)
+    for (const { status } of access.nodes())
+      for (const { address } of status?.addresses ?? []) taken.set(address, 'a node')
+    const served = [...servedOfPlan(this.#plan, nodeName, access), ...servedOfApi(this.#api, apiEndpoint)]
+    const { free = [], refused = [] } = Object.groupBy(served, ({ wish }) =>
+      taken.has(wish.address) ? 'refused' : 'free',
+    )
+    this.#refused = refused.map(({ wish: { address } }) => [
+      address,
+      `${address} is not announced, since ${taken.get(address)} has it: choose an address that is free`,
+    ])
+    void access.leadHere('api-address', this.#apiFrontends)
+    const wires = placeWishes(
+      free.map(({ wish }) => wish),
+      host,
+    )
+    const placed = new Set(wires.flatMap(({ wishes }) => wishes.map(({ address }) => address)))
+    const relays = free.flatMap((one) => one.relays).filter(({ address }) => placed.has(address))
+    this.#relays.order(relays.length > 0 ? relays : undefined, true)
+    this.#wires.order(
+      served.length > 0 ? { node: nodeName, key, wires } : undefined,
+      !!this.#wires.report?.faults.length,
+    )
+    this.#tell()
+    this.#tellNetworks(host)
+  }
+
+  get #apiFrontends(): Frontend[] {
+    const { apiEndpoint } = this.#options
+    const endpoints = [{ address: apiEndpoint.host, port: apiEndpoint.port, isLocal: false }]
+    return this.#api
+      .filter(({ host }) => parseAddress(host)?.length === 4)
+      .map(({ host: address, port }) => ({ address, protocol: 'tcp', port, endpoints, scope: 'cluster' }))
+  }
+
+  get #unreachedApi(): string[] {
+    const networks = this.#options.access.nodes().map(networksOf)
+    return this.#api.flatMap(({ host }) => {
+      const address = parseAddress(host)
+      if (!address || networks.some((ofNode) => ofNode?.some((network) => contains(network, address)) ?? true))
+        return []
+      return `no node is on the network of --api-address ${host}: choose a free address of the servers' own network`
+    })
+  }
+
+  get #faults(): Fault[] {
+    const strangers = (this.#wires.report?.strangers ?? []).map(([address, hardware]): Fault => {
+      const device = hardware.match(/../g)!.join(':')
+      return [
+        address,
+        `the device ${device} uses ${address} too: give it another address, and keep this one out of DHCP`,
+      ]
+    })
+    return [...this.#refused, ...strangers, ...(this.#relays.report ?? [])]
+  }
+
+  /** What is new, to the log and as events of the services. */
+  #tell(): void {
+    const { access, events, nodeName, log } = this.#options
+    const before = this.#told
+    this.#told = new Set()
+    const say = (address: string, type: EventType, reason: string, message: string) => {
+      this.#told.add(message)
+      if (before.has(message)) return
+      log[type === 'Normal' ? 'info' : 'warn'](message)
+      for (const key of this.#plan.addresses.find((planned) => planned.address === address)?.services ?? []) {
+        const object = access.service(key)
+        if (object) events.record({ object, type, reason, message, component: 'skein-announcer', host: nodeName })
+      }
+    }
+    for (const [address, node] of this.holders)
+      if (node === nodeName) say(address, 'Normal', 'Announced', `node ${node} answers for ${address}`)
+    for (const [address, sentence] of this.#faults) say(address, 'Warning', 'AnnouncementFailed', sentence)
+  }
+
+  #tellNetworks(host: HostNetwork): void {
+    const { access, client, nodeName, log } = this.#options
+    const node = access.nodes().find(({ metadata }) => metadata?.name === nodeName)
+    const networks = localNetworks(host).join()
+    if (!node || node.metadata?.annotations?.[networksAnnotation] === networks || this.#isTellingNetworks) return
+    this.#isTellingNetworks = true
+    client
+      .resource(nodes)
+      .patch(nodeName, { metadata: { annotations: { [networksAnnotation]: networks } } }, { type: 'merge' })
+      .catch((error) => log.debug('the leader is not told the networks yet', { error: String(error) }))
+      .finally(() => {
+        this.#isTellingNetworks = false
+      })
+  }
+}

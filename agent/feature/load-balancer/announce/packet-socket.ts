@@ -1,0 +1,60 @@
+import { ptr } from 'bun:ffi'
+import type { Address } from '../../../network/address/address.ts'
+import { bindSocket, closeDescriptor, openSocket, setSocketOption } from '../../../network/netlink/libc.ts'
+import { concatenate, uint16BigEndian, uint32 } from '../../../network/netlink/message.ts'
+import { advertisement, ethernetBytes, etherTypes, icmpv6, solicitation } from './neighbour-frames.ts'
+
+const domains = { ipv6: 10, packet: 17 }
+const [datagram, raw, nonBlocking, closeOnExec] = [2, 3, 0x800, 0x80000]
+
+/** A packet(7) socket for the frames of one type on one device. Throws SystemCallError. */
+export function openPacketSocket(device: number, type: number): number {
+  return prepared(openSocket(domains.packet, raw | nonBlocking | closeOnExec, 0), (fd) => {
+    const program = filterOf(device, type)
+    // struct sock_fprog, with the program behind it: one buffer, which lives as long as the call.
+    const option = new Uint8Array(new ArrayBuffer(16 + program.length))
+    option.set(program, 16)
+    new BigUint64Array(option.buffer).set([BigInt(program.length / 8), BigInt(ptr(option, 16))])
+    const [socketLevel, attachFilter] = [1, 26]
+    setSocketOption(fd, socketLevel, attachFilter, option.subarray(0, 16))
+    bindSocket(
+      fd,
+      concatenate(Uint8Array.of(domains.packet, 0), uint16BigEndian(type), uint32(device), new Uint8Array(12)),
+    )
+  })
+}
+
+/** While this socket is open, the device and switches that look at MLD let the group's frames come here. */
+export function joinGroup(device: number, group: Address): number {
+  const [ipv6Level, addMembership] = [41, 20]
+  return prepared(openSocket(domains.ipv6, datagram | closeOnExec, 0), (fd) =>
+    setSocketOption(fd, ipv6Level, addMembership, concatenate(group, uint32(device))),
+  )
+}
+
+function prepared(fd: number, prepare: (fd: number) => void): number {
+  try {
+    prepare(fd)
+    return fd
+  } catch (error) {
+    closeDescriptor(fd)
+    throw error
+  }
+}
+
+/** Classic BPF. A socket would also get what is for other hosts and for VLANs of its device; of IPv6, all traffic. */
+function filterOf(device: number, type: number): Uint8Array {
+  const [loadWord, loadByte, ifAbove, ifAtLeast, keep] = [0x20, 0x30, 0x25, 0x35, 0x06]
+  const [packetType, deviceIndex, multicast] = [0xfffff004, 0xfffff008, 2]
+  const instruction = (code: number, value: number, skipIf = 0, skipElse = 0) =>
+    concatenate(Uint8Array.of(code, 0, skipIf, skipElse), uint32(value))
+  const within = (load: number, at: number, least: number, most = least) => [
+    ...[instruction(load, at), instruction(ifAbove, most, 1), instruction(ifAtLeast, least, 1), instruction(keep, 0)],
+  ]
+  const program = [...within(loadWord, packetType, 0, multicast), ...within(loadWord, deviceIndex, device)]
+  if (type === etherTypes.ipv6) {
+    program.push(...within(loadByte, ethernetBytes + 6, icmpv6))
+    program.push(...within(loadByte, ethernetBytes + 40, solicitation, advertisement))
+  }
+  return concatenate(...program, instruction(keep, 0xffff))
+}

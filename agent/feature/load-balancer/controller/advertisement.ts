@@ -1,0 +1,71 @@
+/** From who has which address to who may announce it. Pure. */
+import type { Node, Service } from '../../../../api/schema/generated/types/core-v1.ts'
+import { keyOf, nameOf } from '../../../control/object/meta.ts'
+import { addressOf, contains } from '../../../network/address/address.ts'
+import { type Candidate, networksOf, type Plan } from '../announce/plan.ts'
+import { type Allocation, anyMatches, isChosen } from './allocation.ts'
+import type { L2Advertisement } from './kinds.ts'
+import { isExcluded } from './node-addresses.ts'
+import type { Pool } from './pool.ts'
+
+type Spec = NonNullable<L2Advertisement['spec']>
+
+/** `unheard`: by address, why nobody answers for it. Whether nodes are ready is not asked: the wire tells sooner. */
+export function planOf(
+  allocations: ReadonlyMap<Service, Allocation>,
+  advertisements: readonly L2Advertisement[],
+  allNodes: readonly Node[],
+): { plan: Plan; unheard: Map<string, string> } {
+  const uses = [...allocations].flatMap(([service, one]) =>
+    'pool' in one ? one.addresses.map((address) => ({ address, service, pool: one.pool })) : [],
+  )
+  const nodes = allNodes.filter((node) => !isExcluded(node)).sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
+  const networks = new Map(nodes.map((node) => [nameOf(node), networksOf(node)]))
+  const plan: Plan = { addresses: [], groups: [] }
+  const unheard = new Map<string, string>()
+  for (const [address, users] of Map.groupBy(uses, (use) => use.address)) {
+    const { pool } = users[0]!
+    const specs = advertisements
+      .map(({ spec = {} }) => spec)
+      .filter((spec) => users.some(({ service }) => isFor(spec, pool, service)))
+    const candidates = nodes.flatMap((node) => candidateOf(node, specs) ?? [])
+    const known = plan.groups.findIndex((group) => Bun.deepEquals(group, candidates))
+    const group = known >= 0 ? known : plan.groups.push(candidates) - 1
+    plan.addresses.push({ address, pool: pool.name, services: users.map(({ service }) => keyOf(service)), group })
+    const mayBeThere = ({ node, devices }: Candidate) =>
+      devices !== undefined || (networks.get(node)?.some((network) => contains(network, addressOf(address))) ?? true)
+    const say = (why: string) => unheard.set(address, `${address} is not announced: ${why}`)
+    if (specs.length === 0)
+      say(`make an L2Advertisement for the pool ${pool.name} in its namespace (BGP is not spoken)`)
+    else if (candidates.length === 0) say('its L2Advertisement chooses no node; change its nodeSelectors')
+    else if (!candidates.some(mayBeThere))
+      say(
+        "no node is on its network; take addresses of the servers' network, or name interfaces in the L2Advertisement",
+      )
+  }
+  return { plan, unheard }
+}
+
+function isFor(
+  { ipAddressPools = [], ipAddressPoolSelectors = [], serviceSelectors }: Spec,
+  pool: Pool,
+  service: Service,
+): boolean {
+  const isOfPool =
+    ipAddressPools.length + ipAddressPoolSelectors.length === 0 ||
+    ipAddressPools.includes(pool.name) ||
+    anyMatches(ipAddressPoolSelectors, pool.object.metadata?.labels)
+  return isOfPool && isChosen(serviceSelectors, service.metadata?.labels)
+}
+
+function candidateOf(node: Node, specs: Spec[]): Candidate | undefined {
+  const labels = node.metadata?.labels
+  const own = specs.filter(({ nodeSelectors }) => isChosen(nodeSelectors, labels))
+  if (own.length === 0) return undefined
+  const weight = own
+    .flatMap(({ preferredNodeSelectors = [] }) => preferredNodeSelectors)
+    .reduce((sum, one) => sum + (anyMatches([one.preference], labels) ? one.weight : 0), 0)
+  const areNamed = own.every(({ interfaces }) => interfaces?.length)
+  const devices = areNamed ? [...new Set(own.flatMap(({ interfaces = [] }) => interfaces))].sort() : undefined
+  return { node: nameOf(node), weight, devices }
+}

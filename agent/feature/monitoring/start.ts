@@ -1,0 +1,80 @@
+import { X509Certificate } from 'node:crypto'
+import type { LocalApi } from '../../../api/local/local-api.ts'
+import { type Figure, figureText } from '../../../api/resource/figure.ts'
+import type { ApiMonitoring } from '../../../api/server/monitoring/monitoring.ts'
+import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import type { Mesh } from '../../cluster/mesh.ts'
+import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
+import { queueFigures } from '../../control/loop/queue-figures.ts'
+import { schedulerFigures } from '../../control/scheduler/figures.ts'
+import type { AdminHandlers } from '../../framework/admin-rpc.ts'
+import { part } from '../../framework/feature.ts'
+import { gauge } from '../../framework/metrics.ts'
+import type { OwnPorts } from '../../network/own-ports.ts'
+import { proxyFigures } from '../../network/services/figures.ts'
+import { clientFigures } from '../../node/metrics/client-figures.ts'
+import { diskFigures, processFigures } from '../../node/metrics/process-figures.ts'
+import type { PartSources } from '../../node/part-options.ts'
+import { release } from '../../node/release.ts'
+
+interface Needs extends PartSources {
+  keyring: Keyring
+  mesh: Mesh
+  localApi: LocalApi
+  podStreams: NodePodStreams
+  apiMonitoring: ApiMonitoring
+  ownPorts: OwnPorts
+}
+
+/** A page of figures for each program of Kubernetes that this node stands for, at the kubelet's port and through the API. */
+export const monitoring = part({
+  async start(node: Needs) {
+    const { podStreams, apiMonitoring, addresses, place, ownPorts, log } = node
+    const text = (...figures: Figure[][]) => figureText([...figures.flat(), ...processFigures()])
+    podStreams.offer({
+      metrics: async (ofWorker) => (await ofWorker()) + text(clientFigures('kubelet')),
+      'metrics/apiserver': () => apiMonitoring.text(),
+      'metrics/scheduler': () => text(schedulerFigures(), clientFigures('scheduler')),
+      'metrics/controller-manager': () => text(queueFigures(), clientFigures('controller-manager')),
+      'metrics/proxy': () => text(proxyFigures()),
+    })
+    const figures = () => [...nodeFigures(node), ...clientFigures('apiserver'), ...processFigures()]
+    if (ownPorts.kubelet === undefined) {
+      log.warn("another program has the kubelet's port 10250: this node's metrics are served through the API alone")
+      return { figures, admin: adminOf(node) }
+    }
+    const port = apiMonitoring.openKubeletPort({
+      host: addresses.node,
+      port: ownPorts.kubelet,
+      nodeName: place.nodeName,
+    })
+    return { figures, admin: adminOf(node), stop: () => port.stop() }
+  },
+})
+
+/** What `skein monitoring` has to know of the cluster. */
+function adminOf({ place, localApi }: Needs): AdminHandlers {
+  return {
+    async monitoring(request) {
+      const { namespace } = request as { namespace: string }
+      const { operatedPrometheus } = await import('./installed.ts')
+      const operated = await operatedPrometheus(localApi.client('system:apiserver'), namespace)
+      return { cluster: place.clusterName, operated }
+    },
+  }
+}
+
+/** What the alerts go by that no other part tells. */
+function nodeFigures({ directory, keyring, apiMonitoring, mesh: { links, consensus } }: Needs): Figure[] {
+  const linked = links.status().flatMap(({ peer, state }) => (state === 'connected' ? [peer] : []))
+  const answering = consensus.status.configuration.voters.filter((key) => key === links.self || linked.includes(key))
+  const end = (certificate: string, endMs: number) =>
+    gauge('skein_certificate_expiration_timestamp_seconds', 'When a certificate ends.', endMs / 1000, { certificate })
+  return [
+    gauge('skein_build_info', 'The release of this node.', 1, { version: release.version, commit: release.commit }),
+    gauge('skein_raft_voters_answering', 'Voters that this node is linked with, or is itself.', answering.length),
+    end('api', apiMonitoring.certificateEndMs),
+    end('authority', Date.parse(new X509Certificate(keyring.authority.certificatePem).validTo)),
+    ...diskFigures(directory.root),
+  ]
+}

@@ -1,0 +1,67 @@
+import NoiseSecretStream from '@hyperswarm/secret-stream'
+import type { Client } from '../../../api/client/client.ts'
+import { isReason } from '../../../api/object/api-error.ts'
+import { ingresses, services } from '../../../api/schema/generated/resources.ts'
+import { AdminRefusal } from '../../framework/admin-rpc.ts'
+import { publishAnnotation, reachedPrefix, statusAnnotation } from './annotations.ts'
+import { type Published, wantedOf } from './publication.ts'
+
+export interface PublishedState {
+  namespace: string
+  /** Such as `ingress/shop`. */
+  object: string
+  isReached: boolean
+  status: string
+}
+
+export interface PublishedList {
+  /** By which a rendezvous is told to allow this cluster. No secret. */
+  key: string
+  published: PublishedState[]
+}
+
+/** Longer than an entrance may take not to answer. */
+const answerMs = 20_000
+
+function stateOf({ kind, object: { metadata = {} } }: Published): PublishedState {
+  const status = metadata.annotations?.[statusAnnotation] || 'no node has answered yet: see skein publish list'
+  return {
+    namespace: metadata.namespace!,
+    object: `${kind.toLowerCase()}/${metadata.name}`,
+    isReached: status.startsWith(reachedPrefix),
+    status,
+  }
+}
+
+export const listPublished = (all: Published[], seed: Buffer): PublishedList => ({
+  key: NoiseSecretStream.keyPair(seed).publicKey.toString('hex'),
+  published: all.filter((one) => wantedOf(one).length > 0).map(stateOf),
+})
+
+/** Sets the annotation and waits for what comes of it; without `as` it removes it. */
+export async function setPublished(client: Client, request: unknown): Promise<PublishedState> {
+  const { object, namespace = 'default', as } = (request ?? {}) as Record<string, unknown>
+  const [, ingress, name] = /^(?:(ing|ingress|ingresses)|svc|services?)\/(.+)$/i.exec(String(object)) ?? []
+  if (name === undefined) throw new AdminRefusal('name what is published as ingress/NAME or service/NAME')
+  const all = ingress ? client.resource(ingresses, String(namespace)) : client.resource(services, String(namespace))
+  const read = async () => ({ kind: ingress ? 'Ingress' : 'Service', object: await all.get(name) }) as Published
+  const before = await read().catch((error) => {
+    throw isReason(error, 'NotFound')
+      ? new AdminRefusal(`there is no ${object} in the namespace ${namespace}: name another by -n`)
+      : error
+  })
+  if (typeof as !== 'string') {
+    await all.patch(name, { metadata: { annotations: { [publishAnnotation]: null } } }, { type: 'merge' })
+    return { ...stateOf(before), isReached: false, status: 'not published' }
+  }
+  const metadata = { annotations: { [publishAnnotation]: as, [statusAnnotation]: '' } }
+  const fault = wantedOf({ ...before, object: { ...before.object, metadata } } as Published).find(
+    (one) => typeof one === 'string',
+  )
+  if (fault) throw new AdminRefusal(fault)
+  await all.patch(name, { metadata }, { type: 'merge' })
+  for (const endMs = performance.now() + answerMs; ; await Bun.sleep(200)) {
+    const now = await read()
+    if (now.object.metadata?.annotations?.[statusAnnotation] || performance.now() > endMs) return stateOf(now)
+  }
+}

@@ -1,0 +1,94 @@
+import { createHmac } from 'node:crypto'
+import { EventRecorder } from '../../../api/client/event/event-recorder.ts'
+import { createInformer } from '../../../api/client/reflector.ts'
+import type { LocalApi } from '../../../api/local/local-api.ts'
+import type { KubernetesObject } from '../../../api/object/object.ts'
+import { ingresses } from '../../../api/schema/generated/resources.ts'
+import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import type { Mesh } from '../../cluster/mesh.ts'
+import { part } from '../../framework/feature.ts'
+import type { NetworkAccess } from '../../network/network-access.ts'
+import type { PartSources } from '../../node/part-options.ts'
+import type { FollowedOwners } from '../ingress/followed-owners.ts'
+import { isOfPublishing } from './annotations.ts'
+import type { Published } from './publication.ts'
+import type { Publisher } from './publisher.ts'
+
+interface Needs extends PartSources {
+  keyring: Keyring
+  mesh: Mesh
+  localApi: LocalApi
+  networkAccess: NetworkAccess
+}
+
+/** Has applications behind NAT reached through public hosts. Until something asks for that, it only looks at annotations. */
+export const publishing = part({
+  async start(node: Needs) {
+    const { networkAccess: access, options, mesh } = node
+    const { clock } = mesh.consensus
+    const log = node.log.child('publish')
+    const client = node.localApi.client('system:skein-publish')
+    const seed = createHmac('sha256', node.keyring.clusterSeed).update('skein publish').digest()
+    const informer = createInformer(client, ingresses, { log })
+    await informer.synced()
+    const services = new Map<string, Published>()
+    const objects = () => [
+      ...informer.list().map((object): Published => ({ kind: 'Ingress', object })),
+      ...services.values(),
+    ]
+    let owners: FollowedOwners | undefined
+    const load = async () => {
+      const { Publisher } = await import('./publisher.ts')
+      const { FollowedOwners } = await import('../ingress/followed-owners.ts')
+      const followed = new FollowedOwners(client, log, () => saw())
+      owners = followed
+      return new Publisher({
+        hostOwners: () => followed.current(),
+        ...{ client, access, seed, objects, clock, log, events: new EventRecorder(client, clock, log) },
+        ...{ nodeName: node.place.nodeName, nodeAddress: node.addresses.node, runDirectory: node.directory.run },
+        serviceCidr: node.place.serviceCidr,
+        ...{ allowance: options.publishAllowance, rendezvous: () => rendezvousOf(node) },
+      })
+    }
+    let publisher: Promise<Publisher> | undefined
+    let isStopped = false
+    const saw = (...seen: (KubernetesObject | undefined)[]) => {
+      if (!isStopped && (options.publishAllowance || seen.some(isOfPublishing))) publisher ??= load()
+      void publisher?.then((loaded) => loaded.changed())
+    }
+    informer.addHandler({ added: saw, updated: saw, deleted: saw })
+    access.followServices((key) => {
+      const object = access.service(key)
+      if (object && isOfPublishing(object)) services.set(key, { kind: 'Service', object })
+      else if (!services.delete(key)) return
+      saw(object)
+    })
+    saw(access.nodes().find(({ metadata }) => metadata?.name === node.place.nodeName))
+    const publishAdmin = () => import('./admin.ts')
+    return {
+      async stop() {
+        isStopped = true
+        informer.stop()
+        const loaded = await publisher
+        owners?.stop()
+        await loaded?.stop()
+      },
+      admin: {
+        'publish-list': async () => (await publishAdmin()).listPublished(objects(), seed),
+        'publish-set': async (request) => (await publishAdmin()).setPublished(client, request),
+      },
+    }
+  },
+})
+
+/** Those that this node or any other was given. Public members are rendezvous too, but entrances by a flag of their own. */
+function rendezvousOf({ options, mesh: { membership, remembered } }: Needs): string[] {
+  const keys = membership?.members.map(({ key }) => key) ?? []
+  const ofMembers = new Set(
+    keys.flatMap((key) => [membership?.finding(key)?.publicAddress, ...membership!.addresses(key).udp]),
+  )
+  const ofOthers = keys.flatMap((key) => membership?.finding(key)?.rendezvous ?? [])
+  return [...new Set([...options.mesh.rendezvous, ...remembered.rendezvous, ...ofOthers])].filter(
+    (place) => !ofMembers.has(place),
+  )
+}

@@ -1,0 +1,82 @@
+import { type Passage, placementIn, refusedBy } from '../../network/host-firewall/chain.ts'
+import {
+  hasUnsavedSettings,
+  ownerRemedy,
+  reloadRemedy,
+  unsavedSettingsMessage,
+} from '../../network/host-firewall/firewalld.ts'
+import { isLoaded } from '../../network/host-firewall/firewalld-policy.ts'
+import { ownedTableRemedy } from '../../network/host-firewall/host-firewall.ts'
+import {
+  type FoundChain,
+  firewalldTable,
+  hasLegacyRules,
+  legacyChains,
+  legacyName,
+  legacyProgram,
+  type NftablesChain,
+  nftablesChains,
+} from '../../network/host-firewall/reading.ts'
+import { NftProgram, packedNft } from '../../network/services/nft-program.ts'
+import type { Payload } from '../../payload/payload.ts'
+import { type Finding, fail, lack, ok } from './finding.ts'
+
+const item = 'firewall'
+
+/**
+ * Whether this host refuses what is forwarded, as Docker and ufw make it, and whether a node can let its pods through.
+ * Looks at the host's own network, so it must run before anything is tried in another. Changes nothing.
+ */
+export async function checkFirewall(payload: Payload | undefined, clusterCidr: string): Promise<Finding[]> {
+  const unreadable = (reason: string) => {
+    const cost = `if it refuses what is forwarded, pods reach nothing: allow ${clusterCidr} in its FORWARD chain`
+    return lack(item, `cannot be read: ${reason.split('\n')[0]}`, cost)
+  }
+  try {
+    const nft = new NftProgram(payload && packedNft(payload))
+    const { chains, unread } = await nftablesChains((command) => nft.list(command), '')
+    const obstacles = [
+      ...(await checkFirewalld(chains, clusterCidr)),
+      ...checkOwned(chains, clusterCidr),
+      ...unread.map(unreadable),
+    ]
+    if (obstacles.length > 0) return obstacles
+    const legacy = hasLegacyRules() ? await legacyChains(await legacyProgram(), '') : []
+    const refusing = [
+      ...chains.filter(refusesForwarded).map(({ name }) => name),
+      ...legacy.filter(refusesForwarded).map(({ chain }) => `${legacyName} ${chain.name}`),
+    ]
+    if (refusing.length === 0) return [ok(item, 'lets pass what is forwarded')]
+    return [ok(item, `refuses what is forwarded (${refusing.join(', ')}): a node lets its pods through`)]
+  } catch (error) {
+    return [unreadable((error as Error).message)]
+  }
+}
+
+const refusesForwarded = ({ hook, chain, others }: FoundChain): boolean =>
+  hook === 'forward' && placementIn(chain, others, [{}]).add.length > 0
+
+/** A node needs firewalld to have its policies, or to be free to reload. */
+async function checkFirewalld(chains: NftablesChain[], clusterCidr: string): Promise<Finding[]> {
+  const table = firewalldTable(chains)
+  if (table === undefined || isLoaded(table, 'skein-', clusterCidr)) return []
+  try {
+    return (await hasUnsavedSettings())
+      ? [fail(item, unsavedSettingsMessage, `pods reach nothing; ${reloadRemedy}`)]
+      : []
+  } catch (error) {
+    const found = `firewalld owns its table and cannot be asked: ${(error as Error).message.split('\n')[0]}`
+    return [fail(item, found, `pods reach nothing; ${ownerRemedy}`)]
+  }
+}
+
+/** The ports of API and DNS are chosen when a node starts, so `skein status` judges the input chains. */
+function checkOwned(chains: NftablesChain[], clusterCidr: string): Finding[] {
+  const pods: Passage[] = [{ source: clusterCidr }, { destination: clusterCidr }]
+  return chains.flatMap(({ hook, name, chain, others, owner }) => {
+    const refused = owner === 'another program' && hook === 'forward' ? refusedBy(chain, others, pods) : []
+    if (refused.length === 0) return []
+    const found = `refuses what is forwarded (${name}), and only the table's owner may change it`
+    return [fail(item, found, `pods reach nothing; ${ownedTableRemedy(refused)}`)]
+  })
+}

@@ -1,0 +1,50 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { realPathOf } from '../../cluster/node-record.ts'
+import { replaceFile } from '../../config/replace-file.ts'
+import { addedDirectives, ownUnit, packagedUnit, type UnitOptions, unitName, unitText } from './unit.ts'
+
+/** Made while systemd is the machine's init, see sd_booted(3). */
+const bootedDirectory = '/run/systemd/system'
+
+/** Throws with one clear line where a unit could not run. */
+export function assertSystemdRuns(): void {
+  if (!existsSync(bootedDirectory)) {
+    throw new Error('systemd does not run this machine: start skein by its own init system, as `skein start`')
+  }
+  if (realPathOf(ownUnit) === '/dev/null') throw new Error(`${unitName} is masked: run systemctl unmask skein first`)
+}
+
+export interface Installation extends Pick<UnitOptions, 'executable' | 'flags'> {
+  dataDirectory: string
+}
+
+/** Starts the node now and at every boot; gives the unit's file. Lines that somebody added to the present unit stay. */
+export async function installUnit({ dataDirectory, ...command }: Installation): Promise<string> {
+  // systemd does not follow links when it looks for the mounts of a path.
+  const mounts = [...new Set([dataDirectory, realPathOf(dataDirectory)])]
+  const present = existsSync(ownUnit) ? readFileSync(ownUnit, 'utf8') : ''
+  const text = unitText({ ...command, mounts, added: addedDirectives(present) })
+  // A file of ours would hide what later releases of the package say.
+  const isPackaged = existsSync(packagedUnit) && readFileSync(packagedUnit, 'utf8') === text
+  if (isPackaged) await rm(ownUnit, { force: true })
+  else if (text !== present) await replaceFile(ownUnit, text)
+  await systemctl('daemon-reload')
+  await systemctl('enable', unitName)
+  // One that runs takes its new settings, or another executable; its pods run on.
+  await systemctl('restart', '--no-block', unitName)
+  return isPackaged ? packagedUnit : ownUnit
+}
+
+/** Stops the node of the installed unit and starts it no more; the unit of a package stays with the package. */
+export async function removeUnit(): Promise<void> {
+  if (existsSync(bootedDirectory)) await systemctl('disable', '--now', unitName)
+  await rm(ownUnit, { force: true })
+  if (existsSync(bootedDirectory)) await systemctl('daemon-reload')
+}
+
+async function systemctl(...args: string[]): Promise<void> {
+  const child = Bun.spawn(['systemctl', ...args], { stdin: 'ignore', stdout: 'ignore', stderr: 'pipe' })
+  const said = await new Response(child.stderr).text()
+  if ((await child.exited) !== 0) throw new Error(`systemctl ${args.join(' ')} failed: ${said.trim()}`)
+}

@@ -1,0 +1,163 @@
+import { existsSync, lstatSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { writePrivateFile } from '../../../mesh/identity/private-file.ts'
+import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
+import { OwnDirectory, RemovalError } from '../../../mesh/removal/own-directory.ts'
+import { digestOf, recordName } from '../../cluster/node-record.ts'
+import type { DataDirectory } from '../../framework/data-directory.ts'
+
+/** How a provisioned volume's folder is called, see worker/volume/local-path.ts. */
+const volumeName = /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
+
+/** Whether a node has lived in this directory: what else it may hold is not ours to touch. */
+export function hasNode(directory: DataDirectory): boolean {
+  const { root, nodeKey, keyring, place, joinToken, servingCertificate, operationsLog, view } = directory
+  const identity = [nodeKey, keyring, place, joinToken, servingCertificate, join(root, recordName)]
+  return [...identity, join(operationsLog, 'CORESTORE'), view].some((path) => existsSync(path))
+}
+
+/** Left by `removeState`, so that a later removal knows that the images and the audit log here are a node's. */
+const resetName = 'state-removed'
+const keptKeyringName = /^keyring-[0-9a-f]{8}\.json$/
+/** In the worker's folder: the runtime's store, what is known of the images in it, and which devices must not be formatted. */
+const outlivesState = /^(containerd$|image|local-devices$)/
+
+export function wasReset({ root }: DataDirectory): boolean {
+  return existsSync(join(root, resetName))
+}
+
+/** The volumes of class local-path that lie here. */
+export function localVolumes({ volumes }: DataDirectory): string[] {
+  return namesIn(volumes)
+    .filter((name) => volumeName.test(name))
+    .map((name) => join(volumes, name))
+}
+
+/**
+ * Removes what a node made in its data directory, its identity last, so that it can be done again after a failure. Volumes
+ * stay but for those given, and so does all that is mounted, linked or other people's. Gives one sentence for each of these.
+ */
+export function removeData(directory: DataDirectory, volumes: readonly string[]): Promise<string[]> {
+  return removeFrom(directory, volumes, false)
+}
+
+/** As `removeData`, but all volumes, images and the audit log stay: none of them is in a snapshot. */
+export async function removeState(directory: DataDirectory): Promise<string[]> {
+  writeFileSync(join(directory.root, resetName), '', { mode: 0o600 })
+  const keyring = await keepKeyring(directory)
+  const stays = await removeFrom(directory, [], true)
+  return [
+    `images and the audit log stay in ${directory.root}; skein uninstall --data deletes them`,
+    ...keyring,
+    ...stays,
+  ]
+}
+
+/** Without a recovery key, the keyring is the only thing that opens the cluster's snapshots. */
+async function keepKeyring({ root, keyring }: DataDirectory): Promise<string[]> {
+  const text = existsSync(keyring) ? readFileSync(keyring, 'utf8') : undefined
+  if (text === undefined || text.includes('"recoveryPublicKey"')) return []
+  const file = join(root, `keyring-${digestOf(text).slice(0, 8)}.json`)
+  await writePrivateFile(file, text)
+  return [
+    `${file} stays: this cluster has no recovery key, so give that file as --recovery-key-file to restore a snapshot`,
+  ]
+}
+
+async function removeFrom(
+  directory: DataDirectory,
+  volumes: readonly string[],
+  keepsImages: boolean,
+): Promise<string[]> {
+  const stays: string[] = []
+  const remove = async (own: OwnDirectory, path: string) => {
+    try {
+      await own.remove(path)
+    } catch (error) {
+      if (!(error instanceof RemovalError) || !keepingCodes.has(error.code)) throw error
+      stays.push(error.message)
+    }
+  }
+  if (volumes.length > 0) {
+    const own = new OwnDirectory(directory.volumes)
+    for (const path of volumes) await remove(own, path)
+  }
+  const own = new OwnDirectory(directory.root)
+  const { worker, volumes: storage, registries, nodeKey, snapshots } = directory
+  for (const path of foldersOf(directory)) {
+    if (keepsImages && (path === directory.images || path === directory.audit)) continue
+    const obstacle = obstacleTo(path)
+    if (obstacle !== undefined) stays.push(obstacle)
+    else if (path !== worker) await remove(own, path)
+    else {
+      const parts = namesIn(worker)
+        .filter((name) => !(keepsImages && outlivesState.test(name)))
+        .map((name) => join(worker, name))
+      for (const part of parts) if (part !== storage && part !== registries) await remove(own, part)
+      await remove(own, join(registries, '_default'))
+      for (const folder of [storage, registries, worker]) removeEmpty(folder)
+    }
+  }
+  await remove(own, dirname(nodeKey))
+  const isKeptByReset = (name: string) => name === resetName || keptKeyringName.test(name)
+  for (const name of namesIn(directory.root)) {
+    if (name.startsWith(recordName) || (isKeptByReset(name) && !keepsImages))
+      await remove(own, join(directory.root, name))
+  }
+  // A restore begins with this removal, and they may be the last copies.
+  removeEmpty(snapshots)
+  if (existsSync(snapshots))
+    stays.push(
+      `${snapshots} stays: the cluster can be restored from the snapshots in it, with its recovery key or a copy of its keyring`,
+    )
+  // One that is linked or mounted is where somebody wants the next node's data.
+  removeEmpty(directory.root)
+  const ownNames = new Set([...foldersOf(directory), dirname(nodeKey), snapshots].map((path) => basename(path)))
+  return [
+    ...stays,
+    ...othersIn(storage, (name) => volumeName.test(name)),
+    ...othersIn(registries, () => false),
+    ...othersIn(directory.root, (name) => ownNames.has(name) || isKeptByReset(name)),
+  ]
+}
+
+/** A sentence, where there is something that we did not make. */
+function othersIn(folder: string, isOurs: (name: string) => boolean): string[] {
+  const names = namesIn(folder).filter((name) => !isOurs(name) && name !== 'lost+found')
+  if (names.length === 0) return []
+  return [`${folder} stays: ${listOf(names)} in it ${names.length > 1 ? 'are' : 'is'} not Skein's`]
+}
+
+/** Something is mounted there, or a link leads elsewhere. */
+const keepingCodes = new Set(['EBUSY', 'ELOOP', 'ENOTDIR'])
+
+/** All that a node makes, but for its identity. */
+function foldersOf({ payload, network, audit, images, run, operationsLog, view, worker }: DataDirectory): string[] {
+  return [payload, network, audit, images, run, operationsLog, dirname(view), worker]
+}
+
+/** Why a folder that is called like one of ours stays. Ours are private; the log's is a store of Hypercore's. */
+function obstacleTo(path: string): string | undefined {
+  const stat = lstatSync(path, { throwIfNoEntry: false })
+  if (stat === undefined) return undefined
+  const elsewhere = stat.isSymbolicLink() ? 'is a link' : isMountPoint(path) ? 'is mounted' : undefined
+  if (elsewhere !== undefined)
+    return `${path} ${elsewhere}: it stays as it is; empty it before another node starts here`
+  const isPrivate = stat.uid === process.geteuid!() && (stat.mode & 0o077) === 0
+  if (isPrivate || existsSync(join(path, 'CORESTORE'))) return undefined
+  return `${path} stays: others may enter it, so it was there before this node`
+}
+
+function namesIn(folder: string): string[] {
+  return existsSync(folder) ? readdirSync(folder) : []
+}
+
+function removeEmpty(folder: string): void {
+  const isFolder = lstatSync(folder, { throwIfNoEntry: false })?.isDirectory() === true
+  if (isFolder && !isMountPoint(folder) && namesIn(folder).length === 0) rmdirSync(folder)
+}
+
+function listOf(names: string[]): string {
+  const shown = names.slice(0, 5).join(', ')
+  return names.length > 5 ? `${shown} and ${names.length - 5} more` : shown
+}

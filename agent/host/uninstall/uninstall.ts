@@ -1,0 +1,85 @@
+import { existsSync } from 'node:fs'
+import { systemClock } from '../../../mesh/clock/clock.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import { forgetNode, releaseConfiguration } from '../../cluster/node-record.ts'
+import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
+import { readPlace } from '../../cluster/place/node-place.ts'
+import { firstPlace } from '../../cluster/place/wished-place.ts'
+import { programDirectory } from '../../feature/ingress/haproxy/places.ts'
+import { endProxy } from '../../feature/ingress/haproxy/processes.ts'
+import { type DataDirectory, dataDirectoryAt } from '../../framework/data-directory.ts'
+import { nameInUse } from '../../framework/data-directory-path.ts'
+import { assertNoneRuns } from '../../framework/status.ts'
+import { removeNetwork } from '../../network/network.ts'
+import { DiskReserve } from '../../node/disk-reserve.ts'
+import type { NodeOptions } from '../../node/node-options.ts'
+import { networkOptions, workerOptions } from '../../node/part-options.ts'
+import { openPayload, type Payload } from '../../payload/payload.ts'
+import { removeWorker } from '../../worker/remove.ts'
+import { hasNode, localVolumes, removeData, removeState, wasReset } from './data-removal.ts'
+
+export interface UninstallWishes {
+  /** Its keys and the cluster's state go too. Images and the audit log stay for the node that follows it. */
+  state: boolean
+  /** What the node keeps in its data directory goes too: keys, state, images, logs. */
+  data: boolean
+  /** Of the data also the volumes of class local-path. */
+  volumes: boolean
+  /** Told of the volumes that lie here, before anything of the data is removed. */
+  listed(volumes: string[]): void | Promise<void>
+}
+
+/**
+ * Removes from this machine what a node that has stopped left for its pods: containers, mounts, links, nftables table,
+ * cgroups; where it is wished its data too. Safe to repeat. Gives a sentence for each thing of the data that stays.
+ */
+export async function uninstall(options: NodeOptions, wishes: UninstallWishes, log: Logger): Promise<string[]> {
+  const directory = dataDirectoryAt(nameInUse(options.dataDirectory))
+  const removesState = wishes.state || wishes.data
+  const volumes = localVolumes(directory)
+  const isNode = hasNode(directory)
+  // Volumes, images and the audit log may be all that an earlier removal left.
+  if (!isNode && !(removesState && (volumes.length > 0 || wasReset(directory)))) {
+    if (removesState && (await forgetNode(options.dataDirectory))) {
+      return [
+        `${directory.root} holds no node any more: its record is removed, and the next start there is a first one`,
+      ]
+    }
+    if (!existsSync(directory.root)) throw new Error(`${directory.root} does not exist: nothing is installed there`)
+    throw new Error(`${directory.root} is no node's data directory (no key is in it): nothing is removed`)
+  }
+  await assertNoneRuns(directory.statusSocket)
+  if (isNode) await removeParts(options, directory, log)
+  if (!removesState) {
+    await releaseConfiguration(options.dataDirectory)
+    return []
+  }
+  await wishes.listed(volumes)
+  // First, while the directory still resolves. Until the data is gone, the record inside it stops a start.
+  await forgetNode(options.dataDirectory)
+  return wishes.data ? removeData(directory, wishes.volumes ? volumes : []) : removeState(directory)
+}
+
+async function removeParts(options: NodeOptions, directory: DataDirectory, log: Logger): Promise<void> {
+  // The runtime needs some space even to remove pods.
+  for (const reserve of await DiskReserve.of(directory, log)) await reserve.releaseForStart()
+  const payload: Payload | undefined = await openPayload({ directory: directory.payload, log }).catch(
+    (error: Error) => {
+      log.warn('the runtime cannot be unpacked; what it left is removed without it', { error: error.message })
+      return undefined
+    },
+  )
+  // A node that never got into a cluster may still have made its addresses.
+  const known = await readPlace(directory.place).catch((error: Error) => {
+    log.warn('where this node was is not known; its network is removed as that of a first node', {
+      error: error.message,
+    })
+    return undefined
+  })
+  const place = known ?? firstPlace(options)
+  const addresses = clusterAddresses(place, place.nodeNumber)
+  const sources = { options, place, directory, addresses, payload, log }
+  await endProxy(programDirectory(directory.network))
+  await removeWorker({ ...workerOptions(sources), clock: systemClock })
+  await removeNetwork(networkOptions(sources))
+}

@@ -1,0 +1,78 @@
+import { join } from 'node:path'
+import type { LocalApi } from '../../../api/local/local-api.ts'
+import { startApiServer } from '../../../api/server/server.ts'
+import { versionInfo } from '../../../api/server/version.ts'
+import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import { CertificateRenewal } from '../../cluster/certificate/renewal.ts'
+import { apiServingNames, openServingCertificate } from '../../cluster/certificate/serving.ts'
+import type { Mesh } from '../../cluster/mesh.ts'
+import type { ClusterAddresses } from '../../cluster/place/cluster-addresses.ts'
+import type { NodePlace } from '../../cluster/place/node-place.ts'
+import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
+import type { AuditFiles } from '../../feature/audit/audit-files.ts'
+import type { DataDirectory } from '../../framework/data-directory.ts'
+import { part } from '../../framework/feature.ts'
+import { refusedAddress } from '../../framework/refused-address.ts'
+import type { NodeOptions } from '../node-options.ts'
+import { release } from '../release.ts'
+import type { RunningParts } from '../running-parts.ts'
+
+interface Needs {
+  options: NodeOptions
+  directory: DataDirectory
+  place: NodePlace
+  keyring: Keyring
+  addresses: ClusterAddresses
+  mesh: Mesh
+  podStreams: NodePodStreams
+  auditFiles: AuditFiles
+  /** Where it has to answer what is sent to its service address. */
+  apiEndpoint: { host: string; port: number }
+  localApi: LocalApi
+  parts: RunningParts
+  log: Logger
+}
+
+/** The Kubernetes API over TLS, its certificate renewed while it serves. */
+export const api = part({
+  name: 'api',
+  async start(node: Needs) {
+    const { options, place, directory, keyring, addresses, parts } = node
+    const { clock } = node.mesh.consensus
+    const log = node.log.child('api')
+    const reachable = [addresses.apiService, addresses.node, ...options.listen.map(({ host }) => host)]
+    const names = apiServingNames(place.clusterDomain, reachable, place.nodeName)
+    const { authority } = keyring
+    const { certificateLifetimeMs: lifetimeMs } = options
+    const certificate = { path: directory.servingCertificate, authority, names, clock, log, lifetimeMs }
+    const serving = await openServingCertificate(certificate.path, authority, names, clock.nowMs(), lifetimeMs)
+    const starting = startApiServer({
+      api: node.localApi,
+      clock,
+      log,
+      listen: [...options.listen, node.apiEndpoint],
+      serving,
+      clientAuthorities: [authority.certificatePem],
+      authority,
+      serviceAccountKeys: keyring.serviceAccountKeys,
+      issuer: `https://kubernetes.default.svc.${place.clusterDomain}`,
+      podStreams: node.podStreams,
+      audit: node.auditFiles,
+      socketDirectory: join(directory.run, 'api'),
+      version: versionInfo({ version: release.version, commit: release.commit, date: '' }),
+    })
+    const server = await starting.catch((error) => {
+      throw refusedAddress(error, '--listen')
+    })
+    server.metrics.addSource(() => parts.figures())
+    const renewal = new CertificateRenewal(certificate, serving, server.serve)
+    const stop = async () => {
+      await renewal.stop()
+      await server.stop()
+    }
+    const certifyApi = (hosts: string[]) => renewal.cover(hosts)
+    const gives = { apiGateway: server.gateway, certifyApi, apiMonitoring: server.monitoring }
+    return { gives, stop, status: () => ({ remarks: server.remarks() }) }
+  },
+})

@@ -1,0 +1,31 @@
+import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import { createJoinToken } from '../../cluster/admin.ts'
+import type { OpenCluster } from '../../cluster/cluster.ts'
+import type { ClusterMade } from '../../cluster/enter.ts'
+import type { Mesh } from '../../cluster/mesh.ts'
+import { part } from '../../framework/feature.ts'
+import type { NodeOptions } from '../node-options.ts'
+
+/** What a person is to be shown, when this start made the cluster and someone looks on. Secrets. */
+export interface News extends ClusterMade {
+  joinToken: string
+}
+
+interface Needs {
+  options: NodeOptions
+  keyring: Keyring
+  made?: ClusterMade
+  mesh: Mesh
+  cluster: OpenCluster
+}
+
+/** Of the token that the first node shows. */
+const firstToken = { ttlMs: 24 * 3600_000, uses: 16 }
+
+/** The first token, and the recovery key, for who has just made a cluster. */
+export const news = part({
+  async start(node: Needs): Promise<{ gives: { news?: News } }> {
+    if (node.made === undefined || !node.options.showsSecrets) return { gives: {} }
+    return { gives: { news: { ...node.made, joinToken: await createJoinToken(node, firstToken) } } }
+  },
+})

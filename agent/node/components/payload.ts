@@ -1,0 +1,51 @@
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { DataDirectory } from '../../framework/data-directory.ts'
+import { part } from '../../framework/feature.ts'
+import { assertPayloadFits, type Payload } from '../../payload/payload.ts'
+import { openPayloadBeside } from '../../payload/payload-thread.ts'
+import type { NodeOptions } from '../node-options.ts'
+
+interface Needs {
+  options: NodeOptions
+  directory: DataDirectory
+  signal: AbortSignal
+  log: Logger
+}
+
+/** A disk that has no room for the container runtime is told before a cluster is made. */
+export const payloadRoom = part({
+  async start({ options, directory }: Pick<Needs, 'options' | 'directory'>) {
+    if (options.runtimeEndpoint === undefined) assertPayloadFits(directory.payload)
+    return {}
+  },
+})
+
+/**
+ * Begins to unpack the container runtime inside the executable, beside what does not need it. Not earlier than the cluster
+ * is made: at a first start 100 MB are written, and every write of the store would wait for them.
+ */
+export const unpacking = part({
+  async start({ directory, signal, log }: Needs) {
+    const unpacked = openPayloadBeside(directory.payload, log.child('payload'), signal)
+    // Whoever waits for it is told; a start that fails before has its own reason.
+    unpacked.catch(() => {})
+    return { gives: { unpacked } }
+  },
+})
+
+/** The container runtime, and the libraries that the network needs too. */
+export const payload = part({
+  start: async (node: { options: NodeOptions; unpacked: Promise<Payload> }) => ({
+    gives: { payload: await opened(node) },
+  }),
+})
+
+async function opened({ options, unpacked }: { options: NodeOptions; unpacked: Promise<Payload> }) {
+  try {
+    return await unpacked
+  } catch (error) {
+    // Where another runtime is used its libraries still serve the network, when they can be had.
+    if (options.runtimeEndpoint === undefined) throw error
+    return undefined
+  }
+}

@@ -1,0 +1,36 @@
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Mesh } from '../../cluster/mesh.ts'
+import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
+import type { NodePlace } from '../../cluster/place/node-place.ts'
+import { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
+import { part } from '../../framework/feature.ts'
+import { maxPods } from '../../worker/node/node-object.ts'
+import { maxLogBytes, maxLogFiles } from '../../worker/stream/rotated-files.ts'
+
+interface Needs {
+  mesh: Mesh
+  place: NodePlace
+  log: Logger
+}
+
+/** Logs, exec, attach and port-forward of pods wherever they run; those of this node once its runtime is there. */
+export const podStreams = part({
+  async start({ mesh, place, log }: Needs) {
+    const podStreams = new NodePodStreams(place.nodeName, kubeletConfiguration(place))
+    podStreams.join(mesh.tunnels, (name) => mesh.membership?.named(name)?.key, log.child('streams'))
+    return { gives: { podStreams } }
+  },
+})
+
+/** The fields of a kubelet's configuration that say something here, as tools read them at `configz`. */
+function kubeletConfiguration(place: NodePlace): object {
+  return {
+    kind: 'KubeletConfiguration',
+    apiVersion: 'kubelet.config.k8s.io/v1beta1',
+    clusterDomain: place.clusterDomain,
+    clusterDNS: [clusterAddresses(place, place.nodeNumber).dns],
+    maxPods,
+    containerLogMaxSize: `${maxLogBytes / 2 ** 20}Mi`,
+    containerLogMaxFiles: maxLogFiles,
+  }
+}

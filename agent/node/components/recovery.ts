@@ -1,0 +1,28 @@
+import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import { whoAnswers } from '../../cluster/admin.ts'
+import type { OpenCluster } from '../../cluster/cluster.ts'
+import type { Mesh } from '../../cluster/mesh.ts'
+import type { NodePlace } from '../../cluster/place/node-place.ts'
+import { recoveryHandlers } from '../../cluster/recovery/recover.ts'
+import { snapshotHandlers } from '../../feature/backup/snapshot.ts'
+import type { DataDirectory } from '../../framework/data-directory.ts'
+import { part } from '../../framework/feature.ts'
+
+interface Needs {
+  directory: DataDirectory
+  place: NodePlace
+  keyring: Keyring
+  mesh: Mesh
+  cluster: OpenCluster
+  log: Logger
+}
+
+/** Snapshots of the cluster, and going on from this node alone. */
+export const recovery = part({
+  async start(node: Needs) {
+    const { store } = node.cluster
+    const asked = { ...node, whoAnswers: () => whoAnswers(node), revision: () => store.revision }
+    return { admin: { ...snapshotHandlers({ ...node, store }), ...recoveryHandlers(asked) } }
+  },
+})

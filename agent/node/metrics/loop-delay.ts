@@ -1,0 +1,37 @@
+import { monitorEventLoopDelay } from 'node:perf_hooks'
+import type { Figure } from '../../../api/server/metrics.ts'
+import { type Summary, summary } from '../../framework/metrics.ts'
+
+/** The loop is looked at this often: what holds it up for less may go unseen. */
+const resolutionMs = 50
+
+/** Measures for how long the loop of this process does not turn. */
+export class LoopDelay {
+  readonly #histogram = monitorEventLoopDelay({ resolution: resolutionMs })
+  #sumMs = 0
+  #count = 0
+
+  constructor() {
+    this.#histogram.enable()
+  }
+
+  /** Quantiles of the time since the last read, sum and number since the start. */
+  read(): Summary {
+    const { count, mean, max } = this.#histogram
+    const quantile = (percent: number) => (count === 0 ? 0 : this.#histogram.percentile(percent) / 1e6)
+    const [p50Ms, p99Ms, longestMs] = [quantile(50), quantile(99), count === 0 ? 0 : max / 1e6]
+    if (count > 0) this.#sumMs += (count * mean) / 1e6
+    this.#count += count
+    this.#histogram.reset()
+    return { p50Ms, p99Ms, longestMs, sumMs: this.#sumMs, count: this.#count }
+  }
+
+  stop(): void {
+    this.#histogram.disable()
+  }
+}
+
+export function loopFigures(delays: Summary): Figure[] {
+  const help = 'For how long the event loop was held up; quantiles since the last scrape.'
+  return summary('skein_loop_delay_seconds', help, delays)
+}

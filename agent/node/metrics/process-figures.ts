@@ -1,0 +1,27 @@
+import { statfsSync } from 'node:fs'
+import type { Figure } from '../../../api/resource/figure.ts'
+import { counter, gauge } from '../../framework/metrics.ts'
+
+/** Under the names of Prometheus' own libraries. */
+export function processFigures(): Figure[] {
+  const { user, system } = process.cpuUsage()
+  return [
+    counter('process_cpu_seconds_total', 'Processor time of the whole agent.', (user + system) / 1e6),
+    gauge('process_resident_memory_bytes', 'Resident memory of the whole agent.', process.memoryUsage.rss()),
+    gauge('process_start_time_seconds', 'When the agent began.', Math.floor(performance.timeOrigin / 1000)),
+  ]
+}
+
+/** Of the disk that holds the data directory, as `df` tells them. */
+export function diskFigures(directory: string): Figure[] {
+  try {
+    const { blocks, bfree, bavail, bsize } = statfsSync(directory)
+    return [
+      gauge('skein_disk_used_bytes', 'Used on the disk of the data directory.', (blocks - bfree) * bsize),
+      gauge('skein_disk_available_bytes', 'Free there, without what is kept for root.', bavail * bsize),
+    ]
+  } catch {
+    // With a disk that fails, the other figures are wanted all the more.
+    return []
+  }
+}

@@ -1,0 +1,40 @@
+import { expect, test } from 'bun:test'
+import type { LinkStatus } from '../../../mesh/link/links.ts'
+import { namedLinks, remarksOnLinks } from './link-status.ts'
+
+const [shop, home, stranger] = ['a', 'b', 'c'].map((digit) => digit.repeat(64)) as [string, string, string]
+const names = new Map([
+  [shop, 'shop'],
+  [home, 'home'],
+])
+const link = (peer: string, more: Partial<LinkStatus> = {}): LinkStatus => ({
+  ...{ peer, state: 'connected', way: 'udp', sentBytes: 0, receivedBytes: 0, wayChanges: 0 },
+  ...more,
+})
+const named = (links: LinkStatus[]) => namedLinks(links, (key) => names.get(key))
+
+test('names stand for keys, in texts too', () => {
+  const links = [
+    link(shop, { way: 'relayed', via: `peer ${home}` }),
+    link(home, { state: 'connecting', lastError: `through ${shop}: no answer` }),
+    link(stranger),
+  ]
+  expect(named(links)).toMatchObject([
+    { node: 'shop', via: 'peer home' },
+    { node: 'home', lastError: 'through shop: no answer' },
+    { node: 'cccccccc' },
+  ])
+})
+
+test('a server that reaches nobody, and a link that keeps changing its way', () => {
+  const lost = { state: 'connecting' } as const
+  expect(remarksOnLinks([])).toEqual([])
+  expect(remarksOnLinks(named([link(shop, { recentWayChanges: 2 }), link(home, lost)]))).toEqual([])
+  expect(remarksOnLinks(named([link(shop, lost)]))[0]).toStartWith('this server does not reach shop: ')
+  expect(remarksOnLinks(named([link(shop, lost), link(home, lost)]))[0]).toStartWith(
+    'this server does not reach any of the 2 other nodes: ',
+  )
+  expect(remarksOnLinks(named([link(shop, { recentWayChanges: 48 })]))).toEqual([
+    'the link to shop keeps changing its way, 48 times in 5 minutes: the network between is unsteady',
+  ])
+})

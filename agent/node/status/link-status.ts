@@ -1,0 +1,32 @@
+import type { LinkStatus, PeerKey } from '../../../mesh/link/links.ts'
+import type { NamedLink } from '../../framework/status.ts'
+
+/** Fewer changes of its way in the last minutes are a better way that was found, or a router that restarted. */
+const unsteadyChanges = 5
+
+/** The links with names in the place of keys, also where a key stands in a text; the begin of the key for a stranger. Pure. */
+export function namedLinks(links: readonly LinkStatus[], nameOf: (key: PeerKey) => string | undefined): NamedLink[] {
+  const named = (key: PeerKey) => nameOf(key) ?? key.slice(0, 8)
+  const inText = (text: string | undefined) => text?.replace(/[0-9a-f]{64}/g, named)
+  return links.map((link) => ({
+    ...link,
+    node: named(link.peer),
+    ...(link.via !== undefined && { via: inText(link.via) }),
+    ...(link.lastError !== undefined && { lastError: inText(link.lastError) }),
+  }))
+}
+
+/** What is not as it should be with the links of a node. Pure. */
+export function remarksOnLinks(links: readonly NamedLink[]): string[] {
+  if (links.length > 0 && links.every(({ state }) => state === 'connecting')) {
+    const whom = links.length === 1 ? links[0]!.node : `any of the ${links.length} other nodes`
+    return [`this server does not reach ${whom}: look at its own network first, then at what each link says`]
+  }
+  return links.flatMap(({ node, recentWayChanges = 0 }) =>
+    recentWayChanges < unsteadyChanges
+      ? []
+      : [
+          `the link to ${node} keeps changing its way, ${recentWayChanges} times in 5 minutes: the network between is unsteady`,
+        ],
+  )
+}

@@ -1,0 +1,36 @@
+import type { HealthFailure } from '../../framework/health.ts'
+
+/** What one look at this node's store finds. */
+export interface StoreLook {
+  /** Why a read failed. */
+  error: string | undefined
+  revision: number
+  /** Entries of the log that are known to be committed, and those applied here. */
+  commit: number
+  applied: number
+}
+
+export const storeLookMs = 2500
+/** 40 s, longer than a slow disk takes for one write. Counted in looks, so that a process that stood still is not judged. */
+const stuckLooks = 16
+
+/** Judges this node's store without a message to any other node. Pure. */
+export class StoreHealth {
+  failures: HealthFailure[] = []
+  #position = ''
+  #looksBehind = 0
+
+  note({ error, revision, commit, applied }: StoreLook): void {
+    const position = `${revision} ${applied}`
+    this.#looksBehind = applied < commit && position === this.#position ? this.#looksBehind + 1 : 0
+    this.#position = position
+    if (error !== undefined) {
+      this.failures = [{ check: 'store', message: 'the store of this node has stopped', remedy: error }]
+    } else if (this.#looksBehind >= stuckLooks) {
+      const message = 'the store of this node no longer applies the writes of the cluster'
+      this.failures = [
+        { check: 'store', message, remedy: "check its disk and the agent's log, then restart the agent" },
+      ]
+    } else this.failures = []
+  }
+}
