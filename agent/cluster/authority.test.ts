@@ -126,11 +126,9 @@ test('what a node of an earlier release stored is neither approved nor signed: i
     const spec = { ...made.spec, username: 'system:node:n9', groups: ['system:nodes'] }
     const value = Buffer.from(JSON.stringify({ ...made, metadata, spec, status: { conditions } }))
     await store.commit({
-      ...{
-        id: { origin: 'old', counter: conditions.length },
-        class: 'durable',
-        author: { user: 'mallory', peer: 'b' },
-      },
+      id: { origin: 'old', counter: conditions.length },
+      class: 'durable',
+      author: { user: 'mallory', peer: 'b' },
       preconditions: [],
       changes: [{ key: resourcePrefix(certificatesigningrequests) + name, value }],
     })

@@ -65,7 +65,8 @@ async function announce(caBundle: string): Promise<void> {
   await client.resource(services).create({ metadata: of, spec: { ports: [{ port: 443 }] } })
   await client.resource(endpointslices).create({
     metadata: { ...of, labels: { 'kubernetes.io/service-name': 'metrics' } },
-    ...{ addressType: 'IPv4', ports: [{ port, name: '' }] },
+    addressType: 'IPv4',
+    ports: [{ port, name: '' }],
     endpoints: [{ addresses: [await addressOf()], targetRef: { kind: 'Pod', ...of } }],
   })
   for (const groupVersion of groups) {
@@ -86,7 +87,8 @@ async function deploy(name: string, replicas: number): Promise<void> {
   await cluster.client.resource(deployments, 'default').create({
     metadata: { name, namespace: 'default' },
     spec: {
-      ...{ replicas, selector: { matchLabels: labels } },
+      replicas,
+      selector: { matchLabels: labels },
       template: { metadata: { labels }, spec: { containers: [{ name: 'main', image: 'i', resources }] } },
     },
   })
@@ -151,14 +153,18 @@ test('a Deployment grows with the CPU of its pods, and shrinks again', async () 
   const grown = await settled('web', ({ status }) => status?.currentReplicas === 6)
   expect(await replicasOf('web')).toBe(6)
   expect(grown.status).toMatchObject({
-    ...{ currentReplicas: 6, desiredReplicas: 6, lastScaleTime: expect.any(String) },
+    currentReplicas: 6,
+    desiredReplicas: 6,
+    lastScaleTime: expect.any(String),
     currentMetrics: [
       { type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: 50, averageValue: '50m' } } },
     ],
   })
   expect(reasonsOf(grown)).toEqual({
-    ...{ AbleToScale: 'True ReadyForNewScale', ScalingActive: 'True ValidMetricFound' },
-    ...{ ScalingLimited: 'False DesiredWithinRange', ScaledToZero: 'False NotScaledToZero' },
+    AbleToScale: 'True ReadyForNewScale',
+    ScalingActive: 'True ValidMetricFound',
+    ScalingLimited: 'False DesiredWithinRange',
+    ScaledToZero: 'False NotScaledToZero',
   })
   await cluster.until('it says so', async () => {
     const { items } = await cluster.client.resource(events, 'default').list()
@@ -187,7 +193,8 @@ test('the metric that asks for the most decides; one that fails says why', async
     items: [{ value: '7' }, { value: '5' }],
   }))
   const external = (name: string): MetricSpec => ({
-    ...{ type: 'External', external: { metric: { name }, target: { type: 'AverageValue', averageValue: '3' } } },
+    type: 'External',
+    external: { metric: { name }, target: { type: 'AverageValue', averageValue: '3' } },
   })
   const selector = { matchLabels: { code: '200' } }
   const describedObject = { kind: 'Service', name: 'metrics' }
@@ -249,7 +256,7 @@ test('custom resources with a scale are scaled by a metric of their pods', async
   } as ResourceRef
   const farm = { metadata: { name: 'a', namespace: 'default' }, spec: { size: 1 } }
   const made = await client.resource(farms).create(farm)
-  await client.resource(farms).updateStatus({ ...made, ...{ status: { size: 1, selector: 'app=farm' } } })
+  await client.resource(farms).updateStatus({ ...made, status: { size: 1, selector: 'app=farm' } })
   const containers = [{ name: 'main', image: 'i' }]
   const metadata = { name: 'farm-0', namespace: 'default', labels: { app: 'farm' } }
   await client.resource(pods).create({ metadata, spec: { containers } })

@@ -41,7 +41,11 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
   const { clock } = consensus
   const logger = log.child('store')
   const store = await ReplicatedStore.open({
-    ...{ log: operations, viewFile: directory.view, clock, logger, retention: options.options.retention },
+    log: operations,
+    viewFile: directory.view,
+    clock,
+    logger,
+    retention: options.options.retention,
     opening: (opening) => {
       mesh.state.store = opening
     },
@@ -71,14 +75,19 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
   }
   const left = (error: Error) => options.failed(error)
   const keeper = new PeersKeeper({
-    ...{ mesh, membership, log: log.child('mesh') },
+    mesh,
+    membership,
+    log: log.child('mesh'),
     options: options.options.mesh,
     file: directory.peers,
     removed: () => void leave().catch(left),
   })
   if (place.removed === 'leaving' && membership.member(links.self) === undefined) void leave().catch(left)
   const absence = new Absence({
-    ...{ membership, links, clock, log: log.child('mesh') },
+    membership,
+    links,
+    clock,
+    log: log.child('mesh'),
     leads: () => consensus.leadership.role === 'leader',
   })
   mesh.membership = membership
@@ -99,7 +108,11 @@ function joinService({ keyring, place, mesh, log }: ClusterOptions, membership: 
   const { clusterName, clusterDomain, clusterCidr, serviceCidr, nodeCidr } = place
   const settings: ClusterSettings = { clusterName, clusterDomain, clusterCidr, serviceCidr, nodeCidr }
   return new JoinService({
-    ...{ keyring, membership, settings, clock: consensus.clock, log: log.child('join') },
+    keyring,
+    membership,
+    settings,
+    clock: consensus.clock,
+    log: log.child('join'),
     checkName: nodeName,
     isAlive: (key) => key === links.self || isLinked(links, key),
   })

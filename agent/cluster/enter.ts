@@ -125,7 +125,8 @@ async function join(enter: EnterOptions, { text, from }: FoundToken): Promise<En
   const met = new Map<PeerKey, PeerAddresses>()
   const multicast = new Multicast({
     secret: Buffer.from(token.clusterKey, 'hex'),
-    ...{ clock: systemClock, log },
+    clock: systemClock,
+    log,
     changed: () => {
       for (const [key, addresses] of multicast.peers) met.set(key, addresses)
     },
@@ -133,7 +134,10 @@ async function join(enter: EnterOptions, { text, from }: FoundToken): Promise<En
   await multicast.start()
   const joined = await joinCluster({
     token: { ...token, ways: { ...token.ways, rendezvous } },
-    ...{ nodeKey, name, log, signal },
+    nodeKey,
+    name,
+    log,
+    signal,
     replace: options.join.replace,
     diallers: [
       new WebSocketJoinDialler(() => [...met.values()].flatMap(({ webSocket }) => webSocket.map(endpointIn))),

@@ -99,7 +99,10 @@ export class Mesh {
       state: this.state,
       ...logIdentity(nodeKey, keyring),
       directory: directory.operationsLog,
-      ...{ links, tunnels: this.tunnels, clock: systemClock, logger: log.child('store') },
+      links,
+      tunnels: this.tunnels,
+      clock: systemClock,
+      logger: log.child('store'),
       mayWait: (payload) => isRoutineBelow(heartbeatPrefixes, payload),
       leadershipChanged: (changed) => this.leadership.change(changed),
       failed,
@@ -107,7 +110,9 @@ export class Mesh {
     this.#multicast = new Multicast({
       secret: clusterKeyPair(keyring).publicKey,
       self: () => ({ peer: links.self, udpPort: swarm.port, webSocketPort: webSocket.port ?? 0 }),
-      ...{ isInside, clock: systemClock, log: log.child('mesh') },
+      isInside,
+      clock: systemClock,
+      log: log.child('mesh'),
       changed: () => this.#met(),
     })
     swarm.onChange(() => this.#changed())
@@ -215,7 +220,10 @@ async function openTransports(sources: MeshSources, remembered: Remembered, gues
   const keys = keyPair(Buffer.from(nodeKey.seed, 'hex'))
   const clusterKey = clusterKeyPair(keyring)
   const webSocket = new WebSocketTransport({
-    ...{ keyPair: keys, listen, isInside, log },
+    keyPair: keys,
+    listen,
+    isInside,
+    log,
     guests: { keyPair: clusterKey, ...guests },
   })
   const bootstrap = [...new Set([...rendezvous, ...remembered.rendezvous])]
@@ -232,7 +240,11 @@ async function openTransports(sources: MeshSources, remembered: Remembered, gues
     host: listen.host.includes(':') ? undefined : listen.host,
     port: listen.port,
     publicHost: publicHost(options.mesh),
-    ...{ bootstrap, dht, guests, isInside, log },
+    bootstrap,
+    dht,
+    guests,
+    isInside,
+    log,
   })
   const isSix = listen.host.includes(':')
   const six = new SixTransport({ keyPair: keys, host: isSix ? listen.host : '::', port: isSix ? listen.port : 0, log })
@@ -240,7 +252,10 @@ async function openTransports(sources: MeshSources, remembered: Remembered, gues
   const links = await openLinks({
     self: keys.publicKey.toString('hex'),
     transports: [webSocket, swarm, six, relay],
-    ...{ isInside, log, clock: systemClock, random: Math.random },
+    isInside,
+    log,
+    clock: systemClock,
+    random: Math.random,
   })
   relay.serveOn(links)
   return { links, swarm, webSocket, isInside, isPublic, usesPublicDht: dht === 'public' }

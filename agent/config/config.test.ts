@@ -145,8 +145,15 @@ describe('changing', () => {
       '+ allow-publish: [*.example.com]',
     ])
     expect(readFileSync(file, 'utf8').split('\r\n')).toEqual([
-      ...['# Shop 12', 'name: b # by the till', 'snapshots:', '  - /usb # blue stick', '  - /nas'],
-      ...['data-dir: "/srv/a: #b"', 'allow-publish:', '  - "*.example.com"', ''],
+      '# Shop 12',
+      'name: b # by the till',
+      'snapshots:',
+      '  - /usb # blue stick',
+      '  - /nas',
+      'data-dir: "/srv/a: #b"',
+      'allow-publish:',
+      '  - "*.example.com"',
+      '',
     ])
     expect([lstatSync(file).isSymbolicLink(), statSync(file).mode & 0o777]).toEqual([true, 0o640])
     expect(await change(edits)).toEqual([])

@@ -20,7 +20,11 @@ function definition(plural: string, kind: string, shortName: string): CustomReso
 }
 
 const widgets: ResourceRef<ApiObject> = {
-  ...{ group: 'example.com', version: 'v1', resource: 'widgets', kind: 'Widget', namespaced: true },
+  group: 'example.com',
+  version: 'v1',
+  resource: 'widgets',
+  kind: 'Widget',
+  namespaced: true,
 }
 
 async function conditionsOf(name: string): Promise<Record<string, string>> {
@@ -94,7 +98,9 @@ async function storeAsOlderRelease(object: CustomResourceDefinition, conditions:
   const kind = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' }
   const stored = { ...kind, ...object, metadata: { name, uid: `uid of ${name}`, generation: 1 }, status }
   const { revision } = await cluster.store.commit({
-    ...{ id: { origin: 'older', counter: cluster.store.revision }, class: 'durable', preconditions: [] },
+    id: { origin: 'older', counter: cluster.store.revision },
+    class: 'durable',
+    preconditions: [],
     author: { user: 'older', peer: 'older' },
     changes: [
       {

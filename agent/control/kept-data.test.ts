@@ -22,8 +22,11 @@ beforeEach(async () => {
     await cluster.client.resource(persistentvolumes).create({
       metadata: { name },
       spec: {
-        ...{ storageClassName: 'disks', accessModes: ['ReadWriteOnce'], persistentVolumeReclaimPolicy: 'Retain' },
-        ...{ capacity: { storage: name === 'kept' ? '5Gi' : '1Gi' }, hostPath: { path: `/${name}` } },
+        storageClassName: 'disks',
+        accessModes: ['ReadWriteOnce'],
+        persistentVolumeReclaimPolicy: 'Retain',
+        capacity: { storage: name === 'kept' ? '5Gi' : '1Gi' },
+        hostPath: { path: `/${name}` },
       },
     })
   }

@@ -34,7 +34,10 @@ test('a leader that was stopped and goes on after its time is over changes nothi
   const log: Logger = { debug: hear, info: hear, warn: hear, error: hear, child: () => log }
   const late: Control = startControl({
     client: cluster.api.client('system:late'),
-    ...{ term: 1, clock: systemClock, log, clusterCaPem: 'OTHER PEM' },
+    term: 1,
+    clock: systemClock,
+    log,
+    clusterCaPem: 'OTHER PEM',
   })
   await late.ready()
   await cluster.changeLeader()

@@ -121,7 +121,9 @@ test("a local volume that is deleted waits for its node's data, and not for a no
     await volumes.create({
       metadata: { name, annotations, finalizers: [finalizer] },
       spec: {
-        ...{ accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, local: { path: '/nowhere' } },
+        accessModes: ['ReadWriteOnce'],
+        capacity: { storage: '1Gi' },
+        local: { path: '/nowhere' },
         nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [hostname] }] } },
       },
     })

@@ -209,7 +209,8 @@ class NodeNetwork implements Network {
     const names = { dnsAddress, clusterDomain, clusterCidr, serviceCidr, resolvConf }
     this.#dns = new ClusterDns({ ...names, clock, log: log.child('dns') })
     this.#healthChecks = new HealthChecks({
-      ...{ clock, log: log.child('health') },
+      clock,
+      log: log.child('health'),
       waitingSinceMs: () => this.#rules?.waitingSinceMs,
       isStoreStopped: options.isStoreStopped,
       node: () => this.#node,

@@ -5,14 +5,19 @@ import { OwnPods } from './own-pods.ts'
 
 const pod = (uid: string): Pod => ({ metadata: { uid, name: uid, namespace: 'default' }, spec: { containers: [] } })
 const status = (ip: string | undefined, ready = 'True', phase = 'Running'): PodStatus => ({
-  ...{ phase, podIP: ip, podIPs: ip ? [{ ip }] : undefined, conditions: [{ type: 'Ready', status: ready }] },
+  phase,
+  podIP: ip,
+  podIPs: ip ? [{ ip }] : undefined,
+  conditions: [{ type: 'Ready', status: ready }],
 })
 const slice = (
   ...endpoints: [uid: string | undefined, ip: string, conditions?: EndpointConditions][]
 ): EndpointSlice => ({
   addressType: 'IPv4',
   endpoints: endpoints.map(([uid, ip, conditions = { ready: true }]) => ({
-    ...{ addresses: [ip], conditions, targetRef: uid === undefined ? undefined : { kind: 'Pod', uid } },
+    addresses: [ip],
+    conditions,
+    targetRef: uid === undefined ? undefined : { kind: 'Pod', uid },
   })),
 })
 const service: Service = { spec: {} }

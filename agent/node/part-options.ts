@@ -35,7 +35,11 @@ export function networkOptions({
 }: PartSources): Omit<NetworkOptions, 'client'> {
   const { nodeName, clusterCidr, serviceCidr, nodeCidr, clusterDomain } = place
   return {
-    ...{ nodeName, clusterCidr, serviceCidr, nodeCidr, clusterDomain },
+    nodeName,
+    clusterCidr,
+    serviceCidr,
+    nodeCidr,
+    clusterDomain,
     nodeAddress: addresses.node,
     podCidr: addresses.podCidr,
     dnsAddress: addresses.dns,

@@ -69,8 +69,13 @@ export class RunningParts {
 
   async status(): Promise<NodeStatus> {
     const own = {
-      ...{ node: '', cluster: '', pid: process.pid, version: release.version, startedAt: this.#startedAt },
-      ...{ ready: this.#board.ready, parts: this.#board.parts },
+      node: '',
+      cluster: '',
+      pid: process.pid,
+      version: release.version,
+      startedAt: this.#startedAt,
+      ready: this.#board.ready,
+      parts: this.#board.parts,
     }
     const told = await Promise.all(this.#running.map(async (part) => part.status?.()))
     const failures = this.failures()

@@ -7,7 +7,10 @@ declare const self: Worker
 const tell = (answer: ThreadAnswer) => self.postMessage(answer)
 
 const log: Logger = {
-  ...{ debug: logger('debug'), info: logger('info'), warn: logger('warn'), error: logger('error') },
+  debug: logger('debug'),
+  info: logger('info'),
+  warn: logger('warn'),
+  error: logger('error'),
   child: () => log,
 }
 

@@ -61,7 +61,8 @@ testInNamespace(
       const pod = await node.createPod('web', {
         containers: [
           {
-            ...{ name: 'main', image: 'skein.local/nginx:1' },
+            name: 'main',
+            image: 'skein.local/nginx:1',
             readinessProbe: { httpGet: { path: '/healthz', port: 80 }, periodSeconds: 1 },
             resources: { limits: { memory: '64Mi' } },
           },

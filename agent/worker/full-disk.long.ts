@@ -52,7 +52,8 @@ testInNamespace(
       await node.createPod('web', {
         containers: [
           {
-            ...{ name: 'main', image: 'skein.local/nginx:1' },
+            name: 'main',
+            image: 'skein.local/nginx:1',
             readinessProbe: { httpGet: { path: '/healthz', port: 80 }, periodSeconds: 1 },
           },
         ],

@@ -228,7 +228,10 @@ testOnNode('what a worker refuses, and what it takes along', import.meta.path, {
     const device = Bun.spawnSync(['losetup', '--find', '--show', image]).stdout.toString().trim()
     try {
       const spec = {
-        ...{ accessModes: ['ReadWriteOnce'], volumeMode: 'Block', volumeName: 'device', storageClassName: '' },
+        accessModes: ['ReadWriteOnce'],
+        volumeMode: 'Block',
+        volumeName: 'device',
+        storageClassName: '',
         resources: { requests: { storage: '1Mi' } },
       }
       const claims = node.client.resource(persistentvolumeclaims, 'default')
@@ -238,13 +241,11 @@ testOnNode('what a worker refuses, and what it takes along', import.meta.path, {
       await node.client.resource(persistentvolumes).create({
         metadata: { name: 'device' },
         spec: {
-          ...{
-            accessModes: spec.accessModes,
-            volumeMode: 'Block',
-            capacity: { storage: '1Mi' },
-            local: { path: device },
-          },
-          ...{ nodeAffinity: { required: { nodeSelectorTerms: terms } } },
+          accessModes: spec.accessModes,
+          volumeMode: 'Block',
+          capacity: { storage: '1Mi' },
+          local: { path: device },
+          nodeAffinity: { required: { nodeSelectorTerms: terms } },
           claimRef: { namespace: 'default', name: 'device', uid: claim.metadata!.uid },
         },
       })

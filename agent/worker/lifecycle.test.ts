@@ -28,11 +28,12 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
       script,
       {
         securityContext: {
-          ...{ runAsUser: 1000, runAsGroup: 2000, fsGroup: 3000, supplementalGroups: [4000] },
-          ...{
-            seccompProfile: { type: 'RuntimeDefault' },
-            sysctls: [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '80' }],
-          },
+          runAsUser: 1000,
+          runAsGroup: 2000,
+          fsGroup: 3000,
+          supplementalGroups: [4000],
+          seccompProfile: { type: 'RuntimeDefault' },
+          sysctls: [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '80' }],
         },
       },
       {
@@ -44,8 +45,14 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
       },
     )
     expect(output.split('\n')).toEqual([
-      ...['1000', '2000', '2000 3000 4000', 'touch: /x: Read-only file system', 'CapEff:\t0000000000000000'],
-      ...['NoNewPrivs:\t1', 'Seccomp:\t2', '80'],
+      '1000',
+      '2000',
+      '2000 3000 4000',
+      'touch: /x: Read-only file system',
+      'CapEff:\t0000000000000000',
+      'NoNewPrivs:\t1',
+      'Seccomp:\t2',
+      '80',
     ])
   })
 
@@ -197,11 +204,13 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
       'worded',
       'echo "$X_A [$MY_DB_SERVICE_HOST] $PWD"; hostname; od -An -tu1 /words/raw; cat /words/A',
       {
-        ...{ enableServiceLinks: false, hostnameOverride: 'other.example.com' },
+        enableServiceLinks: false,
+        hostnameOverride: 'other.example.com',
         volumes: [{ name: 'words', configMap: { name: 'words' } }],
       },
       {
-        ...{ workingDir: '/bin', envFrom: [{ prefix: 'X_', configMapRef: { name: 'words' } }] },
+        workingDir: '/bin',
+        envFrom: [{ prefix: 'X_', configMapRef: { name: 'words' } }],
         volumeMounts: [{ name: 'words', mountPath: '/words' }],
       },
     )
@@ -210,7 +219,9 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
 
   test('names: hostname, subdomain, hostAliases, DNS policies', async () => {
     const output = await printed('named', 'hostname; tail -3 /etc/hosts; cat /etc/resolv.conf', {
-      ...{ hostname: 'me', subdomain: 'sub', hostAliases: [{ ip: '10.9.9.9', hostnames: ['far', 'away'] }] },
+      hostname: 'me',
+      subdomain: 'sub',
+      hostAliases: [{ ip: '10.9.9.9', hostnames: ['far', 'away'] }],
       dnsConfig: { searches: ['corp.example'], options: [{ name: 'ndots', value: '2' }] },
     })
     expect(output).toStartWith('me\n')
@@ -231,7 +242,8 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
     )
     expect(output).toContain(own!)
     await node.createPod('shared', {
-      ...{ shareProcessNamespace: true, restartPolicy: 'Never' },
+      shareProcessNamespace: true,
+      restartPolicy: 'Never',
       containers: [shell('until ps | grep "[s]leep 77"; do sleep 0.1; done'), shell('sleep 77', { name: 'other' })],
     })
     const pod = await node.podWhen('shared', (p) => statusOf(p)?.state?.terminated !== undefined)
@@ -277,7 +289,9 @@ testOnNode('what pods can ask for, seen from inside their containers', import.me
     const script = 'until [ -e /tmp/go ]; do sleep 0.1; done; touch /tmp/live /tmp/ready /tmp/up; sleep 3600'
     const exists = (file: string) => ({
       exec: { command: ['test', '-e', `/tmp/${file}`] },
-      ...{ periodSeconds: 1, timeoutSeconds: 60, failureThreshold: 1 },
+      periodSeconds: 1,
+      timeoutSeconds: 60,
+      failureThreshold: 1,
     })
     const pod = await node.createPod('probed', {
       terminationGracePeriodSeconds: 0,

@@ -23,12 +23,18 @@ testOnNode('a log of 200 MB in a minute', import.meta.path, { images: ['busybox'
       const sizes = readdirSync(folder).map(
         (name) => statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0,
       )
-      largestBytes = Math.max(largestBytes, ...[sizes.reduce((a, b) => a + b, 0)])
+      largestBytes = Math.max(
+        largestBytes,
+        sizes.reduce((a, b) => a + b, 0),
+      )
       largestMb = Math.max(largestMb, process.memoryUsage.rss() / 1e6)
     }, 200)
     const beganMs = performance.now()
     const stream = await node.worker.podStreams.logs(node.ref(pod), {
-      ...{ container: 'main', follow: true, previous: false, timestamps: false },
+      container: 'main',
+      follow: true,
+      previous: false,
+      timestamps: false,
     })
     let [next, receivedBytes, rest] = [0, 0, '']
     const decoder = new TextDecoder()

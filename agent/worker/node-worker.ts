@@ -213,7 +213,9 @@ function imageCollector({ options, parts, runtime }: NodeWorkerParts, podSet: Po
   const { dataDirectory, pageOfNode } = options
   const hasLayers = runtime.containerd !== undefined && runtime.snapshotter === 'overlayfs'
   return new ImageCollector({
-    ...{ ...parts, dataDirectory, pageOfNode },
+    ...parts,
+    dataDirectory,
+    pageOfNode,
     pods: () => podSet.all(),
     isKept: (id) => parts.pullRecords.isImported(id),
     isImportedByDigest: (id) => parts.pullRecords.isImportedByDigest(id),

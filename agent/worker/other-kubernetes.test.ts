@@ -23,7 +23,9 @@ testOnNode('the pods of another Kubernetes on the machine are left alone', impor
     // Its container runs as long as its input is open.
     const script = 'sh -c "echo \\$\\$; exec cat" <&3 & wait'
     shim = Bun.spawn(['sh', '-c', 'exec 3<&0; exec "$@"', 'sh', program, '-c', script, '-address', '/run/other.sock'], {
-      ...{ stdin: 'pipe', stdout: 'pipe', stderr: 'inherit' },
+      stdin: 'pipe',
+      stdout: 'pipe',
+      stderr: 'inherit',
     })
     const { value } = await shim.stdout.getReader().read()
     for (const directory of cgroupsOf(uidOf('a'))) {

@@ -16,7 +16,8 @@ testOnNode(
       })
       const waiting = await node.podWhen('gated', (p) => statusOf(p)?.ready)
       expect(waiting.status!.conditions!.find(({ type }) => type === 'Ready')).toMatchObject({
-        ...{ status: 'False', reason: 'ReadinessGatesNotReady' },
+        status: 'False',
+        reason: 'ReadinessGatesNotReady',
         message: 'corresponding condition of pod readiness gate "example.com/warm" does not exist.',
       })
       const condition = { type: 'example.com/warm', status: 'True' }
@@ -43,7 +44,9 @@ testOnNode(
           shell('echo before; echo it broke; exit 3', fallback),
           shell('echo said; exit 0', { ...fallback, name: 'good' }),
           shell('echo said; printf written > /last/words; exit 3', {
-            ...{ ...fallback, name: 'file', terminationMessagePath: '/last/words' },
+            ...fallback,
+            name: 'file',
+            terminationMessagePath: '/last/words',
           }),
         ],
       })
@@ -93,7 +96,8 @@ testOnNode(
       await node.podWhen('target', isReady)
       const ephemeral = {
         ...shell('ps | grep -c "[s]leep 4321"'),
-        ...{ name: 'debug', targetContainerName: 'main' },
+        name: 'debug',
+        targetContainerName: 'main',
       }
       await node.client
         .resource(pods, 'default')
@@ -106,7 +110,8 @@ testOnNode(
       const volumes = [{ name: 'kept', emptyDir: {} }]
       const script = 'echo x >> /kept/runs; test $(wc -l < /kept/runs) = 2'
       const pod = await node.ended('tries', {
-        ...{ restartPolicy: 'OnFailure', volumes },
+        restartPolicy: 'OnFailure',
+        volumes,
         containers: [shell(script, { volumeMounts: [{ name: 'kept', mountPath: '/kept' }] })],
       })
       expect(statusOf(pod)).toMatchObject({ restartCount: 1, state: { terminated: { exitCode: 0 } } })

@@ -120,7 +120,9 @@ testOnNode(
         volumes: [{ name: 'out', emptyDir: {} }],
         containers: [
           {
-            ...{ name: 'main', image: at('python'), command: ['python3', '-c', program] },
+            name: 'main',
+            image: at('python'),
+            command: ['python3', '-c', program],
             env: [{ name: 'WHERE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
             volumeMounts: [{ name: 'out', mountPath: '/out' }],
             readinessProbe: { exec: { command: ['test', '-s', '/out/seen.json'] }, periodSeconds: 1 },
@@ -130,7 +132,13 @@ testOnNode(
       const pod = await node.podWhen('python', isReady)
       const { output } = await node.exec(pod, 'main', ['cat', '/out/seen.json'])
       expect(JSON.parse(output)).toEqual({
-        ...{ host: 'python', user: 1234, groups: [0, 4321], env: 'worker-1', out: 4321, oom: true, name: '10.1.2.3' },
+        host: 'python',
+        user: 1234,
+        groups: [0, 4321],
+        env: 'worker-1',
+        out: 4321,
+        oom: true,
+        name: '10.1.2.3',
       })
       await node.client.resource(pods, 'default').delete('python', { gracePeriodSeconds: 30 })
       const ended = await node.podWhen('python', (p) => statusOf(p)?.state?.terminated !== undefined)
@@ -159,7 +167,9 @@ testOnNode(
     test("gRPC probes ask Google's own server: service by service, and one that hangs", async () => {
       const probe = (service: string) => ({
         grpc: { port: 50051, service },
-        ...{ periodSeconds: 1, timeoutSeconds: 1, failureThreshold: 1 },
+        periodSeconds: 1,
+        timeoutSeconds: 1,
+        failureThreshold: 1,
       })
       const says = (service: string, what: string) => `echo ${what} > /status/${service}`
       const pod = await create('grpc', {
@@ -194,7 +204,9 @@ testOnNode(
       await create('no-health', {
         containers: [
           {
-            ...{ name: 'main', image: at('grpc-health'), args: ['without'] },
+            name: 'main',
+            image: at('grpc-health'),
+            args: ['without'],
             readinessProbe: { grpc: { port: 50051 }, periodSeconds: 1 },
           },
         ],

@@ -25,7 +25,9 @@ class KillableAgent {
 
   async start(): Promise<void> {
     this.#child = Bun.spawn([process.execPath, join(import.meta.dir, 'test/recovery-agent.ts'), this.#directory], {
-      ...{ stdin: 'pipe', stdout: 'pipe', stderr: 'inherit' },
+      stdin: 'pipe',
+      stdout: 'pipe',
+      stderr: 'inherit',
     })
     this.#lines = linesOf(this.#child.stdout)
     const { containerd } = (await this.#answer()) as { containerd: number }
@@ -205,7 +207,9 @@ testInNamespace(
       const image = { image: 'skein.local/busybox:1' }
       const config = { metadata: { name: 'left', attempt: 0 }, image, labels, command: ['sleep', '60'], linux: {} }
       const { containerId } = await connection.runtime.createContainer({
-        ...{ podSandboxId, config, sandboxConfig: { metadata, linux: {} } },
+        podSandboxId,
+        config,
+        sandboxConfig: { metadata, linux: {} },
       })
       // A task wants a root file system; that of a container of the same image serves.
       const other = (await running())[0]!

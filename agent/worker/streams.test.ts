@@ -30,7 +30,11 @@ testOnNode(
       })
       await node.podWhen('reach', isReady)
       const session = await node.worker.podStreams.attach(node.ref(pod), {
-        ...{ container: 'main', stdin: true, stdout: true, stderr: false, tty: false },
+        container: 'main',
+        stdin: true,
+        stdout: true,
+        stderr: false,
+        tty: false,
       })
       const writer = session.stdin!.getWriter()
       await writer.write(Buffer.from('it\n'))
@@ -60,7 +64,11 @@ testOnNode(
       })
       await node.podWhen('asked', isReady)
       const session = await node.worker.podStreams.attach(node.ref(pod), {
-        ...{ container: 'main', stdin: true, stdout: true, stderr: false, tty: false },
+        container: 'main',
+        stdin: true,
+        stdout: true,
+        stderr: false,
+        tty: false,
       })
       const input = session.stdin!.getWriter()
       await input.write(Buffer.from('hello\n'))
@@ -121,7 +129,10 @@ while True:
       })
       await node.podWhen('talker', isReady)
       const stream = await node.worker.podStreams.logs(node.ref(pod), {
-        ...{ container: 'main', follow: true, previous: false, timestamps: false },
+        container: 'main',
+        follow: true,
+        previous: false,
+        timestamps: false,
       })
       const [begun, whole] = stream.tee()
       expect(await firstLine(begun)).toBe('line 1\n')
@@ -173,7 +184,12 @@ while True:
       const pod = await node.createPod('terminal', { containers: [shell('sleep 60')] })
       await node.podWhen('terminal', isReady)
       const session = await node.worker.podStreams.exec(node.ref(pod), {
-        ...{ container: 'main', command: ['sh'], stdin: true, stdout: true, stderr: true, tty: true },
+        container: 'main',
+        command: ['sh'],
+        stdin: true,
+        stdout: true,
+        stderr: true,
+        tty: true,
       })
       session.resize(100, 40)
       // The size is set beside the input, not in it: it may come a moment later.
@@ -195,8 +211,12 @@ while True:
         'for word in begin without with; do until [ -e /told/$word ]; do sleep 0.05; done; echo $word; done; exit 4'
       const killed = node.worker.status().runtimePid!
       const session = await node.worker.podStreams.exec(node.ref(pod), {
-        ...{ container: 'main', command: ['sh', '-c', script], tty: false },
-        ...{ stdin: false, stdout: true, stderr: false },
+        container: 'main',
+        command: ['sh', '-c', script],
+        tty: false,
+        stdin: false,
+        stdout: true,
+        stderr: false,
       })
       const reader = session.stdout!.getReader()
       const says = async (word: string) => {

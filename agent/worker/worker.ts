@@ -94,7 +94,9 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
   const { client, clock, log, nodeName } = options
   const { connection, facts } = runtime
   const machine = readMachine({
-    ...{ dataDirectory, nodeName, nodeAddress: options.nodeAddress },
+    dataDirectory,
+    nodeName,
+    nodeAddress: options.nodeAddress,
     externalAddresses: options.externalAddresses ?? (() => []),
     tellsPrivateApart: options.tellsPrivateApart ?? (() => true),
     runtimeVersion: `${version.runtimeName}://${version.runtimeVersion.replace(/~.*/, '')}`,
@@ -106,13 +108,27 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
   const plugins = new PluginRegistry(kubelet, log)
   const events = new EventRecorder(client, clock, log)
   const hardware = new NodeHardware({
-    ...{ client, connection, clock, log, nodeName, plugins, dataDirectory, machine, facts },
+    client,
+    connection,
+    clock,
+    log,
+    nodeName,
+    plugins,
+    dataDirectory,
+    machine,
+    facts,
     settings: options.hardware ?? hardwareSettings({}),
     pods: () => worker.pods,
     changed: () => worker.hardwareChanged(),
   })
   const parts: WorkerParts = {
-    ...{ client, connection, clock, log, nodeName, images, plugins },
+    client,
+    connection,
+    clock,
+    log,
+    nodeName,
+    images,
+    plugins,
     pullRecords: new PullRecords(join(dataDirectory, 'image-pulls.json'), connection, log),
     cgroups: new PodCgroups(facts, options.cgroupRoot ?? '', runtimeSocketOf(options, stateDirectory), log, (pod) =>
       hardware.hasOwnCpus(pod),
@@ -126,7 +142,12 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     unsafeSysctls: options.unsafeSysctls ?? [],
     volumes: new PodVolumes({
       directory: join(dataDirectory, 'pods'),
-      ...{ client, kubelet, events, nodeName, clock, log },
+      client,
+      kubelet,
+      events,
+      nodeName,
+      clock,
+      log,
       tokens: new ServiceAccountTokens(client, clock),
       images: runtime.snapshotter ? new ImageMounts(connection, runtime.snapshotter) : undefined,
     }),
@@ -146,7 +167,13 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     creation: new Room(parallelCreations),
   }
   const registration = new NodeRegistration({
-    ...{ client, nodeName, clock, log, facts: machine, podCidr: options.podCidr, clockSkewMs: options.clockSkewMs },
+    client,
+    nodeName,
+    clock,
+    log,
+    facts: machine,
+    podCidr: options.podCidr,
+    clockSkewMs: options.clockSkewMs,
     live: options.live,
     failures: options.failures,
     readiness: () => readiness(parts),

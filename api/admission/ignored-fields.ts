@@ -22,8 +22,16 @@ const waits = 'nodes of Skein mount no such volumes themselves, and pods wait: u
 /** What upstream itself no longer mounts is told by `api/schema/warning/volume.ts`. */
 const notMounted = Object.fromEntries(
   [
-    ...['awsElasticBlockStore', 'azureDisk', 'azureFile', 'cinder', 'fc', 'flexVolume', 'gcePersistentDisk'],
-    ...['iscsi', 'portworxVolume', 'vsphereVolume'],
+    'awsElasticBlockStore',
+    'azureDisk',
+    'azureFile',
+    'cinder',
+    'fc',
+    'flexVolume',
+    'gcePersistentDisk',
+    'iscsi',
+    'portworxVolume',
+    'vsphereVolume',
   ].map((name) => [name, waits]),
 )
 

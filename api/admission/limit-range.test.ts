@@ -30,7 +30,9 @@ const why = async (promise: Promise<unknown>) => (await messageOf(promise)).repl
 
 test('containers get what they do not say, and are of the class that this makes them', async () => {
   await limited('defaults', {
-    ...{ type: 'Container', default: { cpu: '1', memory: '1Gi' }, defaultRequest: { cpu: '100m' } },
+    type: 'Container',
+    default: { cpu: '1', memory: '1Gi' },
+    defaultRequest: { cpu: '100m' },
   })
   const plain = await create('defaults', undefined, { initContainers: [{ name: 'init', image: 'i' }] })
   const given = { limits: { cpu: '1', memory: '1Gi' }, requests: { cpu: '100m', memory: '1Gi' } }

@@ -113,7 +113,9 @@ test('a pod needs what its class of runtimes needs, and the class must be there'
   expect(await failure(pod('costly', { overhead: { cpu: '1' } }))).toStartWith('403 ')
   const toleration = { key: 'sandbox', operator: 'Exists' }
   await t.client.resource(runtimeclasses).create({
-    ...{ metadata: { name: 'gvisor' }, handler: 'runsc', overhead: { podFixed: { memory: '100Mi' } } },
+    metadata: { name: 'gvisor' },
+    handler: 'runsc',
+    overhead: { podFixed: { memory: '100Mi' } },
     scheduling: { nodeSelector: { sandbox: 'yes' }, tolerations: [toleration] },
   })
   const tolerations = [{ ...toleration, effect: 'NoSchedule' }]

@@ -76,7 +76,16 @@ function may(
   name: string,
 ): boolean {
   const attributes: Attributes = {
-    ...{ user, verb, isResource: true, group, version: 'v1', resource, subresource: '', namespace, name, path: '' },
+    user,
+    verb,
+    isResource: true,
+    group,
+    version: 'v1',
+    resource,
+    subresource: '',
+    namespace,
+    name,
+    path: '',
   }
   return authorizer.authorize(attributes).allowed
 }

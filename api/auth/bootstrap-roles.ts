@@ -237,7 +237,9 @@ function aggregatedRole(name: string): BootstrapObject {
   const own = next[name] ? { ...labels, [aggregationLabel(next[name])]: 'true' } : labels
   const selector = { matchLabels: { [aggregationLabel(name)]: 'true' } }
   return {
-    ...{ apiVersion, kind: 'ClusterRole', metadata: { name, labels: own, annotations } },
+    apiVersion,
+    kind: 'ClusterRole',
+    metadata: { name, labels: own, annotations },
     aggregationRule: { clusterRoleSelectors: [selector] },
     rules: [],
   }
@@ -253,7 +255,9 @@ function parseRule(text: string): PolicyRule {
 
 export function bootstrapBindings(): BootstrapObject[] {
   return bindings.map(([name, roleName, subjects]) => ({
-    ...{ apiVersion, kind: 'ClusterRoleBinding', metadata: { name, labels, annotations } },
+    apiVersion,
+    kind: 'ClusterRoleBinding',
+    metadata: { name, labels, annotations },
     roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: roleName },
     subjects: subjects.map((subject) => {
       const [kind, subjectName] = subject.split(' ')

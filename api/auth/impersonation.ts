@@ -20,8 +20,16 @@ export function impersonated(caller: UserInfo, headers: Headers, authorizer: Aut
   }
   const check = (group: string, resource: string, subresource: string, value: string, namespace = '') => {
     const attributes = {
-      ...{ user: caller, verb: 'impersonate', isResource: true, version: 'v1', path: '' },
-      ...{ group, resource, subresource, name: value, namespace },
+      user: caller,
+      verb: 'impersonate',
+      isResource: true,
+      version: 'v1',
+      path: '',
+      group,
+      resource,
+      subresource,
+      name: value,
+      namespace,
     }
     if (!authorizer.authorize(attributes).allowed) throw notAllowed(attributes)
   }

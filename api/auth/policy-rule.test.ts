@@ -23,8 +23,16 @@ const ask = (text: string): Attributes => {
     }
   }
   return {
-    ...{ user, verb, isResource: true, path: '', version: 'v1', namespace: 'ns' },
-    ...{ group: group === 'core' ? '' : group, resource: plain, subresource, name },
+    user,
+    verb,
+    isResource: true,
+    path: '',
+    version: 'v1',
+    namespace: 'ns',
+    group: group === 'core' ? '' : group,
+    resource: plain,
+    subresource,
+    name,
   }
 }
 

@@ -29,8 +29,12 @@ const metadata = { generateName: 'a-' }
 
 const owner = (index: number) => ({ apiVersion: 'v1', kind: 'A', name: `a${index}`, uid: `${index}`, controller: true })
 const manager = (name: string, fields: object) => ({
-  ...{ manager: name, operation: 'Update', apiVersion: 'v1', time: '2020-01-01T00:00:00Z' },
-  ...{ fieldsType: 'FieldsV1', fieldsV1: { 'f:data': fields } },
+  manager: name,
+  operation: 'Update',
+  apiVersion: 'v1',
+  time: '2020-01-01T00:00:00Z',
+  fieldsType: 'FieldsV1',
+  fieldsV1: { 'f:data': fields },
 })
 const managers = [
   manager('a', Object.fromEntries(many(100_000, (index) => [`f:${index}`, {}]))),

@@ -86,7 +86,9 @@ test('versions show the same object, each with its own defaults and fields', asy
   const versions = [
     { name: 'v1', served: true, storage: true, schema: schemaWith({ a: { type: 'string' }, b: { type: 'string' } }) },
     {
-      ...{ name: 'v2beta1', served: true, storage: false },
+      name: 'v2beta1',
+      served: true,
+      storage: false,
       schema: schemaWith({ a: { type: 'string' }, c: { type: 'integer', default: 5 } }),
     },
   ]
@@ -153,7 +155,9 @@ test('applied lists are merged by their keys, and what was wrong before may stay
     size: { type: 'integer', maximum },
   })
   const version = (maximum: number) => ({
-    ...{ name: 'v1', served: true, storage: true },
+    name: 'v1',
+    served: true,
+    storage: true,
     schema: {
       openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties: properties(maximum) } } },
     },

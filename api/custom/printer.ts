@@ -5,7 +5,9 @@ import type { CustomResourceColumnDefinition } from '../schema/generated/types/a
 import { parseJsonPath } from './json-path.ts'
 
 const age: CustomResourceColumnDefinition = {
-  ...{ name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+  name: 'Age',
+  type: 'date',
+  jsonPath: '.metadata.creationTimestamp',
   description: columnsOf('Age')[0]!.description,
 }
 

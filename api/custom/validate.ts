@@ -59,13 +59,11 @@ export function validateCustomStatus(
 
 /** What makes rules meaningless: they see values of the types that the schema says. Upstream: hasBlockingErr. */
 const blocking = new Set([
-  ...[
-    'FieldValueNotSupported',
-    'FieldValueRequired',
-    'FieldValueTooLong',
-    'FieldValueTooMany',
-    'FieldValueTypeInvalid',
-  ],
+  'FieldValueNotSupported',
+  'FieldValueRequired',
+  'FieldValueTooLong',
+  'FieldValueTooMany',
+  'FieldValueTypeInvalid',
 ])
 
 /** What few schemas have is looked for once in each. */

@@ -12,10 +12,14 @@ import { builtInStrategies } from './strategies.ts'
 
 /** Kinds that are answered without being stored. */
 const virtual = new Set([
-  ...['/bindings', '/componentstatuses', 'authentication.k8s.io/selfsubjectreviews'],
-  ...['authentication.k8s.io/tokenreviews', 'authorization.k8s.io/localsubjectaccessreviews'],
-  ...['authorization.k8s.io/selfsubjectaccessreviews', 'authorization.k8s.io/selfsubjectrulesreviews'],
-  ...['authorization.k8s.io/subjectaccessreviews'],
+  '/bindings',
+  '/componentstatuses',
+  'authentication.k8s.io/selfsubjectreviews',
+  'authentication.k8s.io/tokenreviews',
+  'authorization.k8s.io/localsubjectaccessreviews',
+  'authorization.k8s.io/selfsubjectaccessreviews',
+  'authorization.k8s.io/selfsubjectrulesreviews',
+  'authorization.k8s.io/subjectaccessreviews',
 ])
 
 /** Served in several versions or groups, stored in one. */

@@ -34,8 +34,11 @@ function holdForInstances({ metadata, status }: ApiObject, nowMs: number): void 
   metadata.finalizers = [...new Set([...(metadata.finalizers ?? []), cleanup])]
   const message = 'CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon'
   conditions.push({
-    ...{ type: 'Terminating', status: 'True', lastTransitionTime: timestamp(nowMs) },
-    ...{ reason: 'InstanceDeletionPending', message },
+    type: 'Terminating',
+    status: 'True',
+    lastTransitionTime: timestamp(nowMs),
+    reason: 'InstanceDeletionPending',
+    message,
   })
 }
 

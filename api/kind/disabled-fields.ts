@@ -15,23 +15,34 @@ const handler: DisabledFields = {
   grpc: { mode: 'probes of gRPC go without TLS' },
 }
 const container: DisabledFields = {
-  ...{ livenessProbe: handler, readinessProbe: handler, startupProbe: handler },
+  livenessProbe: handler,
+  readinessProbe: handler,
+  startupProbe: handler,
   lifecycle: { postStart: handler, preStop: handler, stopSignal: 'containers get the signal that their image names' },
   volumeMounts: { bindMountOptions: 'volumes are mounted without further options' },
 }
 const user = "files belong to root, or to the pod's user or fsGroup"
 const files: DisabledFields = { defaultUser: user, items: { user } }
 const sources: DisabledFields = {
-  ...{ secret: files, configMap: files, downwardAPI: files },
-  ...{ serviceAccountToken: { user }, clusterTrustBundle: { user }, podCertificate: { user } },
+  secret: files,
+  configMap: files,
+  downwardAPI: files,
+  serviceAccountToken: { user },
+  clusterTrustBundle: { user },
+  podCertificate: { user },
 }
 const oneByOne = 'pods are scheduled one by one'
 
 export const disabledInPod: DisabledFields = {
   spec: {
-    ...{ containers: container, initContainers: container, ephemeralContainers: container },
+    containers: container,
+    initContainers: container,
+    ephemeralContainers: container,
     volumes: {
-      ...{ secret: files, configMap: files, downwardAPI: files, projected: { defaultUser: user, sources } },
+      secret: files,
+      configMap: files,
+      downwardAPI: files,
+      projected: { defaultUser: user, sources },
       emptyDir: { mode: 'the folder has the mode 0777' },
     },
     schedulingGroup: oneByOne,

@@ -30,8 +30,10 @@ function generateSelector({ metadata, spec }: Job): void {
   const { uid = '', name = '' } = metadata ?? {}
   const ofTemplate = spec!.template!.metadata?.labels
   const labels = {
-    ...{ 'job-name': name, 'batch.kubernetes.io/job-name': name },
-    ...{ 'controller-uid': uid, 'batch.kubernetes.io/controller-uid': uid },
+    'job-name': name,
+    'batch.kubernetes.io/job-name': name,
+    'controller-uid': uid,
+    'batch.kubernetes.io/controller-uid': uid,
     ...ofTemplate,
   }
   spec!.template = { ...spec!.template, metadata: { ...spec!.template!.metadata, labels } }

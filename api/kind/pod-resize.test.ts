@@ -17,7 +17,9 @@ afterAll(() => t.stop())
 
 const sized = (cpu: string, memory = '64Mi') => ({ requests: { cpu, memory }, limits: { cpu: '2', memory: '512Mi' } })
 const main = (rest: Partial<Container> = {}): Container => ({
-  ...{ name: 'main', image: 'i', resources: sized('100m') },
+  name: 'main',
+  image: 'i',
+  resources: sized('100m'),
   ...rest,
 })
 

@@ -11,8 +11,13 @@ import { qosClassOf } from './pod-qos.ts'
 
 const fields: SelectableFields = Object.fromEntries(
   [
-    ...['spec.nodeName', 'spec.restartPolicy', 'spec.schedulerName', 'spec.serviceAccountName'],
-    ...['status.phase', 'status.podIP', 'status.nominatedNodeName'],
+    'spec.nodeName',
+    'spec.restartPolicy',
+    'spec.schedulerName',
+    'spec.serviceAccountName',
+    'status.phase',
+    'status.podIP',
+    'status.nominatedNodeName',
   ].map((path) => [path, atPath(path)]),
 )
 // Known to upstream, and never filled in there.

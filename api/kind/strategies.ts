@@ -52,26 +52,43 @@ const eventStrategy: Strategy = {
 
 /** Kinds whose metadata.generation upstream's strategies maintain. */
 const withGeneration = [
-  ...['apps/daemonsets', 'apps/deployments', 'apps/replicasets', 'apps/statefulsets', '/replicationcontrollers'],
-  ...['batch/jobs', 'batch/cronjobs', 'networking.k8s.io/ingresses', 'networking.k8s.io/networkpolicies'],
-  ...['networking.k8s.io/ingressclasses', 'policy/poddisruptionbudgets', 'discovery.k8s.io/endpointslices'],
-  ...['flowcontrol.apiserver.k8s.io/flowschemas', 'flowcontrol.apiserver.k8s.io/prioritylevelconfigurations'],
-  ...['apiextensions.k8s.io/customresourcedefinitions', 'scheduling.k8s.io/priorityclasses'],
-  ...['admissionregistration.k8s.io/validatingwebhookconfigurations'],
-  ...['admissionregistration.k8s.io/mutatingwebhookconfigurations', 'resource.k8s.io/deviceclasses'],
-  ...['admissionregistration.k8s.io/validatingadmissionpolicies'],
-  ...['admissionregistration.k8s.io/validatingadmissionpolicybindings'],
-  ...['admissionregistration.k8s.io/mutatingadmissionpolicies'],
-  ...['admissionregistration.k8s.io/mutatingadmissionpolicybindings', 'autoscaling/horizontalpodautoscalers'],
+  'apps/daemonsets',
+  'apps/deployments',
+  'apps/replicasets',
+  'apps/statefulsets',
+  '/replicationcontrollers',
+  'batch/jobs',
+  'batch/cronjobs',
+  'networking.k8s.io/ingresses',
+  'networking.k8s.io/networkpolicies',
+  'networking.k8s.io/ingressclasses',
+  'policy/poddisruptionbudgets',
+  'discovery.k8s.io/endpointslices',
+  'flowcontrol.apiserver.k8s.io/flowschemas',
+  'flowcontrol.apiserver.k8s.io/prioritylevelconfigurations',
+  'apiextensions.k8s.io/customresourcedefinitions',
+  'scheduling.k8s.io/priorityclasses',
+  'admissionregistration.k8s.io/validatingwebhookconfigurations',
+  'admissionregistration.k8s.io/mutatingwebhookconfigurations',
+  'resource.k8s.io/deviceclasses',
+  'admissionregistration.k8s.io/validatingadmissionpolicies',
+  'admissionregistration.k8s.io/validatingadmissionpolicybindings',
+  'admissionregistration.k8s.io/mutatingadmissionpolicies',
+  'admissionregistration.k8s.io/mutatingadmissionpolicybindings',
+  'autoscaling/horizontalpodautoscalers',
 ]
 
 /** Kinds whose status is written without their labels and annotations: upstream's ResetObjectMetaForStatus. */
 const withFixedMetadata = [
   'apiregistration.k8s.io/apiservices',
-  ...['flowcontrol.apiserver.k8s.io/flowschemas', 'flowcontrol.apiserver.k8s.io/prioritylevelconfigurations'],
-  ...['resource.k8s.io/devicetaintrules', 'storagemigration.k8s.io/storageversionmigrations'],
-  ...['networking.k8s.io/servicecidrs', 'resource.k8s.io/resourceclaims', 'storage.k8s.io/volumeattachments'],
-  ...['admissionregistration.k8s.io/validatingadmissionpolicies'],
+  'flowcontrol.apiserver.k8s.io/flowschemas',
+  'flowcontrol.apiserver.k8s.io/prioritylevelconfigurations',
+  'resource.k8s.io/devicetaintrules',
+  'storagemigration.k8s.io/storageversionmigrations',
+  'networking.k8s.io/servicecidrs',
+  'resource.k8s.io/resourceclaims',
+  'storage.k8s.io/volumeattachments',
+  'admissionregistration.k8s.io/validatingadmissionpolicies',
 ]
 
 /** What they are deleted with is the object, as it was. */
@@ -79,7 +96,10 @@ const ofStorage = ['csidrivers', 'csinodes', 'storageclasses', 'volumeattachment
 
 /** Beside services and events. */
 const madeByUpdate = [
-  ...['/endpoints', '/limitranges', 'coordination.k8s.io/leases', 'node.k8s.io/runtimeclasses'],
+  '/endpoints',
+  '/limitranges',
+  'coordination.k8s.io/leases',
+  'node.k8s.io/runtimeclasses',
   ...['roles', 'rolebindings', 'clusterroles', 'clusterrolebindings'].map(
     (name) => `rbac.authorization.k8s.io/${name}`,
   ),
@@ -87,13 +107,21 @@ const madeByUpdate = [
 
 /** Two who replace such an object at once would undo each other unseen. */
 const replacedByVersion = [
-  ...['coordination.k8s.io/leases', 'node.k8s.io/runtimeclasses', 'policy/poddisruptionbudgets'],
-  ...['resource.k8s.io/devicetaintrules', 'storagemigration.k8s.io/storageversionmigrations'],
-  ...['apiextensions.k8s.io/customresourcedefinitions', 'apiregistration.k8s.io/apiservices'],
+  'coordination.k8s.io/leases',
+  'node.k8s.io/runtimeclasses',
+  'policy/poddisruptionbudgets',
+  'resource.k8s.io/devicetaintrules',
+  'storagemigration.k8s.io/storageversionmigrations',
+  'apiextensions.k8s.io/customresourcedefinitions',
+  'apiregistration.k8s.io/apiservices',
   ...['csidrivers', 'csistoragecapacities', 'csinodes', 'volumeattachments'].map((name) => `storage.k8s.io/${name}`),
   ...[
-    ...['validatingwebhookconfigurations', 'mutatingwebhookconfigurations', 'validatingadmissionpolicies'],
-    ...['validatingadmissionpolicybindings', 'mutatingadmissionpolicies', 'mutatingadmissionpolicybindings'],
+    'validatingwebhookconfigurations',
+    'mutatingwebhookconfigurations',
+    'validatingadmissionpolicies',
+    'validatingadmissionpolicybindings',
+    'mutatingadmissionpolicies',
+    'mutatingadmissionpolicybindings',
   ].map((name) => `admissionregistration.k8s.io/${name}`),
 ]
 

@@ -40,7 +40,10 @@ const defaultRanges: ServiceRanges = { clusterCidr: '10.43.0.0/16', nodePorts: {
 export async function startLocalApi(options: LocalApiOptions): Promise<LocalApi> {
   const { store, clock, log, peer, ranges = defaultRanges } = options
   const registry = new Registry({
-    ...{ store, clock, log, peer },
+    store,
+    clock,
+    log,
+    peer,
     resources: builtInResources(ranges),
     admission: new Admission([namespaceLifecycle, hostClaims]),
   })

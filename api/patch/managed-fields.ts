@@ -127,7 +127,14 @@ export function isReset(entries: unknown): boolean {
 
 /** Of the metadata: what identifies an object, and what the server sets. */
 export const neverOwnedMetadata = new Set([
-  ...['name', 'namespace', 'creationTimestamp', 'selfLink', 'uid', 'clusterName', 'generation', 'managedFields'],
+  'name',
+  'namespace',
+  'creationTimestamp',
+  'selfLink',
+  'uid',
+  'clusterName',
+  'generation',
+  'managedFields',
   'resourceVersion',
 ])
 

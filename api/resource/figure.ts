@@ -53,7 +53,10 @@ export class Counter {
 
   figures(): Figure[] {
     return Array.from(this.#series.values(), ({ labels, value }) => ({
-      ...{ ...this.#of, type: 'counter' as const, labels, value: value.count },
+      ...this.#of,
+      type: 'counter' as const,
+      labels,
+      value: value.count,
     }))
   }
 }
@@ -105,7 +108,10 @@ export class Histogram {
     const one = { ...this.#of, type: 'histogram' as const }
     return Array.from(this.#series.values()).flatMap(({ labels, value: { buckets, sum, count } }) => [
       ...this.#bounds.map((bound, index) => ({
-        ...{ ...one, suffix: '_bucket' as const, labels: { ...labels, le: String(bound) }, value: buckets[index]! },
+        ...one,
+        suffix: '_bucket' as const,
+        labels: { ...labels, le: String(bound) },
+        value: buckets[index]!,
       })),
       { ...one, suffix: '_bucket' as const, labels: { ...labels, le: '+Inf' }, value: count },
       { ...one, suffix: '_sum' as const, labels, value: sum },

@@ -47,7 +47,9 @@ test('an applied Scale owns the replicas of its workload, against others only wh
   expect(spec!.replicas).toBe(3)
   const managed = (metadata as { managedFields: { manager: string }[] }).managedFields
   expect(managed.find(({ manager }) => manager === 'scaler')).toMatchObject({
-    ...{ operation: 'Apply', subresource: 'scale', apiVersion: 'apps/v1' },
+    operation: 'Apply',
+    subresource: 'scale',
+    apiVersion: 'apps/v1',
     fieldsV1: { 'f:spec': { 'f:replicas': {} } },
   })
   expect(JSON.stringify(managed.find(({ manager }) => manager === 'maker'))).not.toContain('f:replicas')
@@ -76,7 +78,9 @@ test('a replication controller is scaled as other workloads are', async () => {
   expect(made).toMatchObject({ metadata: { labels: { app: 'old' } }, spec: { replicas: 1, selector: { app: 'old' } } })
   const at = '/api/v1/namespaces/default/replicationcontrollers/old/scale'
   expect(await (await t.fetch(at)).json()).toMatchObject({
-    ...{ kind: 'Scale', apiVersion: 'autoscaling/v1', spec: { replicas: 1 } },
+    kind: 'Scale',
+    apiVersion: 'autoscaling/v1',
+    spec: { replicas: 1 },
     status: { replicas: 0, selector: 'app=old,tier=x' },
   })
   const send = async (method: string, type: string, body: object) => {

@@ -6,11 +6,17 @@ const group = 'metrics.k8s.io'
 const version = 'v1beta1'
 
 export const nodemetrics: ResourceRef<NodeMetrics> = {
-  ...{ group, version, resource: 'nodes' },
-  ...{ kind: 'NodeMetrics', namespaced: false },
+  group,
+  version,
+  resource: 'nodes',
+  kind: 'NodeMetrics',
+  namespaced: false,
 }
 
 export const podmetrics: ResourceRef<PodMetrics> = {
-  ...{ group, version, resource: 'pods' },
-  ...{ kind: 'PodMetrics', namespaced: true },
+  group,
+  version,
+  resource: 'pods',
+  kind: 'PodMetrics',
+  namespaced: true,
 }

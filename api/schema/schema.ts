@@ -97,8 +97,18 @@ const fileNames: Record<string, string> = {
 
 /** Kinds of meta/v1 that every group-version knows as its own. */
 const metaKinds = new Set([
-  ...['CreateOptions', 'DeleteOptions', 'GetOptions', 'ListOptions', 'PatchOptions', 'UpdateOptions', 'WatchEvent'],
-  ...['Status', 'APIGroup', 'APIGroupList', 'APIResourceList', 'APIVersions'],
+  'CreateOptions',
+  'DeleteOptions',
+  'GetOptions',
+  'ListOptions',
+  'PatchOptions',
+  'UpdateOptions',
+  'WatchEvent',
+  'Status',
+  'APIGroup',
+  'APIGroupList',
+  'APIResourceList',
+  'APIVersions',
 ])
 
 /** Schema of a kind (also of list kinds, options and subresource kinds); undefined when this build has none. */

@@ -38,8 +38,17 @@ function definition(revision: string, ...specFields: [string, Field][]): Resourc
   const schema = message('Deployment', properties, true)
   const kind = { group, version, kind: 'Deployment' }
   return {
-    ...{ ...kind, resource: 'deployments', singular: 'deployment', namespaced: true, shortNames: ['dx'] },
-    ...{ categories: [], subresources: [], schema, revision, storage: { group, version, schema }, strategy: {} },
+    ...kind,
+    resource: 'deployments',
+    singular: 'deployment',
+    namespaced: true,
+    shortNames: ['dx'],
+    categories: [],
+    subresources: [],
+    schema,
+    revision,
+    storage: { group, version, schema },
+    strategy: {},
     verbs: ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'],
     printer: printer<Sized>(columnsOf('Name', 'Size#'), (object) => [nameOf(object), object.spec.size]),
     emptyStatus: () => undefined,

@@ -188,7 +188,15 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
   const aggregation = new Aggregation({ registry: api.registry, podStreams, clock, authority })
   const ping: HealthCheck = { name: 'ping', live: true, check: () => undefined }
   return {
-    ...{ api, clock, log, podStreams, aggregation, inFlight, fairness, metrics, audit },
+    api,
+    clock,
+    log,
+    podStreams,
+    aggregation,
+    inFlight,
+    fairness,
+    metrics,
+    audit,
     authenticator: new Authenticator([
       staticTokens(options.tokens ?? new Map()),
       tokens,

@@ -34,8 +34,14 @@ export function destinationOf({ url, service, caBundle }: WebhookClientConfig, d
     const host = `${name}.${namespace}.svc`
     const at = path.startsWith('/') ? path : `/${path}`
     return {
-      ...{ key: `service ${host}:${port} ${authorities ?? ''}`, authority: `${host}:${port}`, path: at },
-      ...{ url: `https://${host}:${port}${at}`, host, port, serverName: host, authorities },
+      key: `service ${host}:${port} ${authorities ?? ''}`,
+      authority: `${host}:${port}`,
+      path: at,
+      url: `https://${host}:${port}${at}`,
+      host,
+      port,
+      serverName: host,
+      authorities,
       dial: () => dial(namespace, name, port),
     }
   }
@@ -46,7 +52,14 @@ export function destinationOf({ url, service, caBundle }: WebhookClientConfig, d
   const host = parsed.hostname.replace(/^\[|\]$/g, '')
   const port = Number(parsed.port || 443)
   return {
-    ...{ key: `url ${parsed.host} ${authorities ?? ''}`, authority: parsed.host, path: parsed.pathname },
-    ...{ url: `https://${parsed.host}${parsed.pathname}`, host, port, serverName: host, authorities, dial: undefined },
+    key: `url ${parsed.host} ${authorities ?? ''}`,
+    authority: parsed.host,
+    path: parsed.pathname,
+    url: `https://${parsed.host}${parsed.pathname}`,
+    host,
+    port,
+    serverName: host,
+    authorities,
+    dial: undefined,
   }
 }

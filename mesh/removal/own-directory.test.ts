@@ -100,7 +100,9 @@ test('a folder swapped for a link again and again leads nowhere', async () => {
       'sh',
       '-c',
       'cd "$1"; echo; while mv folder-50 x && ln -s "$2" folder-50 && rm folder-50 && mv x folder-50; do :; done 2>&-',
-      ...['sh', tree, join(root, 'others')],
+      'sh',
+      tree,
+      join(root, 'others'),
     ],
     { stdout: 'pipe', stderr: 'ignore' },
   )

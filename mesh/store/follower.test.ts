@@ -19,8 +19,11 @@ afterEach(() => store.close())
 
 const put = (key: string) =>
   store.commit({
-    ...{ id: { origin: 'test', counter: ++counter }, class: 'durable', author: { user: 'alice', peer: 'n1' } },
-    ...{ preconditions: [], changes: [{ key, value: Buffer.from('x') }] },
+    id: { origin: 'test', counter: ++counter },
+    class: 'durable',
+    author: { user: 'alice', peer: 'n1' },
+    preconditions: [],
+    changes: [{ key, value: Buffer.from('x') }],
   })
 
 function reached(revision: number): void {

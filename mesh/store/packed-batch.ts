@@ -52,7 +52,11 @@ export function packBatch({ position, expiries, entries, changes, blocks, recent
     offset += row.value.byteLength
   }
   return {
-    ...{ position, expiries, keys: packTexts([...places.keys()]), entries: rows, values },
+    position,
+    expiries,
+    keys: packTexts([...places.keys()]),
+    entries: rows,
+    values,
     changes: packChanges(changes, places),
     blocks: packBlocks(blocks),
     recentIds: packTexts(recent.map(({ id }) => id)),

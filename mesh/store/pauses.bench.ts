@@ -23,7 +23,10 @@ const clock = { nowMs: () => nowMs, monotonicMs: () => performance.now() }
 const directory = mkdtempSync(join(process.env.BENCH_DIRECTORY ?? tmpdir(), 'skein-pauses-bench-'))
 const log = await openLoneVoter({ directory: join(directory, 'log'), ...testVoter, clock, logger: silentLogger })
 const store = await ReplicatedStore.open({
-  ...{ log, viewFile: join(directory, 'view.sqlite'), clock, logger: silentLogger },
+  log,
+  viewFile: join(directory, 'view.sqlite'),
+  clock,
+  logger: silentLogger,
   retention: { durableMs: 60_000 },
 })
 

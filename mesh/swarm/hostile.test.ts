@@ -50,7 +50,9 @@ class Node {
     const links = await openLinks({
       self: keyPair.publicKey.toString('hex'),
       transports: [transport],
-      ...{ clock: systemClock, random: Math.random, log: silentLogger },
+      clock: systemClock,
+      random: Math.random,
+      log: silentLogger,
     })
     closing.push(() => links.close())
     return new Node(keyPair, links, transport.port)

@@ -31,7 +31,9 @@ async function node(): Promise<Node> {
   const links = await openLinks({
     self: key,
     transports: [transport],
-    ...{ clock: systemClock, random: Math.random, log: silentLogger },
+    clock: systemClock,
+    random: Math.random,
+    log: silentLogger,
   })
   closing.push(() => links.close())
   const heard = new Promise<string>((resolve) => {

@@ -32,7 +32,10 @@ class TestMember {
   constructor(membership: Membership) {
     this.membership = membership
     const service = new JoinService({
-      ...{ keyring, membership, clock, log: silentLogger },
+      keyring,
+      membership,
+      clock,
+      log: silentLogger,
       isAlive: (key) => this.alive.has(key),
       settings: { clusterCidr: '10.42.0.0/16' },
       checkName: (name) => {

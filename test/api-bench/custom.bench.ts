@@ -21,8 +21,12 @@ const port = {
   properties: { name: text, port: { type: 'integer' }, protocol: text },
 }
 const properties = {
-  ...{ image: text, replicas: { type: 'integer', minimum: 0, default: 1 }, paused: { type: 'boolean' } },
-  ...{ selector: texts, settings: texts, ports: { type: 'array', items: port } },
+  image: text,
+  replicas: { type: 'integer', minimum: 0, default: 1 },
+  paused: { type: 'boolean' },
+  selector: texts,
+  settings: texts,
+  ports: { type: 'array', items: port },
   storage: { type: 'object', properties: { size: text, className: text, retain: { type: 'boolean' } } },
 }
 const schema = {
@@ -32,16 +36,24 @@ const names = { plural: 'databases', singular: 'database', kind: 'Database', lis
 const definition = {
   metadata: { name: 'databases.example.com' },
   spec: {
-    ...{ group: 'example.com', scope: 'Namespaced', names },
+    group: 'example.com',
+    scope: 'Namespaced',
+    names,
     versions: [{ name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }],
   },
 }
 const settings = Object.fromEntries(Array.from({ length: 12 }, (_, i) => [`setting-${i}`, `value ${i} of this one`]))
 const database = {
-  ...{ apiVersion: 'example.com/v1', kind: 'Database', metadata: { generateName: 'one-' } },
+  apiVersion: 'example.com/v1',
+  kind: 'Database',
+  metadata: { generateName: 'one-' },
   spec: {
-    ...{ image: 'registry.example.com/database:17.2', replicas: 3, paused: false, settings },
-    ...{ selector: { app: 'shop', tier: 'data' }, storage: { size: '10Gi', className: 'fast', retain: true } },
+    image: 'registry.example.com/database:17.2',
+    replicas: 3,
+    paused: false,
+    settings,
+    selector: { app: 'shop', tier: 'data' },
+    storage: { size: '10Gi', className: 'fast', retain: true },
     ports: [
       { name: 'sql', port: 5432, protocol: 'TCP' },
       { name: 'metrics', port: 9187, protocol: 'TCP' },

@@ -5,7 +5,9 @@ import type { ServedBench } from './bench-pod.ts'
 export async function startLoneServer(): Promise<ServedBench & { pid: number; stop(): Promise<void> }> {
   const script = join(import.meta.dir, 'bench-server.ts')
   const server = Bun.spawn([process.execPath, script], {
-    ...{ stdin: 'ignore', stdout: 'pipe', stderr: 'inherit' },
+    stdin: 'ignore',
+    stdout: 'pipe',
+    stderr: 'inherit',
   })
   const stop = async () => {
     server.kill('SIGTERM')

@@ -58,8 +58,20 @@ const announced = ['address', 'announce/plan.ts', 'announce/api-address.ts', 'in
 
 /** Folders of api/, each with those before it as all that it may use of them. */
 const apiOrder = [
-  ...['object', 'schema', 'client', 'codec', 'patch', 'resource', 'webhook', 'kind', 'custom'],
-  ...['discovery', 'auth', 'admission', 'local', 'server'],
+  'object',
+  'schema',
+  'client',
+  'codec',
+  'patch',
+  'resource',
+  'webhook',
+  'kind',
+  'custom',
+  'discovery',
+  'auth',
+  'admission',
+  'local',
+  'server',
 ].map((name) => `api/${name}`)
 
 const ofApi = [...common, 'mesh/store/store.ts', 'mesh/store/follower.ts', 'mesh/identity', 'mesh/tunnel']
@@ -73,7 +85,11 @@ export const importRules: readonly ImportRule[] = [
   {
     from: 'agent/worker',
     to: [
-      ...[...common, ...cluster, 'api/server/pod/pod-streams.ts', 'agent/network', 'agent/payload'],
+      ...common,
+      ...cluster,
+      'api/server/pod/pod-streams.ts',
+      'agent/network',
+      'agent/payload',
       // The runtime's streams are Kubernetes' too.
       'api/server/stream/spdy',
       // What the API does with a pod that is given to it, the node does with those of its own folder.

@@ -13,7 +13,8 @@ let echo: Bun.TCPSocketListener<{ waiting: Buffer }>
 beforeAll(async () => {
   t = await startTestServer({ podStreams: hostPodStreams })
   echo = Bun.listen({
-    ...{ hostname: '127.0.0.1', port: 0 },
+    hostname: '127.0.0.1',
+    port: 0,
     socket: {
       open(socket) {
         socket.data = { waiting: Buffer.alloc(0) }

@@ -83,7 +83,11 @@ test('a policy for the cluster holds on all nodes, and one that makes no sense i
 test('of a node that is away the events are missing, and it is said', async () => {
   await second.end('SIGTERM')
   const { exitCode, stdout, stderr } = await first.skein([
-    ...['audit', '--namespace', 'shop', '--data-dir', first.dataDirectory],
+    'audit',
+    '--namespace',
+    'shop',
+    '--data-dir',
+    first.dataDirectory,
   ])
   expect(exitCode).toBe(1)
   expect(stderr).toContain('the events of a node are missing')

@@ -23,7 +23,9 @@ test('a Deployment under load grows by what its node measures, and shrinks at re
   const kubectl = (...args: string[]) => server.kubectl(args)
   const labels = { app: 'busy' }
   const container = {
-    ...{ name: 'main', image: 'skein.local/busybox:1', command: ['sh', '-c', script] },
+    name: 'main',
+    image: 'skein.local/busybox:1',
+    command: ['sh', '-c', script],
     resources: { requests: { cpu: '20m' }, limits: { cpu: '100m' } },
   }
   const template = { metadata: { labels }, spec: { terminationGracePeriodSeconds: 0, containers: [container] } }
@@ -31,8 +33,9 @@ test('a Deployment under load grows by what its node measures, and shrinks at re
   const target = { type: 'Utilization', averageUtilization: 50 }
   const deployment = { replicas: 1, selector: { matchLabels: labels }, template }
   const autoscaler = {
-    ...{ maxReplicas: 2, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'busy' } },
-    ...{ metrics: [{ type: 'Resource', resource: { name: 'cpu', target } }] },
+    maxReplicas: 2,
+    scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'busy' },
+    metrics: [{ type: 'Resource', resource: { name: 'cpu', target } }],
     behavior: { scaleDown: { stabilizationWindowSeconds: 0 } },
   }
   const all = manifest(

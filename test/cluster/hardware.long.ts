@@ -15,8 +15,12 @@ const numaNode = (id: number) => [
 ]
 const hardware = [...numaNode(0), ...numaNode(1), '-smp', '2,sockets=2', '-device', 'qemu-xhci', '-device', 'usb-kbd']
 const flags = [
-  ...['--dht none', '--swap-behavior LimitedSwap', '--shutdown-grace-period 300s', '--cpu-manager-policy static'],
-  ...['--memory-manager-policy Static', '--topology-manager-policy single-numa-node'],
+  '--dht none',
+  '--swap-behavior LimitedSwap',
+  '--shutdown-grace-period 300s',
+  '--cpu-manager-policy static',
+  '--memory-manager-policy Static',
+  '--topology-manager-policy single-numa-node',
 ]
 const preparation = `set -e
 fallocate -l 256M /swap; chmod 600 /swap; mkswap -q /swap; swapon /swap

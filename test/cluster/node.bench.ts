@@ -54,8 +54,10 @@ async function measureRest(servers: Server[]): Promise<Rest[]> {
     const share = (name: 'agent' | 'containerd') =>
       ((after[name].cpuSeconds - before[index]![name].cpuSeconds) / restSeconds) * 100
     return {
-      ...{ agentMb: after.agent.rssMb, containerdMb: after.containerd.rssMb },
-      ...{ agentCpu: share('agent'), containerdCpu: share('containerd') },
+      agentMb: after.agent.rssMb,
+      containerdMb: after.containerd.rssMb,
+      agentCpu: share('agent'),
+      containerdCpu: share('containerd'),
     }
   })
 }

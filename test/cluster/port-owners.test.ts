@@ -52,10 +52,21 @@ beforeAll(async () => {
   control = startControl({ client: t.api.client('system:control'), term: 1, clock, log, heard, clusterCaPem: 'PEM' })
   await control.ready()
   options = {
-    ...{ client: t.client, clock, log, nodeName: 'one', nodeAddress: '10.44.0.1', instance: 'test' },
-    ...{ podCidr: '10.42.0.0/24', clusterCidr: '10.42.0.0/16', serviceCidr: '10.43.0.0/16', nodeCidr: '10.44.0.0/16' },
-    ...{ dnsAddress: '10.43.0.10', apiServiceAddress: '10.43.0.1', clusterDomain: 'cluster.local' },
-    ...{ cniDirectory: joinPath(t.directory, 'cni'), stateDirectory: joinPath(t.directory, 'state') },
+    client: t.client,
+    clock,
+    log,
+    nodeName: 'one',
+    nodeAddress: '10.44.0.1',
+    instance: 'test',
+    podCidr: '10.42.0.0/24',
+    clusterCidr: '10.42.0.0/16',
+    serviceCidr: '10.43.0.0/16',
+    nodeCidr: '10.44.0.0/16',
+    dnsAddress: '10.43.0.10',
+    apiServiceAddress: '10.43.0.1',
+    clusterDomain: 'cluster.local',
+    cniDirectory: joinPath(t.directory, 'cni'),
+    stateDirectory: joinPath(t.directory, 'state'),
   }
   leave = node.stay()
   network = await startNetwork(options)

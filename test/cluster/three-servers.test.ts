@@ -78,8 +78,14 @@ describe('three servers', () => {
     await servers[0].kubectl(['rollout', 'status', 'daemonset/everywhere', '--timeout=150s'])
     const reach = async (server: Server, other: Server) => {
       const pod = await server.kubectl([
-        ...['get', 'pods', '-l', 'app=everywhere', '-o', 'jsonpath={.items[0].metadata.name}'],
-        ...['--field-selector', `spec.nodeName=${other.name}`],
+        'get',
+        'pods',
+        '-l',
+        'app=everywhere',
+        '-o',
+        'jsonpath={.items[0].metadata.name}',
+        '--field-selector',
+        `spec.nodeName=${other.name}`,
       ])
       const file = `${server.directory}/sent`
       await Bun.write(file, `from ${server.name}`)

@@ -12,10 +12,13 @@ const before = '6e789dc'
 const today = resolve(import.meta.dir, '../../dist/skein')
 
 const definitionOf = (plural: string, kind: string) => ({
-  ...{ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' },
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
   metadata: { name: `${plural}.example.com` },
   spec: {
-    ...{ group: 'example.com', scope: 'Namespaced', names: { plural, kind, singular: kind.toLowerCase() } },
+    group: 'example.com',
+    scope: 'Namespaced',
+    names: { plural, kind, singular: kind.toLowerCase() },
     versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }],
   },
 })

@@ -53,12 +53,18 @@ async function installWebhook(): Promise<void> {
   const lifetimeMs = 24 * 3600_000
   const authority = await createAuthority('webhook', nowMs, lifetimeMs)
   const { certificatePem, keyPem } = await issueCertificate(authority, {
-    ...{ commonName: 'hook', dnsNames: ['hook.hooks.svc'], uses: ['server'], nowMs, lifetimeMs },
+    commonName: 'hook',
+    dnsNames: ['hook.hooks.svc'],
+    uses: ['server'],
+    nowMs,
+    lifetimeMs,
   })
   const labels = { app: 'hook' }
   const metadata = { name: 'hook', namespace: 'hooks' }
   const container = {
-    ...{ name: 'main', image: 'skein.local/python:1', command: ['python3', '-c', program] },
+    name: 'main',
+    image: 'skein.local/python:1',
+    command: ['python3', '-c', program],
     volumeMounts: [{ name: 'certificate', mountPath: '/certificate' }],
     readinessProbe: { tcpSocket: { port: 8443 }, periodSeconds: 1 },
   }
@@ -73,13 +79,18 @@ async function installWebhook(): Promise<void> {
       spec: { selector: labels, ports: [{ port: 443, targetPort: 8443 }] },
     },
     {
-      ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata },
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
       spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
     },
   )
   await kubectl('rollout', 'status', 'deploy/hook', '-n', 'hooks', '--timeout=150s')
   const webhook = {
-    ...{ name: 'hook.example.com', sideEffects: 'None', admissionReviewVersions: ['v1'], timeoutSeconds: 5 },
+    name: 'hook.example.com',
+    sideEffects: 'None',
+    admissionReviewVersions: ['v1'],
+    timeoutSeconds: 5,
     clientConfig: {
       service: { namespace: 'hooks', name: 'hook', path: '/label' },
       caBundle: Buffer.from(authority.certificatePem).toString('base64'),
@@ -88,8 +99,10 @@ async function installWebhook(): Promise<void> {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'default' } },
   }
   await apply({
-    ...{ apiVersion: 'admissionregistration.k8s.io/v1', kind: 'MutatingWebhookConfiguration' },
-    ...{ metadata: { name: 'hook' }, webhooks: [webhook] },
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'MutatingWebhookConfiguration',
+    metadata: { name: 'hook' },
+    webhooks: [webhook],
   })
 }
 

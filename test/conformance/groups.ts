@@ -3,8 +3,12 @@ import type { TestChoice } from './run.ts'
 
 const usual = '!Conformance && !Disruptive && !Flaky'
 const ofNodes = [
-  ...['InPlacePodVerticalScaling', 'PodLevelResources', 'EnvFiles', 'SupplementalGroupsPolicy'],
-  ...['UserNamespacesSupport', 'RuntimeHandler'],
+  'InPlacePodVerticalScaling',
+  'PodLevelResources',
+  'EnvFiles',
+  'SupplementalGroupsPolicy',
+  'UserNamespacesSupport',
+  'RuntimeHandler',
 ]
 const node = `${usual} && sig-node && !DRA && Feature: isSubsetOf {${ofNodes}}`
 const ordinary = '!Serial && !Slow && Feature: isEmpty'
@@ -14,7 +18,9 @@ export const groups: Omit<TestChoice, 'focus'>[] = [
   { name: 'node', labels: `${node} && !Serial && !(${ordinary})`, processes: 8 },
   { name: 'node-serial', labels: `${node} && Serial`, processes: 1 },
   {
-    ...{ name: 'volumes', labels: `${usual} && sig-storage && !Serial && Feature: isEmpty`, processes: 8 },
+    name: 'volumes',
+    labels: `${usual} && sig-storage && !Serial && Feature: isEmpty`,
+    processes: 8,
     skip: 'CSI Mock|CSI Volumes',
   },
 ]
@@ -43,12 +49,16 @@ export const excusedPattern = Object.keys(excused).join('|')
 /** What runs in the virtual machine. It emulates its processors, so that all of these take hours. */
 export const onMachine: TestChoice[] = [
   {
-    ...{ name: 'kernel', labels: 'sig-node && !Disruptive', processes: 2 },
+    name: 'kernel',
+    labels: 'sig-node && !Disruptive',
+    processes: 2,
     focus: 'Pod Level Resources|AppArmor|PrivilegedPod',
   },
   { name: 'resize', focus: 'PLR Pod InPlace Resize|guaranteed qos.* (cpu|mem) restart', processes: 3 },
   {
-    ...{ name: 'local', labels: `${usual} && ${ordinary}`, processes: 3 },
+    name: 'local',
+    labels: `${usual} && ${ordinary}`,
+    processes: 3,
     focus: 'Driver: local|PersistentVolumes-(local|expansion)',
   },
 ]

@@ -14,8 +14,21 @@ export interface ImageSources {
 }
 
 const packages = [
-  ...['bash', 'bind9-dnsutils', 'ca-certificates', 'curl', 'iperf', 'iproute2', 'iputils-ping', 'net-tools'],
-  ...['conntrack', 'wget', 'netcat-openbsd', 'nginx-light', 'perl', 'procps', 'util-linux'],
+  'bash',
+  'bind9-dnsutils',
+  'ca-certificates',
+  'curl',
+  'iperf',
+  'iproute2',
+  'iputils-ping',
+  'net-tools',
+  'conntrack',
+  'wget',
+  'netcat-openbsd',
+  'nginx-light',
+  'perl',
+  'procps',
+  'util-linux',
 ]
 
 const title = 'Welcome to nginx!'

@@ -32,29 +32,35 @@ async function describeImages(roots: ImageRoots): Promise<(Omit<ImageDescription
     { names: [`${tests}/nonewprivs:1.4`], layers: [busybox, roots.privileges()], config: { Env, Cmd: ['nnp'] } },
     {
       names: [`${tests}/nginx:1.27.0-2`, `${tests}/nginx:1.28.0-2`, 'docker.io/library/nginx:latest'],
-      ...{ layers: [debian], config: web },
+      layers: [debian],
+      config: web,
     },
     {
       names: [`${tests}/glibc-dns-testing:2.1.1`, `${tests}/perl:5.26`, `${tests}/ipc-utils:1.4`],
-      ...{ layers: [debian], config: { Env, Cmd: ['bash'] } },
+      layers: [debian],
+      config: { Env, Cmd: ['bash'] },
     },
     { names: ['registry.k8s.io/build-image/distroless-iptables:v0.9.10'], layers: [debian], config: shell },
     ...['kitten', 'nautilus'].map(picture),
     {
       names: [`${tests}/apparmor-loader:1.4`],
-      ...{ layers: [roots.profileLoader()], config: { Env, Entrypoint: ['/apparmor-loader'] } },
+      layers: [roots.profileLoader()],
+      config: { Env, Entrypoint: ['/apparmor-loader'] },
     },
     {
       names: [`${tests}/sample-apiserver:1.29.2`],
-      ...{ layers: [roots.program('sample-apiserver', '')], config: { Entrypoint: ['/sample-apiserver'] } },
+      layers: [roots.program('sample-apiserver', '')],
+      config: { Entrypoint: ['/sample-apiserver'] },
     },
     {
       names: [`${tests}/regression-issue-74839:1.5`],
-      ...{ layers: [roots.program('regression-issue-74839', '')], config: { Entrypoint: ['/regression-issue-74839'] } },
+      layers: [roots.program('regression-issue-74839', '')],
+      config: { Entrypoint: ['/regression-issue-74839'] },
     },
     {
       names: ['registry.k8s.io/etcd:3.7.0-0'],
-      ...{ layers: [roots.program('etcd', 'usr/local/bin')], config: { Env, Cmd: ['etcd'] } },
+      layers: [roots.program('etcd', 'usr/local/bin')],
+      config: { Env, Cmd: ['etcd'] },
     },
   ]
 }

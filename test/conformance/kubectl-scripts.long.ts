@@ -85,8 +85,11 @@ test(
     await using written = await open(log, 'w')
     const env = { PATH: process.env.PATH, TERM: 'xterm', HOME: root, KUBE_JUNIT_REPORT_DIR: root, TMPDIR: root }
     await Bun.spawn(server.host.command(['bash', join(import.meta.dir, 'kubectl-scripts.sh')]), {
-      ...{ cwd: root, env: { ...env, WANTED: process.env.SKEIN_PATTERN ?? '.' } },
-      ...{ stdin: 'ignore', stdout: written.fd, stderr: written.fd },
+      cwd: root,
+      env: { ...env, WANTED: process.env.SKEIN_PATTERN ?? '.' },
+      stdin: 'ignore',
+      stdout: written.fd,
+      stderr: written.fd,
     }).exited
     const text = await Bun.file(log).text()
     const named = (pattern: RegExp) => [...text.matchAll(pattern)].map(([, name]) => name!)

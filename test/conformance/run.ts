@@ -50,7 +50,9 @@ export async function runTests(
   const begin = performance.now()
   const log = join(results, 'log')
   const child = Bun.spawn(host.command([built.ginkgo, ...report, ...chosen, ...tests, ...about]), {
-    ...{ stdin: 'ignore', stdout: Bun.file(log), stderr: Bun.file(log) },
+    stdin: 'ignore',
+    stdout: Bun.file(log),
+    stderr: Bun.file(log),
   })
   await child.exited
   const read = readReport(

@@ -31,7 +31,10 @@ async function memory(browser: Browser, server: Server, other: Server, label: st
   const before = await both()
   const visits: Visit[] = []
   const views = {
-    ...{ overview: 'Leads', mesh: 's2 – s3', workloads: 'nginx:1', 'list/pods': 'in all' },
+    overview: 'Leads',
+    mesh: 's2 – s3',
+    workloads: 'nginx:1',
+    'list/pods': 'in all',
     'object/deployments.apps/shop/till/logs': 'order',
   }
   for (const [route, text] of Object.entries(views)) {

@@ -237,15 +237,19 @@ test.each([
   await own.page.goto(await pageLink(server))
   await own.sees('Pods running')
   const views = {
-    ...{ overview: 'Leads', mesh: 's2 – s3', workloads: 'till', history: 'Revision', kinds: 'Lease' },
-    ...{
-      'list/events': 'Scheduled',
-      'list/pods': 'stock-0',
-      'object/nodes/-/s2': 'sensors-',
-      [web]: 'Owns',
-      [`${web}/yaml`]: 'apiVersion',
-    },
-    ...{ [`${web}/logs`]: 'worker process', [`${web}/ports`]: 'Make a link', [`${web}/history`]: 'Revision' },
+    overview: 'Leads',
+    mesh: 's2 – s3',
+    workloads: 'till',
+    history: 'Revision',
+    kinds: 'Lease',
+    'list/events': 'Scheduled',
+    'list/pods': 'stock-0',
+    'object/nodes/-/s2': 'sensors-',
+    [web]: 'Owns',
+    [`${web}/yaml`]: 'apiVersion',
+    [`${web}/logs`]: 'worker process',
+    [`${web}/ports`]: 'Make a link',
+    [`${web}/history`]: 'Revision',
   }
   const overflows = "[...document.querySelectorAll('html, main')].some((box) => box.scrollWidth > box.clientWidth)"
   for (const [route, text] of Object.entries(views)) {

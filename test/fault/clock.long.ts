@@ -69,15 +69,22 @@ describe('clocks that are wrong', () => {
 
   const skewOf = (node: string) =>
     cluster.servers[0]!.kubectl([
-      ...['get', 'node', node],
-      ...['-o', 'jsonpath={.status.conditions[?(@.type=="ClockSkew")].status}'],
+      'get',
+      'node',
+      node,
+      '-o',
+      'jsonpath={.status.conditions[?(@.type=="ClockSkew")].status}',
     ])
 
   /** Names of the running pods on a server, and how often they were restarted. */
   const podsOf = (server: Server) =>
     cluster.servers[0]!.kubectl([
-      ...['get', 'pods', '--field-selector', `spec.nodeName=${server.name},status.phase=Running`],
-      ...['-o', 'jsonpath={range .items[*]}{.metadata.name} {.status.containerStatuses[0].restartCount}{"\\n"}{end}'],
+      'get',
+      'pods',
+      '--field-selector',
+      `spec.nodeName=${server.name},status.phase=Running`,
+      '-o',
+      'jsonpath={range .items[*]}{.metadata.name} {.status.containerStatuses[0].restartCount}{"\\n"}{end}',
     ])
 
   const pids = () => Promise.all(cluster.servers.map(async (server) => (await server.status())?.pid))

@@ -44,7 +44,10 @@ async function ask(method: string, path: string, body?: object, type = 'applicat
     const beginMs = performance.now()
     // Not pooled: Bun sends a request again by itself when such a connection is cut (bun 1.4.5).
     const response = await fetch(`${core}/${path}`, {
-      ...{ method, tls, keepalive: false, signal: AbortSignal.timeout(patienceMs) },
+      method,
+      tls,
+      keepalive: false,
+      signal: AbortSignal.timeout(patienceMs),
       ...(body && { body: JSON.stringify(body), headers: { 'content-type': type } }),
     } as RequestInit)
     const text = await response.text()

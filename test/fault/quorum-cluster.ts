@@ -48,7 +48,11 @@ export class QuorumCluster {
     const { tickMs, directory, time } = wires
     const [id, ...others] = voterIds
     const opening = openVoter({
-      ...{ id, tickMs, time, directory: join(directory, id), transport: wires.firstTransport() },
+      id,
+      tickMs,
+      time,
+      directory: join(directory, id),
+      transport: wires.firstTransport(),
       leadershipChanged: ({ role, term }, loops) => wires.heard(id, role, term, loops),
     })
     // A lone voter of three cannot open its store before another one is there.

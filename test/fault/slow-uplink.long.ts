@@ -20,8 +20,20 @@ test(`${writers} who write at once behind an uplink of 2 Mbit/s are slowed, and 
 
   const body = JSON.stringify({ metadata: { generateName: 'sale-' }, data: { text: 'x'.repeat(4000) } })
   const codes = await shop.host.output([
-    ...['curl', '--silent', '--insecure', '--parallel', '--parallel-max', `${writers}`, '--oauth2-bearer', token],
-    ...['--json', body, '--output', join(shop.directory, 'answer'), '--write-out', '%{http_code}\n'],
+    'curl',
+    '--silent',
+    '--insecure',
+    '--parallel',
+    '--parallel-max',
+    `${writers}`,
+    '--oauth2-bearer',
+    token,
+    '--json',
+    body,
+    '--output',
+    join(shop.directory, 'answer'),
+    '--write-out',
+    '%{http_code}\n',
     `https://127.0.0.1:6443/api/v1/namespaces/default/configmaps?fieldManager=till-[1-${writes}]`,
   ])
   const served = codes.match(/201/g)?.length ?? 0

@@ -10,7 +10,9 @@ process.on('disconnect', () => process.exit(1))
 process.on('message', ({ from, datagram }: ToVoter) => deliver(from, datagram))
 
 await openVoter({
-  ...{ id, directory, tickMs },
+  id,
+  directory,
+  tickMs,
   time: speed === undefined ? undefined : new FastTime(speed, startMs),
   transport: {
     send: (to, datagram) => send({ kind: 'datagram', to, datagram }),

@@ -49,7 +49,13 @@ export async function openVoter(options: VoterOptions): Promise<Voter> {
   }
   const log = await real(() =>
     MemberLog.open({
-      ...{ ...shared, id, tickMs, voters: [...voterIds], cluster: 'quorum', generation: 1, random: Math.random },
+      ...shared,
+      id,
+      tickMs,
+      voters: [...voterIds],
+      cluster: 'quorum',
+      generation: 1,
+      random: Math.random,
       seed: new Uint8Array(32).fill(7),
       secret: new Uint8Array(32).fill(Number(id)),
       directory: join(directory, 'log'),
@@ -69,7 +75,9 @@ export async function openVoter(options: VoterOptions): Promise<Voter> {
   )
   void follow(latest)
   return {
-    ...{ log, store, api },
+    log,
+    store,
+    api,
     async stop() {
       await loops.stop()
       await api.stop()

@@ -32,15 +32,14 @@ function shapeOf(schema: JSONSchemaProps): object {
   const { type, required, maxLength, maxItems, properties = {}, items } = schema
   const below = Object.entries(properties).map(([name, one]) => [name, shapeOf(one)])
   return {
-    ...{
-      type,
-      maxLength,
-      maxItems,
-      required: required?.toSorted(),
-      usually: schema.default,
-      values: schema.enum?.toSorted(),
-    },
-    ...{ below: Object.fromEntries(below), items: items && shapeOf(items as JSONSchemaProps) },
+    type,
+    maxLength,
+    maxItems,
+    required: required?.toSorted(),
+    usually: schema.default,
+    values: schema.enum?.toSorted(),
+    below: Object.fromEntries(below),
+    items: items && shapeOf(items as JSONSchemaProps),
   }
 }
 
@@ -86,16 +85,19 @@ test(
     mkdirSync(results)
     const one = process.env.SKEIN_GATEWAY_TEST
     const flags = [
-      ...['-test.v', '-test.timeout=2h', '-test.parallel=8', '--gateway-class=skein', '--cleanup-base-resources=false'],
-      ...['--conformance-profiles=GATEWAY-HTTP,GATEWAY-GRPC,GATEWAY-TLS', `--report-output=${results}/report.yaml`],
+      '-test.v',
+      '-test.timeout=2h',
+      '-test.parallel=8',
+      '--gateway-class=skein',
+      '--cleanup-base-resources=false',
+      '--conformance-profiles=GATEWAY-HTTP,GATEWAY-GRPC,GATEWAY-TLS',
+      `--report-output=${results}/report.yaml`,
       // A report is not written without them.
-      ...[
-        '--organization=skein',
-        '--project=skein',
-        '--url=https://skein.invalid',
-        '--version=source',
-        '--contact=nobody',
-      ],
+      '--organization=skein',
+      '--project=skein',
+      '--url=https://skein.invalid',
+      '--version=source',
+      '--contact=nobody',
       ...(one ? [`--run-test=${one}`] : []),
     ]
     const log = Bun.file(join(results, 'log'))

@@ -16,12 +16,16 @@ let machine: Machine
 const kubectl = 'kubectl --kubeconfig /root/kubeconfig'
 
 const pod = (name: string, limits: object) => ({
-  ...{ apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } } },
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name, labels: { app: name } },
   spec: {
     terminationGracePeriodSeconds: 1,
     containers: [
       {
-        ...{ name: 'main', image: 'skein.local/busybox:1', resources: { limits } },
+        name: 'main',
+        image: 'skein.local/busybox:1',
+        resources: { limits },
         command: ['sh', '-c', `echo ${name} > /tmp/index.html; exec httpd -f -p 80 -h /tmp`],
       },
     ],
@@ -32,7 +36,9 @@ const objects = [
   pod('client', {}),
   pod('server', { memory: '64Mi' }),
   {
-    ...{ apiVersion: 'v1', kind: 'Service', metadata: { name: 'server' } },
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'server' },
     spec: { selector: { app: 'server' }, ports: [{ port: 80 }] },
   },
 ]

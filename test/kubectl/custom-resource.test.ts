@@ -48,7 +48,10 @@ test('an object of a custom kind is applied, changed by applying it again, expla
   await apply(definition)
   await t.kubectl('wait', '--for=condition=Established', 'crd/gadgets.example.com')
   const gadget = (size: number) => ({
-    ...{ apiVersion: 'example.com/v1', kind: 'Gadget', metadata: { name: 'a', namespace: 'default' }, spec: { size } },
+    apiVersion: 'example.com/v1',
+    kind: 'Gadget',
+    metadata: { name: 'a', namespace: 'default' },
+    spec: { size },
   })
   expect(await apply(gadget(1))).toBe('gadget.example.com/a created\n')
   expect(await apply(gadget(2))).toBe('gadget.example.com/a configured\n')

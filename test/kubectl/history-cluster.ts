@@ -40,7 +40,11 @@ export async function startHistoryCluster({ logClock: clock = systemClock, isSti
   const admin = serveAdmin(adminSocket, { ...historyAdmin(sources), ...reversalAdmin(sources) })
   const loops = isStill ? [] : await startLoops(t)
   return {
-    ...{ ...t, store, adminSocket, viewFile, history: new RootHistory(sources) },
+    ...t,
+    store,
+    adminSocket,
+    viewFile,
+    history: new RootHistory(sources),
     ...commandsOn(directory),
     /** kubectl as the admin; throws when it fails. */
     async must(...args: string[]): Promise<string> {
@@ -69,8 +73,11 @@ function commandsOn(directory: string) {
   async function skein(...args: string[]): Promise<{ status: number; out: string; err: string }> {
     const [out, err]: [string[], string[]] = [[], []]
     const status = await runCommandLine([...args, '--data-dir', directory], {
-      ...{ isOutTerminal: false, isErrTerminal: false, env: {} },
-      ...{ out: (text) => out.push(text), err: (text) => err.push(text) },
+      isOutTerminal: false,
+      isErrTerminal: false,
+      env: {},
+      out: (text) => out.push(text),
+      err: (text) => err.push(text),
     })
     return { status, out: out.join(''), err: err.join('') }
   }

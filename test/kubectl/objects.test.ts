@@ -264,14 +264,14 @@ test('apply --server-side owns fields, tells conflicts, forces, and removes what
 test('apply --server-side of a kind in a version that is not the stored one', async () => {
   const of = (percent: number) =>
     JSON.stringify({
-      ...{
-        apiVersion: 'autoscaling/v1',
-        kind: 'HorizontalPodAutoscaler',
-        metadata: { name: 'one', namespace: 'default' },
-      },
+      apiVersion: 'autoscaling/v1',
+      kind: 'HorizontalPodAutoscaler',
+      metadata: { name: 'one', namespace: 'default' },
       spec: {
         scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' },
-        ...{ minReplicas: 1, maxReplicas: 4, targetCPUUtilizationPercentage: percent },
+        minReplicas: 1,
+        maxReplicas: 4,
+        targetCPUUtilizationPercentage: percent,
       },
     })
   const apply = (percent: number) =>
@@ -286,7 +286,9 @@ test('apply --server-side of a kind in a version that is not the stored one', as
   expect(first.spec.targetCPUUtilizationPercentage).toBe(70)
   expect(first.metadata.managedFields).toHaveLength(1)
   expect(first.metadata.managedFields[0]).toMatchObject({
-    ...{ manager: 'me', operation: 'Apply', apiVersion: 'autoscaling/v1' },
+    manager: 'me',
+    operation: 'Apply',
+    apiVersion: 'autoscaling/v1',
     fieldsV1: { 'f:spec': { 'f:targetCPUUtilizationPercentage': {} } },
   })
 })

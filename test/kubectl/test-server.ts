@@ -128,7 +128,16 @@ export async function startTestServer(
     return { code: await child.exited, stdout, stderr }
   }
   return {
-    ...{ api, server, store, client, authority, kubeconfig, kubectlWith, directory, adminTls, fetch: request },
+    api,
+    server,
+    store,
+    client,
+    authority,
+    kubeconfig,
+    kubectlWith,
+    directory,
+    adminTls,
+    fetch: request,
     kubectl: (...args) => kubectlWith({}, ...args),
     async stop() {
       await server.stop()

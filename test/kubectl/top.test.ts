@@ -36,7 +36,8 @@ beforeAll(async () => {
     return made.metadata!.uid!
   }
   const of = (uid: string, ...containers: [name: string, millis: number, mebibytes: number][]) => ({
-    ...{ uid, ...window },
+    uid,
+    ...window,
     containers: containers.map(([name, millis, mebibytes]) => {
       return { name, nanoCores: millis * 1e6, memoryBytes: mebibytes * 2 ** 20 }
     }),
@@ -95,9 +96,11 @@ test('objects and Tables are as metrics-server gives them', async () => {
   const path = '/apis/metrics.k8s.io/v1beta1'
   const one = (await (await t.fetch(`${path}/namespaces/default/pods/web`)).json()) as object
   expect(one).toEqual({
-    ...{ kind: 'PodMetrics', apiVersion: 'metrics.k8s.io/v1beta1' },
+    kind: 'PodMetrics',
+    apiVersion: 'metrics.k8s.io/v1beta1',
     metadata: { name: 'web', namespace: 'default', creationTimestamp: expect.any(String), labels: { app: 'web' } },
-    ...{ timestamp: '2026-01-02T03:04:05Z', window: '10.012s' },
+    timestamp: '2026-01-02T03:04:05Z',
+    window: '10.012s',
     containers: [
       { name: 'main', usage: { cpu: '250m', memory: '64Mi' } },
       { name: 'side', usage: { cpu: '5m', memory: '8Mi' } },

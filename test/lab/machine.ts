@@ -14,8 +14,18 @@ import { type Finished, output } from './command.ts'
 import type { Host } from './host.ts'
 
 const basePackages = [
-  ...['linux-image-amd64', 'initramfs-tools', 'systemd-sysv', 'dbus', 'udev', 'kmod', 'iproute2', 'nftables'],
-  ...['procps', 'libseccomp2', 'apparmor', 'busybox'],
+  'linux-image-amd64',
+  'initramfs-tools',
+  'systemd-sysv',
+  'dbus',
+  'udev',
+  'kmod',
+  'iproute2',
+  'nftables',
+  'procps',
+  'libseccomp2',
+  'apparmor',
+  'busybox',
 ]
 
 /** The operating systems that a machine can have, by Debian's name of the release, and their packages. */
@@ -138,15 +148,24 @@ export class Machine {
     this.#qemu = Bun.spawn(
       [
         ...(network?.host.command([]) ?? []),
-        ...['qemu-system-x86_64', '-nodefaults', '-no-reboot', ...machine, ...kernel],
-        ...[
-          '-monitor',
-          `unix:${join(directory, 'monitor.sock')},server=on,wait=off`,
-          ...(this.#options.hardware ?? []),
-        ],
-        ...['-append', parameters, '-drive', disk, '-nic', card],
-        ...['-serial', `file:${join(directory, 'console.log')}`],
-        ...['-serial', `unix:${socket},server=on,wait=on`],
+        'qemu-system-x86_64',
+        '-nodefaults',
+        '-no-reboot',
+        ...machine,
+        ...kernel,
+        '-monitor',
+        `unix:${join(directory, 'monitor.sock')},server=on,wait=off`,
+        ...(this.#options.hardware ?? []),
+        '-append',
+        parameters,
+        '-drive',
+        disk,
+        '-nic',
+        card,
+        '-serial',
+        `file:${join(directory, 'console.log')}`,
+        '-serial',
+        `unix:${socket},server=on,wait=on`,
       ],
       { stdin: 'ignore', stdout: 'inherit', stderr: 'inherit' },
     )

@@ -77,7 +77,9 @@ export class NetworkLab {
     const main = new URL('../../agent/main.ts', import.meta.url).pathname
     const command = ['nsenter', `--net=/run/netns/${this.outside.name}`, process.execPath, main]
     const child = Bun.spawn([...command, 'rendezvous', '--listen', this.#rendezvousAddress], {
-      ...{ stdin: 'ignore', stdout: 'ignore', stderr: 'pipe' },
+      stdin: 'ignore',
+      stdout: 'ignore',
+      stderr: 'pipe',
     })
     this.#rendezvous = child
     const { done } = await child.stderr.getReader().read()

@@ -44,7 +44,10 @@ const say = (text: string) => process.stdout.write(`${text}\n`)
 const logged = (level: string) => (message: string, fields?: object) =>
   void process.stderr.write(`${new Date().toISOString()} ${level} ${message} ${JSON.stringify(fields ?? {})}\n`)
 const log: Logger = {
-  ...{ debug: () => {}, info: logged('info'), warn: logged('warn'), error: logged('error') },
+  debug: () => {},
+  info: logged('info'),
+  warn: logged('warn'),
+  error: logged('error'),
   child: () => log,
 }
 
@@ -99,7 +102,9 @@ const transport = new WebSocketTransport({ keyPair: keyPairOf(number), listen, l
 const links = await openLinks({
   self: keyOf(number),
   transports: [transport],
-  ...{ clock: systemClock, random: Math.random, log },
+  clock: systemClock,
+  random: Math.random,
+  log,
 })
 const names = new Map(numbers.map((other) => [keyOf(other), `n${other}`]))
 const networkLinks = new NetworkLinks(links, (key) => names.get(key), log)

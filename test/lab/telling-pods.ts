@@ -7,7 +7,9 @@ exec busybox httpd -f -p 0.0.0.0:8080`
 /** A web server on each node, or on those chosen, that answers with its node's name and its client's address; 20 MB at /large. */
 export function tellingPods(app: string, more: Partial<PodSpec> = {}): object {
   const container = {
-    ...{ name: 'main', image: 'skein.local/busybox:1', command: ['sh', '-c', script] },
+    name: 'main',
+    image: 'skein.local/busybox:1',
+    command: ['sh', '-c', script],
     env: [{ name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
     startupProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1, failureThreshold: 300 },
   }

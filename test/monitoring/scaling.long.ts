@@ -24,12 +24,15 @@ async function scaledChat(): Promise<string> {
   const { spec } = deployment.spec.template
   Object.assign(spec, { terminationGracePeriodSeconds: 900, tolerations: [] })
   Object.assign(spec.containers[0], {
-    ...{ lifecycle: { preStop: { sleep: { seconds: 900 } } }, livenessProbe: undefined, startupProbe: undefined },
+    lifecycle: { preStop: { sleep: { seconds: 900 } } },
+    livenessProbe: undefined,
+    startupProbe: undefined,
     readinessProbe: { tcpSocket: { port: 'http' }, periodSeconds: 3, timeoutSeconds: 10 },
     resources: { requests: { cpu: '500m' } },
   })
   const autoscaler = {
-    ...{ maxReplicas: 3, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'chat' } },
+    maxReplicas: 3,
+    scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'chat' },
     metrics: [{ type: 'Resource', resource: { name: 'cpu', target: { type: 'AverageValue', averageValue: '20m' } } }],
     behavior: { scaleDown: { stabilizationWindowSeconds: 30 } },
   }

@@ -43,7 +43,8 @@ async function startInside(): Promise<Prometheus> {
   await s1.kubectl(['create', 'namespace', 'monitoring'])
   await apply(hurried(await s1.ask('monitoring', '--remote-write', 'http://51.10.0.1:9091/api/v1/write')))
   const container = {
-    ...{ name: 'main', image: 'skein.local/prometheus:1' },
+    name: 'main',
+    image: 'skein.local/prometheus:1',
     args: ['--config.file=/files/prometheus.yml', '--storage.tsdb.path=/data'],
     volumeMounts: ['files', 'data'].map((name) => ({ name, mountPath: `/${name}` })),
   }
@@ -65,7 +66,8 @@ async function startOutside(): Promise<Prometheus> {
   await s1.kubectl(['wait', 'secret/skein-monitoring', '--for=jsonpath={.data.token}', '--timeout=100s'])
   const { data } = JSON.parse(await s1.kubectl(['get', 'secret/skein-monitoring', '-o', 'json']))
   return new Prometheus(s1.host, '127.0.0.1:9090').start(directory, {
-    ...{ token: atob(data.token), 'ca.crt': atob(data['ca.crt']) },
+    token: atob(data.token),
+    'ca.crt': atob(data['ca.crt']),
     'prometheus.yml': hurried(await s1.ask('monitoring', 'scrape', ...flags)),
     'skein-rules.yaml': hurried(await s1.ask('monitoring', 'rules')),
   })
@@ -105,7 +107,9 @@ function workload(): string {
   }
   const missing = { group: 'missing.example', version: 'v1', service: { namespace: 'default', name: 'missing' } }
   return manifest(claim('data'), pod, service, {
-    ...{ apiVersion: 'apiregistration.k8s.io/v1', kind: 'APIService', metadata: { name: 'v1.missing.example' } },
+    apiVersion: 'apiregistration.k8s.io/v1',
+    kind: 'APIService',
+    metadata: { name: 'v1.missing.example' },
     spec: { ...missing, groupPriorityMinimum: 1, versionPriority: 1, insecureSkipTLSVerify: true },
   })
 }

@@ -37,7 +37,9 @@ const apiVersion = 'cert-manager.io/v1'
 const ready = (what: string) => kubectl('wait', '--for=condition=Ready', what, '--timeout=200s')
 
 const certificate = (name: string, spec: object) => ({
-  ...{ apiVersion, kind: 'Certificate', metadata: { name } },
+  apiVersion,
+  kind: 'Certificate',
+  metadata: { name },
   spec: { secretName: name, privateKey: { algorithm: 'ECDSA' }, ...spec },
 })
 

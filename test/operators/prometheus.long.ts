@@ -78,17 +78,26 @@ test('the Prometheus operator makes a Prometheus that finds what it is told to w
   }
   const labels = { team: 'frontend' }
   const prometheus = (replicas: number) => ({
-    ...{ apiVersion, kind: 'Prometheus', metadata: { name: 'main' } },
+    apiVersion,
+    kind: 'Prometheus',
+    metadata: { name: 'main' },
     spec: {
-      ...{ replicas, image: 'skein.local/prometheus:1', version: 'v2.53.3', serviceAccountName: 'prometheus' },
-      ...{ serviceMonitorSelector: { matchLabels: labels }, ruleSelector: { matchLabels: labels } },
-      ...{ scrapeInterval: '1s', evaluationInterval: '1s' },
+      replicas,
+      image: 'skein.local/prometheus:1',
+      version: 'v2.53.3',
+      serviceAccountName: 'prometheus',
+      serviceMonitorSelector: { matchLabels: labels },
+      ruleSelector: { matchLabels: labels },
+      scrapeInterval: '1s',
+      evaluationInterval: '1s',
       securityContext: { runAsUser: 1000, runAsNonRoot: true, fsGroup: 2000 },
     },
   })
   const begin = performance.now()
   await apply(prometheus(1), {
-    ...{ apiVersion, kind: 'ServiceMonitor', metadata: { name: 'operator', labels } },
+    apiVersion,
+    kind: 'ServiceMonitor',
+    metadata: { name: 'operator', labels },
     spec: {
       selector: { matchLabels: { 'app.kubernetes.io/name': 'prometheus-operator' } },
       endpoints: [{ port: 'http' }],
@@ -100,12 +109,16 @@ test('the Prometheus operator makes a Prometheus that finds what it is told to w
 
   const rule = { record: 'doubled', expr: 'up * 2' }
   await apply({
-    ...{ apiVersion, kind: 'PrometheusRule', metadata: { name: 'rules', labels } },
+    apiVersion,
+    kind: 'PrometheusRule',
+    metadata: { name: 'rules', labels },
     spec: { groups: [{ name: 'all', rules: [rule] }] },
   })
   await untilEqual('it has the rule', () => ask('doubled'), { 'prometheus-operator': '2' }, 300_000)
   const wrong = {
-    ...{ apiVersion, kind: 'PrometheusRule', metadata: { name: 'wrong' } },
+    apiVersion,
+    kind: 'PrometheusRule',
+    metadata: { name: 'wrong' },
     spec: { groups: [{ rules: [rule] }] },
   }
   // Alone: of lists kubectl itself judges.

@@ -39,9 +39,15 @@ beforeAll(async () => {
     ...['-defaultIPv6', '-http01', '-https01', '-tlsalpn01'].flatMap((flag) => [flag, '']),
   ])
   const pebble = {
-    ...{ listenAddress: ':14000', managementListenAddress: ':15000', httpPort: 80, tlsPort: 443 },
-    ...{ certificate: outside.path('tls.crt'), privateKey: outside.path('tls.key'), certificateValidityPeriod: 90 },
-    ...{ externalAccountBindingRequired: true, externalAccountMACKeys: { shop: bindingKey } },
+    listenAddress: ':14000',
+    managementListenAddress: ':15000',
+    httpPort: 80,
+    tlsPort: 443,
+    certificate: outside.path('tls.crt'),
+    privateKey: outside.path('tls.key'),
+    certificateValidityPeriod: 90,
+    externalAccountBindingRequired: true,
+    externalAccountMACKeys: { shop: bindingKey },
   }
   const command = [
     'pebble',

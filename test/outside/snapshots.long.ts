@@ -51,16 +51,15 @@ async function serveS3(): Promise<string> {
     },
   ]
   await outside.serve(8333, [
-    ...[
-      weed,
-      'server',
-      `-ip=${outside.address}`,
-      `-dir=${outside.path('weed')}`,
-      '-master.telemetry=false',
-      '-master.volumeSizeLimitMB=100',
-      '-volume.max=30',
-    ],
-    ...['-s3', `-s3.config=${outside.write('s3.json', JSON.stringify({ identities }))}`],
+    weed,
+    'server',
+    `-ip=${outside.address}`,
+    `-dir=${outside.path('weed')}`,
+    '-master.telemetry=false',
+    '-master.volumeSizeLimitMB=100',
+    '-volume.max=30',
+    '-s3',
+    `-s3.config=${outside.write('s3.json', JSON.stringify({ identities }))}`,
     ...['s3', 'filer'].map((name) => `-${name}.localSocket=${outside.path(`${name}.sock`)}`),
   ])
   await outside.host.output([

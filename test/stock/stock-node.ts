@@ -49,12 +49,18 @@ export class StockNode {
     const root = join(directory, 'kubelet')
     mkdirSync(root)
     const configuration = {
-      ...{ apiVersion: 'kubelet.config.k8s.io/v1beta1', kind: 'KubeletConfiguration' },
+      apiVersion: 'kubelet.config.k8s.io/v1beta1',
+      kind: 'KubeletConfiguration',
       containerRuntimeEndpoint: `unix://${runtime.connection.socketPath}`,
       authentication: { x509: { clientCAFile: clientAuthority } },
-      ...{ cgroupDriver: runtime.facts.cgroupDriver, cgroupRoot: `/${basename(directory)}`, failCgroupV1: false },
-      ...{ failSwapOn: false, enforceNodeAllocatable: [], evictionHard: { 'memory.available': '1Mi' } },
-      ...{ podLogsDir: join(directory, 'logs'), volumePluginDir: join(directory, 'plugins') },
+      cgroupDriver: runtime.facts.cgroupDriver,
+      cgroupRoot: `/${basename(directory)}`,
+      failCgroupV1: false,
+      failSwapOn: false,
+      enforceNodeAllocatable: [],
+      evictionHard: { 'memory.available': '1Mi' },
+      podLogsDir: join(directory, 'logs'),
+      volumePluginDir: join(directory, 'plugins'),
     }
     const file = join(directory, 'kubelet.json')
     await Bun.write(file, JSON.stringify(configuration))

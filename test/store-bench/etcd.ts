@@ -16,10 +16,25 @@ export function etcdCommands(directory: string, count: number): string[][] {
   const numbers = [0, 1, 2].slice(0, count)
   const cluster = numbers.map((number) => `m${number}=${peerUrl(number)}`).join(',')
   return numbers.map((number) => [
-    ...[program, '--name', `m${number}`, '--data-dir', join(directory, `${number}`)],
-    ...['--listen-client-urls', etcdClientUrl(number), '--advertise-client-urls', etcdClientUrl(number)],
-    ...['--listen-peer-urls', peerUrl(number), '--initial-advertise-peer-urls', peerUrl(number)],
-    ...['--initial-cluster', cluster, '--initial-cluster-token', 'bench', '--log-level', 'fatal'],
+    program,
+    '--name',
+    `m${number}`,
+    '--data-dir',
+    join(directory, `${number}`),
+    '--listen-client-urls',
+    etcdClientUrl(number),
+    '--advertise-client-urls',
+    etcdClientUrl(number),
+    '--listen-peer-urls',
+    peerUrl(number),
+    '--initial-advertise-peer-urls',
+    peerUrl(number),
+    '--initial-cluster',
+    cluster,
+    '--initial-cluster-token',
+    'bench',
+    '--log-level',
+    'fatal',
   ])
 }
 

@@ -20,17 +20,25 @@ const viewFile = join(directory, 'view.sqlite')
 const state = new LocalState(viewFile, silentLogger)
 const consensus = new Consensus({
   directory: join(directory, 'log'),
-  ...{ seed, generation: 1, secret: new Uint8Array(32).fill(number), cluster: 'bench', links },
+  seed,
+  generation: 1,
+  secret: new Uint8Array(32).fill(number),
+  cluster: 'bench',
+  links,
   tunnels: openTunnels(links, silentLogger),
   state,
-  ...{ clock: systemClock, logger: silentLogger },
+  clock: systemClock,
+  logger: silentLogger,
   leadershipChanged: ({ leader, term }) => say({ leader, term }),
   rules: { newcomerMs: 0 },
 })
 links.connect()
 const log = await consensus.open(number === 0)
 const store = await ReplicatedStore.open({
-  ...{ log, viewFile, clock: consensus.clock, logger: silentLogger },
+  log,
+  viewFile,
+  clock: consensus.clock,
+  logger: silentLogger,
   opening: (opening) => {
     state.store = opening
   },

@@ -97,7 +97,12 @@ class MachinePodStreams implements PodStreams {
 
 const pod: PodRef = { namespace: 'default', name: 'web', uid: 'u1', nodeName: 'n2' }
 const command = (...words: string[]) => ({
-  ...{ container: 'c', command: words, stdin: true, stdout: true, stderr: true, tty: false },
+  container: 'c',
+  command: words,
+  stdin: true,
+  stdout: true,
+  stderr: true,
+  tty: false,
 })
 const log = { container: 'c', follow: false, previous: false, timestamps: false }
 let network: MemoryLinkNetwork

@@ -53,7 +53,10 @@ async function lostCluster(): Promise<number> {
 
 const handlers = (answers: boolean[]) =>
   recoveryHandlers({
-    ...{ directory, place, keyring, log: silentLogger },
+    directory,
+    place,
+    keyring,
+    log: silentLogger,
     revision: () => 5,
     whoAnswers: async () => answers.map((one, at): VoterAnswer => ({ name: `server-${at + 1}`, answers: one })),
   })
@@ -61,7 +64,12 @@ const ask = async (answers: boolean[], clusterName: string) =>
   handlers(answers).recover!({ clusterName }, new AbortController().signal) as Promise<unknown>
 const recover = (answering: string[] = ['2']) =>
   recoverIfAsked({
-    ...{ ...shared, id: '2', secret: secretOf('2'), directory, place, keyring },
+    ...shared,
+    id: '2',
+    secret: secretOf('2'),
+    directory,
+    place,
+    keyring,
     answering: async (voters) => voters.filter((voter) => answering.includes(voter)),
   })
 

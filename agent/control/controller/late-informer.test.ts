@@ -35,7 +35,12 @@ beforeEach(async () => {
   const informers = new Informers(client, silentLogger, Math.random)
   const events = { record() {} }
   context = {
-    ...{ client, informers, events, clock: systemClock, log: silentLogger, random: Math.random },
+    client,
+    informers,
+    events,
+    clock: systemClock,
+    log: silentLogger,
+    random: Math.random,
     heard: () => new Map(),
     readyForCustomObjects: async () => undefined,
   }
@@ -72,7 +77,9 @@ test('a volume is not released for a claim that the loop has not heard of yet', 
   await volumes.create({
     metadata: { name: 'disk' },
     spec: {
-      ...{ accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/nowhere' } },
+      accessModes: ['ReadWriteOnce'],
+      capacity: { storage: '1Gi' },
+      hostPath: { path: '/nowhere' },
       claimRef: { kind: 'PersistentVolumeClaim', namespace: 'default', name: 'data', uid },
     },
   })

@@ -12,7 +12,9 @@ test('a policy says which expressions do not fit the kinds that it is for, once 
   await cluster.client.resource(customresourcedefinitions).create({
     metadata: { name: 'widgets.example.com' },
     spec: {
-      ...{ group: 'example.com', scope: 'Namespaced', names: { plural: 'widgets', kind: 'Widget' } },
+      group: 'example.com',
+      scope: 'Namespaced',
+      names: { plural: 'widgets', kind: 'Widget' },
       versions: [
         { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object', properties } } },
       ],
@@ -20,7 +22,10 @@ test('a policy says which expressions do not fit the kinds that it is for, once 
   })
   const policies = cluster.client.resource(validatingadmissionpolicies)
   const rule = (group: string, ...resources: string[]) => ({
-    ...{ apiGroups: [group], apiVersions: ['v1'], operations: ['*'], resources },
+    apiGroups: [group],
+    apiVersions: ['v1'],
+    operations: ['*'],
+    resources,
   })
   const judged = async (name: string, rules: object[], validations: Validation[], variables: object[] = []) => {
     const matchConstraints = { resourceRules: rules as never }
@@ -43,7 +48,9 @@ test('a policy says which expressions do not fit the kinds that it is for, once 
   ]
   const { expressionWarnings = [] } = (await judged('bad', [deployments, rule('example.com', 'widgets')], wrong)) ?? {}
   expect(expressionWarnings.map(({ fieldRef }) => fieldRef)).toEqual([
-    ...['spec.validations[0].expression', 'spec.validations[1].messageExpression', 'spec.validations[2].expression'],
+    'spec.validations[0].expression',
+    'spec.validations[1].messageExpression',
+    'spec.validations[2].expression',
   ])
   const [mismatch, misspelt, other] = expressionWarnings.map(({ warning }) => warning)
   expect(mismatch).toStartWith("apps/v1, Kind=Deployment: ERROR: <input>:1:22: found no matching overload for '_>_'")

@@ -132,7 +132,10 @@ export class StorageMigrationController implements ControllerDefinition {
 
   async #tell(definition: CustomResourceDefinition, reason: string, message: string, writer: Writer): Promise<void> {
     const condition = {
-      ...{ type: migrating, status: reason === 'MigrationRunning' ? 'True' : 'False', reason, message },
+      type: migrating,
+      status: reason === 'MigrationRunning' ? 'True' : 'False',
+      reason,
+      message,
       observedGeneration: definition.metadata?.generation,
     }
     const status = withCondition(definition.status!, condition, this.#context.clock.nowMs())

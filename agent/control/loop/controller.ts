@@ -124,8 +124,14 @@ export class Controller implements Loop {
     const cause = this.#causes.get(key)
     this.#causes.delete(key)
     const writer = new Writer({
-      ...{ client, informers, events, clock },
-      ...{ expectations: this.#expectations, component: name, work: key, cause },
+      client,
+      informers,
+      events,
+      clock,
+      expectations: this.#expectations,
+      component: name,
+      work: key,
+      cause,
     })
     try {
       const afterMs = await reconcile(key, writer)

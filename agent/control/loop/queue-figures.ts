@@ -11,8 +11,11 @@ const observers = new Map<string, QueueObserver>()
 export function queueObserver(controller: string): QueueObserver {
   const name = controller.replace(/-controller$/, '')
   const observer = observers.get(name) ?? {
-    ...{ adds: 0, retries: 0, depth: 0 },
-    ...{ waited: waits.observerOf({ name }), worked: works.observerOf({ name }) },
+    adds: 0,
+    retries: 0,
+    depth: 0,
+    waited: waits.observerOf({ name }),
+    worked: works.observerOf({ name }),
   }
   observers.set(name, observer)
   return observer

@@ -31,8 +31,12 @@ export async function bindVolumes(
     if (volume.spec?.claimRef?.uid === uidOf(claim)) continue
     const annotations = { ...volume.metadata?.annotations, [boundByControllerAnnotation]: 'yes' }
     const claimRef = {
-      ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', name: nameOf(claim), namespace: namespaceOf(claim) },
-      ...{ uid: uidOf(claim), resourceVersion: claim.metadata?.resourceVersion },
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      name: nameOf(claim),
+      namespace: namespaceOf(claim),
+      uid: uidOf(claim),
+      resourceVersion: claim.metadata?.resourceVersion,
     }
     const bound = withMetadata({ ...volume, spec: { ...volume.spec, claimRef } }, { annotations })
     await client.resource(persistentvolumes).update(bound)

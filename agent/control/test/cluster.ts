@@ -91,7 +91,14 @@ export class SimulatedCluster {
     const { clock = systemClock, log = silentLogger, random, heard, readyForCustomObjects, authority } = this.#options
     const client = this.api.client('system:control')
     return startControl({
-      ...{ client, term: this.#term, clock, log, random, heard, readyForCustomObjects, clusterCaPem: 'PEM' },
+      client,
+      term: this.#term,
+      clock,
+      log,
+      random,
+      heard,
+      readyForCustomObjects,
+      clusterCaPem: 'PEM',
       authority: authority?.(this.api),
       autoscalerSyncMs: this.#options.autoscalerSyncMs,
     })

@@ -158,7 +158,12 @@ function endedStatus(pod: Pod, phase: string, nowMs: number): Pod['status'] {
   const conditions = pod.status?.conditions?.filter(({ type }) => type !== 'Ready') ?? []
   const terminated = { exitCode: phase === 'Succeeded' ? 0 : 1, startedAt: now, finishedAt: now }
   const containerStatuses = pod.spec?.containers.map(({ name, image = '' }) => ({
-    ...{ name, image, imageID: '', ready: false, restartCount: 0, state: { terminated } },
+    name,
+    image,
+    imageID: '',
+    ready: false,
+    restartCount: 0,
+    state: { terminated },
   }))
   return { ...pod.status, phase, conditions: [...conditions, ready], containerStatuses }
 }

@@ -55,13 +55,14 @@ async function mail({ to, from, server, login, caPem }: Mail, { title, text }: M
   const transport = createTransport({
     host: server.hostname.replace(/[[\]]/g, ''),
     port: Number(server.port) || (secure ? 465 : login ? 587 : 25),
-    ...{ secure, auth: login, requireTLS: isStrict, tls: { ca: caPem, rejectUnauthorized: isStrict } },
-    ...{
-      dnsTimeout: connectMs,
-      connectionTimeout: connectMs,
-      greetingTimeout: connectMs,
-      socketTimeout: 2 * connectMs,
-    },
+    secure,
+    auth: login,
+    requireTLS: isStrict,
+    tls: { ca: caPem, rejectUnauthorized: isStrict },
+    dnsTimeout: connectMs,
+    connectionTimeout: connectMs,
+    greetingTimeout: connectMs,
+    socketTimeout: 2 * connectMs,
   })
   try {
     const sent = transport.sendMail({

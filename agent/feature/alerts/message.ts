@@ -22,7 +22,10 @@ export function messageOf(cluster: string, { wrong, over }: News, nowMs: number)
   const short = first.length > maxTitleLength ? `${first.slice(0, maxTitleLength)}...` : first
   const time = new Date(nowMs).toISOString()
   return {
-    ...{ cluster, time, wrong, over },
+    cluster,
+    time,
+    wrong,
+    over,
     title: `[${cluster}] ${short}${more.length > 0 ? ` (and ${more.length} more)` : ''}`,
     text: [`Cluster ${cluster}, ${time.slice(0, 19).replace('T', ' ')} UTC`, first, ...more].join('\n'),
   }

@@ -73,7 +73,9 @@ export const command: CommandModule<SnapshotFlags> = {
 
 function show(listing: Listing, context: CommandContext): number {
   const rows = listing.snapshots.map(({ name, taken, sizeBytes, nodes, destinations }) => [
-    ...[name, taken.replace('.000', ''), `${(sizeBytes / 1e6).toFixed(2)} MB`],
+    name,
+    taken.replace('.000', ''),
+    `${(sizeBytes / 1e6).toFixed(2)} MB`,
     [...nodes, ...destinations].join(', '),
   ])
   const table = rows.length === 0 ? 'there is no snapshot' : tableText(['NAME', 'TAKEN', 'SIZE', 'WHERE'], rows)

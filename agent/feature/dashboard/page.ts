@@ -109,7 +109,12 @@ export class Page {
     const { gateway, authority, clock, log, nodeName, clusterName, directory } = this.sources
     const sessions = kept ?? new Sessions(gateway, clock, authority.certificatePem)
     const options = {
-      ...{ ...endpoint, gateway, sessions, clock, log, files: await pageFiles() },
+      ...endpoint,
+      gateway,
+      sessions,
+      clock,
+      log,
+      files: await pageFiles(),
       names: { node: nodeName, cluster: clusterName },
       meshLines: (signal: AbortSignal) => this.#mesh.lines(signal),
     }

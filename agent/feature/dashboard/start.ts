@@ -24,8 +24,14 @@ interface Needs {
 export const page = part({
   async start({ directory, place, keyring, mesh, apiGateway, parts, log }: Needs) {
     const sources = {
-      ...{ directory, nodeName: place.nodeName, clusterName: place.clusterName, authority: keyring.authority },
-      ...{ gateway: apiGateway, tunnels: mesh.tunnels, clock: mesh.consensus.clock, log: log.child('page') },
+      directory,
+      nodeName: place.nodeName,
+      clusterName: place.clusterName,
+      authority: keyring.authority,
+      gateway: apiGateway,
+      tunnels: mesh.tunnels,
+      clock: mesh.consensus.clock,
+      log: log.child('page'),
       members: () => mesh.membership?.members ?? [],
       ownReport: () => ownReport(parts),
     }

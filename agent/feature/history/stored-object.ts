@@ -59,11 +59,19 @@ export function presentObject({ cache }: Registry, key: string): ApiObject | und
 }
 
 const reports = new Set([
-  ...['events', 'leases.coordination.k8s.io', 'csinodes.storage.k8s.io', 'volumeattachments.storage.k8s.io'],
-  ...['csistoragecapacities.storage.k8s.io', 'resourceslices.resource.k8s.io'],
+  'events',
+  'leases.coordination.k8s.io',
+  'csinodes.storage.k8s.io',
+  'volumeattachments.storage.k8s.io',
+  'csistoragecapacities.storage.k8s.io',
+  'resourceslices.resource.k8s.io',
 ])
 const madeForOwners = new Set([
-  ...['pods', 'replicasets.apps', 'controllerrevisions.apps', 'jobs.batch', 'endpointslices.discovery.k8s.io'],
+  'pods',
+  'replicasets.apps',
+  'controllerrevisions.apps',
+  'jobs.batch',
+  'endpointslices.discovery.k8s.io',
   'resourceclaims.resource.k8s.io',
 ])
 

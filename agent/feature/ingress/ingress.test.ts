@@ -58,26 +58,24 @@ test('paths by their types, as pods will read them; a star for one label', async
     ],
   })
   const expected = {
-    ...{
-      '/a': 'one',
-      '/a/': 'one',
-      '/ab': 404,
-      '/a/b': 'two',
-      '/a/bc': 'one',
-      '/a/b/c?d': 'two',
-      '/a/e': 'two',
-      '/a/e/': 'one',
-    },
-    ...{
-      '/sx': 'two',
-      '/%c3%A4%20x': 'two',
-      '/a/x/../b': 'two',
-      '/a/%62': 'two',
-      '//a///b': 'two',
-      '/a%2fb': 'two',
-      '/a/%2e/b': 'two',
-    },
-    ...{ '/a/x/..%2fb': 400, '/a/%00': 400, '/a/%zz': 400 },
+    '/a': 'one',
+    '/a/': 'one',
+    '/ab': 404,
+    '/a/b': 'two',
+    '/a/bc': 'one',
+    '/a/b/c?d': 'two',
+    '/a/e': 'two',
+    '/a/e/': 'one',
+    '/sx': 'two',
+    '/%c3%A4%20x': 'two',
+    '/a/x/../b': 'two',
+    '/a/%62': 'two',
+    '//a///b': 'two',
+    '/a%2fb': 'two',
+    '/a/%2e/b': 'two',
+    '/a/x/..%2fb': 400,
+    '/a/%00': 400,
+    '/a/%zz': 400,
   }
   for (const [path, who] of Object.entries(expected))
     expect([path, await lab.who(`http://x.paths.test${path}`)]).toEqual([path, who])
@@ -196,15 +194,22 @@ test('annotations: rewrites, redirects, timeouts, addresses; what does nothing i
 
 test('no value of an annotation or path keeps other routes from being served', async () => {
   const keys = [
-    ...['rewrite-target', 'app-root', 'upstream-vhost', 'x-forwarded-prefix', 'permanent-redirect', 'proxy-body-size'],
-    ...[
-      'proxy-read-timeout',
-      'proxy-connect-timeout',
-      'session-cookie-name',
-      'session-cookie-path',
-      'session-cookie-max-age',
-    ],
-    ...['cors-allow-origin', 'cors-allow-methods', 'cors-allow-headers', 'cors-expose-headers', 'cors-max-age'],
+    'rewrite-target',
+    'app-root',
+    'upstream-vhost',
+    'x-forwarded-prefix',
+    'permanent-redirect',
+    'proxy-body-size',
+    'proxy-read-timeout',
+    'proxy-connect-timeout',
+    'session-cookie-name',
+    'session-cookie-path',
+    'session-cookie-max-age',
+    'cors-allow-origin',
+    'cors-allow-methods',
+    'cors-allow-headers',
+    'cors-expose-headers',
+    'cors-max-age',
   ]
   const values = [
     '',

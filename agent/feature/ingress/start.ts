@@ -19,7 +19,11 @@ export const ingress = part({
   async start({ options, place, directory, payload, mesh, localApi, ownPorts, networkAccess, log }: Needs) {
     const { clock } = mesh.consensus
     const watch = new IngressWatch({
-      ...{ directory, payload, clock, nodeName: place.nodeName, serviceCidr: place.serviceCidr },
+      directory,
+      payload,
+      clock,
+      nodeName: place.nodeName,
+      serviceCidr: place.serviceCidr,
       network: networkAccess,
       client: localApi.client('system:skein-proxy'),
       reservedPorts: [...[...options.listen, options.mesh.listen].map(({ port }) => port), ...Object.values(ownPorts)],

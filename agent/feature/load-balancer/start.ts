@@ -25,8 +25,14 @@ export const announcing = part({
     const client = node.localApi.client('system:skein-addresses')
     const events = new EventRecorder(client, node.mesh.consensus.clock, log)
     const addresses = new AnnouncedAddresses({
-      ...{ client, events, log, access: node.networkAccess, nodeName: node.place.nodeName },
-      ...{ apiEndpoint: node.apiEndpoint, ownApiAddresses: node.options.apiAddresses ?? [], certify: node.certifyApi },
+      client,
+      events,
+      log,
+      access: node.networkAccess,
+      nodeName: node.place.nodeName,
+      apiEndpoint: node.apiEndpoint,
+      ownApiAddresses: node.options.apiAddresses ?? [],
+      certify: node.certifyApi,
       key: createHmac('sha256', node.keyring.clusterSeed).update('skein address bids').digest(),
     })
     await addresses.start()

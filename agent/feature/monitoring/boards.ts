@@ -32,7 +32,9 @@ export function grafanaBoard(name: BoardName) {
   const { title, variables, figures, graphs }: Board = boards[name]
   const width = Math.floor(pageWidth / figures.length)
   const placeOfGraph = (index: number) => ({
-    ...{ w: graphSize, h: graphSize, x: (index * graphSize) % pageWidth },
+    w: graphSize,
+    h: graphSize,
+    x: (index * graphSize) % pageWidth,
     y: figureHeight + Math.floor((index * graphSize) / pageWidth) * graphSize,
   })
   const panels = [
@@ -40,11 +42,23 @@ export function grafanaBoard(name: BoardName) {
     ...graphs.map((one, index) => panel(one, 'timeseries', placeOfGraph(index))),
   ]
   const choices = Object.entries(variables).map(([label, metric]) => ({
-    ...{ name: label, type: 'query', datasource, query: `label_values(${metric}, ${label})`, refresh: 2, sort: 1 },
-    ...{ multi: true, includeAll: true, allValue: '.*', current: { text: 'All', value: '$__all' } },
+    name: label,
+    type: 'query',
+    datasource,
+    query: `label_values(${metric}, ${label})`,
+    refresh: 2,
+    sort: 1,
+    multi: true,
+    includeAll: true,
+    allValue: '.*',
+    current: { text: 'All', value: '$__all' },
   }))
   return {
-    ...{ uid: `skein-${name}`, title, tags: ['skein'], schemaVersion: 39, refresh: '1m' },
+    uid: `skein-${name}`,
+    title,
+    tags: ['skein'],
+    schemaVersion: 39,
+    refresh: '1m',
     time: { from: 'now-6h', to: 'now' },
     links: [{ type: 'dashboards', tags: ['skein'], keepTime: true }],
     templating: { list: [{ name: 'datasource', type: 'datasource', query: 'prometheus' }, ...choices] },
@@ -55,7 +69,10 @@ export function grafanaBoard(name: BoardName) {
 function panel({ title, unit, query, legend }: Panel, type: 'stat' | 'timeseries', gridPos: object) {
   const isFigure = type === 'stat'
   return {
-    ...{ type, title, datasource, gridPos },
+    type,
+    title,
+    datasource,
+    gridPos,
     fieldConfig: { defaults: { unit }, overrides: [] },
     options: isFigure ? { colorMode: 'none', graphMode: 'none' } : { tooltip: { mode: 'multi', sort: 'desc' } },
     targets: [{ refId: 'A', expr: query, legendFormat: legend, instant: isFigure, range: !isFigure }],

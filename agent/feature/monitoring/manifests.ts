@@ -64,13 +64,20 @@ function boards(namespace: string): object {
 function forOperator(namespace: string, { ruleLabels, monitorLabels, scrapedJobs }: OperatedPrometheus): object[] {
   const apiVersion = 'monitoring.coreos.com/v1'
   const spelled = ({ source_labels: sourceLabels, target_label: targetLabel, ...rest }: Relabeling) => ({
-    ...{ action: 'replace', ...(sourceLabels && { sourceLabels }), targetLabel, ...rest },
+    action: 'replace',
+    ...(sourceLabels && { sourceLabels }),
+    targetLabel,
+    ...rest,
   })
   // It calls the target `node` and `namespace`, which are other things in the samples.
   const endpoints = scrapedPages
     .filter(({ job }) => !scrapedJobs.includes(job))
     .map((page) => ({
-      ...{ port: 'https-metrics', scheme: 'https', path: page.path, interval: scrapeInterval, honorLabels: true },
+      port: 'https-metrics',
+      scheme: 'https',
+      path: page.path,
+      interval: scrapeInterval,
+      honorLabels: true,
       bearerTokenFile: `${podCredentials}/token`,
       tlsConfig: { caFile: `${podCredentials}/ca.crt`, serverName: 'kubernetes' },
       relabelings: targetLabels(page, 'node').map(spelled),

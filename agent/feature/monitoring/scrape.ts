@@ -78,7 +78,9 @@ function scrapeConfiguration(page: ScrapedPage, { server, credentials }: ScrapeO
   const samples = sampleLabels(page)
   return {
     job_name: `skein-${page.path.split('/')[2] ?? page.job}`,
-    ...{ scheme: 'https', metrics_path: page.path, ...access },
+    scheme: 'https',
+    metrics_path: page.path,
+    ...access,
     kubernetes_sd_configs: [{ role: 'node', ...(server && { api_server: server.origin, ...access }) }],
     relabel_configs: [...targetLabels(page, nodeLabel), ...(throughApi ?? [])],
     ...(samples.length > 0 && { metric_relabel_configs: samples }),

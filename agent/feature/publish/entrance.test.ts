@@ -30,7 +30,9 @@ let entrance: Entrance
 
 async function openEntrance(): Promise<void> {
   entrance = await Entrance.open({
-    ...{ listen, publicHost: host, log: silentLogger },
+    listen,
+    publicHost: host,
+    log: silentLogger,
     allowed: [
       [shop.publicKey.toString('hex'), parseAllowance('*.Shop.example., 2000-2010')],
       [other.publicKey.toString('hex'), parseAllowance('*.example')],

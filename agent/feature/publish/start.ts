@@ -44,10 +44,19 @@ export const publishing = part({
       owners = followed
       return new Publisher({
         hostOwners: () => followed.current(),
-        ...{ client, access, seed, objects, clock, log, events: new EventRecorder(client, clock, log) },
-        ...{ nodeName: node.place.nodeName, nodeAddress: node.addresses.node, runDirectory: node.directory.run },
+        client,
+        access,
+        seed,
+        objects,
+        clock,
+        log,
+        events: new EventRecorder(client, clock, log),
+        nodeName: node.place.nodeName,
+        nodeAddress: node.addresses.node,
+        runDirectory: node.directory.run,
         serviceCidr: node.place.serviceCidr,
-        ...{ allowance: options.publishAllowance, rendezvous: () => rendezvousOf(node) },
+        allowance: options.publishAllowance,
+        rendezvous: () => rendezvousOf(node),
       })
     }
     let publisher: Promise<Publisher> | undefined

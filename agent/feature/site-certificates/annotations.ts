@@ -25,8 +25,15 @@ type Annotations = Readonly<Record<string, string>>
 const prefix = 'cert-manager.io/'
 const hourMs = 3600_000
 const understood = [
-  ...['cluster-issuer', 'issuer', 'common-name', 'alt-names', 'duration', 'renew-before', 'renew-before-percentage'],
-  ...['private-key-algorithm', 'private-key-size'],
+  'cluster-issuer',
+  'issuer',
+  'common-name',
+  'alt-names',
+  'duration',
+  'renew-before',
+  'renew-before-percentage',
+  'private-key-algorithm',
+  'private-key-size',
 ].map((name) => prefix + name)
 
 /** Undefined where the annotations ask for no certificate. */

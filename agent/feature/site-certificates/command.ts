@@ -101,7 +101,9 @@ async function issuerOf(
   if (!eabId !== !eabKeyFile) throw new CommandError('--eab-id and --eab-key-file go together', usageStatus)
   const read = async (file: string) => (await readFile(file, 'utf8')).trim()
   return {
-    ...{ name, email, agreesToTerms: agreeTerms },
+    name,
+    email,
+    agreesToTerms: agreeTerms,
     server: knownServers.get(server) ?? server,
     domains: domains?.split(',') ?? [],
     caPem: caFile === undefined ? undefined : await read(caFile),

@@ -42,16 +42,14 @@ export class SiteAuthority {
     const name = [{ CN: [`Skein sites ${identifier.keyId.slice(0, 8)}`] }]
     const signingKey = await importKeyPem(derived.keyPem)
     const root = await x509.X509CertificateGenerator.create({
-      ...{
-        serialNumber: randomSerial(),
-        subject: name,
-        issuer: name,
-        notBefore,
-        notAfter,
-        publicKey,
-        signingKey,
-        signingAlgorithm: algorithm,
-      },
+      serialNumber: randomSerial(),
+      subject: name,
+      issuer: name,
+      notBefore,
+      notAfter,
+      publicKey,
+      signingKey,
+      signingAlgorithm: algorithm,
       extensions: [
         new x509.BasicConstraintsExtension(true, 0, true),
         new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
@@ -72,9 +70,14 @@ export class SiteAuthority {
     const { publicKey } = key.pair
     const { digitalSignature, keyEncipherment } = x509.KeyUsageFlags
     const certificate = await x509.X509CertificateGenerator.create({
-      ...{ serialNumber: randomSerial(), subject: key.subject, issuer: this.#root.subjectName },
-      ...{ notBefore: new Date(nowMs - backdateMs), notAfter: new Date(nowMs + lifetimeMs) },
-      ...{ publicKey, signingKey: this.#key, signingAlgorithm: algorithm },
+      serialNumber: randomSerial(),
+      subject: key.subject,
+      issuer: this.#root.subjectName,
+      notBefore: new Date(nowMs - backdateMs),
+      notAfter: new Date(nowMs + lifetimeMs),
+      publicKey,
+      signingKey: this.#key,
+      signingAlgorithm: algorithm,
       extensions: [
         new x509.BasicConstraintsExtension(false, undefined, true),
         new x509.KeyUsagesExtension(

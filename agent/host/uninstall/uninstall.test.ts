@@ -41,12 +41,14 @@ test('a directory where no node ever was is refused, and so is an empty name', (
   fill(data, 'images/others.tar', 'worker/storage/others/file')
   const before = files(data)
   expect(uninstall(['--data', '--data-dir', data])).toEqual({
-    ...{ exitCode: 1, out: '' },
+    exitCode: 1,
+    out: '',
     err: `skein: ${data} is no node's data directory (no key is in it): nothing is removed\n`,
   })
   for (const name of ['', ' ']) {
     expect(uninstall(['--data', '--data-dir', name])).toEqual({
-      ...{ exitCode: 2, out: '' },
+      exitCode: 2,
+      out: '',
       err: 'skein: --data-dir is empty: name a place, or leave it out\n',
     })
   }

@@ -2,8 +2,15 @@ import { type Address, contains, parseCidr } from './address.ts'
 
 /** RFC 1918, RFC 6598 (carriers and overlays), link-local, loopback; and the same of IPv6. */
 const privateNetworks = [
-  ...['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', '169.254.0.0/16', '127.0.0.0/8'],
-  ...['fc00::/7', 'fe80::/10', '::1/128'],
+  '10.0.0.0/8',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+  '100.64.0.0/10',
+  '169.254.0.0/16',
+  '127.0.0.0/8',
+  'fc00::/7',
+  'fe80::/10',
+  '::1/128',
 ].map(parseCidr)
 
 /** Whether the address means something inside one private network only, so that nobody on the internet sends from it. */

@@ -3,10 +3,9 @@ import { grantsOf } from '../../../api/schema/service/port-grants.ts'
 import { type Cidr, contains, formatAddress, parseAddress, parseCidr } from './address.ts'
 
 /** This host in every spelling, link-local (where clouds keep their machines' credentials), multicast and above. */
-const special = [
-  ...['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3'],
-  ...['::/8', 'fe80::/10', 'ff00::/8'],
-].map(parseCidr)
+const special = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3', '::/8', 'fe80::/10', 'ff00::/8'].map(
+  parseCidr,
+)
 
 export interface ReachFacts {
   /** Absent where a connection to a Service does no harm. */

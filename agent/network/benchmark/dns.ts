@@ -23,7 +23,9 @@ export async function measureDns(seconds: number): Promise<DnsFigures> {
   const directory = mkdtempSync(join(tmpdir(), 'skein-bench-dns-'))
   const port = 20_000 + (process.pid % 10_000)
   const server = Bun.spawn(['taskset', '--cpu-list', '0', process.execPath, import.meta.path, String(port)], {
-    ...{ stdin: 'pipe', stdout: 'pipe', stderr: 'inherit' },
+    stdin: 'pipe',
+    stdout: 'pipe',
+    stderr: 'inherit',
   })
   try {
     const lines = server.stdout.pipeThrough(new TextDecoderStream()).getReader()

@@ -30,13 +30,15 @@ beforeAll(async () => {
   router.sh('ip addr add fd77::1/64 dev lan nodad; ip addr add fe80::1/64 dev lan nodad')
   const udp = await router.enter(() =>
     Bun.udpSocket({
-      ...{ hostname: '::', port: 53 },
+      hostname: '::',
+      port: 53,
       socket: { data: (socket, query, port, from) => void socket.send(answerTo(query), port, from), error() {} },
     }),
   )
   const tcp = router.enter(() =>
     Bun.listen({
-      ...{ hostname: '::', port: 53 },
+      hostname: '::',
+      port: 53,
       socket: {
         data(socket, bytes) {
           const answer = answerTo(bytes.subarray(2))
@@ -100,7 +102,8 @@ test.each([
 test('an answer from another sender than the server is ignored', async () => {
   const other = await Bun.udpSocket({ hostname: '127.0.0.2', port: 53, socket: { data() {} } })
   const server = await Bun.udpSocket({
-    ...{ hostname: '127.0.0.1', port: 53 },
+    hostname: '127.0.0.1',
+    port: 53,
     socket: {
       data(socket, query, port, from) {
         const { id, questions } = decode(query)

@@ -4,8 +4,12 @@ import { dnsFrontends, type OtherDns } from './stand-ins.ts'
 const own = { address: '10.44.0.1', port: 28453 }
 const dns = { serviceAddress: '10.43.0.10', own, canSeeListeners: true }
 const other = (number: number, over: Partial<OtherDns> = {}): OtherDns => ({
-  ...{ address: `10.44.0.${number}`, port: 28453, podCidrs: [`10.42.${number}.0/24`], isReady: true },
-  ...{ isReachedByKernel: true, ...over },
+  address: `10.44.0.${number}`,
+  port: 28453,
+  podCidrs: [`10.42.${number}.0/24`],
+  isReady: true,
+  isReachedByKernel: true,
+  ...over,
 })
 const standInsOf = (others: OtherDns[]) =>
   dnsFrontends(dns, others).map(({ protocol, endpoints }) => [

@@ -4,7 +4,9 @@ import { placementCalls, readLegacyChains } from './legacy-chains.ts'
 
 const pods: Passage[] = [{ source: '10.42.0.0/16' }, { destination: '10.42.0.0/16' }]
 const chain = (rules: Partial<HostRule>[], refusesRest = false): HostChain => ({
-  ...{ name: 'FORWARD', refusesRest, rules: rules.map((rule, index) => ({ id: `${index + 1}`, ...rule })) },
+  name: 'FORWARD',
+  refusesRest,
+  rules: rules.map((rule, index) => ({ id: `${index + 1}`, ...rule })),
 })
 const others = new Map<string, HostChain>([
   ['DOCKER-USER', { ...chain([{ always: 'passed' }]), name: 'DOCKER-USER' }],

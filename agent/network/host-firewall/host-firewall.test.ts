@@ -28,8 +28,12 @@ const passages = {
   ] as Passage[],
 }
 const facts: NodeFacts = {
-  ...{ nodeName: 'one', family: 'IPv4', podCidr: '10.42.1.0/24', clusterCidrs: ['10.42.0.0/16'] },
-  ...{ serviceCidr: '10.43.0.0/16', ownServiceAddresses: [] },
+  nodeName: 'one',
+  family: 'IPv4',
+  podCidr: '10.42.1.0/24',
+  clusterCidrs: ['10.42.0.0/16'],
+  serviceCidr: '10.43.0.0/16',
+  ownServiceAddresses: [],
 }
 
 beforeAll(async () => {

@@ -49,7 +49,12 @@ export function placementCalls(chain: string, { remove, add, before }: Placement
   const additions = add.map((passage) => [
     ...(place === 0 ? ['-A', chain] : ['-I', chain, `${place}`]),
     ...conditionsOf(passage),
-    ...['-m', 'comment', '--comment', mark, '-j', 'ACCEPT'],
+    '-m',
+    'comment',
+    '--comment',
+    mark,
+    '-j',
+    'ACCEPT',
   ])
   return [...removals, ...additions]
 }

@@ -52,8 +52,13 @@ export function reportOf(node: Node): NodeReport {
   const [mesh, ...own] = InternalIP
   const addresses = [...ExternalIP, ...own, ...(mesh ? [mesh] : [])].map(({ address }) => address).filter(isIpv4)
   const assumed = {
-    ...{ addresses: addresses.slice(0, 1), unlisted: [], ranges: [], listeners: [], hostPorts: [] },
-    ...{ ownPorts: [6444, 10250, 10256], keptPorts: [22, 6443] },
+    addresses: addresses.slice(0, 1),
+    unlisted: [],
+    ranges: [],
+    listeners: [],
+    hostPorts: [],
+    ownPorts: [6444, 10250, 10256],
+    keptPorts: [22, 6443],
   }
   try {
     const told = JSON.parse(node.metadata?.annotations?.[reportAnnotation] ?? '{}') as Partial<NodeReport>

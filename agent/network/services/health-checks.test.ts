@@ -70,11 +70,17 @@ test("a service's port tells whether this node has a pod of it", async () => {
 test('which services have one', () => {
   const spec = { type: 'LoadBalancer', externalTrafficPolicy: 'Local', healthCheckNodePort: 30901 }
   const facts = {
-    ...{ nodeName: 'one', podCidr: '10.42.0.0/24', clusterCidrs: [], serviceCidr: '', ownServiceAddresses: [] },
+    nodeName: 'one',
+    podCidr: '10.42.0.0/24',
+    clusterCidrs: [],
+    serviceCidr: '',
+    ownServiceAddresses: [],
     family: 'IPv4',
   } as const
   const endpoint = (address: string, nodeName: string, ready = true) => ({
-    ...{ addresses: [address], nodeName, conditions: { ready } },
+    addresses: [address],
+    nodeName,
+    conditions: { ready },
   })
   const endpoints = [endpoint('10.42.0.2', 'one'), endpoint('10.42.0.3', 'one', false), endpoint('10.42.1.2', 'two')]
   const slice = { addressType: 'IPv4', endpoints }

@@ -93,7 +93,8 @@ export class HealthChecks {
     } catch (error) {
       if (!this.#reported.has(port))
         this.#options.log.warn('load balancers cannot ask for this node: another program has the port', {
-          ...{ port, error: (error as Error).message },
+          port,
+          error: (error as Error).message,
         })
       this.#reported.add(port)
       return undefined

@@ -40,8 +40,12 @@ afterEach(() => {
 const packedAlone = () => new NftProgram(packedNft(payload), directory)
 
 const facts: NodeFacts = {
-  ...{ nodeName: 'one', family: 'IPv4', podCidr: '10.42.1.0/24', clusterCidrs: ['10.42.0.0/16'] },
-  ...{ serviceCidr: '10.43.0.0/16', ownServiceAddresses: [] },
+  nodeName: 'one',
+  family: 'IPv4',
+  podCidr: '10.42.1.0/24',
+  clusterCidrs: ['10.42.0.0/16'],
+  serviceCidr: '10.43.0.0/16',
+  ownServiceAddresses: [],
 }
 
 async function loadOwnTables(nft: NftProgram): Promise<void> {

@@ -97,7 +97,8 @@ test('a connection whose answers the kernel cannot place goes on', async () => {
   const [accepted, closed] = [Promise.withResolvers<Socket>(), Promise.withResolvers<void>()]
   const server = farPod.enter(() =>
     Bun.listen({
-      ...{ hostname: '10.42.2.2', port: 8082 },
+      hostname: '10.42.2.2',
+      port: 8082,
       socket: { open: (socket) => accepted.resolve(socket), data() {}, close: () => closed.resolve() },
     }),
   )

@@ -63,7 +63,12 @@ describe("a service that is this node's own process", () => {
   const own = { address: '10.99.0.1', port: 28453 }
   const frontends = (standIns: Endpoint[]): Frontend[] =>
     (['tcp', 'udp'] as const).map((protocol) => ({
-      ...{ address: vip, protocol, port: 53, endpoints: standIns, scope: 'cluster', own },
+      address: vip,
+      protocol,
+      port: 53,
+      endpoints: standIns,
+      scope: 'cluster',
+      own,
     }))
 
   test('answers pods and the host, whoever else of the host has its port', async () => {

@@ -49,7 +49,12 @@ export class ServiceSync {
     const { nodeName, clusterCidrs, serviceCidr } = options.facts
     const { client, nodeAddress, ports, host, clock, log } = options.node
     this.ownership = new NodeOwnership({
-      ...{ client, nodeName, nodeAddress, clock, log, ...host },
+      client,
+      nodeName,
+      nodeAddress,
+      clock,
+      log,
+      ...host,
       ranges: [...clusterCidrs, serviceCidr],
       ownPorts: [kubeletPort, proxyPort, vxlanPort, ...Object.values(ports).filter(Boolean)],
       changed: () => this.apply(),

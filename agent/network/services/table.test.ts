@@ -6,8 +6,12 @@ import type { Change } from './script.ts'
 import { ServiceTable } from './table.ts'
 
 const fixedChains = baseChains({
-  ...{ nodeName: 'one', family: 'IPv4', podCidr: '10.42.1.0/24', clusterCidrs: ['10.42.0.0/16'] },
-  ...{ serviceCidr: '10.43.0.0/16', ownServiceAddresses: [] },
+  nodeName: 'one',
+  family: 'IPv4',
+  podCidr: '10.42.1.0/24',
+  clusterCidrs: ['10.42.0.0/16'],
+  serviceCidr: '10.43.0.0/16',
+  ownServiceAddresses: [],
 }).join('\n')
 
 /** What the kernel would hold, as strict as it: nothing is added twice, and only what is there is deleted. */

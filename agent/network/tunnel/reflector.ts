@@ -39,8 +39,12 @@ export class Reflectors {
     this.#sender = new UdpSender(fd)
     this.#isForBoth = isForBoth
     this.#list = reflectors.slice(0, maxReflectors).map((text) => ({
-      ...{ text, endpoint: undefined, lookedUpMs: Number.NEGATIVE_INFINITY, id: 0 },
-      ...{ observed: undefined, answeredMs: Number.NEGATIVE_INFINITY },
+      text,
+      endpoint: undefined,
+      lookedUpMs: Number.NEGATIVE_INFINITY,
+      id: 0,
+      observed: undefined,
+      answeredMs: Number.NEGATIVE_INFINITY,
     }))
     this.#timer = setInterval(() => this.#askAll(), askMs)
     this.#askAll()

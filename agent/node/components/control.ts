@@ -46,7 +46,14 @@ export const control = part({
           log.info('addresses of services are not all told by objects yet', { error: String(error) }),
         )
       const loops = startControl({
-        ...{ client, term, clock: consensus.clock, log, clusterCaPem, authority, heard, readyForCustomObjects },
+        client,
+        term,
+        clock: consensus.clock,
+        log,
+        clusterCaPem,
+        authority,
+        heard,
+        readyForCustomObjects,
       })
       return {
         ready: () => bootstrapped.then(() => loops.ready()),

@@ -32,7 +32,11 @@ export const entry = part({
     const answering = (voters: readonly PeerKey[]) =>
       answeringVoters({ ...entered, options, directory, log, nodeKey }, voters)
     const recovered = await recoverIfAsked({
-      ...{ ...logIdentity(nodeKey, entered.keyring), ...entered, directory, clock: systemClock, logger: log },
+      ...logIdentity(nodeKey, entered.keyring),
+      ...entered,
+      directory,
+      clock: systemClock,
+      logger: log,
       answering,
     })
     const { place, keyring } = recovered ?? entered

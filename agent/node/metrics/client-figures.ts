@@ -9,8 +9,16 @@ export type Component = 'apiserver' | 'kubelet' | 'scheduler' | 'controller-mana
 const host = 'in-process'
 const methods = new Map<string | symbol, string>(
   Object.entries({
-    ...{ get: 'GET', list: 'GET', getScale: 'GET', create: 'POST', createSubresource: 'POST' },
-    ...{ update: 'PUT', updateStatus: 'PUT', updateScale: 'PUT', patch: 'PATCH', delete: 'DELETE' },
+    get: 'GET',
+    list: 'GET',
+    getScale: 'GET',
+    create: 'POST',
+    createSubresource: 'POST',
+    update: 'PUT',
+    updateStatus: 'PUT',
+    updateScale: 'PUT',
+    patch: 'PATCH',
+    delete: 'DELETE',
   }),
 )
 

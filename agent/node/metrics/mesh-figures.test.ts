@@ -16,9 +16,17 @@ test('log, state, elections, links and loop as Prometheus reads them', () => {
   const metrics = new Metrics()
   const link = { sentBytes: 10, receivedBytes: 20, wayChanges: 1 }
   const consensus: ConsensusStatus = {
-    ...{ role: 'leader', term: 3, leader: 'aa', featureLevel: 1, commit: 9, applied: 8, skewMs: -250 },
+    role: 'leader',
+    term: 3,
+    leader: 'aa',
+    featureLevel: 1,
+    commit: 9,
+    applied: 8,
+    skewMs: -250,
     configuration: { voters: ['aa', 'bb', 'cc'], outgoing: [], learners: ['dd'] },
-    ...{ heldBack: [], refused: [], elections: { campaigns: 2, leaders: 4 } },
+    heldBack: [],
+    refused: [],
+    elections: { campaigns: 2, leaders: 4 },
   }
   const log = { fsync: took(1, 2, 3), append: took(2, 4, 6, 8) }
   const links: LinkStatus[] = [

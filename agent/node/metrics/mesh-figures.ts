@@ -53,7 +53,8 @@ function figuresOf(node: string, link: LinkStatus): Figure[] {
   const labels = { node }
   const figures = [
     gauge('skein_link_connected', 'Whether the link to a node stands: 1 or 0.', state === 'connected' ? 1 : 0, {
-      ...{ node, way: way ?? 'none' },
+      node,
+      way: way ?? 'none',
     }),
     counter('skein_link_sent_bytes_total', 'Sent over the link to a node.', link.sentBytes, labels),
     counter('skein_link_received_bytes_total', 'Received over the link to a node.', link.receivedBytes, labels),
@@ -71,7 +72,10 @@ function figuresOf(node: string, link: LinkStatus): Figure[] {
 function durations(name: string, help: string, of: Durations): Figure[] {
   const [p50Ms, p99Ms, longestMs] = [0.5, 0.99, 1].map((fraction) => of.percentileMs(fraction) ?? Number.NaN)
   return summary(name, `${help} Quantiles are of the newest 512.`, {
-    ...{ p50Ms: p50Ms!, p99Ms: p99Ms!, longestMs: longestMs! },
-    ...{ sumMs: of.sumMs, count: of.count },
+    p50Ms: p50Ms!,
+    p99Ms: p99Ms!,
+    longestMs: longestMs!,
+    sumMs: of.sumMs,
+    count: of.count,
   })
 }

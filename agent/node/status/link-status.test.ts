@@ -8,7 +8,12 @@ const names = new Map([
   [home, 'home'],
 ])
 const link = (peer: string, more: Partial<LinkStatus> = {}): LinkStatus => ({
-  ...{ peer, state: 'connected', way: 'udp', sentBytes: 0, receivedBytes: 0, wayChanges: 0 },
+  peer,
+  state: 'connected',
+  way: 'udp',
+  sentBytes: 0,
+  receivedBytes: 0,
+  wayChanges: 0,
   ...more,
 })
 const named = (links: LinkStatus[]) => namedLinks(links, (key) => names.get(key))

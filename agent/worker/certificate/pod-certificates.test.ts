@@ -37,8 +37,13 @@ async function issued(request: string, nowMs: number) {
   const { privateKey: signingKey } = await crypto.subtle.generateKey(signingAlgorithm, false, ['sign'])
   const [notBefore, beginRefreshAt, notAfter] = [0, 1800_000, 3600_000].map((ms) => timestamp(nowMs + ms))
   const certificate = await X509CertificateGenerator.create({
-    ...{ signingKey, signingAlgorithm, publicKey: new Pkcs10CertificateRequest(request).publicKey },
-    ...{ subject: 'CN=till', issuer: 'CN=tills', notBefore: new Date(notBefore!), notAfter: new Date(notAfter!) },
+    signingKey,
+    signingAlgorithm,
+    publicKey: new Pkcs10CertificateRequest(request).publicKey,
+    subject: 'CN=till',
+    issuer: 'CN=tills',
+    notBefore: new Date(notBefore!),
+    notAfter: new Date(notAfter!),
   })
   const conditions = [{ type: 'Issued', status: 'True', reason: 'Known', message: '', lastTransitionTime: notBefore! }]
   return { conditions, notBefore, beginRefreshAt, notAfter, certificateChain: certificate.toString() }

@@ -128,9 +128,16 @@ export class PodCertificates {
     const made = await client.resource(podcertificaterequests, namespace).create({
       metadata: { generateName: 'req-', ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid }] },
       spec: {
-        ...{ signerName, maxExpirationSeconds, stubPKCS10Request, unverifiedUserAnnotations: userAnnotations },
-        ...{ podName: name, podUID: uid, nodeName, nodeUID: node.metadata!.uid! },
-        ...{ serviceAccountName, serviceAccountUID: account.metadata!.uid! },
+        signerName,
+        maxExpirationSeconds,
+        stubPKCS10Request,
+        unverifiedUserAnnotations: userAnnotations,
+        podName: name,
+        podUID: uid,
+        nodeName,
+        nodeUID: node.metadata!.uid!,
+        serviceAccountName,
+        serviceAccountUID: account.metadata!.uid!,
       },
     })
     return { name: made.metadata!.name!, key }

@@ -39,7 +39,9 @@ export function startCsi(options: DriverOptions, wake: (uid: string) => void): C
     for (const { uid, isReady } of records.all()) if (!isReady) wake(uid)
   }
   const announcements = createWorkQueue({
-    ...{ log, concurrency: 4, maxDelayMs: 30_000 },
+    log,
+    concurrency: 4,
+    maxDelayMs: 30_000,
     async work(name) {
       await drivers.announce(name)
       await attachments.report()

@@ -74,7 +74,10 @@ function readUsb(folder: string): UsbDevice[] {
   // It is just coming or going.
   if (!rawFile || parts.length === 0 || model.length !== 9) return []
   const device = {
-    ...{ port: basename(folder), model, serial: read('serial'), rawFile },
+    port: basename(folder),
+    model,
+    serial: read('serial'),
+    rawFile,
     title: `${read('manufacturer')} ${read('product')}`.trim(),
     interfaces: parts.map((name) =>
       ['Class', 'SubClass', 'Protocol'].map((field) => read(name, `bInterface${field}`)).join('/'),

@@ -47,13 +47,21 @@ test('a pod is ended though on a full disk nothing can be removed, and an ended 
   const ended: string[] = []
   const pod = testPod({})
   const actor = {
-    ...{ pod, uid: pod.metadata!.uid!, runtime: { containers: [{}] }, claim: {}, isEvicted: false },
+    pod,
+    uid: pod.metadata!.uid!,
+    runtime: { containers: [{}] },
+    claim: {},
+    isEvicted: false,
     giveBack: () => new Promise(() => {}),
     evict: (message: string) => ended.push(message),
   }
   const runtime = { listContainerStats: async () => ({ stats: [] }) }
   const parts = {
-    ...{ clock: systemClock, log: silentLogger, nodeName: 'n', pressure: {}, events: { record() {} } },
+    clock: systemClock,
+    log: silentLogger,
+    nodeName: 'n',
+    pressure: {},
+    events: { record() {} },
     connection: { runtime },
   }
   const pressure = new NodePressure({
@@ -77,7 +85,11 @@ test('no other pod is ended while the files of an evicted one are being deleted'
   const giveBack = async () => Object.assign(memory, { isGivenBack: true })
   const evicted = { pod: { status: { phase: 'Failed', reason: 'Evicted' } }, runtime, memory, giveBack }
   const parts = {
-    ...{ clock: systemClock, log: silentLogger, nodeName: 'n', pressure: {}, events: { record() {} } },
+    clock: systemClock,
+    log: silentLogger,
+    nodeName: 'n',
+    pressure: {},
+    events: { record() {} },
     connection: { runtime: { listContainerStats: async () => ({ stats: [] }) } },
   }
   const pressure = new NodePressure({

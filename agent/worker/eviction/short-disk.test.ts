@@ -40,13 +40,15 @@ testInNamespace('a disk that gets short', import.meta.path, { fetch: () => makeI
       /^The node was low on resource: ephemeral-storage\. Threshold quantity: \d+Ki, available: \d+Ki\. /,
     )
     expect(status!.conditions!.find(({ type }) => type === 'DisruptionTarget')).toMatchObject({
-      ...{ status: 'True', reason: 'TerminationByKubelet' },
+      status: 'True',
+      reason: 'TerminationByKubelet',
     })
     await until('the node says so', async () => (await conditionOf('DiskPressure'))?.status === 'True')
     await node.createPod('late', { containers: [shell(forever)] })
     const late = await node.podWhen('late', inPhase('Failed'))
     expect(late.status).toMatchObject({
-      ...{ reason: 'Evicted', message: 'Pod was rejected: The node had condition: [DiskPressure]. ' },
+      reason: 'Evicted',
+      message: 'Pod was rejected: The node had condition: [DiskPressure]. ',
     })
     const stays = await node.podWhen('stays', isReady)
     expect(statusOf(stays)!.restartCount).toBe(0)

@@ -28,8 +28,11 @@ export interface Threshold {
  * 15 % of the kubelet would end them on disks that have hundreds of gigabytes left.
  */
 export const hardByDefault = [
-  ...['memory.available<100Mi', 'nodefs.available<5%', 'nodefs.inodesFree<5%'],
-  ...['imagefs.available<5%', 'imagefs.inodesFree<5%'],
+  'memory.available<100Mi',
+  'nodefs.available<5%',
+  'nodefs.inodesFree<5%',
+  'imagefs.available<5%',
+  'imagefs.inodesFree<5%',
 ]
 
 /** Reads `memory.available<100Mi`, and with `isSoft` `memory.available<500Mi=90s`. Throws with what is wrong. */

@@ -43,7 +43,8 @@ export function podResourceCalls(
       cpus: [...takenOf('cpu', own)].map(BigInt),
       memory: own.flatMap(({ bytes = {}, ids }) => memoryOf(bytes, ids)),
       claims: claimsOfContainer(pod, container, holdings).map(({ claim: { name, namespace }, devices: claimed }) => ({
-        ...{ name, namespace },
+        name,
+        namespace,
         devices: claimed.map((device) => ({ ...device, cdiDevices: device.cdiNames.map((one) => ({ name: one })) })),
       })),
     }

@@ -42,7 +42,9 @@ export function hardwareSettings(flags: HardwareFlags): HardwareSettings {
     throw new Error(`--reserved-cpus ${flags.reservedCpus}: expected numbers of processors, such as 0 or 0-1,8`)
   }
   return {
-    ...{ pinsCpus, reservedCpus, deviceRules: (flags.device ?? []).map(deviceRule) },
+    pinsCpus,
+    reservedCpus,
+    deviceRules: (flags.device ?? []).map(deviceRule),
     offersFoundDevices: oneOf('--offer-devices', flags.offerDevices, ['found', 'named']) === 'found',
     hasLimitedSwap: oneOf('--swap-behavior', flags.swapBehavior, ['NoSwap', 'LimitedSwap']) === 'LimitedSwap',
     cpuOptions: options.map((text) => oneOf('--cpu-manager-policy-options', text.replace(/=true$/i, ''), cpuOptions)),

@@ -86,7 +86,9 @@ function layout(name: string, index: object, blobs: Record<string, string>, ...o
 const hashOf = (content: string) => new Bun.CryptoHasher('sha256').update(content).digest('hex')
 const annotations = { 'org.opencontainers.image.ref.name': 'example.com/app:1' }
 const refer = (content: string, hash = hashOf(content)) => ({
-  ...{ mediaType: 'application/vnd.oci.image.index.v1+json', digest: `sha256:${hash}`, size: content.length },
+  mediaType: 'application/vnd.oci.image.index.v1+json',
+  digest: `sha256:${hash}`,
+  size: content.length,
 })
 
 describe('an archive that leads nowhere is refused in a sentence that names it', () => {

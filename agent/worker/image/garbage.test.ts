@@ -4,7 +4,12 @@ import { imagesToRemove, type KnownImage, previousReleases } from './garbage.ts'
 const gigabyte = 1e9
 const nowMs = 1e12
 const image = (id: string, rest: Partial<KnownImage> = {}): KnownImage => ({
-  ...{ id, sizeBytes: 10 * gigabyte, repositories: [], pinned: false, firstSeenMs: nowMs - 3600_000, lastUsedMs: 0 },
+  id,
+  sizeBytes: 10 * gigabyte,
+  repositories: [],
+  pinned: false,
+  firstSeenMs: nowMs - 3600_000,
+  lastUsedMs: 0,
   ...rest,
 })
 const disk = (usedPercent: number) => ({

@@ -25,7 +25,12 @@ testOnNode('images on a disk that fills or fails', import.meta.path, { images: [
 
   const open = (isKept = false) =>
     new ImageCollector({
-      ...{ connection, mounts, log, client: node.client, nodeName: 'worker-1', dataDirectory: node.directory },
+      connection,
+      mounts,
+      log,
+      client: node.client,
+      nodeName: 'worker-1',
+      dataDirectory: node.directory,
       clock: { ...systemClock, nowMs: () => (nowMs += 600_000), monotonicMs: () => 0 },
       pods: () => [{ pod: { spec }, memory, runtime: { sandboxes: [], containers: [] } }],
       isKept: () => isKept,

@@ -4,7 +4,10 @@ import { readMachine } from './machine.ts'
 
 test.each([true, false])('a node shows its public addresses as such, whichever device they are on: %p', (isLater) => {
   const { addresses } = readMachine({
-    ...{ dataDirectory: tmpdir(), nodeName: 'a', nodeAddress: '10.44.0.1', runtimeVersion: 'containerd://1.7.24' },
+    dataDirectory: tmpdir(),
+    nodeName: 'a',
+    nodeAddress: '10.44.0.1',
+    runtimeVersion: 'containerd://1.7.24',
     externalAddresses: () => ['192.168.1.2', 'fd00::2', '51.10.0.1', '2001:db8::1', '10.0.0.2'],
     tellsPrivateApart: () => isLater,
   })

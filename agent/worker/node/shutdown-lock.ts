@@ -36,9 +36,18 @@ export async function allowDelay(delayMs: number): Promise<void> {
 export async function holdShutdown(prepare: () => Promise<void>, signal: AbortSignal): Promise<void> {
   const command = [
     // An agent that is killed must not leave its lock.
-    ...['setpriv', '--pdeathsig', 'TERM'],
-    ...['systemd-inhibit', '--what=shutdown', '--mode=delay', '--who=Skein', '--why=Pods are ended first'],
-    ...['busctl', '--system', 'monitor', `--match=type='signal',interface='${manager}',member='PrepareForShutdown'`],
+    'setpriv',
+    '--pdeathsig',
+    'TERM',
+    'systemd-inhibit',
+    '--what=shutdown',
+    '--mode=delay',
+    '--who=Skein',
+    '--why=Pods are ended first',
+    'busctl',
+    '--system',
+    'monitor',
+    `--match=type='signal',interface='${manager}',member='PrepareForShutdown'`,
   ]
   const child = Bun.spawn(command, { stdin: 'ignore', stderr: 'pipe', signal })
   try {

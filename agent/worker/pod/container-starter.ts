@@ -106,7 +106,8 @@ async function prepare(parts: WorkerParts, pod: Pod, container: Container, setti
     const users = usersOf(parts, pod)
     const directory = parts.volumes.directoryOf(pod.metadata!.uid!)
     const mounts = await containerMounts(pod, container, {
-      ...{ attempt, directory },
+      attempt,
+      directory,
       volumes,
       environment,
       podIPs: fields.podIPs,

@@ -68,7 +68,10 @@ test('a pod that was given something as a whole gets no more, whatever its conta
     memoryLimitBytes: bare.memoryLimitBytes! + (64 << 20),
   })
   expect(bare).toEqual({
-    ...{ cpuShares: 512, cpuPeriodMicros: 100_000, cpuQuotaMicros: 100_000, memoryLimitBytes: 64 * 2 ** 20 },
+    cpuShares: 512,
+    cpuPeriodMicros: 100_000,
+    cpuQuotaMicros: 100_000,
+    memoryLimitBytes: 64 * 2 ** 20,
   })
 })
 
@@ -100,7 +103,9 @@ test('DNS by policy, and names', () => {
   expect(
     dns({ dnsPolicy: 'None', dnsConfig: { nameservers: ['9.9.9.9'], options: [{ name: 'ndots', value: '1' }] } }),
   ).toEqual({
-    ...{ servers: ['9.9.9.9'], searches: [], options: ['ndots:1'] },
+    servers: ['9.9.9.9'],
+    searches: [],
+    options: ['ndots:1'],
   })
   expect(podHostname(testPod({ hostname: 'h', subdomain: 's' }), 'd').fqdn).toBe('h.s.default.svc.d')
   expect(

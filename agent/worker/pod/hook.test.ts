@@ -4,7 +4,8 @@ import { runHook } from './hook.ts'
 test('a hook by HTTP has done its work whatever the answer, and fails when there is none', async () => {
   const asked: string[] = []
   const server = Bun.serve({
-    ...{ hostname: '127.0.0.1', port: 0 },
+    hostname: '127.0.0.1',
+    port: 0,
     fetch(request) {
       asked.push(new URL(request.url).pathname)
       return new Response('no', { status: Number(asked.at(-1)!.slice(1)) })

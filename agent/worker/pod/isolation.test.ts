@@ -32,7 +32,10 @@ test('a pod fails that the node does not take, unless another would be made in i
   }
   expect([owned(), owned('StatefulSet')]).toEqual([true, true])
   expect([owned('ReplicaSet'), owned('DaemonSet'), owned('Job'), owned(undefined, 'Running')]).toEqual([
-    ...[false, false, false, false],
+    false,
+    false,
+    false,
+    false,
   ])
 })
 
@@ -43,7 +46,7 @@ test('who asks for SELinux is found, also in a container', () => {
     [{}, { securityContext: { seLinuxOptions } }, { containers: [container] }].map((spec) =>
       asksForSelinux(testPod(spec)),
     ),
-  ).toEqual([...[false, true, true]])
+  ).toEqual([false, true, true])
 })
 
 test("sysctls that are the pod's own, however they are written", () => {

@@ -188,7 +188,8 @@ test('the status tells which generation of the pod it is about', () => {
     model.settle()
     const { observedGeneration, conditions } = model.pod.status!
     expect([observedGeneration, ...new Set(conditions!.map((condition) => condition.observedGeneration))]).toEqual([
-      ...[generation, generation],
+      generation,
+      generation,
     ])
   }
 })

@@ -29,9 +29,18 @@ export interface ImageUser {
  * for of privileged containers too: the runtime hides nothing from these.
  */
 const maskedPaths = [
-  ...['/proc/asound', '/proc/acpi', '/proc/interrupts', '/proc/kcore', '/proc/keys', '/proc/latency_stats'],
-  ...['/proc/timer_list', '/proc/timer_stats', '/proc/sched_debug', '/proc/scsi', '/sys/firmware'],
-  ...['/sys/devices/virtual/powercap'],
+  '/proc/asound',
+  '/proc/acpi',
+  '/proc/interrupts',
+  '/proc/kcore',
+  '/proc/keys',
+  '/proc/latency_stats',
+  '/proc/timer_list',
+  '/proc/timer_stats',
+  '/proc/sched_debug',
+  '/proc/scsi',
+  '/sys/firmware',
+  '/sys/devices/virtual/powercap',
   ...readdirSync('/sys/devices/system/cpu')
     .filter((name) => /^cpu\d+$/.test(name))
     .map((name) => `/sys/devices/system/cpu/${name}/thermal_throttle`)

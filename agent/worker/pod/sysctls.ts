@@ -4,9 +4,19 @@ type Namespace = 'IPC' | 'Net'
 const safeSysctls: ReadonlySet<string> = new Set([
   'kernel.shm_rmid_forced',
   ...[
-    ...['ip_local_port_range', 'ping_group_range', 'ip_unprivileged_port_start', 'ip_local_reserved_ports'],
-    ...['tcp_syncookies', 'tcp_keepalive_time', 'tcp_fin_timeout', 'tcp_keepalive_intvl', 'tcp_keepalive_probes'],
-    ...['tcp_rmem', 'tcp_wmem', 'tcp_slow_start_after_idle', 'tcp_notsent_lowat'],
+    'ip_local_port_range',
+    'ping_group_range',
+    'ip_unprivileged_port_start',
+    'ip_local_reserved_ports',
+    'tcp_syncookies',
+    'tcp_keepalive_time',
+    'tcp_fin_timeout',
+    'tcp_keepalive_intvl',
+    'tcp_keepalive_probes',
+    'tcp_rmem',
+    'tcp_wmem',
+    'tcp_slow_start_after_idle',
+    'tcp_notsent_lowat',
   ].map((name) => `net.ipv4.${name}`),
 ])
 

@@ -14,7 +14,8 @@ afterAll(() => {
 function answering(text: string | ((request: string) => string)) {
   const asked: string[] = []
   const listener = Bun.listen({
-    ...{ hostname: '127.0.0.1', port: 0 },
+    hostname: '127.0.0.1',
+    port: 0,
     socket: {
       data(socket, data) {
         const request = data.toString('latin1')

@@ -107,7 +107,10 @@ function answerOf(url: URL, headers: readonly [string, string][], signal: AbortS
   for (const [name, value] of headers) byName.set(name, [...(byName.get(name) ?? []), value])
   const one = ([name, values]: [string, string[]]) => [name, values.length === 1 ? values[0]! : values] as const
   const options = {
-    ...{ headers: Object.fromEntries([...byName].map(one)), signal, agent: false as const, rejectUnauthorized: false },
+    headers: Object.fromEntries([...byName].map(one)),
+    signal,
+    agent: false as const,
+    rejectUnauthorized: false,
     // As Go's, it takes what small servers write: lines that end by \n alone.
     insecureHTTPParser: true,
   }

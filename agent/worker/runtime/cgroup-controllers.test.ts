@@ -45,6 +45,9 @@ test('without the memory controller a container keeps its CPU limit and asks for
   expect(asked.unified).toHaveProperty(['memory.oom.group'])
   expect(withoutMemorySettings(asked)).toEqual({
     ...asked,
-    ...{ cpuQuota: 20_000n, memoryLimitInBytes: 0n, memorySwapLimitInBytes: 0n, unified: {} },
+    cpuQuota: 20_000n,
+    memoryLimitInBytes: 0n,
+    memorySwapLimitInBytes: 0n,
+    unified: {},
   })
 })

@@ -36,12 +36,15 @@ describe.if(process.geteuid!() === 0 && embeddedPayload() !== undefined)('contai
 
   async function start(): Promise<Containerd> {
     last = await Containerd.start({
-      ...{ payload, dataDirectory, stateDirectory, pauseImage: 'skein.local/pause', clock: systemClock },
-      ...{
-        cniConfiguration: join(scratch, 'cni'),
-        registries: { configuration: join(scratch, 'certs.d'), imports: join(scratch, 'imports') },
-      },
-      ...{ facts: readHostFacts(scratch), log: silentLogger },
+      payload,
+      dataDirectory,
+      stateDirectory,
+      pauseImage: 'skein.local/pause',
+      clock: systemClock,
+      cniConfiguration: join(scratch, 'cni'),
+      registries: { configuration: join(scratch, 'certs.d'), imports: join(scratch, 'imports') },
+      facts: readHostFacts(scratch),
+      log: silentLogger,
     })
     return last
   }
@@ -83,8 +86,10 @@ describe.if(process.geteuid!() === 0 && embeddedPayload() !== undefined)('contai
     expect(third.pid).toBe(second.pid)
     await third.terminate()
     expect([users.exitCode, users.signalCode, contained.exitCode, contained.signalCode]).toEqual([
-      ...[null, null],
-      ...[null, null],
+      null,
+      null,
+      null,
+      null,
     ])
   })
 })

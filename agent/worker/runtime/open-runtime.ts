@@ -73,7 +73,14 @@ export async function openRuntime(
   const pause = pauseImage(payload.path('bin/pause'), pauseArguments)
   registry.serve(pause)
   const containerd = await Containerd.start({
-    ...{ payload, dataDirectory, stateDirectory, registries, facts, clock, signal, log },
+    payload,
+    dataDirectory,
+    stateDirectory,
+    registries,
+    facts,
+    clock,
+    signal,
+    log,
     cniConfiguration: options.cniConfiguration,
     pauseImage: pauseImageName,
   }).catch(async (error: unknown) => {
@@ -81,7 +88,11 @@ export async function openRuntime(
     throw error
   })
   return {
-    ...{ connection: containerd.connection, facts, containerd, registry, pauseDigest: pause.manifest },
+    connection: containerd.connection,
+    facts,
+    containerd,
+    registry,
+    pauseDigest: pause.manifest,
     snapshotter: facts.snapshotter,
     async close(terminate) {
       await (terminate ? containerd.terminate() : containerd.stop())

@@ -53,7 +53,9 @@ const array = (entries: string[][]) => [String(entries.length), ...entries.flat(
 /** What busctl complains of; '' when it does not. */
 async function call(method: string, signature: string, ...args: string[]): Promise<string> {
   const child = Bun.spawn(['busctl', '--system', 'call', ...manager, method, signature, ...args], {
-    ...{ stdin: 'ignore', stdout: 'ignore', stderr: 'pipe' },
+    stdin: 'ignore',
+    stdout: 'ignore',
+    stderr: 'pipe',
     timeout: 30_000,
   })
   const said = await child.stderr.text()

@@ -23,7 +23,10 @@ test('a pod of a file is the node’s, and says where it is from', () => {
   const uid = pod.metadata!.uid!
   expect(uid).toMatch(/^[0-9a-f]{32}$/)
   expect(pod.metadata).toEqual({
-    ...{ name: 'web-shop-1', namespace: 'default', uid, generation: 1 },
+    name: 'web-shop-1',
+    namespace: 'default',
+    uid,
+    generation: 1,
     annotations: {
       'kubernetes.io/config.hash': uid,
       'kubernetes.io/config.seen': source.seen,

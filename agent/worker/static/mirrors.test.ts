@@ -19,7 +19,9 @@ test('a mirror belongs to the node, and has neither the uid nor the status of it
   const { metadata, status } = mirrorOf({ ...pod('a', '1'), status: { phase: 'Running' } }, node)
   expect(status).toBeUndefined()
   expect(metadata).toEqual({
-    ...{ name: 'a', namespace: 'default', labels: undefined },
+    name: 'a',
+    namespace: 'default',
+    labels: undefined,
     annotations: { 'kubernetes.io/config.hash': '1', 'kubernetes.io/config.mirror': '1', own: 'yes' },
     ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: 'shop', uid: 'of-node', controller: true }],
   })

@@ -34,7 +34,10 @@ export function mirrorOf({ apiVersion, kind, metadata, spec }: Pod, node: Node):
     apiVersion,
     kind,
     metadata: {
-      ...{ name, namespace, labels, ownerReferences: [owner] },
+      name,
+      namespace,
+      labels,
+      ownerReferences: [owner],
       annotations: { ...annotations, [mirrorAnnotation]: annotations![hashAnnotation]! },
     },
     spec,

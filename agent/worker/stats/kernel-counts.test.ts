@@ -36,8 +36,16 @@ test.each([1, 2] as const)('the files of version %d tell the same, and nothing o
   const files = new CgroupFiles(version, root)
   expect([files.find('/pod', 'ab12'), files.find('/gone', 'ab12')]).toEqual([path, undefined])
   expect(files.counts(path)).toEqual({
-    ...{ cpuSeconds: 2.5, periods: 40, throttledPeriods: 3, throttledSeconds: 0.5, oomKills: 2 },
-    ...{ usageBytes: 900, workingSetBytes: 700, rssBytes: 500, cacheBytes: 300, swapBytes: 7 },
+    cpuSeconds: 2.5,
+    periods: 40,
+    throttledPeriods: 3,
+    throttledSeconds: 0.5,
+    oomKills: 2,
+    usageBytes: 900,
+    workingSetBytes: 700,
+    rssBytes: 500,
+    cacheBytes: 300,
+    swapBytes: 7,
     disks: [{ device: '8:0', reads: 4, writes: 5, readBytes: 40, writtenBytes: 50 }],
   })
   expect(files.counts('/gone')).toEqual({ disks: [] })

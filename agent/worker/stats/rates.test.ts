@@ -10,7 +10,12 @@ const look = (atMs: number, pods: Record<string, ContainerCounted[]>, nodeSecond
 })
 /** `cpu` in milliseconds of processor time. */
 const container = (id: string, atMs: number, cpu: number, more: Partial<ContainerCounted> = {}): ContainerCounted => ({
-  ...{ id, name: id.replace(/\d/, ''), atMs, ageMs: 3600 * second, cpuNanos: cpu * 1e6, memoryBytes: 4096 },
+  id,
+  name: id.replace(/\d/, ''),
+  atMs,
+  ageMs: 3600 * second,
+  cpuNanos: cpu * 1e6,
+  memoryBytes: 4096,
   ...more,
 })
 
@@ -21,7 +26,9 @@ test('rates are what was used between two looks, by the time between them', () =
     node: { nanoCores: 1.5e9, memoryBytes: 7, windowMs: 10_000, endMs: 1_010_000 },
     pods: [
       {
-        ...{ uid: 'a', endMs: 1_010_020, windowMs: 10_000 },
+        uid: 'a',
+        endMs: 1_010_020,
+        windowMs: 10_000,
         containers: [{ name: 'main', nanoCores: 0.25e9, memoryBytes: 4096 }],
       },
     ],

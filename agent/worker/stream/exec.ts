@@ -116,7 +116,10 @@ function openSession(
   })()
   exit.catch(() => {})
   return {
-    ...{ stdin, stdout, stderr, exit },
+    stdin,
+    stdout,
+    stderr,
+    exit,
     resize(width, height) {
       void connection.tasks.resizePty({ ...ids, width, height }, { headers, timeoutMs: callTimeoutMs }).catch(() => {})
     },

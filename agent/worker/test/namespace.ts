@@ -26,8 +26,17 @@ export async function runInNamespace(file: string): Promise<{ exitCode: number; 
   const only = process.env.SKEIN_TEST_ONLY ? ['-t', process.env.SKEIN_TEST_ONLY] : []
   const child = Bun.spawn(
     [
-      ...['unshare', '--net', '--mount', '--propagation', 'private'],
-      ...[process.execPath, 'test', '--timeout', `${limitMs / 2}`, ...only, file],
+      'unshare',
+      '--net',
+      '--mount',
+      '--propagation',
+      'private',
+      process.execPath,
+      'test',
+      '--timeout',
+      `${limitMs / 2}`,
+      ...only,
+      file,
     ],
     { stdout: 'pipe', stderr: 'pipe', env: { ...process.env, SKEIN_WORKER_NAMESPACE: '1' } },
   )

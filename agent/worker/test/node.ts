@@ -182,7 +182,12 @@ export class TestNode {
     input?: Uint8Array,
   ): Promise<{ exitCode: number; output: string }> {
     const session = await this.worker.podStreams.exec(this.ref(pod), {
-      ...{ container, command, stdin: input !== undefined, stdout: true, stderr: true, tty: false },
+      container,
+      command,
+      stdin: input !== undefined,
+      stdout: true,
+      stderr: true,
+      tty: false,
     })
     const writer = session.stdin?.getWriter()
     const written = writer && input ? writer.write(input).then(() => writer.close()) : undefined
@@ -217,7 +222,11 @@ export class TestNode {
     options: { previous?: boolean; tailLines?: number; timestamps?: boolean } = {},
   ) {
     const stream = await this.worker.podStreams.logs(this.ref(pod), {
-      ...{ container, follow: false, previous: false, timestamps: false, ...options },
+      container,
+      follow: false,
+      previous: false,
+      timestamps: false,
+      ...options,
     })
     return new Response(stream).text()
   }
@@ -253,7 +262,12 @@ export function testWorkerOptions(
   writeCniConfiguration({ directory: cniConfiguration, stateDirectory, podCidr, mtu: 1500 })
   return {
     podAddresses: stateDirectory,
-    ...{ nodeName, podCidr, cniConfiguration, log, clock: systemClock, payload },
+    nodeName,
+    podCidr,
+    cniConfiguration,
+    log,
+    clock: systemClock,
+    payload,
     dataDirectory: join(directory, 'worker'),
     stateDirectory: stateDirectoryOf(directory),
     clusterDns: { address: '10.43.0.10', domain: 'cluster.local' },

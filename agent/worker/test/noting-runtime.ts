@@ -73,8 +73,15 @@ export class NotingRuntime {
     const containerId = `c${++this.#ids}`
     const { metadata, image, labels, annotations, logPath } = config
     const status = create(ContainerStatusSchema, {
-      ...{ id: containerId, metadata, image, labels, annotations, imageRef: imageId },
-      ...{ state: ContainerState.CONTAINER_CREATED, createdAt: now(), logPath },
+      id: containerId,
+      metadata,
+      image,
+      labels,
+      annotations,
+      imageRef: imageId,
+      state: ContainerState.CONTAINER_CREATED,
+      createdAt: now(),
+      logPath,
     })
     this.#containers.set(containerId, { sandbox, status })
     this.#of(sandbox.config).containers.set(metadata!.name, toJson(ContainerConfigSchema, config, asText) as JsonObject)

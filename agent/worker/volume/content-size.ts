@@ -66,7 +66,8 @@ export async function checkContentSize(pod: Pod, sources: VolumeSources, fields:
   }
   for (const volume of pod.spec!.volumes ?? []) {
     const own: VolumeProjection = {
-      ...{ configMap: volume.configMap, downwardAPI: volume.downwardAPI },
+      configMap: volume.configMap,
+      downwardAPI: volume.downwardAPI,
       secret: volume.secret && { name: volume.secret.secretName, items: volume.secret.items },
     }
     for (const source of volume.projected?.sources ?? [own]) {

@@ -128,7 +128,11 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       expect(readdirSync(target).sort()).toEqual(['file', 'two'])
       await volumes.release('ends').catch(() => {})
       expect(readdirSync(people, { recursive: true }).sort()).toEqual([
-        ...['one', 'one/file', 'one/two', 'one/two/file', 'top'],
+        'one',
+        'one/file',
+        'one/two',
+        'one/two/file',
+        'top',
       ])
       expect(await volumes.podUids()).toEqual([])
     })
@@ -162,8 +166,12 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       expect(Bun.spawnSync(['mount', '-t', 'tmpfs', 'none', join(people, 'disk')]).exitCode).toBe(0)
       const pod = podWith('frozen', { name: 'people', hostPath: { path: people } })
       const settings = {
-        ...{ attempt: 0, directory: volumes.directoryOf('frozen'), volumes: await prepare(pod) },
-        ...{ environment: new Map(), podIPs: [], name: { hostname: 'frozen' } },
+        attempt: 0,
+        directory: volumes.directoryOf('frozen'),
+        volumes: await prepare(pod),
+        environment: new Map(),
+        podIPs: [],
+        name: { hostname: 'frozen' },
       }
       const pathOf = async (recursiveReadOnly?: string) => {
         const volumeMounts = [{ name: 'people', mountPath: '/people', readOnly: true, recursiveReadOnly }]
@@ -216,7 +224,9 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       // As a container has it: mounted in a namespace of its own.
       const script = 'mount --bind "$1" /mnt && echo ready && read line && cat /mnt/word'
       const container = Bun.spawn(['unshare', '--mount', '--propagation', 'private', 'sh', '-c', script, 'sh', path], {
-        ...{ stdin: 'pipe', stdout: 'pipe', stderr: 'inherit' },
+        stdin: 'pipe',
+        stdout: 'pipe',
+        stderr: 'inherit',
       })
       const reader = container.stdout.getReader()
       await reader.read()
@@ -264,8 +274,10 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       await client.resource(persistentvolumes).create({
         metadata: { name: 'l' },
         spec: {
-          ...{ accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, local: { path } },
-          ...{ nodeAffinity: { required: { nodeSelectorTerms: terms } } },
+          accessModes: ['ReadWriteOnce'],
+          capacity: { storage: '1Gi' },
+          local: { path },
+          nodeAffinity: { required: { nodeSelectorTerms: terms } },
           claimRef: { namespace: 'default', name: 'local', uid: claim.metadata!.uid },
         },
       })
@@ -299,7 +311,9 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       await client.resource(persistentvolumes).create({
         metadata: { name: 'v' },
         spec: {
-          ...{ accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path } },
+          accessModes: ['ReadWriteOnce'],
+          capacity: { storage: '1Gi' },
+          hostPath: { path },
           claimRef: { namespace: 'default', name: 'owner', uid: owner },
         },
       })

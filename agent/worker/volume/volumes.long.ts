@@ -96,7 +96,8 @@ testOnNode('volumes, seen from inside containers', import.meta.path, { images: [
       ],
       containers: [
         shell('touch /scratch/mine; cat /secret/key > /scratch/read; sleep 3600', {
-          ...{ securityContext: { runAsUser: 1001 }, volumeMounts: mounts },
+          securityContext: { runAsUser: 1001 },
+          volumeMounts: mounts,
         }),
         shell('sleep 3600', { name: 'other', securityContext: { runAsUser: 1002 }, volumeMounts: mounts }),
       ],
@@ -147,7 +148,9 @@ testOnNode('volumes, seen from inside containers', import.meta.path, { images: [
   }
 
   const claimSpec = (storageClassName: string) => ({
-    ...{ accessModes: ['ReadWriteOnce'], storageClassName, resources: { requests: { storage: '1Gi' } } },
+    accessModes: ['ReadWriteOnce'],
+    storageClassName,
+    resources: { requests: { storage: '1Gi' } },
   })
 
   const writes = (claimName: string, text: string, readOnly = false) => ({

@@ -26,7 +26,11 @@ export function attributesOf(request: AdmissionRequest): Attributes {
   const { operation, definition, subresource, name, context, options, view } = request
   const isNamespace = definition.group === '' && definition.resource === 'namespaces'
   return {
-    ...{ operation, definition, subresource, name, view },
+    operation,
+    definition,
+    subresource,
+    name,
+    view,
     kind: request.kind ?? kindOf(definition, subresource),
     namespace: isNamespace ? name : request.namespace,
     user: context.user,

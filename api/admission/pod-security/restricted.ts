@@ -26,8 +26,15 @@ export function droppedCapabilities({ containers }: Judged): Finding | undefined
 }
 
 const freeVolumes = [
-  ...['configMap', 'csi', 'downwardAPI', 'emptyDir', 'ephemeral', 'image'],
-  ...['persistentVolumeClaim', 'projected', 'secret'],
+  'configMap',
+  'csi',
+  'downwardAPI',
+  'emptyDir',
+  'ephemeral',
+  'image',
+  'persistentVolumeClaim',
+  'projected',
+  'secret',
 ] as const satisfies (keyof Volume)[]
 
 export function restrictedVolumes({ spec }: Judged): Finding | undefined {

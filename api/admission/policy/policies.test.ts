@@ -60,7 +60,8 @@ test('a request that fails a policy is refused in upstream words, by its variabl
   expect(await post(maps, map('many', { n: '6' }))).toMatchObject({
     status: 403,
     body: {
-      ...{ reason: 'Forbidden', message: `configmaps "many" is forbidden: ${message}` },
+      reason: 'Forbidden',
+      message: `configmaps "many" is forbidden: ${message}`,
       details: { name: 'many', kind: 'configmaps', causes: [{ message }] },
     },
   })
@@ -175,7 +176,9 @@ test('policies of an older release, whose expressions are of no use, are left to
     mutatingadmissionpolicybindings: { policyName: 'old' },
   }
   const { revision } = await t.store.commit({
-    ...{ id: { origin: 'older', counter: 1 }, class: 'durable', preconditions: [] },
+    id: { origin: 'older', counter: 1 },
+    class: 'durable',
+    preconditions: [],
     author: { user: 'older', peer: 'older' },
     changes: Object.entries(stored).map(([resource, spec]) => ({
       key: `registry/admissionregistration.k8s.io/${resource}/old`,

@@ -26,7 +26,10 @@ export function hooksOf(configurations: Configurations): readonly Hook[] {
   const hooks = sorted.flatMap(({ object, name }) => {
     const { webhooks = [] } = object as { webhooks?: Hook['webhook'][] }
     return webhooks.map((webhook, index) => ({
-      ...{ uid: `${name}/${index}`, source: `${object.kind} ${JSON.stringify(name)}`, configuration: name, webhook },
+      uid: `${name}/${index}`,
+      source: `${object.kind} ${JSON.stringify(name)}`,
+      configuration: name,
+      webhook,
     }))
   })
   known.set(configurations, { items, hooks })

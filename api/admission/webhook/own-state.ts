@@ -4,15 +4,25 @@ import { customresourcedefinitions } from '../../schema/generated/resources.ts'
 
 /** What nodes and loops tell each other by: gone or late, the cluster stands still. */
 const signals = new Set([
-  ...['nodes', 'events', 'events.events.k8s.io', 'endpoints', 'endpointslices.discovery.k8s.io'],
-  ...['leases.coordination.k8s.io', 'csinodes.storage.k8s.io', 'volumeattachments.storage.k8s.io'],
+  'nodes',
+  'events',
+  'events.events.k8s.io',
+  'endpoints',
+  'endpointslices.discovery.k8s.io',
+  'leases.coordination.k8s.io',
+  'csinodes.storage.k8s.io',
+  'volumeattachments.storage.k8s.io',
 ])
 
 /** What loops make in the name of users: upstream's are asked about too. */
 const madeForUsers = new Set([
-  ...['pods', 'replicationcontrollers', 'persistentvolumeclaims', 'persistentvolumes'],
+  'pods',
+  'replicationcontrollers',
+  'persistentvolumeclaims',
+  'persistentvolumes',
   ...['deployments', 'replicasets', 'statefulsets', 'daemonsets', 'controllerrevisions'].map((name) => `${name}.apps`),
-  ...['jobs.batch', 'cronjobs.batch'],
+  'jobs.batch',
+  'cronjobs.batch',
 ])
 
 /**

@@ -41,8 +41,16 @@ test('a validating webhook hears of each operation what upstream tells, and its 
   const kind = { group: '', version: 'v1', kind: 'ConfigMap' }
   const resource = { group: '', version: 'v1', resource: 'configmaps' }
   expect(created).toMatchObject({
-    ...{ kind, resource, requestKind: kind, requestResource: resource, name: 'a', namespace: 'default' },
-    ...{ operation: 'CREATE', dryRun: false, oldObject: null, object: { kind: 'ConfigMap', data: { n: '1' } } },
+    kind,
+    resource,
+    requestKind: kind,
+    requestResource: resource,
+    name: 'a',
+    namespace: 'default',
+    operation: 'CREATE',
+    dryRun: false,
+    oldObject: null,
+    object: { kind: 'ConfigMap', data: { n: '1' } },
     userInfo: { username: 'admin', groups: ['system:masters', 'system:authenticated'] },
     options: { kind: 'CreateOptions', apiVersion: 'meta.k8s.io/v1', fieldManager: 'me' },
   })
@@ -246,8 +254,11 @@ test('subresources are asked about as what they are', async () => {
   )
   expect(scaled.body.spec.replicas).toBe(4)
   expect(reviews()[0]).toMatchObject({
-    ...{ kind: { group: 'autoscaling', version: 'v1', kind: 'Scale' }, subResource: 'scale', operation: 'UPDATE' },
-    ...{ object: { kind: 'Scale', spec: { replicas: 2 } }, oldObject: { kind: 'Scale', spec: { replicas: 1 } } },
+    kind: { group: 'autoscaling', version: 'v1', kind: 'Scale' },
+    subResource: 'scale',
+    operation: 'UPDATE',
+    object: { kind: 'Scale', spec: { replicas: 2 } },
+    oldObject: { kind: 'Scale', spec: { replicas: 1 } },
   })
   server.hook.requests.length = 0
   server.answers((review) => deny(review, { message: 'no entry' }))
@@ -259,7 +270,10 @@ test('subresources are asked about as what they are', async () => {
   expect((await server.send('POST', `${pod}/eviction`, eviction)).body.message).toEndWith('no entry')
   expect(reviews()).toMatchObject([
     {
-      ...{ operation: 'CONNECT', subResource: 'exec', name: 'hook', kind: { kind: 'PodExecOptions' } },
+      operation: 'CONNECT',
+      subResource: 'exec',
+      name: 'hook',
+      kind: { kind: 'PodExecOptions' },
       object: { kind: 'PodExecOptions', command: ['ls', '-l'], stdout: true, container: 'main' },
     },
     { operation: 'CONNECT', subResource: 'proxy', object: { kind: 'PodProxyOptions', path: '/a/b' } },
@@ -269,7 +283,8 @@ test('subresources are asked about as what they are', async () => {
 
 test('conditions decide who is asked, and one that fails refuses', async () => {
   const conditions = (...expressions: string[]) => ({
-    ...{ clientConfig: hook(), rules: onConfigMaps('CREATE') },
+    clientConfig: hook(),
+    rules: onConfigMaps('CREATE'),
     matchConditions: expressions.map((expression, index) => ({ name: `c${index}`, expression })),
   })
   const sees = ["object.metadata.name != 'spared'", "request.userInfo.username == 'admin'"]

@@ -6,7 +6,10 @@ const beginMs = Date.parse('2026-01-01T00:00:00Z')
 const minutes = (count: number) => beginMs + count * 60_000
 const said = (name: string, message = 'it is here'): Happening => ({
   object: { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: 'default', uid: name } },
-  ...{ type: 'Normal', reason: 'Pulled', message, component: 'kubelet' },
+  type: 'Normal',
+  reason: 'Pulled',
+  message,
+  component: 'kubelet',
 })
 
 test('what is said again after hours is the same event, with its first time and its last', () => {

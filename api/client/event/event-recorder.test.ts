@@ -22,7 +22,11 @@ const metadata = { name: 'web', namespace: 'default', uid: '7' }
 const pulled: Happening = {
   object: { apiVersion: 'v1', kind: 'Pod', metadata },
   fieldPath: 'spec.containers{web}',
-  ...{ type: 'Normal', reason: 'Pulled', message: 'it is here', component: 'kubelet', host: 'n1' },
+  type: 'Normal',
+  reason: 'Pulled',
+  message: 'it is here',
+  component: 'kubelet',
+  host: 'n1',
 }
 
 const written = async () => (await client.resource(events, 'default').list()).items
@@ -38,9 +42,12 @@ test('what is said again at once becomes one event with a count, told by whom an
   expect(first).toMatchObject({
     count: 5,
     involvedObject: { kind: 'Pod', name: 'web', namespace: 'default', uid: '7', fieldPath: 'spec.containers{web}' },
-    ...{ type: 'Normal', reason: 'Pulled', message: 'it is here' },
+    type: 'Normal',
+    reason: 'Pulled',
+    message: 'it is here',
     source: { component: 'kubelet', host: 'n1' },
-    ...{ reportingComponent: 'kubelet', reportingInstance: 'n1' },
+    reportingComponent: 'kubelet',
+    reportingInstance: 'n1',
   })
 })
 

@@ -56,7 +56,15 @@ const endpointSlice = printer<EndpointSlice>(
 
 const node = printer<core.Node>(
   columnsOf(
-    ...['Name', 'Status', 'Roles', 'Age', 'Version', '*Internal-IP', '*External-IP', '*OS-Image', '*Kernel-Version'],
+    'Name',
+    'Status',
+    'Roles',
+    'Age',
+    'Version',
+    '*Internal-IP',
+    '*External-IP',
+    '*OS-Image',
+    '*Kernel-Version',
     '*Container-Runtime',
   ),
   (o, nowMs) => {
@@ -93,7 +101,16 @@ function nodeRoles(labels: Record<string, string>): string[] {
 }
 
 const eventColumns = columnsOf(
-  ...['Last Seen', 'Type', 'Reason', 'Object', '*Subobject', '*Source', 'Message', '*First Seen', '*Count', '*Name'],
+  'Last Seen',
+  'Type',
+  'Reason',
+  'Object',
+  '*Subobject',
+  '*Source',
+  'Message',
+  '*First Seen',
+  '*Count',
+  '*Name',
 )
 
 const event = printer<core.Event>(eventColumns, (o, nowMs) => {
@@ -117,10 +134,19 @@ const event = printer<core.Event>(eventColumns, (o, nowMs) => {
 const newEvent = printer<NewEvent>(eventColumns, (o, nowMs) =>
   event.cells(
     {
-      ...{ metadata: o.metadata, type: o.type, reason: o.reason, eventTime: o.eventTime, series: o.series },
-      ...{ involvedObject: o.regarding, message: o.note, source: o.deprecatedSource, count: o.deprecatedCount },
-      ...{ reportingComponent: o.reportingController, reportingInstance: o.reportingInstance },
-      ...{ firstTimestamp: o.deprecatedFirstTimestamp, lastTimestamp: o.deprecatedLastTimestamp },
+      metadata: o.metadata,
+      type: o.type,
+      reason: o.reason,
+      eventTime: o.eventTime,
+      series: o.series,
+      involvedObject: o.regarding,
+      message: o.note,
+      source: o.deprecatedSource,
+      count: o.deprecatedCount,
+      reportingComponent: o.reportingController,
+      reportingInstance: o.reportingInstance,
+      firstTimestamp: o.deprecatedFirstTimestamp,
+      lastTimestamp: o.deprecatedLastTimestamp,
     } as core.Event,
     nowMs,
   ),

@@ -23,8 +23,17 @@ const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
 
 const persistentVolume = printer<PersistentVolume>(
   columnsOf(
-    ...['Name', 'Capacity', 'Access Modes', 'Reclaim Policy', 'Status', 'Claim', 'StorageClass'],
-    ...['VolumeAttributesClass', 'Reason', 'Age', '*VolumeMode'],
+    'Name',
+    'Capacity',
+    'Access Modes',
+    'Reclaim Policy',
+    'Status',
+    'Claim',
+    'StorageClass',
+    'VolumeAttributesClass',
+    'Reason',
+    'Age',
+    '*VolumeMode',
   ),
   (o, nowMs) => [
     nameOf(o),
@@ -43,7 +52,14 @@ const persistentVolume = printer<PersistentVolume>(
 
 const persistentVolumeClaim = printer<PersistentVolumeClaim>(
   columnsOf(
-    ...['Name', 'Status', 'Volume', 'Capacity', 'Access Modes', 'StorageClass', 'VolumeAttributesClass', 'Age'],
+    'Name',
+    'Status',
+    'Volume',
+    'Capacity',
+    'Access Modes',
+    'StorageClass',
+    'VolumeAttributesClass',
+    'Age',
     '*VolumeMode',
   ),
   (o, nowMs) => {
@@ -105,8 +121,14 @@ const csiNode = printer<storage.CSINode>(columnsOf('Name', 'Drivers#', 'Age'), (
 
 const csiDriver = printer<storage.CSIDriver>(
   columnsOf(
-    ...['Name', 'AttachRequired?', 'PodInfoOnMount?', 'StorageCapacity?', 'TokenRequests', 'RequiresRepublish?'],
-    ...['Modes', 'Age'],
+    'Name',
+    'AttachRequired?',
+    'PodInfoOnMount?',
+    'StorageCapacity?',
+    'TokenRequests',
+    'RequiresRepublish?',
+    'Modes',
+    'Age',
   ),
   (o, nowMs) => [
     nameOf(o),

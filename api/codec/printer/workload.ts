@@ -57,7 +57,14 @@ const statefulSet = printer<apps.StatefulSet>(
 
 const daemonSet = printer<apps.DaemonSet>(
   columnsOf(
-    ...['Name', 'Desired#', 'Current#', 'Ready#', 'Up-to-date#', 'Available#', 'Node Selector', 'Age'],
+    'Name',
+    'Desired#',
+    'Current#',
+    'Ready#',
+    'Up-to-date#',
+    'Available#',
+    'Node Selector',
+    'Age',
     ...wideColumns,
   ),
   (o, nowMs) => [

@@ -7,7 +7,13 @@ import type { LabelRequirement } from './selector-rules.ts'
 const tokenPattern = /[ \t\r\n]*(==|!=|[=!(),<>]|[^ \t\r\n=!(),<>]+|$)/y
 const signs = new Set(['==', '!=', '=', '!', '(', ')', ',', '<', '>'])
 const operators: Record<string, LabelRequirement['operator'] | undefined> = {
-  ...{ in: 'In', notin: 'NotIn', '=': 'In', '==': 'In', '!=': 'NotIn', '>': 'GreaterThan', '<': 'LessThan' },
+  in: 'In',
+  notin: 'NotIn',
+  '=': 'In',
+  '==': 'In',
+  '!=': 'NotIn',
+  '>': 'GreaterThan',
+  '<': 'LessThan',
 }
 const maxInt64 = 2n ** 63n - 1n
 

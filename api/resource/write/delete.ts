@@ -93,8 +93,17 @@ async function tryDelete(
   const view = registry.view()
   const draft: TransactionDraft = { preconditions: [{ key, revision: current.revision }], changes: [] }
   const request: AdmissionRequest = {
-    ...{ operation: 'DELETE', definition, subresource: '', namespace, name },
-    ...{ object: undefined, current: object, options, context, view, draft },
+    operation: 'DELETE',
+    definition,
+    subresource: '',
+    namespace,
+    name,
+    object: undefined,
+    current: object,
+    options,
+    context,
+    view,
+    draft,
   }
   await registry.admission.mutate(request)
   await registry.admission.validate(request)

@@ -18,7 +18,9 @@ const limits = new Map<string, Record<string, Limit[]>>([
   [
     'apps',
     {
-      ...{ deployments: ofTemplate, replicasets: ofTemplate, daemonsets: ofTemplate },
+      deployments: ofTemplate,
+      replicasets: ofTemplate,
+      daemonsets: ofTemplate,
       statefulsets: [...ofTemplate, [['spec', 'volumeClaimTemplates'], 100]],
     },
   ],

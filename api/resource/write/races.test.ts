@@ -68,7 +68,10 @@ test("a create decided before its namespace's end and committed after it leaves 
   const decided = Promise.withResolvers<void>()
   const go = Promise.withResolvers<void>()
   const late = await startLocalApi({
-    ...{ store: holdingCommits(decided.resolve, go.promise), clock: systemClock, log: silentLogger, peer: 'late' },
+    store: holdingCommits(decided.resolve, go.promise),
+    clock: systemClock,
+    log: silentLogger,
+    peer: 'late',
   })
   const creating = late
     .client('test')

@@ -39,7 +39,9 @@ export class SubresourceActions {
     if (!action) throw notFound({ ...definition, resource: `${definition.resource}/${subresource}` }, target.name)
     const { group, version, kind } = definition.subresources.find((candidate) => candidate.name === subresource)!
     await admitOther(registry, target, {
-      ...{ operation: 'CREATE', subresource, object: body },
+      operation: 'CREATE',
+      subresource,
+      object: body,
       kind: { group, version, kind },
     })
     return await action(registry, target, body)

@@ -86,8 +86,17 @@ async function tryCreate(
   }
   complete()
   const request: AdmissionRequest = {
-    ...{ operation: 'CREATE', definition, subresource: '', namespace, name },
-    ...{ object, current: undefined, isNamed: isApplied || isNamed, context, view, draft },
+    operation: 'CREATE',
+    definition,
+    subresource: '',
+    namespace,
+    name,
+    object,
+    current: undefined,
+    isNamed: isApplied || isNamed,
+    context,
+    view,
+    draft,
   }
   await registry.admission.mutate(request)
   if (request.isChanged) complete()
@@ -199,8 +208,16 @@ async function tryUpdate(
   definition.setDefaults(object)
   const { key } = currentItem
   const request: AdmissionRequest = {
-    ...{ operation: 'UPDATE', definition, subresource, namespace, name },
-    ...{ object, current, context, view, draft },
+    operation: 'UPDATE',
+    definition,
+    subresource,
+    namespace,
+    name,
+    object,
+    current,
+    context,
+    view,
+    draft,
   }
   await registry.admission.mutate(request)
   if (request.isChanged) restore()

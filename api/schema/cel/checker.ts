@@ -76,8 +76,21 @@ export function checkCel(source: string, scope: CelScope): Checked {
 
 /** Names that stand for types: `type(a) == int`. */
 const typeNames = new Set([
-  ...['bool', 'int', 'uint', 'double', 'string', 'bytes', 'null_type', 'list', 'map', 'type', 'optional_type'],
-  ...['google.protobuf.Timestamp', 'google.protobuf.Duration', 'net.IP', 'net.CIDR'],
+  'bool',
+  'int',
+  'uint',
+  'double',
+  'string',
+  'bytes',
+  'null_type',
+  'list',
+  'map',
+  'type',
+  'optional_type',
+  'google.protobuf.Timestamp',
+  'google.protobuf.Duration',
+  'net.IP',
+  'net.CIDR',
 ])
 
 export const isTypeName = (name: string) => typeNames.has(name)

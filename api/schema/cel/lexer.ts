@@ -11,8 +11,27 @@ export interface Token {
 
 /** Words that name nothing. */
 export const reserved = new Set([
-  ...['as', 'break', 'const', 'continue', 'else', 'false', 'for', 'function', 'if', 'import', 'in', 'let', 'loop'],
-  ...['package', 'namespace', 'null', 'return', 'true', 'var', 'void', 'while'],
+  'as',
+  'break',
+  'const',
+  'continue',
+  'else',
+  'false',
+  'for',
+  'function',
+  'if',
+  'import',
+  'in',
+  'let',
+  'loop',
+  'package',
+  'namespace',
+  'null',
+  'return',
+  'true',
+  'var',
+  'void',
+  'while',
 ])
 
 const space = /[\t \r\n\f]+|\/\/[^\n]*/y
@@ -87,8 +106,18 @@ function textToken(source: string, at: number, start: string): { token: Token; e
 }
 
 const simple: Record<string, string> = {
-  ...{ a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' },
-  ...{ '"': '"', "'": "'", '\\': '\\', '?': '?', '`': '`' },
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+  '"': '"',
+  "'": "'",
+  '\\': '\\',
+  '?': '?',
+  '`': '`',
 }
 
 /** Of bytes, an escaped number is a byte; else it is a character. */

@@ -49,8 +49,16 @@ export const structType = (name: string, fields?: ReadonlyMap<string, CelType>):
 })
 
 export const simpleTypes: Record<string, CelType> = {
-  ...{ bool: boolType, int: intType, uint: simple('uint'), double: doubleType, string: stringType, bytes: bytesType },
-  ...{ null_type: nullType, timestamp: timestampType, duration: durationType, dyn: dynType },
+  bool: boolType,
+  int: intType,
+  uint: simple('uint'),
+  double: doubleType,
+  string: stringType,
+  bytes: bytesType,
+  null_type: nullType,
+  timestamp: timestampType,
+  duration: durationType,
+  dyn: dynType,
 }
 
 /** `list(string)`. */
@@ -59,7 +67,9 @@ export function typeText({ name, params }: CelType): string {
 }
 
 const shortNames: Record<string, string | undefined> = {
-  ...{ null_type: 'null', 'google.protobuf.Timestamp': 'timestamp', 'google.protobuf.Duration': 'duration' },
+  null_type: 'null',
+  'google.protobuf.Timestamp': 'timestamp',
+  'google.protobuf.Duration': 'duration',
 }
 
 /** The same, as faults name it. */

@@ -67,7 +67,8 @@ function wholeBytes(text: string | undefined): Quantity | undefined {
 
 function attributesClassesOf({ spec, status }: PersistentVolumeClaim): string[] {
   const names = [
-    ...[spec?.volumeAttributesClassName, status?.currentVolumeAttributesClassName],
+    spec?.volumeAttributesClassName,
+    status?.currentVolumeAttributesClassName,
     status?.modifyVolumeStatus?.targetVolumeAttributesClassName,
   ]
   return [...new Set(names.filter((name): name is string => Boolean(name)))]

@@ -7,7 +7,8 @@ import { hasOwnResources, podLimits, podRequests } from './pod-resources.ts'
 /** Resources whose requests count under their own name, under `requests.` and, of limits, under `limits.` */
 const computed = ['cpu', 'memory', 'ephemeral-storage']
 const tracked = new Set([
-  ...['count/pods', 'pods'],
+  'count/pods',
+  'pods',
   ...computed.flatMap((name) => [name, `requests.${name}`, `limits.${name}`]),
 ])
 /** Where one of these is limited, every container has to say what it needs: of upstream's oldest rules, and no more. */

@@ -16,8 +16,12 @@ import type { Rules } from './rule/rules.ts'
 
 /** Whose finalizers need no domain. */
 const withOtherFinalizers = new Set([
-  ...['apiextensions.k8s.io', 'apiregistration.k8s.io', 'admissionregistration.k8s.io'],
-  ...['coordination.k8s.io', 'node.k8s.io', 'policy'],
+  'apiextensions.k8s.io',
+  'apiregistration.k8s.io',
+  'admissionregistration.k8s.io',
+  'coordination.k8s.io',
+  'node.k8s.io',
+  'policy',
 ])
 
 /** Validation stops here: a list of a million empty items has millions of errors. */

@@ -7,9 +7,21 @@ import { haproxyRestriction, nginxRestriction } from './ingress-snippet.ts'
 
 /** ingress-nginx, Traefik, AWS and Azure; F5 NGINX; the HAProxy controllers; APISIX, Kong and smaller ones. */
 const controllerPrefixes = new Set([
-  ...['ingress.kubernetes.io', 'nginx.org', 'nginx.com', 'appprotect.f5.com'],
-  ...['haproxy.org', 'haproxy.com', 'haproxy-ingress.github.io', 'haproxy.router.openshift.io', 'ingress.appscode.com'],
-  ...['k8s.apisix.apache.org', 'konghq.com', 'higress.io', 'ingress.pomerium.io', 'zalando.org', 'k8s.ngrok.com'],
+  'ingress.kubernetes.io',
+  'nginx.org',
+  'nginx.com',
+  'appprotect.f5.com',
+  'haproxy.org',
+  'haproxy.com',
+  'haproxy-ingress.github.io',
+  'haproxy.router.openshift.io',
+  'ingress.appscode.com',
+  'k8s.apisix.apache.org',
+  'konghq.com',
+  'higress.io',
+  'ingress.pomerium.io',
+  'zalando.org',
+  'k8s.ngrok.com',
 ])
 
 /** Whether an annotation is meant for some ingress controller. */
@@ -22,13 +34,37 @@ const denyLists = /^(black|block|deny)-?list(-source-range)?$/
 
 /** After the prefix. Each asks for a check that the proxy does not have. */
 const restrictions = new Set([
-  ...['auth-type', 'auth-secret', 'auth-url', 'auth-uri', 'auth-tls-secret', 'oauth', 'basic-auth-secret'],
-  ...['jwt-key', 'jwt-keys', 'policies', 'policy', 'allowed_users', 'allowed_groups', 'allowed_domains'],
-  ...['allowed_idp_claims', 'allow_any_authenticated_user', 'tls_downstream_client_ca_secret'],
-  ...['security-groups', 'security-group-prefix-lists', 'use-private-ip'],
-  ...['http-allow-methods', 'http-block-methods', 'domain-whitelist-source-range', 'domain-blacklist-source-range'],
+  'auth-type',
+  'auth-secret',
+  'auth-url',
+  'auth-uri',
+  'auth-tls-secret',
+  'oauth',
+  'basic-auth-secret',
+  'jwt-key',
+  'jwt-keys',
+  'policies',
+  'policy',
+  'allowed_users',
+  'allowed_groups',
+  'allowed_domains',
+  'allowed_idp_claims',
+  'allow_any_authenticated_user',
+  'tls_downstream_client_ca_secret',
+  'security-groups',
+  'security-group-prefix-lists',
+  'use-private-ip',
+  'http-allow-methods',
+  'http-block-methods',
+  'domain-whitelist-source-range',
+  'domain-blacklist-source-range',
   // These name other objects, which may hold access rules.
-  ...['router.middlewares', 'router.tls.options', 'plugins', 'plugin-config-name', 'cr-backend', 'modules'],
+  'router.middlewares',
+  'router.tls.options',
+  'plugins',
+  'plugin-config-name',
+  'cr-backend',
+  'modules',
   'traffic-policy',
 ])
 

@@ -2,9 +2,19 @@
 
 /** Unless their argument is `off`. Code and included files can do anything. */
 const nginxRestrictions = new Set([
-  ...['deny', 'internal', 'limit_except', 'ssl_verify_client', 'secure_link', 'valid_referers'],
+  'deny',
+  'internal',
+  'limit_except',
+  'ssl_verify_client',
+  'secure_link',
+  'valid_referers',
   ...['basic', 'request', 'jwt', 'digest', 'ldap', 'pam', 'gss', 'oidc'].map((method) => `auth_${method}`),
-  ...['modsecurity_rules', 'modsecurity_rules_file', 'include', 'js_access', 'js_content', 'perl'],
+  'modsecurity_rules',
+  'modsecurity_rules_file',
+  'include',
+  'js_access',
+  'js_content',
+  'perl',
   ...['access', 'rewrite', 'server_rewrite', 'content'].flatMap((phase) =>
     ['', '_block', '_file'].map((form) => `${phase}_by_lua${form}`),
   ),

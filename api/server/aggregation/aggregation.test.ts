@@ -112,7 +112,8 @@ async function say(status: 'True' | 'False', message: string): Promise<void> {
 
 const as = (token: string, target: string, headers: Record<string, string> = {}) =>
   fetch(`https://127.0.0.1:${t.server.ports[0]}${target}`, {
-    ...{ headers: { authorization: `Bearer ${token}`, ...headers }, keepalive: false },
+    headers: { authorization: `Bearer ${token}`, ...headers },
+    keepalive: false,
     tls: { ca: t.authority.certificatePem },
   })
 
@@ -126,9 +127,13 @@ test('the server is told who asks, by somebody it can trust, and nothing that th
   expect(head).toStartWith(`GET ${path}/namespaces/default/things/a%3Fb?pretty=true HTTP/1.1\r\n`)
   const lines = head.split('\r\n')
   expect(lines.filter((line) => /^x-remote/i.test(line))).toEqual([
-    ...['X-Remote-User: reader', 'X-Remote-Uid: u1', 'X-Remote-Group: a, b', 'X-Remote-Group: c'],
+    'X-Remote-User: reader',
+    'X-Remote-Uid: u1',
+    'X-Remote-Group: a, b',
+    'X-Remote-Group: c',
     'X-Remote-Group: system:authenticated',
-    ...['X-Remote-Extra-example.com%2Fscopes: x', 'X-Remote-Extra-example.com%2Fscopes: y'],
+    'X-Remote-Extra-example.com%2Fscopes: x',
+    'X-Remote-Extra-example.com%2Fscopes: y',
   ])
   expect(lines).toContain('x-own: yes')
   expect(head.toLowerCase()).not.toContain('authorization')
@@ -221,8 +226,12 @@ test('its kinds are told among ours, in all forms', async () => {
         version: 'v1',
         resources: [
           {
-            ...{ resource: 'things', responseKind, scope: 'Namespaced', singularResource: 'thing' },
-            ...{ verbs: ['get', 'list'], shortNames: ['th'] },
+            resource: 'things',
+            responseKind,
+            scope: 'Namespaced',
+            singularResource: 'thing',
+            verbs: ['get', 'list'],
+            shortNames: ['th'],
             subresources: [{ subresource: 'status', responseKind, verbs: ['get'] }],
           },
         ],

@@ -6,15 +6,15 @@ import { withOlderDescriptions } from './older-descriptions.ts'
 import type { RemoteApi, RemoteApis } from './remote-apis.ts'
 
 const api: RemoteApi = {
-  ...{
-    name: 'v1.example.com',
-    group: 'example.com',
-    version: 'v1',
-    isUnchecked: false,
-    versionPriority: 1,
-    revision: 1,
-  },
-  ...{ service: { namespace: 'a', name: 'b', port: 443 }, isAvailable: true, reason: '' },
+  name: 'v1.example.com',
+  group: 'example.com',
+  version: 'v1',
+  isUnchecked: false,
+  versionPriority: 1,
+  revision: 1,
+  service: { namespace: 'a', name: 'b', port: 443 },
+  isAvailable: true,
+  reason: '',
 }
 
 /** Answers each `METHOD TARGET` with what is there, else with 404. */
@@ -47,7 +47,9 @@ test('the document of OpenAPI 2 has their paths, and both forms of what both cal
   const merged = await withOlderDescriptions(own, [api], servers)
   expect(merged.paths).toEqual({ '/api/': {}, '/apis/example.com/v1/things': reference('Thing') })
   expect(merged.definitions).toEqual({
-    ...{ Meta: { type: 'object' }, Same: {}, Meta_v2: {} },
+    Meta: { type: 'object' },
+    Same: {},
+    Meta_v2: {},
     Thing: { properties: { a: reference('Meta_v2'), b: reference('Same') } },
   })
   expect(await withOlderDescriptions(own, [api], answering({}).servers)).toEqual(own)
@@ -56,14 +58,10 @@ test('the document of OpenAPI 2 has their paths, and both forms of what both cal
 test('what others keep in a namespace is deleted, and what stays is told', async () => {
   const verbs = ['list', 'deletecollection']
   const resources = [
-    ...[
-      { name: 'things', namespaced: true, kind: 'Thing', verbs },
-      { name: 'things/status', namespaced: true, verbs },
-    ],
-    ...[
-      { name: 'figures', namespaced: true, verbs: ['list'] },
-      { name: 'wide', namespaced: false, verbs },
-    ],
+    { name: 'things', namespaced: true, kind: 'Thing', verbs },
+    { name: 'things/status', namespaced: true, verbs },
+    { name: 'figures', namespaced: true, verbs: ['list'] },
+    { name: 'wide', namespaced: false, verbs },
   ]
   const things = '/apis/example.com/v1/namespaces/old/things'
   const { servers, asked } = answering({

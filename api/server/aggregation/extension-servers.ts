@@ -98,7 +98,10 @@ export class ExtensionServers {
   async #tls({ service, caBundle, isUnchecked }: RemoteApi): Promise<ConnectionOptions> {
     const { certificatePem: cert, keyPem: key } = await this.#ownIdentity()
     return {
-      ...{ cert, key, servername: `${service.name}.${service.namespace}.svc`, rejectUnauthorized: !isUnchecked },
+      cert,
+      key,
+      servername: `${service.name}.${service.namespace}.svc`,
+      rejectUnauthorized: !isUnchecked,
       // As for Go, a certificate is trusted that is in the bundle itself.
       ...(caBundle && { ca: Buffer.from(caBundle, 'base64').toString(), allowPartialTrustChain: true }),
     }

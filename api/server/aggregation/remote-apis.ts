@@ -30,7 +30,11 @@ export function remoteApi({ metadata, spec, status }: APIService, revision = 0):
   const { namespace = '', name = '', port = 443 } = service
   const condition = status?.conditions?.find(({ type }) => type === 'Available')
   return {
-    ...{ name: metadata?.name ?? '', group, version, service: { namespace, name, port }, revision },
+    name: metadata?.name ?? '',
+    group,
+    version,
+    service: { namespace, name, port },
+    revision,
     ...(caBundle && { caBundle }),
     isUnchecked: insecureSkipTLSVerify ?? false,
     versionPriority: spec?.versionPriority ?? 0,

@@ -34,7 +34,10 @@ test.each([
   expect([stdout, stderr]).toEqual(['hello\n', ''])
   await until('its end is told', async () => events.length === 2)
   const common = {
-    ...{ verb, user: { username: 'admin' }, sourceIPs: ['127.0.0.1'], responseStatus: { code: 101 } },
+    verb,
+    user: { username: 'admin' },
+    sourceIPs: ['127.0.0.1'],
+    responseStatus: { code: 101 },
     objectRef: { resource: 'pods', subresource: 'exec', namespace: 'default', name: 'p' },
     requestURI: expect.stringContaining('/api/v1/namespaces/default/pods/p/exec?command=echo&command=hello'),
   }
@@ -50,8 +53,11 @@ test('a policy that makes no sense, written through an older node, leaves the de
   const map = { kind: 'ConfigMap', apiVersion: 'v1', metadata, data: { 'policy.yaml': 'rules: none' } }
   const commit = async (value: Uint8Array | null) => {
     const { revision } = await t.store.commit({
-      ...{ id: { origin: 'older', counter: value ? 1 : 2 }, class: 'durable', preconditions: [] },
-      ...{ author: { user: 'older', peer: 'older' }, changes: [{ key, value }] },
+      id: { origin: 'older', counter: value ? 1 : 2 },
+      class: 'durable',
+      preconditions: [],
+      author: { user: 'older', peer: 'older' },
+      changes: [{ key, value }],
     })
     await t.api.registry.cache.waitFor(revision)
   }

@@ -73,7 +73,9 @@ export class Audit {
     if (!recording) return undefined
     const received = microTime(this.#clock.nowMs())
     const event: AuditEvent = {
-      ...{ kind: 'Event', apiVersion: 'audit.k8s.io/v1', level: recording.level },
+      kind: 'Event',
+      apiVersion: 'audit.k8s.io/v1',
+      level: recording.level,
       auditID: headers.get('audit-id') || crypto.randomUUID(),
       stage: 'RequestReceived',
       requestURI: shownTarget(info.target),
@@ -83,7 +85,9 @@ export class Audit {
       sourceIPs: sourceIps(headers, address),
       userAgent: userAgentOf(headers),
       objectRef: referenceOf(info),
-      ...{ responseStatus: undefined, requestObject: undefined, responseObject: undefined },
+      responseStatus: undefined,
+      requestObject: undefined,
+      responseObject: undefined,
       requestReceivedTimestamp: received,
       stageTimestamp: received,
       annotations: undefined,

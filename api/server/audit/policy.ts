@@ -61,7 +61,10 @@ function readRule(value: unknown, path: string, omitted: Stage[], omitsFields: b
   const { resources = [], namespaces } = fields
   if (resources !== null && !Array.isArray(resources)) throw new Error(`${path}.resources must be a list`)
   const rule: Rule = {
-    ...{ level, users: texts('users'), userGroups: texts('userGroups'), verbs: texts('verbs') },
+    level,
+    users: texts('users'),
+    userGroups: texts('userGroups'),
+    verbs: texts('verbs'),
     resources: ((resources ?? []) as unknown[]).map((one, index) => readResources(one, `${path}.resources[${index}]`)),
     namespaces: namespacesOf(namespaces, `${path}.namespaces`),
     nonResourceURLs: texts('nonResourceURLs'),
@@ -165,10 +168,7 @@ function isAmong({ group, resources, resourceNames }: GroupResources, asked: Omi
 }
 
 /** What holds passwords and tokens, or often does. */
-const secretive = new Set([
-  ...['/secrets', '/configmaps', '/serviceaccounts/token'],
-  'authentication.k8s.io/tokenreviews',
-])
+const secretive = new Set(['/secrets', '/configmaps', '/serviceaccounts/token', 'authentication.k8s.io/tokenreviews'])
 
 const isSecretive = (asked: Omit<Attributes, 'user'>) => secretive.has(`${asked.group}/${pathOf(asked)}`)
 

@@ -24,8 +24,16 @@ function levelRows(levels: Levels): unknown[][] {
   })
   return [
     [
-      ...['PriorityLevelName', 'ActiveQueues', 'IsIdle', 'IsQuiescing', 'WaitingRequests', 'ExecutingRequests'],
-      ...['DispatchedRequests', 'RejectedRequests', 'TimedoutRequests', 'CancelledRequests'],
+      'PriorityLevelName',
+      'ActiveQueues',
+      'IsIdle',
+      'IsQuiescing',
+      'WaitingRequests',
+      'ExecutingRequests',
+      'DispatchedRequests',
+      'RejectedRequests',
+      'TimedoutRequests',
+      'CancelledRequests',
     ],
     ...rows,
   ]
@@ -39,15 +47,29 @@ function queueRows(levels: Levels): unknown[][] {
     (queues?.all ?? []).map(({ index, waiting, executing, seatsInUse, nextAt, seatsWaiting }) => {
       const work = queues!.workOf(seatsWaiting)
       return [
-        ...[name, index, waiting.length, executing, seatsInUse, seatSeconds(nextAt), seatsWaiting, seatsWaiting],
+        name,
+        index,
+        waiting.length,
+        executing,
+        seatsInUse,
+        seatSeconds(nextAt),
+        seatsWaiting,
+        seatsWaiting,
         seatSeconds(work),
       ]
     }),
   )
   return [
     [
-      ...['PriorityLevelName', 'Index', 'PendingRequests', 'ExecutingRequests', 'SeatsInUse', 'NextDispatchR'],
-      ...['InitialSeatsSum', 'MaxSeatsSum', 'TotalWorkSum'],
+      'PriorityLevelName',
+      'Index',
+      'PendingRequests',
+      'ExecutingRequests',
+      'SeatsInUse',
+      'NextDispatchR',
+      'InitialSeatsSum',
+      'MaxSeatsSum',
+      'TotalWorkSum',
     ],
     ...rows,
   ]
@@ -74,8 +96,16 @@ function requestRows(levels: Levels, withDetails: boolean, timeOf: TimeText): un
   ])
   const head = [
     // Upstream's spelling.
-    ...['PriorityLevelName', 'FlowSchemaName', 'QueueIndex', 'RequestIndexInQueue', 'FlowDistingsher', 'ArriveTime'],
-    ...['InitialSeats', 'FinalSeats', 'AdditionalLatency', 'StartTime'],
+    'PriorityLevelName',
+    'FlowSchemaName',
+    'QueueIndex',
+    'RequestIndexInQueue',
+    'FlowDistingsher',
+    'ArriveTime',
+    'InitialSeats',
+    'FinalSeats',
+    'AdditionalLatency',
+    'StartTime',
   ]
   const details = ['UserName', 'Verb', 'APIPath', 'Namespace', 'Name', 'APIVersion', 'Resource', 'SubResource']
   return [withDetails ? [...head, ...details] : head, ...rows]

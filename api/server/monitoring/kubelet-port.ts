@@ -63,7 +63,11 @@ export class KubeletPort {
       return Bun.serve({ ...server, fetch } as unknown as Parameters<typeof Bun.serve>[0])
     })
     this.#front = new TlsFront({
-      ...{ ...options, maxConnections, log: api.log, holds: new InputHolds(), awaitedHeads: new AwaitedHeads() },
+      ...options,
+      maxConnections,
+      log: api.log,
+      holds: new InputHolds(),
+      awaitedHeads: new AwaitedHeads(),
       backendFor: (certificate, via) => this.#backends.acquire(certificate, via, ''),
       isOfOthers: () => false,
       async upgrade(_head, _certificate, transport) {

@@ -44,7 +44,11 @@ beforeAll(async () => {
   http = Bun.serve(options as unknown as Parameters<typeof Bun.serve>[0])
   const authority = await createAuthority('pod', Date.now(), 3600_000)
   const issued = await issueCertificate(authority, {
-    ...{ commonName: 'pod', uses: ['server'], addresses: ['127.0.0.1'], nowMs: Date.now(), lifetimeMs: 3600_000 },
+    commonName: 'pod',
+    uses: ['server'],
+    addresses: ['127.0.0.1'],
+    nowMs: Date.now(),
+    lifetimeMs: 3600_000,
   })
   const tls = { cert: issued.certificatePem, key: issued.keyPem }
   https = Bun.serve({ ...options, tls } as unknown as Parameters<typeof Bun.serve>[0])

@@ -16,8 +16,15 @@ const wholeBytes = 128 * 1024
 
 /** Headers that are about one connection. RFC 9110, section 7.6.1. */
 const ofTheConnection = [
-  ...['connection', 'proxy-connection', 'keep-alive', 'te', 'trailer', 'transfer-encoding', 'upgrade'],
-  ...['proxy-authenticate', 'proxy-authorization'],
+  'connection',
+  'proxy-connection',
+  'keep-alive',
+  'te',
+  'trailer',
+  'transfer-encoding',
+  'upgrade',
+  'proxy-authenticate',
+  'proxy-authorization',
 ]
 
 /** What the browser may do is the API's to say. Upstream: corsRemovingTransport of apimachinery's proxy. */

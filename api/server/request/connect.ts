@@ -17,7 +17,9 @@ export async function admitConnection({ api }: Serving, call: Call, definition: 
   const options = { kind, apiVersion: apiVersionOf(group, version), ...optionsOf(call) }
   const target = { definition, namespace: namespaceOf(info, definition), name: info.name, context: call.writeContext() }
   await admitOther(api.registry, target, {
-    ...{ operation: 'CONNECT', subresource: info.subresource, kind: { group, version, kind } },
+    operation: 'CONNECT',
+    subresource: info.subresource,
+    kind: { group, version, kind },
     object: options as unknown as ApiObject,
   })
 }

@@ -7,7 +7,9 @@ const admin = { name: 'admin', groups: ['system:masters'] }
 test('damaged requests are refused, never answered with 500', async () => {
   const problems: string[] = []
   const log = {
-    ...{ debug() {}, info() {}, warn() {} },
+    debug() {},
+    info() {},
+    warn() {},
     error: (message: string, fields?: object) => problems.push(`${message} ${JSON.stringify(fields)}`),
     child: () => log,
   }

@@ -16,7 +16,11 @@ export interface ChannelProtocol {
 }
 
 const protocol = (name: string, own: Partial<ChannelProtocol> = {}): ChannelProtocol => ({
-  ...{ name, isBase64: false, hasStatus: true, hasClose: false, ...own },
+  name,
+  isBase64: false,
+  hasStatus: true,
+  hasClose: false,
+  ...own,
 })
 
 const v5 = protocol('v5.channel.k8s.io', { hasClose: true })
@@ -25,7 +29,10 @@ const unnamed = protocol('', { hasStatus: false })
 
 /** Of exec and attach. */
 export const commandProtocols = [
-  ...[v5, ...v4, unnamed, protocol('channel.k8s.io', { hasStatus: false })],
+  v5,
+  ...v4,
+  unnamed,
+  protocol('channel.k8s.io', { hasStatus: false }),
   protocol('base64.channel.k8s.io', { isBase64: true, hasStatus: false }),
 ]
 
@@ -33,10 +40,7 @@ export const commandProtocols = [
 export const forwardProtocols = [...v4, unnamed, protocol('portforward.k8s.io'), v5]
 
 /** Of logs, whose messages are the bytes alone. */
-export const logProtocols = [
-  ...[unnamed, protocol('binary.k8s.io')],
-  protocol('base64.binary.k8s.io', { isBase64: true }),
-]
+export const logProtocols = [unnamed, protocol('binary.k8s.io'), protocol('base64.binary.k8s.io', { isBase64: true })]
 
 /** The first of the client's that is known; the newest of exec's before all others. Throws ApiError 400. */
 export function chooseProtocol(known: readonly ChannelProtocol[], offered: readonly string[]): ChannelProtocol {

@@ -14,7 +14,9 @@ export async function componentStatuses(call: Call, resource: Resource, failing:
       ? { status: 'True', message: 'ok' }
       : { status: 'False', error: `not ready: ${failing.join(', ')}` }
   const all = components.map((name) => ({
-    ...{ kind: resource.kind, apiVersion: resource.version, metadata: { name } },
+    kind: resource.kind,
+    apiVersion: resource.version,
+    metadata: { name },
     conditions: [{ type: 'Healthy', ...verdict }],
   }))
   return await madeVerb(call, resource, {

@@ -80,7 +80,12 @@ export async function watchVerb(
   const body = watchStream({
     goOn: seat && (() => seat.goOn(eventsUs)),
     prepare: isConverted ? (events) => convertedEvents(events, definition, filter) : undefined,
-    ...{ watch, writer, bookmarks, signal: call.request.signal, timeoutMs: seconds * 1000, done: release },
+    watch,
+    writer,
+    bookmarks,
+    signal: call.request.signal,
+    timeoutMs: seconds * 1000,
+    done: release,
     first: call.firstBytes,
     markInitialEnd: start.initialEvents === true,
   })

@@ -80,7 +80,8 @@ const twice: [string, string, string][] = [
 test.each(twice)('a field that stands twice is told, or refused: %s', async (type, body, fault) => {
   const send = (mode: string) =>
     t.fetch(`${kept}?dryRun=All&fieldManager=a&fieldValidation=${mode}`, {
-      ...{ method: 'PATCH', headers: { 'content-type': `application/${type}` } },
+      method: 'PATCH',
+      headers: { 'content-type': `application/${type}` },
       body: type.endsWith('yaml') ? `${body}\napiVersion: v1\nkind: ConfigMap` : body,
     })
   const warned = await send('Warn')

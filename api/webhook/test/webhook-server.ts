@@ -38,13 +38,21 @@ export async function startWebhookServer(): Promise<WebhookServer> {
   const nowMs = Date.now()
   const authority = await createAuthority('webhooks', nowMs, dayMs)
   const { certificatePem: cert, keyPem: key } = await issueCertificate(authority, {
-    ...{ commonName: 'hook', uses: ['server'], nowMs, lifetimeMs: dayMs },
-    ...{ dnsNames: ['hook.default.svc'], addresses: ['127.0.0.1'] },
+    commonName: 'hook',
+    uses: ['server'],
+    nowMs,
+    lifetimeMs: dayMs,
+    dnsNames: ['hook.default.svc'],
+    addresses: ['127.0.0.1'],
   })
   const none: Respond = () => new Response('nobody said what to answer', { status: 500 })
   let respond = none
   const server = Bun.serve({
-    ...{ port: 0, hostname: '127.0.0.1', tls: { cert, key }, idleTimeout: 0, development: false },
+    port: 0,
+    hostname: '127.0.0.1',
+    tls: { cert, key },
+    idleTimeout: 0,
+    development: false,
     async fetch(request) {
       const { pathname, search } = new URL(request.url)
       const body: unknown = await request.json()

@@ -19,8 +19,13 @@ const cbor = new Encoder({
 function recordOf({ id, class: kind, author, message, cause, term, preconditions, changes }: Transaction) {
   const nulls = { message: message ?? null, cause: cause ?? null, term: term ?? null }
   return {
-    ...{ origin: id.origin, counter: id.counter, class: kind === 'durable' ? 0 : 1 },
-    ...{ user: author.user, peer: author.peer, ...nulls, preconditions },
+    origin: id.origin,
+    counter: id.counter,
+    class: kind === 'durable' ? 0 : 1,
+    user: author.user,
+    peer: author.peer,
+    ...nulls,
+    preconditions,
     changes: changes.map(({ key, value, ttlMs }) => ({ key, value, ttlMs: ttlMs ?? null })),
   }
 }

@@ -49,7 +49,11 @@ test('a leader that is late is asked again, and proposes it once', async () => {
     answer: (_, number, answer) => proposer.answered(number, answer),
   })
   const proposer = new Proposer({
-    ...{ id: 'me', clock: systemClock, proposeHere: async () => 'unknown', assertOpen() {}, askAgainMs: 5 },
+    id: 'me',
+    clock: systemClock,
+    proposeHere: async () => 'unknown',
+    assertOpen() {},
+    askAgainMs: 5,
     send(_, datagram) {
       if (datagram.kind !== 'proposal') return
       numbers.push(datagram.number)
@@ -68,7 +72,11 @@ test('a leader that is late is asked again, and proposes it once', async () => {
 test('a leader that is asked again may have taken it before, whatever it answers now', async () => {
   const answers: (Outcome | undefined)[] = [undefined, 'overloaded', undefined, 'not committed', 'committed']
   const proposer = new Proposer({
-    ...{ id: 'me', clock: systemClock, proposeHere: async () => 'unknown', assertOpen() {}, askAgainMs: 5 },
+    id: 'me',
+    clock: systemClock,
+    proposeHere: async () => 'unknown',
+    assertOpen() {},
+    askAgainMs: 5,
     send(_, datagram) {
       const answer = answers.shift()
       if (answer && datagram.kind === 'proposal') proposer.answered(datagram.number, answer)
@@ -116,7 +124,11 @@ test('a slow link gets no heap of proposals: they wait their turn, and who gives
   const inLink: number[] = []
   const sent: number[] = []
   const proposer = new Proposer({
-    ...{ id: 'me', clock: systemClock, proposeHere: async () => 'unknown', assertOpen() {}, askAgainMs: 5 },
+    id: 'me',
+    clock: systemClock,
+    proposeHere: async () => 'unknown',
+    assertOpen() {},
+    askAgainMs: 5,
     queuedBytes: () => inLink.length * size,
     send(_, datagram) {
       if (datagram.kind !== 'proposal') return

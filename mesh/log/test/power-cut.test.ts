@@ -16,7 +16,9 @@ const seed = Number(process.env.SEED ?? 1)
 
 test('a Raft log that goes from core to core loses nothing acknowledged in a power cut', async () => {
   await cutPower({
-    ...{ program: join(import.meta.dir, '../raft-log/test/raft-log-writer.ts'), cuts, seed },
+    program: join(import.meta.dir, '../raft-log/test/raft-log-writer.ts'),
+    cuts,
+    seed,
     async check(directory, acknowledged) {
       const storage = new CoreStorage(directory, { sizes: smallSizes })
       const secret = new Uint8Array(32).fill(3)
@@ -37,7 +39,9 @@ test('a Raft log that goes from core to core loses nothing acknowledged in a pow
 
 test('operations whose tree is pruned are whole after a power cut, and a newcomer gets them', async () => {
   await cutPower({
-    ...{ program: join(import.meta.dir, '../operations/test/operations-writer.ts'), cuts, seed },
+    program: join(import.meta.dir, '../operations/test/operations-writer.ts'),
+    cuts,
+    seed,
     async check(directory, acknowledged) {
       await withCore(directory, async (core) => {
         expect(core.length).toBeGreaterThanOrEqual(acknowledged)

@@ -15,8 +15,14 @@ export function openVoter(
   more: Partial<MemberLogOptions> = {},
 ): Promise<MemberLog> {
   return MemberLog.open({
-    ...{ id, voters: voterIds, cluster: 'k', generation: 1, tickMs: 10 },
-    ...{ clock: systemClock, logger: silentLogger, random: Math.random },
+    id,
+    voters: voterIds,
+    cluster: 'k',
+    generation: 1,
+    tickMs: 10,
+    clock: systemClock,
+    logger: silentLogger,
+    random: Math.random,
     seed: new Uint8Array(32).fill(7),
     secret: secretOf(id),
     directory,

@@ -62,7 +62,10 @@ export class TestNodes {
     // Whatever is superseded is cleared.
     const retention = { transientMs: -1000 }
     const store = await ReplicatedStore.open({
-      ...{ log, viewFile: this.viewFile(id), clock: systemClock, logger: silentLogger },
+      log,
+      viewFile: this.viewFile(id),
+      clock: systemClock,
+      logger: silentLogger,
       retention,
       opening: (opening) => {
         state.store = opening

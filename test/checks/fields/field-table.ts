@@ -79,7 +79,12 @@ const needsNoLine = new Set(['metadata', 'spec', 'status'])
 
 /** What is asked for beside an object, mostly in the query. */
 const options = [
-  ...['CreateOptions', 'DeleteOptions', 'GetOptions', 'ListOptions', 'PatchOptions', 'UpdateOptions'],
+  'CreateOptions',
+  'DeleteOptions',
+  'GetOptions',
+  'ListOptions',
+  'PatchOptions',
+  'UpdateOptions',
   'PodLogOptions',
 ]
 

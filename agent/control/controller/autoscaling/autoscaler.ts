@@ -48,11 +48,15 @@ interface Plan {
 
 const usualTolerance = 0.1
 const scaledToZero: Condition = {
-  ...{ type: 'ScaledToZero', status: 'True', reason: 'ScaledToZero' },
+  type: 'ScaledToZero',
+  status: 'True',
+  reason: 'ScaledToZero',
   message: 'the HPA controller scaled the workload to zero',
 }
 const notScaledToZero: Condition = {
-  ...{ type: 'ScaledToZero', status: 'False', reason: 'NotScaledToZero' },
+  type: 'ScaledToZero',
+  status: 'False',
+  reason: 'NotScaledToZero',
   message: 'the HPA controller did not scale the workload to zero',
 }
 

@@ -83,7 +83,8 @@ interface Limited {
 }
 
 const within = (replicas: number): Limited => ({
-  ...{ replicas, reason: 'DesiredWithinRange' },
+  replicas,
+  reason: 'DesiredWithinRange',
   message: 'the desired count is within the acceptable range',
 })
 const tooMany = {

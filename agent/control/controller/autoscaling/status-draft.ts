@@ -39,7 +39,10 @@ export class StatusDraft {
   count(current: number, desired: number | undefined, currentMetrics: MetricStatus[], isRescaled = false): void {
     const { lastScaleTime, desiredReplicas, conditions } = this.#status
     this.#status = {
-      ...{ currentReplicas: current, desiredReplicas: desired ?? desiredReplicas, currentMetrics, conditions },
+      currentReplicas: current,
+      desiredReplicas: desired ?? desiredReplicas,
+      currentMetrics,
+      conditions,
       observedGeneration: this.#observedGeneration,
       lastScaleTime: isRescaled ? timestamp(this.#nowMs) : lastScaleTime,
     }

@@ -55,7 +55,9 @@ export function podDeviceClaimsController({ informers }: ControlContext): Contro
     const template = templates.get(keyFor(namespace, entry.resourceClaimTemplateName!))?.spec
     if (!template) throw new Error(`resource claim template "${entry.resourceClaimTemplateName}" not found`)
     const metadata = {
-      ...{ namespace, generateName: prefixOf(nameOf(pod), entry.name), labels: template.metadata?.labels },
+      namespace,
+      generateName: prefixOf(nameOf(pod), entry.name),
+      labels: template.metadata?.labels,
       annotations: { ...template.metadata?.annotations, [podClaimAnnotation]: entry.name },
       ownerReferences: [controllerReference(podsRef, pod)],
     }

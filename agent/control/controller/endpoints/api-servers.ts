@@ -84,7 +84,9 @@ export function apiServersController({ informers }: ControlContext): ControllerD
       const current = all.get(key)
       const labels = { ...current?.metadata?.labels, [skipMirrorLabel]: 'true' }
       const wanted: Endpoints = {
-        ...{ apiVersion: 'v1', kind: 'Endpoints', subsets },
+        apiVersion: 'v1',
+        kind: 'Endpoints',
+        subsets,
         metadata: { ...current?.metadata, name, namespace, labels },
       }
       if (current === undefined) await writer.create(endpointsRef, wanted)

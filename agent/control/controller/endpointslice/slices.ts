@@ -167,7 +167,10 @@ function endpointKey({ addresses, targetRef }: Endpoint): string {
 
 function portsOf(slice: EndpointSlice): ServedPort[] {
   return (slice.ports ?? []).map(({ name = '', protocol = 'TCP', port = 0, appProtocol }) => ({
-    ...{ name, protocol, port, appProtocol },
+    name,
+    protocol,
+    port,
+    appProtocol,
   }))
 }
 

@@ -24,7 +24,11 @@ function object(uid: string, owners: string[] = [], { deleting, finalizers, bloc
       finalizers,
       deletionTimestamp: deleting ? '2026-01-01T00:00:00Z' : undefined,
       ownerReferences: owners.map((owner) => ({
-        ...{ apiVersion: 'v1', kind: 'Pod', name: owner, uid: owner, blockOwnerDeletion: block },
+        apiVersion: 'v1',
+        kind: 'Pod',
+        name: owner,
+        uid: owner,
+        blockOwnerDeletion: block,
       })),
     },
   }

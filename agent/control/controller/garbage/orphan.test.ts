@@ -8,11 +8,17 @@ import { VirtualTime } from '../../test/virtual-time.ts'
 // The informers of CRDs start later than the collector, and some never sync.
 
 const widgets: ResourceRef<ApiObject> = {
-  ...{ group: 'example.com', version: 'v1', resource: 'widgets', kind: 'Widget', namespaced: true },
+  group: 'example.com',
+  version: 'v1',
+  resource: 'widgets',
+  kind: 'Widget',
+  namespaced: true,
 }
 const count = 30
 const version = (name: string, served: boolean, storage: boolean) => ({
-  ...{ name, served, storage },
+  name,
+  served,
+  storage,
   schema: { openAPIV3Schema: { type: 'object' } },
 })
 

@@ -44,7 +44,11 @@ function pod(
       phase,
       containerStatuses: [
         {
-          ...{ name: 'main', image: '', imageID: '', ready: false, restartCount: 0 },
+          name: 'main',
+          image: '',
+          imageID: '',
+          ready: false,
+          restartCount: 0,
           state:
             phase === 'Running' ? {} : { terminated: { exitCode: 1, finishedAt: extra.at ?? '2026-01-01T00:00:00Z' } },
         },

@@ -29,7 +29,10 @@ function pod(name: string, phase: string, shape: Shape = {}): Pod {
   const state = phase === 'Running' ? {} : { terminated: { exitCode, finishedAt: endedAt } }
   return {
     metadata: {
-      ...{ name, uid: name, namespace: 'default', creationTimestamp: startTime },
+      name,
+      uid: name,
+      namespace: 'default',
+      creationTimestamp: startTime,
       ...(isDeleting ? { deletionTimestamp: startTime } : {}),
       finalizers: isFree ? [] : [trackingFinalizer],
       annotations: { [indexAnnotation]: String(index), [failures]: String(shape.failures ?? 0) },
@@ -45,7 +48,10 @@ function pod(name: string, phase: string, shape: Shape = {}): Pod {
 const job = (spec: Partial<Job['spec']> = {}, status: Job['status'] = {}): Job => ({
   metadata: { name: 'j', uid: 'j' },
   spec: {
-    ...{ completionMode: 'Indexed', parallelism: 3, completions: 3, template: { spec: { containers: [] } } },
+    completionMode: 'Indexed',
+    parallelism: 3,
+    completions: 3,
+    template: { spec: { containers: [] } },
     ...spec,
   },
   status: { startTime, ...status },
@@ -104,7 +110,10 @@ test('a pod whose failure is ignored is replaced, and counts for nothing', () =>
   const of = job({ podFailurePolicy, backoffLimit: 0, completionMode: 'NonIndexed', parallelism: 1 })
   const plan = planJob(of, [pod('a', 'Failed', { exitCode: 42 })], undefined, nowMs)
   expect([plan.create.length, plan.release.map(nameOf), plan.status.failed, conditionsOf(plan)]).toEqual([
-    ...[1, ['a'], 0, undefined],
+    1,
+    ['a'],
+    0,
+    undefined,
   ])
   expect(conditionsOf(planJob(of, [pod('a', 'Failed')], undefined, nowMs))).toEqual([
     'FailureTarget BackoffLimitExceeded',
@@ -147,7 +156,7 @@ test('failed indexes end the job when no other is left, or when they are too man
   ])
   expect(
     indexesOf(planJob(job({ ...many.spec, maxFailedIndexes: 1 }), [pod('a', 'Failed')], undefined, nowMs)),
-  ).toEqual([...[1, 2, 3]])
+  ).toEqual([1, 2, 3])
 })
 
 test('enough indexes end the job; the pods of the others go, and are no failures', () => {

@@ -57,7 +57,9 @@ function replicaController<T extends ReplicaOwner>(context: ControlContext, kind
   const sets = context.informers.of(ref)
   const scope: Scope<T> = { context, kind, sets, pods: new OwnedPods(context.informers) }
   return {
-    ...{ name, account, concurrency: 10 },
+    name,
+    account,
+    concurrency: 10,
     watches: [watch(ref, (set: T) => [keyOf(set)]), watch(podsRef, (pod: Pod) => keysOfPod(scope, pod))],
     reconcile: (key, writer) => reconcile(scope, key, writer),
   }

@@ -116,8 +116,12 @@ test('below the partition pods are made of the present revision, above of the ne
 test('a pod has its name, host name, labels and claims', () => {
   const of = set(1, { volumeClaimTemplates: [{ metadata: { name: 'data' } }] })
   const [claim, create] = planStatefulSet({
-    ...{ set: of, pods: [], claimOf: () => undefined, nowMs },
-    ...{ currentRevision: revisionOf(of, 'a'), updateRevision: revisionOf(of, 'a') },
+    set: of,
+    pods: [],
+    claimOf: () => undefined,
+    nowMs,
+    currentRevision: revisionOf(of, 'a'),
+    updateRevision: revisionOf(of, 'a'),
   }).steps
   expect(claim).toMatchObject({
     kind: 'create claim',
@@ -158,8 +162,12 @@ test('claims are owned as the retention policy says', () => {
   })
   const claims = ['data-db-0', 'data-db-1'].map((name): PersistentVolumeClaim => ({ metadata: { name } }))
   const plan = planStatefulSet({
-    ...{ set: of, pods: [pod(of, 0), pod(of, 1)], claimOf: (name) => claims.find((c) => nameOf(c) === name), nowMs },
-    ...{ currentRevision: revisionOf(of, 'a'), updateRevision: revisionOf(of, 'a') },
+    set: of,
+    pods: [pod(of, 0), pod(of, 1)],
+    claimOf: (name) => claims.find((c) => nameOf(c) === name),
+    nowMs,
+    currentRevision: revisionOf(of, 'a'),
+    updateRevision: revisionOf(of, 'a'),
   })
   const owners = plan.steps.map((step) =>
     step.kind === 'update claim' ? [nameOf(step.claim), step.claim.metadata?.ownerReferences?.[0]?.name] : step.kind,

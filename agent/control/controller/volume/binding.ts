@@ -110,8 +110,12 @@ function bind(volume: PersistentVolume, claim: PersistentVolumeClaim): BindingPl
   if (!isBoundTo(volume, claim)) {
     const isChosen = volume.spec?.claimRef === undefined
     const claimRef = {
-      ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', name: nameOf(claim), namespace: namespaceOf(claim) },
-      ...{ uid: uidOf(claim), resourceVersion: claim.metadata?.resourceVersion },
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      name: nameOf(claim),
+      namespace: namespaceOf(claim),
+      uid: uidOf(claim),
+      resourceVersion: claim.metadata?.resourceVersion,
     }
     const bound = { ...volume, spec: { ...volume.spec, claimRef } }
     return { volume: isChosen ? annotated(bound, { [boundByControllerAnnotation]: 'yes' }) : bound }

@@ -16,7 +16,10 @@ export function allocationOf(
 ): AllocationResult {
   const grants = all.filter(({ wish }) => wish.claim === claim)
   const results = grants.map(({ wish, offer: { driver, pool, device }, share }) => ({
-    ...{ request: wish.name, driver, pool, device: device.name },
+    request: wish.name,
+    driver,
+    pool,
+    device: device.name,
     adminAccess: wish.adminAccess || undefined,
     tolerations: wish.tolerations,
     bindingConditions: device.bindingConditions,

@@ -40,7 +40,9 @@ function requestsFor({ spec }: Pod, resourceName: string, deviceClassName: strin
   const { initContainers = [], containers } = spec!
   const users = [...initContainers, ...containers]
     .map(({ name: containerName, resources: { requests = {} } = {}, restartPolicy }, place) => ({
-      ...{ containerName, place, count: quantityValue(requests[resourceName] ?? '0') },
+      containerName,
+      place,
+      count: quantityValue(requests[resourceName] ?? '0'),
       name: `container-${place}-request-${Object.keys(requests).sort().indexOf(resourceName)}`,
       stays: place >= initContainers.length || restartPolicy === 'Always',
     }))

@@ -52,7 +52,9 @@ test('a search among countless combinations is given up', () => {
   const pool = { name: 'p', generation: 1, resourceSliceCount: 1 }
   const requests = ['a', 'b'].map((name) => ({ name, exactly: { deviceClassName: 'any', count: 16 } }))
   const hopeless = {
-    ...{ node: {}, given: [], classes: [{ metadata: { name: 'any' }, spec: {} }] },
+    node: {},
+    given: [],
+    classes: [{ metadata: { name: 'any' }, spec: {} }],
     slices: [{ spec: { driver: 'example.com', pool, allNodes: true, devices } }],
     claims: [{ spec: { devices: { requests } } }],
   }

@@ -2,6 +2,13 @@ import type { NodePlace } from '../../../cluster/place/node-place.ts'
 
 /** In the cluster `home`. */
 export const placeOf = (nodeName: string, nodeNumber: number, isFounder: boolean): NodePlace => ({
-  ...{ format: 1, clusterName: 'home', clusterDomain: 'cluster.local', nodeName, nodeNumber, isFounder },
-  ...{ clusterCidr: '10.42.0.0/16', serviceCidr: '10.43.0.0/16', nodeCidr: '10.44.0.0/16' },
+  format: 1,
+  clusterName: 'home',
+  clusterDomain: 'cluster.local',
+  nodeName,
+  nodeNumber,
+  isFounder,
+  clusterCidr: '10.42.0.0/16',
+  serviceCidr: '10.43.0.0/16',
+  nodeCidr: '10.44.0.0/16',
 })

@@ -26,7 +26,9 @@ export function yamlDocument(text: string) {
   const test = /^[-+]?(?:\d[\d_]*(?:\.[\d_]*)?|\.\d[\d_]*)(?:[eE][-+]?\d+)?$/
   const withDigits = (tag: ScalarTag) => (tag.test?.test('.') || tag.format === 'EXP' ? { ...tag, test } : tag)
   return parseDocument(text, {
-    ...{ version: '1.1', intAsBigInt: true, prettyErrors: false },
+    version: '1.1',
+    intAsBigInt: true,
+    prettyErrors: false,
     customTags: (tags) => (tags as ScalarTag[]).filter((tag) => !isOfTime(tag)).map(withDigits),
   })
 }

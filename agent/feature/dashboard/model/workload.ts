@@ -6,8 +6,17 @@ import { parseQuantity } from '../../../../api/schema/quantity.ts'
 export type Tone = 'good' | 'moving' | 'warn' | 'bad' | 'quiet'
 
 export const rolloutTones = {
-  ...{ ready: 'good', rolling: 'moving', running: 'moving', short: 'warn', paused: 'warn' },
-  ...{ down: 'bad', stuck: 'bad', failed: 'bad', stopped: 'quiet', done: 'quiet', scheduled: 'quiet' },
+  ready: 'good',
+  rolling: 'moving',
+  running: 'moving',
+  short: 'warn',
+  paused: 'warn',
+  down: 'bad',
+  stuck: 'bad',
+  failed: 'bad',
+  stopped: 'quiet',
+  done: 'quiet',
+  scheduled: 'quiet',
 } as const satisfies Record<string, Tone>
 
 export interface Rollout {

@@ -46,7 +46,13 @@ beforeAll(async () => {
   sessions = new Sessions(gateway, clock, api.authority.certificatePem)
   files = await pageFiles()
   page = startPageServer({
-    ...{ gateway, sessions, clock, files, host: '127.0.0.1', port: 0, log: silentLogger },
+    gateway,
+    sessions,
+    clock,
+    files,
+    host: '127.0.0.1',
+    port: 0,
+    log: silentLogger,
     names: { cluster: 'test', node: 'one' },
     meshLines: () => new Blob(['{}\n']).stream(),
   })

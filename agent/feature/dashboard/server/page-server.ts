@@ -77,8 +77,13 @@ export function startPageServer(options: PageServerOptions): PageServer {
     .get('/metrics', askApi)
     .use(sessionRoutes({ ...options, forwards, addressOf }))
     .listen({
-      ...{ hostname: host, port, tls },
-      ...{ reusePort: false, development: false, idleTimeout: 120, maxRequestBodySize: maxRequestBytes },
+      hostname: host,
+      port,
+      tls,
+      reusePort: false,
+      development: false,
+      idleTimeout: 120,
+      maxRequestBodySize: maxRequestBytes,
     })
   return {
     port: app.server!.port!,

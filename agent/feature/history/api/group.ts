@@ -15,8 +15,17 @@ export function serveHistory(sources: Sources): void {
     const schema = versionSchema(() => definition, historyGroup, 'v1', kind)
     const singular = kind.toLowerCase()
     const resource: AnsweringResource = {
-      ...{ group: historyGroup, version: 'v1', resource: `${singular}s`, singular, kind, namespaced: false },
-      ...{ shortNames: [], categories: [], subresources: [], schema, listSchema: listSchema(schema) },
+      group: historyGroup,
+      version: 'v1',
+      resource: `${singular}s`,
+      singular,
+      kind,
+      namespaced: false,
+      shortNames: [],
+      categories: [],
+      subresources: [],
+      schema,
+      listSchema: listSchema(schema),
       verbs: kind === 'Operation' ? ['get', 'list', 'watch'] : ['create'],
       answer: async (...request) => (await import('./answer.ts')).answer(sources, resource, ...request),
     }

@@ -7,13 +7,16 @@ const flag = (description: string): JsonSchema => ({ type: 'boolean', descriptio
 const count = (description: string): JsonSchema => ({ type: 'integer', minimum: 0, maximum: 8e15, description })
 const list = (items: JsonSchema): JsonSchema => ({ type: 'array', items })
 const object = (properties: Record<string, JsonSchema>, ...required: string[]): JsonSchema => ({
-  ...{ type: 'object', properties },
+  type: 'object',
+  properties,
   ...(required.length > 0 && { required }),
 })
 
 const moment = (description: string): JsonSchema => ({
   ...object({ revision: count('The state after this operation.'), timeMs: count('Milliseconds since 1970.') }),
-  ...{ description, minProperties: 1, maxProperties: 1 },
+  description,
+  minProperties: 1,
+  maxProperties: 1,
 })
 const scope = {
   namespace: text('Of the objects; without any, all that is in it.'),

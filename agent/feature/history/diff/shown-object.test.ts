@@ -12,7 +12,10 @@ test('the values of Secrets are hidden, also where kubectl repeats them, and tha
   }
   const diff = objectDiff(key, secret('b2xk'), secret('bmV3'), plainly)
   expect(diff).toEqual({
-    ...{ resource: 'secrets', namespace: 'shop', name: 'login', change: 'changed' },
+    resource: 'secrets',
+    namespace: 'shop',
+    name: 'login',
+    change: 'changed',
     lines: ['  data:', '-   password: "(hidden)"', '+   password: "(hidden, another one)"'],
   })
   for (const [before, after] of [
@@ -33,7 +36,9 @@ test('status is shown when it is asked for, and a value that is not kept is no c
   expect(objectDiff(key, web(0), web(1), plainly)).toBeUndefined()
   expect(objectDiff(key, web(0), web(1), { ...plainly, status: true })!.lines).toHaveLength(3)
   expect(objectDiff(key, undefined, web(1), plainly)).toMatchObject({
-    ...{ resource: 'deployments.apps', change: 'changed', lines: [] },
+    resource: 'deployments.apps',
+    change: 'changed',
+    lines: [],
     note: 'what it was is no longer kept',
   })
   expect(objectDiff('mesh/voters', null, web(1), plainly)).toBeUndefined()

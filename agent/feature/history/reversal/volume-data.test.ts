@@ -101,7 +101,9 @@ test('a restore keeps later snapshots and objects with finalizers, and their own
     await t.create(customresourcedefinitions, {
       metadata: { name: `${resource}.${group}`, annotations: { 'api-approved.kubernetes.io': 'unapproved' } },
       spec: {
-        ...{ group, scope: namespaced ? 'Namespaced' : 'Cluster', names: { kind, plural: resource } },
+        group,
+        scope: namespaced ? 'Namespaced' : 'Cluster',
+        names: { kind, plural: resource },
         versions: [{ name: 'v1', served: true, storage: true, schema }],
       },
     })

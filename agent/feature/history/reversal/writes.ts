@@ -14,16 +14,20 @@ import type { Staging } from './staging.ts'
 
 /** What others are admitted by, or need when they start. */
 const first = [
-  ...[
-    'namespaces',
-    definitions,
-    'resourcequotas',
-    'limitranges',
-    'priorityclasses.scheduling.k8s.io',
-    'runtimeclasses.node.k8s.io',
-  ],
-  ...['storageclasses.storage.k8s.io', 'serviceaccounts', 'roles.rbac.authorization.k8s.io', 'persistentvolumes'],
-  ...['persistentvolumeclaims', 'secrets', 'configmaps', 'services'],
+  'namespaces',
+  definitions,
+  'resourcequotas',
+  'limitranges',
+  'priorityclasses.scheduling.k8s.io',
+  'runtimeclasses.node.k8s.io',
+  'storageclasses.storage.k8s.io',
+  'serviceaccounts',
+  'roles.rbac.authorization.k8s.io',
+  'persistentvolumes',
+  'persistentvolumeclaims',
+  'secrets',
+  'configmaps',
+  'services',
 ]
 
 /** Owners before what they own, and deletions last; but a quota goes before anything is charged to it. */

@@ -98,7 +98,9 @@ export class VolumeCluster {
     const { store, api } = this.cluster
     const past = this.past as unknown as Past
     const inquiry = {
-      ...{ past, registry: api.registry, rights: new Rights(rootUser, store, authorizer) },
+      past,
+      registry: api.registry,
+      rights: new Rights(rootUser, store, authorizer),
       store: Object.assign(store, { past }) as unknown as ReplicatedStore,
     }
     const status = await reverse(inquiry, spec, { dryRun: false })
@@ -171,7 +173,8 @@ export class VolumeCluster {
 }
 
 export const claimSpec = (storageClassName = 'local-path') => ({
-  ...{ storageClassName, accessModes: ['ReadWriteOnce'] },
+  storageClassName,
+  accessModes: ['ReadWriteOnce'],
   resources: { requests: { storage: '1Gi' } },
 })
 

@@ -48,8 +48,14 @@ function containerTrouble({ name, state, lastState }: ContainerStatus): Trouble 
 }
 
 const badConditions = new Set([
-  ...['Ready False', 'Ready Unknown', 'Available False', 'Progressing False'],
-  ...['Failed True', 'ReplicaFailure True', 'Degraded True', 'Stalled True'],
+  'Ready False',
+  'Ready Unknown',
+  'Available False',
+  'Progressing False',
+  'Failed True',
+  'ReplicaFailure True',
+  'Degraded True',
+  'Stalled True',
 ])
 
 /** Of any kind, whatever shape its status has. */

@@ -147,7 +147,11 @@ function defaultsSection(): string {
     // WebSockets may be silent; probes of TCP find the ends that are gone.
     'timeout tunnel 24h',
     'option tcpka',
-    ...['clitcpka-idle 60s', 'clitcpka-intvl 20s', 'clitcpka-cnt 6'],
-    ...['srvtcpka-idle 15s', 'srvtcpka-intvl 5s', 'srvtcpka-cnt 6'],
+    'clitcpka-idle 60s',
+    'clitcpka-intvl 20s',
+    'clitcpka-cnt 6',
+    'srvtcpka-idle 15s',
+    'srvtcpka-intvl 5s',
+    'srvtcpka-cnt 6',
   ])
 }

@@ -117,15 +117,13 @@ export class ProxyLab {
     }
     const log = { ...silentLogger, error: complain, warn: complain, child: () => log }
     this.options = {
-      ...{
-        client: this.client,
-        nodeName: 'node-1',
-        serviceCidr: '10.43.0.0/16',
-        reservedPorts: [6443],
-        directory,
-        clock: systemClock,
-        log,
-      },
+      client: this.client,
+      nodeName: 'node-1',
+      serviceCidr: '10.43.0.0/16',
+      reservedPorts: [6443],
+      directory,
+      clock: systemClock,
+      log,
       payload: await openPayload({ directory: join(this.directory, 'payload'), log }),
       network: {
         slices: (key) => this.#slices.get(key) ?? [],

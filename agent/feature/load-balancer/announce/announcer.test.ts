@@ -32,8 +32,14 @@ beforeAll(async () => {
   server = await echo('web', '0.0.0.0', 8080)
   const access: NetworkAccess = {
     service: (name) => ({ spec: { ...spec, loadBalancerSourceRanges: name === 'fd09::f1' ? ['fd08::/64'] : [] } }),
-    ...{ namespace: () => undefined, portOwners: () => undefined, setPublishedListeners() {} },
-    ...{ slices: () => [], nodes: () => [], followServices() {}, admit() {}, async leadHere() {} },
+    namespace: () => undefined,
+    portOwners: () => undefined,
+    setPublishedListeners() {},
+    slices: () => [],
+    nodes: () => [],
+    followServices() {},
+    admit() {},
+    async leadHere() {},
   }
   const unused = { client: {} as Client, events: { record() {} }, apiEndpoint: { host: '127.0.0.1', port: 1 } }
   announcer = new Announcer({ ...unused, access, nodeName: 'one', key, log: silentLogger })

@@ -49,7 +49,10 @@ function filterOf(device: number, type: number): Uint8Array {
   const instruction = (code: number, value: number, skipIf = 0, skipElse = 0) =>
     concatenate(Uint8Array.of(code, 0, skipIf, skipElse), uint32(value))
   const within = (load: number, at: number, least: number, most = least) => [
-    ...[instruction(load, at), instruction(ifAbove, most, 1), instruction(ifAtLeast, least, 1), instruction(keep, 0)],
+    instruction(load, at),
+    instruction(ifAbove, most, 1),
+    instruction(ifAtLeast, least, 1),
+    instruction(keep, 0),
   ]
   const program = [...within(loadWord, packetType, 0, multicast), ...within(loadWord, deviceIndex, device)]
   if (type === etherTypes.ipv6) {

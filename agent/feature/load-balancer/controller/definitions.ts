@@ -40,7 +40,10 @@ const poolSpec = {
 }
 
 const poolStatus = object({
-  ...{ assignedIPv4: count, assignedIPv6: count, availableIPv4: count, availableIPv6: count },
+  assignedIPv4: count,
+  assignedIPv6: count,
+  availableIPv4: count,
+  availableIPv6: count,
   conditions: list(object({ type: text, status: text, reason: text, message: text, lastTransitionTime: text })),
 })
 

@@ -160,8 +160,18 @@ export class PodModel {
       size,
       askedImage: image,
       afterMs: lastEndOfAll(this.pod, containers),
-      ...{ id: `c${++this.#ids}`, name, attempt, sandboxId, state: 'running', ...times },
-      ...{ exitCode: 0, reason: '', message: '', image, imageRef: image, logPath: '' },
+      id: `c${++this.#ids}`,
+      name,
+      attempt,
+      sandboxId,
+      state: 'running',
+      ...times,
+      exitCode: 0,
+      reason: '',
+      message: '',
+      image,
+      imageRef: image,
+      logPath: '',
     }
     containers.push(fresh)
     this.done.push(`start ${name}/${attempt}`)

@@ -41,7 +41,8 @@ export interface Answered {
 }
 
 export const allow = ({ apiVersion, request }: Review, more: object = {}) => ({
-  ...{ apiVersion, kind: 'AdmissionReview' },
+  apiVersion,
+  kind: 'AdmissionReview',
   response: { uid: request.uid, allowed: true, ...more },
 })
 
@@ -65,7 +66,9 @@ export async function startHookedServer(): Promise<HookedServer> {
   }
   const configurations = '/apis/admissionregistration.k8s.io/v1'
   return {
-    ...{ test, hook, send },
+    test,
+    hook,
+    send,
     answers: (respond) => hook.answers((review, path) => respond(review as Review, path)),
     async configure(kind, name, webhooks) {
       const path = `${configurations}/${kind.toLowerCase()}webhookconfigurations`

@@ -95,7 +95,18 @@ function fraction(letter: 'e' | 'f', precision: number, value: Value): string {
 }
 
 const superscripts: Record<string, string> = {
-  ...{ '+': '', '-': '⁻', 0: '⁰', 1: '¹', 2: '²', 3: '³', 4: '⁴', 5: '⁵', 6: '⁶', 7: '⁷', 8: '⁸', 9: '⁹' },
+  '+': '',
+  '-': '⁻',
+  0: '⁰',
+  1: '¹',
+  2: '²',
+  3: '³',
+  4: '⁴',
+  5: '⁵',
+  6: '⁶',
+  7: '⁷',
+  8: '⁸',
+  9: '⁹',
 }
 
 /** With commas between thousands, as upstream's English. What lies between two is rounded to the even one. */

@@ -80,8 +80,16 @@ const basic: Record<string, (...args: never[]) => Value> = {
 const noValue = (value: null | undefined) => (value === null ? null : new CelError('optional.none() dereference'))
 
 const library = {
-  ...{ ...basic, ...operators, ...conversions, ...textFunctions, ...listFunctions, ...addressFunctions },
-  ...{ ...measureFunctions, ...urlFunctions, ...formatFunctions, ...authorizerFunctions },
+  ...basic,
+  ...operators,
+  ...conversions,
+  ...textFunctions,
+  ...listFunctions,
+  ...addressFunctions,
+  ...measureFunctions,
+  ...urlFunctions,
+  ...formatFunctions,
+  ...authorizerFunctions,
   ...Object.fromEntries(timeParts.map((name) => [name, (value: Value, zone?: Value) => timePart(name, value, zone)])),
 } as Record<string, (...args: Value[]) => Value>
 

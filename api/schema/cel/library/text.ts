@@ -81,8 +81,15 @@ function join(list: List, separator = ''): Value {
 }
 
 const escapes: Record<string, string> = {
-  ...{ '\x07': '\\a', '\b': '\\b', '\f': '\\f', '\n': '\\n', '\r': '\\r', '\t': '\\t', '\v': '\\v' },
-  ...{ '\\': '\\\\', '"': '\\"' },
+  '\x07': '\\a',
+  '\b': '\\b',
+  '\f': '\\f',
+  '\n': '\\n',
+  '\r': '\\r',
+  '\t': '\\t',
+  '\v': '\\v',
+  '\\': '\\\\',
+  '"': '\\"',
 }
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is written otherwise.

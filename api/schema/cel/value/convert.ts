@@ -66,8 +66,18 @@ export function toText(value: Value): Value {
 }
 
 const truths: Record<string, boolean | undefined> = {
-  ...{ 1: true, t: true, T: true, TRUE: true, true: true, True: true },
-  ...{ 0: false, f: false, F: false, FALSE: false, false: false, False: false },
+  1: true,
+  t: true,
+  T: true,
+  TRUE: true,
+  true: true,
+  True: true,
+  0: false,
+  f: false,
+  F: false,
+  FALSE: false,
+  false: false,
+  False: false,
 }
 
 export const conversions: Record<string, (value: Value) => Value> = {

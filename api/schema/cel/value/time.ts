@@ -86,7 +86,10 @@ const parts: Record<string, (time: Date) => number> = {
 }
 
 const divisors: Record<string, bigint> = {
-  ...{ getHours: 3600n * second, getMinutes: 60n * second, getSeconds: second, getMilliseconds: 1_000_000n },
+  getHours: 3600n * second,
+  getMinutes: 60n * second,
+  getSeconds: second,
+  getMilliseconds: 1_000_000n,
 }
 
 export const timeParts = Object.keys(parts)

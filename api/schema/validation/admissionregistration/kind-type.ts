@@ -17,13 +17,23 @@ import type { Field, Schema, SpecialForm } from '../../schema.ts'
 import { writtenName } from '../structural/cel-type.ts'
 
 const scalars: Record<Exclude<Field['type'], 'message'>, CelType> = {
-  ...{ string: stringType, bytes: bytesType, bool: boolType, double: doubleType, float: doubleType },
-  ...{ int32: intType, int64: intType, uint32: intType, uint64: intType },
+  string: stringType,
+  bytes: bytesType,
+  bool: boolType,
+  double: doubleType,
+  float: doubleType,
+  int32: intType,
+  int64: intType,
+  uint32: intType,
+  uint64: intType,
 }
 
 /** What has neither fields nor a type of its own may be anything. */
 const forms: Partial<Record<SpecialForm, CelType>> = {
-  ...{ time: timestampType, microTime: timestampType, duration: stringType, quantity: stringType },
+  time: timestampType,
+  microTime: timestampType,
+  duration: stringType,
+  quantity: stringType,
   stringList: listType(stringType),
 }
 

@@ -72,8 +72,13 @@ function asMade({ template, volumeClaimTemplates }: apps.StatefulSetSpec): PodTe
 }
 
 const mutableStatefulSet = [
-  ...['replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit'],
-  ...['persistentVolumeClaimRetentionPolicy', 'minReadySeconds'],
+  'replicas',
+  'ordinals',
+  'template',
+  'updateStrategy',
+  'revisionHistoryLimit',
+  'persistentVolumeClaimRetentionPolicy',
+  'minReadySeconds',
 ]
 
 export function validateStatefulSetUpdate(

@@ -39,8 +39,15 @@ export const validateStatefulSetStatus = countedStatus(
 export const validateDaemonSetStatus = countedStatus(
   [],
   [
-    ...['currentNumberScheduled', 'numberMisscheduled', 'desiredNumberScheduled', 'numberReady', 'observedGeneration'],
-    ...['updatedNumberScheduled', 'numberAvailable', 'numberUnavailable', 'collisionCount'],
+    'currentNumberScheduled',
+    'numberMisscheduled',
+    'desiredNumberScheduled',
+    'numberReady',
+    'observedGeneration',
+    'updatedNumberScheduled',
+    'numberAvailable',
+    'numberUnavailable',
+    'collisionCount',
   ],
 )
 export const validateAutoscalerStatus = countedStatus([], ['currentReplicas', 'desiredReplicas'])

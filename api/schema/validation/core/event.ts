@@ -54,8 +54,18 @@ function validateSeries({ series }: Event, errors: FieldErrors): void {
 }
 
 const kept = [
-  ...['involvedObject', 'reason', 'message', 'source', 'firstTimestamp', 'lastTimestamp', 'count', 'type'],
-  ...['eventTime', 'action', 'related', 'reportingInstance'],
+  'involvedObject',
+  'reason',
+  'message',
+  'source',
+  'firstTimestamp',
+  'lastTimestamp',
+  'count',
+  'type',
+  'eventTime',
+  'action',
+  'related',
+  'reportingInstance',
 ] as const
 
 /** Only its series goes on. */

@@ -87,7 +87,10 @@ function withAllowedChanges(
 }
 
 const growthStatuses = [
-  ...['ControllerResizeInProgress', 'ControllerResizeInfeasible', 'NodeResizeInProgress', 'NodeResizeInfeasible'],
+  'ControllerResizeInProgress',
+  'ControllerResizeInfeasible',
+  'NodeResizeInProgress',
+  'NodeResizeInfeasible',
   'NodeResizePending',
 ]
 

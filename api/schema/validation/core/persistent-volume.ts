@@ -53,8 +53,19 @@ function validateAttributesClass(
 const mountOptions = 'volume.beta.kubernetes.io/mount-options'
 
 const withMountOptions = [
-  ...['gcePersistentDisk', 'awsElasticBlockStore', 'glusterfs', 'nfs', 'rbd', 'quobyte', 'iscsi', 'cinder', 'cephfs'],
-  ...['azureFile', 'vsphereVolume', 'azureDisk', 'photonPersistentDisk'],
+  'gcePersistentDisk',
+  'awsElasticBlockStore',
+  'glusterfs',
+  'nfs',
+  'rbd',
+  'quobyte',
+  'iscsi',
+  'cinder',
+  'cephfs',
+  'azureFile',
+  'vsphereVolume',
+  'azureDisk',
+  'photonPersistentDisk',
 ] as const
 
 /** The field does what it can; the annotation before it is refused where it does nothing. */

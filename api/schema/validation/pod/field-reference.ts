@@ -8,18 +8,33 @@ import type { FieldErrors } from '../rule/field-error.ts'
 import { qualifiedName } from '../rule/format.ts'
 
 export const variableFields = [
-  ...['metadata.name', 'metadata.namespace', 'metadata.uid', 'spec.nodeName', 'spec.serviceAccountName'],
-  ...['status.hostIP', 'status.hostIPs', 'status.podIP', 'status.podIPs'],
+  'metadata.name',
+  'metadata.namespace',
+  'metadata.uid',
+  'spec.nodeName',
+  'spec.serviceAccountName',
+  'status.hostIP',
+  'status.hostIPs',
+  'status.podIP',
+  'status.podIPs',
 ]
 
 export const fileFields = [
-  ...['metadata.name', 'metadata.namespace', 'metadata.labels', 'metadata.annotations', 'metadata.uid'],
+  'metadata.name',
+  'metadata.namespace',
+  'metadata.labels',
+  'metadata.annotations',
+  'metadata.uid',
 ]
 
 /** Fields that some API version knows: of these it is said which are supported, others cannot even be converted. */
 const knownFields = new Set([
-  ...[...variableFields, ...fileFields],
-  ...['spec.restartPolicy', 'spec.schedulerName', 'spec.host', 'status.phase'],
+  ...variableFields,
+  ...fileFields,
+  'spec.restartPolicy',
+  'spec.schedulerName',
+  'spec.host',
+  'status.phase',
 ])
 
 /** `metadata.labels['key']`: the field and the key. */

@@ -64,7 +64,8 @@ function validatePodSpec(spec: core.PodSpec, path: string, podName: string | und
   const isPod = podName !== undefined
   if (spec.terminationGracePeriodSeconds === undefined) errors.required(`${path}.terminationGracePeriodSeconds`)
   const pod: PodContext = {
-    ...{ spec, isPod },
+    spec,
+    isPod,
     volumes: validateVolumes(spec.volumes ?? [], `${path}.volumes`, podName, errors),
     claims: spec.resourceClaims ? validateClaims(spec.resourceClaims, `${path}.resourceClaims`, errors) : noClaims,
   }

@@ -6,13 +6,22 @@ import type { FieldErrors } from './field-error.ts'
 import { qualifiedName } from './format.ts'
 
 const counted = [
-  ...['pods', 'resourcequotas', 'services', 'replicationcontrollers', 'secrets', 'configmaps'],
-  ...['persistentvolumeclaims', 'services.nodeports', 'services.loadbalancers'],
+  'pods',
+  'resourcequotas',
+  'services',
+  'replicationcontrollers',
+  'secrets',
+  'configmaps',
+  'persistentvolumeclaims',
+  'services.nodeports',
+  'services.loadbalancers',
 ]
 const ofContainers = new Set(['cpu', 'memory', 'ephemeral-storage'])
 const integers = new Set(counted)
 const ofQuotas = new Set([
-  ...[...counted, ...ofContainers, 'requests.storage'],
+  ...counted,
+  ...ofContainers,
+  'requests.storage',
   ...[...ofContainers].flatMap((name) => [`requests.${name}`, `limits.${name}`]),
 ])
 

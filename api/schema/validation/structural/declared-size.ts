@@ -23,7 +23,8 @@ const simple = new Map<string, DeclaredSize>([
 ])
 const text = { most: longest, leastBytes: 2 }
 const metadata: DeclaredSize = {
-  ...{ most: 0, leastBytes: 2 },
+  most: 0,
+  leastBytes: 2,
   fields: new Map([
     ['name', text],
     ['generateName', text],

@@ -160,8 +160,15 @@ function isPlainlyRight(value: unknown, schema: JsonSchema | undefined): boolean
 
 const saysNoMore = new Set([
   ...saysType,
-  ...['properties', 'required', 'items', 'additionalProperties', 'x-kubernetes-validations', 'x-kubernetes-map-type'],
-  ...['x-kubernetes-list-type', 'x-kubernetes-list-map-keys', 'x-kubernetes-preserve-unknown-fields'],
+  'properties',
+  'required',
+  'items',
+  'additionalProperties',
+  'x-kubernetes-validations',
+  'x-kubernetes-map-type',
+  'x-kubernetes-list-type',
+  'x-kubernetes-list-map-keys',
+  'x-kubernetes-preserve-unknown-fields',
 ])
 const plain = new WeakMap<JsonSchema, boolean>()
 

@@ -51,7 +51,14 @@ export function naming(...fields: string[]): SourceRule {
 }
 
 const hostPathTypes = [
-  ...['', 'BlockDevice', 'CharDevice', 'Directory', 'DirectoryOrCreate', 'File', 'FileOrCreate', 'Socket'],
+  '',
+  'BlockDevice',
+  'CharDevice',
+  'Directory',
+  'DirectoryOrCreate',
+  'File',
+  'FileOrCreate',
+  'Socket',
 ]
 
 function validateHostPath({ path: place, type }: core.HostPathVolumeSource, path: string, errors: FieldErrors): void {

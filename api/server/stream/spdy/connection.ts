@@ -194,7 +194,12 @@ export class SpdyConnection {
       broken()
     }
     return {
-      ...{ id, headers, readable, reset, broken: breaking.signal, break: broken },
+      id,
+      headers,
+      readable,
+      reset,
+      broken: breaking.signal,
+      break: broken,
       push(bytes, isLast) {
         if (isReadDone) return undefined
         if (bytes.length > 0 && !isLeft) controller?.enqueue(new Uint8Array(bytes))

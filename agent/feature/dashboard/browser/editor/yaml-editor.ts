@@ -45,7 +45,12 @@ export function openEditor(parent: Element, doc: string, calls: { changed(text: 
     return true
   }
   const extensions = [
-    ...[lineNumbers(), history(), yaml(), syntaxHighlighting(classHighlighter), schemaHelp, notes],
+    lineNumbers(),
+    history(),
+    yaml(),
+    syntaxHighlighting(classHighlighter),
+    schemaHelp,
+    notes,
     keymap.of([{ key: 'Mod-s', run }, ...defaultKeymap, ...historyKeymap, ...lintKeymap]),
     EditorView.lineWrapping,
     EditorView.cspNonce.of(styleNonce),

@@ -15,7 +15,10 @@ import { type Deed, type DeedName, framed, type Subject } from './subject.ts'
 const words = texts.actions
 /** What takes other things with it: its name has to be typed. */
 const weighty = [
-  ...['namespaces', 'nodes', 'persistentvolumes', 'persistentvolumeclaims'],
+  'namespaces',
+  'nodes',
+  'persistentvolumes',
+  'persistentvolumeclaims',
   'customresourcedefinitions.apiextensions.k8s.io',
 ]
 
@@ -70,8 +73,13 @@ function Delete(deed: Deed) {
 }
 
 const dialogs: Record<DeedName, ComponentType<Deed>> = {
-  ...{ scale: Scale, restart: Restart, rollBack: RollBack, drain: Drain, delete: Delete },
-  ...{ cordon: cordoning('cordon'), uncordon: cordoning('uncordon') },
+  scale: Scale,
+  restart: Restart,
+  rollBack: RollBack,
+  drain: Drain,
+  delete: Delete,
+  cordon: cordoning('cordon'),
+  uncordon: cordoning('uncordon'),
 }
 
 async function may({ kind: { group, resource }, object }: Subject, verb: string, subresource?: string) {

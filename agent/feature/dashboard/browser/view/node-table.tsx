@@ -28,14 +28,18 @@ export function NodeTable() {
     return member ? words.roles[member.role] : ''
   }
   const used = (name: 'cpu' | 'memory'): Column<Row> => ({
-    ...{ title: texts.common[name], width: 22, isMinor: true },
+    title: texts.common[name],
+    width: 22,
+    isMinor: true,
     value: ({ key }) => usage.get(key)?.[name] ?? 0,
     show: ({ key, object }) => <Use name={name} used={usage.get(key)} of={sumOf([object.status?.capacity ?? {}])} />,
   })
   const columns: Column<Row>[] = [
     { title: texts.common.node, width: 18, value: ({ object }) => object.metadata.name! },
     {
-      ...{ title: texts.common.state, width: 22, value: stateOf },
+      title: texts.common.state,
+      width: 22,
+      value: stateOf,
       show: (row) => <Badge tone={tones[stateOf(row)]}>{words.states[stateOf(row)]}</Badge>,
     },
     { title: words.role, width: 12, value: roleOf },

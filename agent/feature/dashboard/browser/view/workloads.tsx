@@ -33,14 +33,17 @@ function summed(workload: Workload, usage: Map<string, Amounts>) {
 type Line = ReturnType<typeof summed>
 
 const usedColumn = (name: keyof Amounts): Column<Line> => ({
-  ...{ title: common[name], width: 17, isMinor: true },
+  title: common[name],
+  width: 17,
+  isMinor: true,
   value: ({ used }) => used?.[name] ?? 0,
   show: ({ used, requested }) => <Use name={name} used={used} of={requested} />,
 })
 
 const columns: Column<Line>[] = [
   {
-    ...{ title: common.name, width: 22 },
+    title: common.name,
+    width: 22,
     value: ({ object, key }) => `${object.metadata.name} ${key}`,
     show: ({ object: { kind, metadata } }) => (
       <>
@@ -49,12 +52,14 @@ const columns: Column<Line>[] = [
     ),
   },
   {
-    ...{ title: common.state, width: 16 },
+    title: common.state,
+    width: 16,
     value: ({ rollout }) => texts.rollout[rollout.state],
     show: ({ rollout }) => <RolloutBadge {...rollout} />,
   },
   {
-    ...{ title: common.ready, width: 11 },
+    title: common.ready,
+    width: 11,
     value: ({ rollout }) => rollout.ready,
     show: ({ rollout }) => <Progress count={rollout.ready} rollout={rollout} />,
   },

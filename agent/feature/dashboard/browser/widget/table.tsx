@@ -33,8 +33,12 @@ const rowPx = 48
 const spareRows = 8
 const collator = new Intl.Collator(texts.language, { numeric: true })
 const steps: Record<string, number> = {
-  ...{ ArrowDown: 1, ArrowUp: -1, PageDown: 10, PageUp: -10 },
-  ...{ End: Number.POSITIVE_INFINITY, Home: Number.NEGATIVE_INFINITY },
+  ArrowDown: 1,
+  ArrowUp: -1,
+  PageDown: 10,
+  PageUp: -10,
+  End: Number.POSITIVE_INFINITY,
+  Home: Number.NEGATIVE_INFINITY,
 }
 
 function arranged<Item>({ items, columns, filter }: TableProps<Item>, order?: Order): Item[] {

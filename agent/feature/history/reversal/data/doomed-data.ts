@@ -38,14 +38,19 @@ const judgedByPolicy = new Set([volumes, ...snapshotKinds.flatMap(({ snapshots, 
 
 /** They only delay a deletion, or free something that holds no data. Any other finalizer may delete data. */
 const harmlessFinalizers = new Set([
-  ...['orphan', 'foregroundDeletion', 'kubernetes', 'customresourcecleanup.apiextensions.k8s.io'],
-  ...['kubernetes.io/pvc-protection', 'kubernetes.io/vac-protection', 'resource.kubernetes.io/delete-protection'],
-  ...[
-    'snapshot.storage.kubernetes.io/pvc-as-source-protection',
-    'provisioner.storage.kubernetes.io/cloning-protection',
-  ],
-  ...['batch.kubernetes.io/job-tracking', 'service.kubernetes.io/load-balancer-cleanup'],
-  ...['networking.k8s.io/service-cidr-finalizer', 'gateway-exists-finalizer.gateway.networking.k8s.io'],
+  'orphan',
+  'foregroundDeletion',
+  'kubernetes',
+  'customresourcecleanup.apiextensions.k8s.io',
+  'kubernetes.io/pvc-protection',
+  'kubernetes.io/vac-protection',
+  'resource.kubernetes.io/delete-protection',
+  'snapshot.storage.kubernetes.io/pvc-as-source-protection',
+  'provisioner.storage.kubernetes.io/cloning-protection',
+  'batch.kubernetes.io/job-tracking',
+  'service.kubernetes.io/load-balancer-cleanup',
+  'networking.k8s.io/service-cidr-finalizer',
+  'gateway-exists-finalizer.gateway.networking.k8s.io',
 ])
 
 interface Reference {

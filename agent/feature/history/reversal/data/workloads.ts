@@ -9,8 +9,13 @@ import { type ClusterState, type Entry, statefulSets } from './cluster-state.ts'
 // Which pods the workload controllers delete. Where that depends on timing or on their choice of a pod, it counts as deleted.
 
 const workloads = [
-  ...['deployments.apps', 'replicasets.apps', 'daemonsets.apps', statefulSets],
-  ...['jobs.batch', 'cronjobs.batch', 'replicationcontrollers'],
+  'deployments.apps',
+  'replicasets.apps',
+  'daemonsets.apps',
+  statefulSets,
+  'jobs.batch',
+  'cronjobs.batch',
+  'replicationcontrollers',
 ]
 /** Changing them does not replace a pod that stays within the replicas. */
 const scalingFields = ['replicas', 'ordinals', 'persistentVolumeClaimRetentionPolicy', 'revisionHistoryLimit']
