@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'bun:test'
+import type { CommandEntry } from '../framework/command/command.ts'
 import { CommandError, type CommandModule } from '../framework/command/command.ts'
 import { runCommandLine, type Terminal } from './command-line.ts'
-import { type CommandEntry, commandTable } from './table.ts'
+import { commandTable } from './table.ts'
 
 const failing: CommandModule = {
   declare: (command) => void command.argument('[kind]').option('--data-dir <directory>', 'a flag'),

@@ -2,13 +2,14 @@ import { type Command, CommanderError } from 'commander'
 import { UnsafeFileError } from '../../mesh/identity/private-file.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { ConfigError } from '../config/setting.ts'
+import type { CommandEntry } from '../framework/command/command.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../framework/command/command.ts'
 import { leadsToJournal } from '../framework/logging/journal.ts'
 import { openLogger } from '../framework/logging/logging.ts'
 import { applyConfiguration } from './configured-flags.ts'
 import { bareProgram, type GlobalFlags } from './flags/bare-program.ts'
 import { declaredProgram } from './program.ts'
-import { type CommandEntry, commandTable } from './table.ts'
+import { commandTable } from './table.ts'
 
 /** What the command line touches of the process; tests give their own. */
 export interface Terminal {

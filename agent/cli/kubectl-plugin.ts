@@ -1,7 +1,7 @@
 import type { onNode } from '../feature/history/commands/history-command.ts'
 import { KubectlHistory } from '../feature/history/commands/kubectl-history.ts'
-import type { CommandModule } from '../framework/command/command.ts'
-import { type CommandEntry, commandTable } from './table.ts'
+import type { CommandEntry, CommandModule } from '../framework/command/command.ts'
+import { commandTable } from './table.ts'
 
 const names = ['diff', 'log', 'restore', 'show', 'undo', 'why']
 /** kubectl's own flags, which are handed back to it. */

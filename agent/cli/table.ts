@@ -1,26 +1,8 @@
-import type { CommandModule } from '../framework/command/command.ts'
+import type { CommandEntry } from '../framework/command/command.ts'
+import { nodeFeatures } from '../node/features.ts'
 
-export interface CommandEntry {
-  name: string
-  /** One line for `skein help`. */
-  summary: string
-  /** Loaded only when asked for, so that `skein version` does not pay for the rest. */
-  // biome-ignore lint/suspicious/noExplicitAny: each command has flags of its own
-  load(): Promise<{ command: CommandModule<any> }>
-}
-
-/** Every command there is, in the order of `skein help`. */
-export const commandTable: readonly CommandEntry[] = [
-  {
-    name: 'audit',
-    summary: 'show who asked what of the API, on all nodes of the cluster',
-    load: () => import('../feature/audit/command.ts'),
-  },
-  {
-    name: 'certificate',
-    summary: "certificates of sites: set up ACME, or trust the cluster's own authority",
-    load: () => import('../feature/site-certificates/command.ts'),
-  },
+/** The commands that belong to no feature. */
+const nodeCommands: readonly CommandEntry[] = [
   {
     name: 'check',
     summary: 'show what this machine offers and lacks, and that this executable is whole',
@@ -32,19 +14,9 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./commands/completion.ts'),
   },
   {
-    name: 'diff',
-    summary: 'show how the cluster differs between two times',
-    load: () => import('../feature/history/commands/diff.ts'),
-  },
-  {
     name: 'images',
     summary: "list and remove this node's images, or import archives without a registry",
     load: () => import('./commands/images.ts'),
-  },
-  {
-    name: 'ingress',
-    summary: "list the Ingresses and Gateways that are served, with what is wrong; print Gateway API's definitions",
-    load: () => import('../feature/ingress/command.ts'),
   },
   {
     name: 'install',
@@ -57,16 +29,6 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./commands/kubeconfig.ts'),
   },
   {
-    name: 'log',
-    summary: 'show who changed what in the cluster, newest first',
-    load: () => import('../feature/history/commands/log.ts'),
-  },
-  {
-    name: 'monitoring',
-    summary: 'print what Prometheus and Grafana need for this cluster: scraping, alerts, boards',
-    load: () => import('../feature/monitoring/command.ts'),
-  },
-  {
     name: 'network',
     summary: "show how this node's pods reach those of each other node",
     load: () => import('./commands/network.ts'),
@@ -77,19 +39,9 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./commands/node.ts'),
   },
   {
-    name: 'notify',
-    summary: 'say who is told by webhook or mail when something is wrong',
-    load: () => import('../feature/alerts/command.ts'),
-  },
-  {
     name: 'pack',
     summary: 'make a copy of this executable that joins this cluster when it is started',
     load: () => import('./commands/pack.ts'),
-  },
-  {
-    name: 'page',
-    summary: 'show the cluster in a browser: prints a link that signs in once',
-    load: () => import('../feature/dashboard/command.ts'),
   },
   {
     name: 'rendezvous',
@@ -97,34 +49,9 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./commands/rendezvous.ts'),
   },
   {
-    name: 'pool',
-    summary: 'give services of type LoadBalancer addresses of the local network, and show who answers for them',
-    load: () => import('../feature/load-balancer/command.ts'),
-  },
-  {
-    name: 'publish',
-    summary: 'have an application behind NAT reached through a public member or rendezvous',
-    load: () => import('../feature/publish/command.ts'),
-  },
-  {
     name: 'recover',
     summary: 'when most voters are lost for good: go on from what this node has',
     load: () => import('./commands/recover.ts'),
-  },
-  {
-    name: 'restore',
-    summary: 'bring a namespace or objects back to how they were at a time',
-    load: () => import('../feature/history/commands/restore.ts'),
-  },
-  {
-    name: 'show',
-    summary: 'show what a change changed, as a diff',
-    load: () => import('../feature/history/commands/show.ts'),
-  },
-  {
-    name: 'snapshot',
-    summary: 'list, take and schedule snapshots of the cluster; restore one on a fresh server',
-    load: () => import('../feature/backup/command.ts'),
   },
   {
     name: 'start',
@@ -147,11 +74,6 @@ export const commandTable: readonly CommandEntry[] = [
     load: () => import('./commands/token.ts'),
   },
   {
-    name: 'undo',
-    summary: 'take one change back, and keep all that came after it',
-    load: () => import('../feature/history/commands/undo.ts'),
-  },
-  {
     name: 'uninstall',
     summary: 'remove what a stopped node left on this machine: containers, mounts, network, cgroups',
     load: () => import('./commands/uninstall.ts'),
@@ -166,9 +88,10 @@ export const commandTable: readonly CommandEntry[] = [
     summary: "list this node's volume folders with their PVCs, and get back one that no PV refers to",
     load: () => import('./commands/volumes.ts'),
   },
-  {
-    name: 'why',
-    summary: 'tell why an object is as it is, or is gone, back to who caused it',
-    load: () => import('../feature/history/commands/why.ts'),
-  },
 ]
+
+/** Every command, in the order of `skein help`. */
+export const commandTable: readonly CommandEntry[] = [
+  ...nodeCommands,
+  ...nodeFeatures.features.flatMap(({ commands = [] }) => commands),
+].sort((a, b) => (a.name < b.name ? -1 : 1))

@@ -256,7 +256,8 @@ test('custom resources with a scale are scaled by a metric of their pods', async
   } as ResourceRef
   const farm = { metadata: { name: 'a', namespace: 'default' }, spec: { size: 1 } }
   const made = await client.resource(farms).create(farm)
-  await client.resource(farms).updateStatus({ ...made, status: { size: 1, selector: 'app=farm' } })
+  const withStatus = { ...made, status: { size: 1, selector: 'app=farm' } }
+  await client.resource(farms).updateStatus(withStatus)
   const containers = [{ name: 'main', image: 'i' }]
   const metadata = { name: 'farm-0', namespace: 'default', labels: { app: 'farm' } }
   await client.resource(pods).create({ metadata, spec: { containers } })

@@ -1,52 +1,75 @@
+/**
+ * The contract between a node and everything that runs in it. A `Feature` is a manifest: it declares what the feature adds to
+ * the command line and to a node, and loads the code only when that is needed. Every `skein` invocation imports all manifests,
+ * so a manifest imports types and other declarations only. The core components (mesh, store, API, ...) use the same contract.
+ */
 import type { Figure } from '../../api/server/metrics.ts'
 import type { AdminHandlers } from './admin-rpc.ts'
+import type { CommandEntry } from './command/command.ts'
 import type { HealthFailure } from './health.ts'
 import type { NodeStatus, PartName } from './status.ts'
 
-/** All that a part of the node has to say, in one answer. */
-export interface Started<Gives> {
-  /** For the parts after it. */
+export interface Feature<Needs = never, Gives = unknown> {
+  /** Unique, in lower case with dashes. A feature in `agent/feature` has its folder's name. */
+  name: string
+  /** The line of `skein status` that shows how its start went. A line is ready when the last feature that names it has started. */
+  readiness?: PartName
+  /** The commands that it adds to `skein`. */
+  commands?: readonly CommandEntry[]
+  /** Loads the code that runs in a node. */
+  load(): Promise<FeatureModule<Needs, Gives>>
+}
+
+export interface FeatureModule<Needs, Gives> {
+  /** Gets what the features before it provide. Rejects when it cannot start, and leaves nothing running then. */
+  start: (node: Needs) => Promise<Started<Gives>>
+}
+
+/** A running feature. */
+export interface Started<Gives = unknown> {
+  /** What it provides to the features that start after it. */
   gives?: Gives
-  /** Parts end in the reverse order of their start. */
+  /** Features stop in the reverse order of their start. */
   stop?(): Promise<void>
-  /** Its share of what `skein status` shows; remarks of several parts stand one after the other. */
+  /** Its fields of `skein status`. The remarks of all features are concatenated. */
   status?(): Partial<NodeStatus> | Promise<Partial<NodeStatus>>
   /**
    * Its health checks that fail now: shown in status, the Node's conditions, alerts, metrics and the dashboard. Called every
    * few seconds, so it only returns what is already known.
    */
   failures?(): readonly HealthFailure[]
-  /** The requests of this machine's root that it answers. */
+  /** Its handlers for calls from `skein` commands on this machine. */
   admin?: AdminHandlers
-  /** Its lines of /metrics. */
+  /** Its samples for /metrics. */
   figures?(): readonly Figure[]
 }
 
-export interface Part<Needs, Gives> {
-  /** Shown by `skein status` with how its start went. Parts of one name stand together, and are ready with the last. */
-  name?: PartName
-  /** Rejects when it cannot start; nothing of it runs then. */
-  start: (node: Needs) => Promise<Started<Gives>>
+/** What a feature can learn about all running features of its node. */
+export interface RunningNode {
+  status(): Promise<NodeStatus>
+  failures(): NonNullable<NodeStatus['failures']>
+  figures(): readonly Figure[]
+  readonly admin: AdminHandlers
 }
 
-/** A part as it is written: what it needs and gives follows from `start`. */
-export function part<Needs, Gives = unknown>(written: Part<Needs, Gives>): Part<Needs, Gives> {
-  return written
+/** Declares a feature. What it needs and provides is inferred from its `start`. */
+export function defineFeature<Needs, Gives>(feature: Feature<Needs, Gives>): Feature<Needs, Gives> {
+  return feature
 }
 
-/** Parts in the order of their start, of which each needs no more than there is by then: the compiler sees to it. */
-export class PartList<Beginning, Node> {
-  readonly parts: readonly Part<never, unknown>[]
+/** Features in start order. The compiler checks that each one needs only what those before it provide. */
+export class FeatureList<Initial, Provided> {
+  readonly features: readonly Feature[]
 
-  private constructor(parts: readonly Part<never, unknown>[]) {
-    this.parts = parts
+  private constructor(features: readonly Feature[]) {
+    this.features = features
   }
 
-  static of<Beginning>(): PartList<Beginning, Beginning> {
-    return new PartList([])
+  static of<Initial>(): FeatureList<Initial, Initial> {
+    return new FeatureList([])
   }
 
-  with<Gives>(next: Part<Node, Gives>): PartList<Beginning, Node & Gives> {
-    return new PartList([...this.parts, next])
+  with<Gives>(next: Feature<Provided, Gives>): FeatureList<Initial, Provided & Gives> {
+    return new FeatureList([...this.features, next])
   }
 }

@@ -1,17 +1,17 @@
 import type { Figure } from '../../api/server/metrics.ts'
 import type { AdminHandler } from '../framework/admin-rpc.ts'
-import type { Part, PartList, Started } from '../framework/feature.ts'
+import type { Feature, FeatureList, FeatureModule, RunningNode, Started } from '../framework/feature.ts'
 import { failureText } from '../framework/health.ts'
 import type { NodeStatus, PartName, StatusBoard } from '../framework/status.ts'
 import { release } from './release.ts'
 
-type Running = Started<unknown> & Pick<Part<never, unknown>, 'name'>
+type Running = Started & Pick<Feature, 'readiness'>
 
 /** For a part to end its start by itself; one that waits for other nodes ends with the parts below it. */
 const startPatienceMs = 3000
 
 /** The parts that have started: each says how it went, and what they say of themselves is told together. */
-export class RunningParts {
+export class RunningParts implements RunningNode {
   /** Grows with the parts. */
   readonly admin: Record<string, AdminHandler> = {}
   readonly #board: StatusBoard
@@ -28,24 +28,28 @@ export class RunningParts {
     })
   }
 
-  /** What all parts give, once the last one has started. Rejects with the first that cannot. */
-  async start<Beginning extends object, Node>({ parts }: PartList<Beginning, Node>, beginning: Beginning) {
-    // All at once, so that "ready" waits for the last one.
-    for (const name of new Set(parts.map((part) => part.name))) {
+  /** Resolves to what all features provide once the last has started. Rejects when one cannot start. */
+  async start<Initial extends object, Provided>(
+    { features }: FeatureList<Initial, Provided>,
+    initial: Initial,
+  ): Promise<Provided> {
+    // Every line is shown from the start, so that "ready" waits for the last one.
+    for (const name of new Set(features.map(({ readiness }) => readiness))) {
       if (name !== undefined) this.#board.set(name, 'starting')
     }
-    const node = { ...beginning }
-    for (const [index, part] of parts.entries()) {
-      const starting = this.#start(part as Part<object, unknown>, node)
+    // Loading a module blocks the event loop, so it is done before Raft and the API depend on that loop.
+    const modules = await Promise.all(features.map((feature) => feature.load()))
+    const node = { ...initial }
+    for (const [index, { readiness }] of features.entries()) {
+      const starting = this.#start(modules[index] as FeatureModule<object, unknown>, readiness, node)
       this.#starting = starting
       Object.assign(node, await starting)
-      const { name } = part
-      if (name !== undefined && parts[index + 1]?.name !== name) this.#board.set(name, 'ready')
+      if (readiness !== undefined && features[index + 1]?.readiness !== readiness) this.#board.set(readiness, 'ready')
     }
-    return node as unknown as Node
+    return node as unknown as Provided
   }
 
-  async #start({ name, start }: Part<object, unknown>, node: object): Promise<unknown> {
+  async #start({ start }: FeatureModule<object, unknown>, name: PartName | undefined, node: object): Promise<unknown> {
     let started: Started<unknown>
     try {
       started = await start(node)
@@ -57,7 +61,7 @@ export class RunningParts {
       await started.stop?.()
       throw new Error('the node stops')
     }
-    this.#running.push({ name, ...started })
+    this.#running.push({ readiness: name, ...started })
     Object.assign(this.admin, started.admin)
     return started.gives
   }
@@ -84,7 +88,9 @@ export class RunningParts {
   }
 
   failures(): NonNullable<NodeStatus['failures']> {
-    return this.#running.flatMap(({ name, failures }) => (failures?.() ?? []).map((one) => ({ ...one, part: name })))
+    return this.#running.flatMap(({ readiness: name, failures }) =>
+      (failures?.() ?? []).map((one) => ({ ...one, part: name })),
+    )
   }
 
   /** A part that had started can work no more: the node is not ready from now on. */
@@ -100,7 +106,7 @@ export class RunningParts {
   async stop(): Promise<void> {
     this.#isStopped = true
     await Promise.race([this.#starting.catch(() => {}), Bun.sleep(startPatienceMs)])
-    for (const { name, stop } of this.#running.splice(0).reverse()) {
+    for (const { readiness: name, stop } of this.#running.splice(0).reverse()) {
       if (stop === undefined) continue
       await stop()
       if (name !== undefined) this.#board.set(name, 'stopped')

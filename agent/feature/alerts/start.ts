@@ -6,16 +6,15 @@ import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import { part } from '../../framework/feature.ts'
+import type { RunningNode, Started } from '../../framework/feature.ts'
 import { Rounds } from '../../framework/reconciler.ts'
-import type { RunningParts } from '../../node/running-parts.ts'
 import type { Notifier } from './notifier.ts'
 import { answerPeers } from './peer-questions.ts'
 import { receiverSecrets, targetOf } from './receiver.ts'
 import { addReceiver, receiversOf, removeReceiver, unknownReceiver } from './receivers.ts'
 
 interface Needs {
-  parts: RunningParts
+  parts: RunningNode
   directory: DataDirectory
   place: NodePlace
   cluster: OpenCluster
@@ -30,68 +29,74 @@ interface Asked {
 }
 
 /** Tells people what is wrong. Without a receiver it waits for one, and does nothing else. */
-export const notify = part({
-  async start({ parts, directory, place: { clusterName, nodeName }, cluster, mesh, localApi, ...node }: Needs) {
-    const log = node.log.child('notify')
-    const client = localApi.client('system:skein:notify')
-    const { namespace, type, prefix } = receiverSecrets
-    const stored = createInformer(client, secrets, { namespace, fieldSelector: `type=${type}`, log })
-    const receivers = () => receiversOf(stored.list()).receivers
-    let opened: Promise<Notifier> | undefined
-    const load = async () => {
-      const { Notifier } = await import('./notifier.ts')
-      const peers = { links: mesh.links, tunnels: mesh.tunnels, members: () => cluster.membership.members }
-      const status = () => parts.status()
-      return Notifier.open({
-        clusterName,
-        nodeName,
-        peers,
-        receivers,
-        status,
-        file: directory.notified,
-        clock: mesh.consensus.clock,
-        log,
-      })
-    }
-    const open = () => {
-      opened ??= load()
-      return opened
-    }
-    answerPeers(mesh.tunnels, open)
-    const rounds = new Rounds(undefined, async () => (await open()).round(), log)
-    stored.addHandler({
-      added: () => rounds.wake(),
-      updated: () => rounds.wake(),
-      deleted: ({ metadata }) => void open().then((notifier) => notifier.forget(metadata!.name!.slice(prefix.length))),
+export async function start({
+  parts,
+  directory,
+  place: { clusterName, nodeName },
+  cluster,
+  mesh,
+  localApi,
+  ...node
+}: Needs): Promise<Started> {
+  const log = node.log.child('notify')
+  const client = localApi.client('system:skein:notify')
+  const { namespace, type, prefix } = receiverSecrets
+  const stored = createInformer(client, secrets, { namespace, fieldSelector: `type=${type}`, log })
+  const receivers = () => receiversOf(stored.list()).receivers
+  let opened: Promise<Notifier> | undefined
+  const load = async () => {
+    const { Notifier } = await import('./notifier.ts')
+    const peers = { links: mesh.links, tunnels: mesh.tunnels, members: () => cluster.membership.members }
+    const status = () => parts.status()
+    return Notifier.open({
+      clusterName,
+      nodeName,
+      peers,
+      receivers,
+      status,
+      file: directory.notified,
+      clock: mesh.consensus.clock,
+      log,
     })
-    const remarks = async () => [...receiversOf(stored.list()).remarks, ...((await opened)?.remarks ?? [])]
-    return {
-      async stop() {
-        rounds.stop()
-        stored.stop()
-        // A message that has just arrived is noted, and not sent again.
-        if (opened) await Promise.race([(await opened).sent(), Bun.sleep(2000)])
+  }
+  const open = () => {
+    opened ??= load()
+    return opened
+  }
+  answerPeers(mesh.tunnels, open)
+  const rounds = new Rounds(undefined, async () => (await open()).round(), log)
+  stored.addHandler({
+    added: () => rounds.wake(),
+    updated: () => rounds.wake(),
+    deleted: ({ metadata }) => void open().then((notifier) => notifier.forget(metadata!.name!.slice(prefix.length))),
+  })
+  const remarks = async () => [...receiversOf(stored.list()).remarks, ...((await opened)?.remarks ?? [])]
+  return {
+    async stop() {
+      rounds.stop()
+      stored.stop()
+      // A message that has just arrived is noted, and not sent again.
+      if (opened) await Promise.race([(await opened).sent(), Bun.sleep(2000)])
+    },
+    status: async () => ({ remarks: await remarks() }),
+    admin: {
+      'notify-add': (asked) => addReceiver(client, (asked as Asked).name, (asked as Asked).settings),
+      'notify-remove': (asked) => removeReceiver(client, stored.list(), (asked as Asked).name),
+      async 'notify-test'(asked) {
+        const { name } = asked as Asked
+        if (!receivers().some((receiver) => receiver.name === name)) throw unknownReceiver(name)
+        return (await open()).test(name)
       },
-      status: async () => ({ remarks: await remarks() }),
-      admin: {
-        'notify-add': (asked) => addReceiver(client, (asked as Asked).name, (asked as Asked).settings),
-        'notify-remove': (asked) => removeReceiver(client, stored.list(), (asked as Asked).name),
-        async 'notify-test'(asked) {
-          const { name } = asked as Asked
-          if (!receivers().some((receiver) => receiver.name === name)) throw unknownReceiver(name)
-          return (await open()).test(name)
-        },
-        async 'notify-list'() {
-          const notifier = await open()
-          const listed = receivers().map((one) => ({
-            name: one.name,
-            target: targetOf(one),
-            afterMs: one.afterMs,
-            told: notifier.openFor(one.name).map(({ text }) => text),
-          }))
-          return { receivers: listed, problems: await remarks() }
-        },
+      async 'notify-list'() {
+        const notifier = await open()
+        const listed = receivers().map((one) => ({
+          name: one.name,
+          target: targetOf(one),
+          afterMs: one.afterMs,
+          told: notifier.openFor(one.name).map(({ text }) => text),
+        }))
+        return { receivers: listed, problems: await remarks() }
       },
-    }
-  },
-})
+    },
+  }
+}

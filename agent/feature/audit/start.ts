@@ -2,7 +2,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
 import { AuditFiles } from './audit-files.ts'
 import { clusterEvents, serveEvents } from './cluster-events.ts'
@@ -17,22 +17,26 @@ interface Needs {
 }
 
 /** The audit log of this node, which `api` writes, and that of the cluster: each node asks the others for theirs. */
-export const audit = part({
-  async start({ options, directory, mesh, place, log }: Needs) {
-    const auditFiles = new AuditFiles(directory.audit, options.auditRoom, log.child('audit'))
-    const { tunnels } = mesh
-    serveEvents(tunnels, auditFiles)
-    const cluster = { tunnels, nodeName: place.nodeName, members: () => mesh.membership?.members ?? [] }
-    return {
-      gives: { auditFiles },
-      stop: () => auditFiles.stop(),
-      status: () => ({ remarks: auditFiles.problem === undefined ? [] : [auditFiles.problem] }),
-      admin: {
-        'audit-events': (request, signal) => asLines(clusterEvents(cluster, auditFiles, parseQuery(request), signal)),
-      },
-    }
-  },
-})
+export async function start({
+  options,
+  directory,
+  mesh,
+  place,
+  log,
+}: Needs): Promise<Started<{ auditFiles: AuditFiles }>> {
+  const auditFiles = new AuditFiles(directory.audit, options.auditRoom, log.child('audit'))
+  const { tunnels } = mesh
+  serveEvents(tunnels, auditFiles)
+  const cluster = { tunnels, nodeName: place.nodeName, members: () => mesh.membership?.members ?? [] }
+  return {
+    gives: { auditFiles },
+    stop: () => auditFiles.stop(),
+    status: () => ({ remarks: auditFiles.problem === undefined ? [] : [auditFiles.problem] }),
+    admin: {
+      'audit-events': (request, signal) => asLines(clusterEvents(cluster, auditFiles, parseQuery(request), signal)),
+    },
+  }
+}
 
 async function* asLines(events: ReturnType<typeof clusterEvents>): AsyncGenerator<Uint8Array> {
   for await (const told of events) {

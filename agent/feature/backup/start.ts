@@ -10,7 +10,7 @@ import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { Rounds } from '../../framework/reconciler.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
@@ -34,46 +34,53 @@ interface Needs {
 const firstPauseMs = { usual: 10 * 60_000, inUse: 10_000, restored: 0 }
 
 /** The snapshots that the cluster takes by itself. What does it is loaded with the first round or question. */
-export const snapshots = part({
-  async start({ options, directory, place, keyring, mesh, cluster, localApi, ...node }: Needs) {
-    const log = node.log.child('snapshots')
-    const client = localApi.client('system:skein:snapshots')
-    const { namespace, name } = scheduleObject
-    const schedules = createInformer(client, configmaps, { namespace, fieldSelector: `metadata.name=${name}`, log })
-    const schedule = () => schedules.list()[0]?.data
-    const peers = { links: mesh.links, tunnels: mesh.tunnels, members: () => cluster.membership.members }
-    let keeper: Keeper | undefined
-    const open = async () => {
-      const [{ Keeper }] = await Promise.all([import('./scheduled/keeper.ts'), schedules.synced()])
-      const sources = { store: cluster.store, keyring, place, clock: mesh.consensus.clock, log }
-      const files = { folder: directory.snapshots, dueFile: directory.snapshotDue }
-      const readSchedule = () => currentSchedule(client)
-      keeper ??= new Keeper({ ...sources, ...options.snapshots, ...files, peers, schedule, readSchedule })
-      return keeper
-    }
-    answerPeers(mesh.tunnels, open)
-    const isInUse = options.snapshots.destinations.length > 0 || existsSync(directory.snapshots)
-    const situation = existsSync(directory.snapshotDue) ? 'restored' : isInUse ? 'inUse' : 'usual'
-    const rounds = new Rounds(firstPauseMs[situation], async () => (await open()).round(), log)
-    const wake = () => rounds.wake()
-    schedules.addHandler({ added: wake, updated: wake, deleted: wake })
-    return {
-      async stop() {
-        rounds.stop()
-        schedules.stop()
-      },
-      status: () => keeper?.status ?? {},
-      figures: () => figuresOf(keeper?.status.snapshots),
-      admin: {
-        'snapshot-take': async () => ({ name: await (await open()).take() }),
-        'snapshot-list': async () => (await open()).list(),
-        'snapshot-prune': async () => ({ problems: await (await open()).pruneEverywhere() }),
-        'snapshot-check': async () => (await open()).check(),
-        'snapshot-schedule': (changes) => changeSchedule(client, schedule(), changes as Record<string, string>),
-      },
-    }
-  },
-})
+export async function start({
+  options,
+  directory,
+  place,
+  keyring,
+  mesh,
+  cluster,
+  localApi,
+  ...node
+}: Needs): Promise<Started> {
+  const log = node.log.child('snapshots')
+  const client = localApi.client('system:skein:snapshots')
+  const { namespace, name } = scheduleObject
+  const schedules = createInformer(client, configmaps, { namespace, fieldSelector: `metadata.name=${name}`, log })
+  const schedule = () => schedules.list()[0]?.data
+  const peers = { links: mesh.links, tunnels: mesh.tunnels, members: () => cluster.membership.members }
+  let keeper: Keeper | undefined
+  const open = async () => {
+    const [{ Keeper }] = await Promise.all([import('./scheduled/keeper.ts'), schedules.synced()])
+    const sources = { store: cluster.store, keyring, place, clock: mesh.consensus.clock, log }
+    const files = { folder: directory.snapshots, dueFile: directory.snapshotDue }
+    const readSchedule = () => currentSchedule(client)
+    keeper ??= new Keeper({ ...sources, ...options.snapshots, ...files, peers, schedule, readSchedule })
+    return keeper
+  }
+  answerPeers(mesh.tunnels, open)
+  const isInUse = options.snapshots.destinations.length > 0 || existsSync(directory.snapshots)
+  const situation = existsSync(directory.snapshotDue) ? 'restored' : isInUse ? 'inUse' : 'usual'
+  const rounds = new Rounds(firstPauseMs[situation], async () => (await open()).round(), log)
+  const wake = () => rounds.wake()
+  schedules.addHandler({ added: wake, updated: wake, deleted: wake })
+  return {
+    async stop() {
+      rounds.stop()
+      schedules.stop()
+    },
+    status: () => keeper?.status ?? {},
+    figures: () => figuresOf(keeper?.status.snapshots),
+    admin: {
+      'snapshot-take': async () => ({ name: await (await open()).take() }),
+      'snapshot-list': async () => (await open()).list(),
+      'snapshot-prune': async () => ({ problems: await (await open()).pruneEverywhere() }),
+      'snapshot-check': async () => (await open()).check(),
+      'snapshot-schedule': (changes) => changeSchedule(client, schedule(), changes as Record<string, string>),
+    },
+  }
+}
 
 /** A read without a resourceVersion is linearizable. */
 async function currentSchedule(client: Client): Promise<Record<string, string> | undefined> {

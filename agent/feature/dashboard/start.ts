@@ -5,8 +5,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import { part } from '../../framework/feature.ts'
-import type { RunningParts } from '../../node/running-parts.ts'
+import type { RunningNode, Started } from '../../framework/feature.ts'
 import { ownReport, reportPurpose, sendReports } from './mesh/report.ts'
 import type { Page } from './page.ts'
 
@@ -16,57 +15,55 @@ interface Needs {
   keyring: Keyring
   mesh: Mesh
   apiGateway: Gateway
-  parts: RunningParts
+  parts: RunningNode
   log: Logger
 }
 
 /** The page for browsers. Nothing of it is loaded, and no port open, before `skein page` has asked for it. */
-export const page = part({
-  async start({ directory, place, keyring, mesh, apiGateway, parts, log }: Needs) {
-    const sources = {
-      directory,
-      nodeName: place.nodeName,
-      clusterName: place.clusterName,
-      authority: keyring.authority,
-      gateway: apiGateway,
-      tunnels: mesh.tunnels,
-      clock: mesh.consensus.clock,
-      log: log.child('page'),
-      members: () => mesh.membership?.members ?? [],
-      ownReport: () => ownReport(parts),
-    }
-    mesh.tunnels.accept(reportPurpose, (tunnel) => {
-      // It ends by being broken off, when nobody looks any more.
-      tunnel.on('error', () => {})
-      sendReports(tunnel, sources.ownReport).catch(() => tunnel.destroy())
+export async function start({ directory, place, keyring, mesh, apiGateway, parts, log }: Needs): Promise<Started> {
+  const sources = {
+    directory,
+    nodeName: place.nodeName,
+    clusterName: place.clusterName,
+    authority: keyring.authority,
+    gateway: apiGateway,
+    tunnels: mesh.tunnels,
+    clock: mesh.consensus.clock,
+    log: log.child('page'),
+    members: () => mesh.membership?.members ?? [],
+    ownReport: () => ownReport(parts),
+  }
+  mesh.tunnels.accept(reportPurpose, (tunnel) => {
+    // It ends by being broken off, when nobody looks any more.
+    tunnel.on('error', () => {})
+    sendReports(tunnel, sources.ownReport).catch(() => tunnel.destroy())
+  })
+  let loaded: Page | undefined
+  let remarks: string[] = []
+  let last: Promise<unknown> = Promise.resolve()
+  const inTurn = <Answer>(act: (page: Page) => Promise<Answer>) => {
+    const acting = last.then(async () => {
+      loaded ??= new (await import('./page.ts')).Page(sources)
+      const answer = await act(loaded)
+      remarks = []
+      return answer
     })
-    let loaded: Page | undefined
-    let remarks: string[] = []
-    let last: Promise<unknown> = Promise.resolve()
-    const inTurn = <Answer>(act: (page: Page) => Promise<Answer>) => {
-      const acting = last.then(async () => {
-        loaded ??= new (await import('./page.ts')).Page(sources)
-        const answer = await act(loaded)
-        remarks = []
-        return answer
-      })
-      // Who asked is told what failed.
-      last = acting.catch(() => {})
-      return acting
-    }
-    if (existsSync(directory.page)) {
-      // A node runs without its page.
-      inTurn((page) => page.resume()).catch((error: Error) => {
-        remarks = [`the page is not served until skein page is run again: ${error.message}`]
-      })
-    }
-    return {
-      stop: () => last.then(() => loaded?.stop()),
-      status: () => ({ remarks }),
-      admin: {
-        'page-open': (request) => inTurn((page) => page.open(request)),
-        'page-close': () => inTurn((page) => page.close()),
-      },
-    }
-  },
-})
+    // Who asked is told what failed.
+    last = acting.catch(() => {})
+    return acting
+  }
+  if (existsSync(directory.page)) {
+    // A node runs without its page.
+    inTurn((page) => page.resume()).catch((error: Error) => {
+      remarks = [`the page is not served until skein page is run again: ${error.message}`]
+    })
+  }
+  return {
+    stop: () => last.then(() => loaded?.stop()),
+    status: () => ({ remarks }),
+    admin: {
+      'page-open': (request) => inTurn((page) => page.open(request)),
+      'page-close': () => inTurn((page) => page.close()),
+    },
+  }
+}

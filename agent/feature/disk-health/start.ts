@@ -1,10 +1,8 @@
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { DiskHealth } from './disk-health.ts'
 
 /** Remarks on disks of this machine that begin to fail. */
-export const diskHealth = part({
-  async start() {
-    const health = new DiskHealth()
-    return { status: async () => ({ remarks: await health.remarks() }), stop: async () => health.close() }
-  },
-})
+export async function start(): Promise<Started> {
+  const health = new DiskHealth()
+  return { status: async () => ({ remarks: await health.remarks() }), stop: async () => health.close() }
+}

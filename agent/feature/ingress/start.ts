@@ -1,7 +1,7 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import { createAuthority, issueCertificate } from '../../../mesh/identity/certificate.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import type { OwnPorts } from '../../network/own-ports.ts'
 import type { PartSources } from '../../node/part-options.ts'
@@ -15,29 +15,37 @@ interface Needs extends PartSources {
 }
 
 /** The proxy for Ingresses and Gateways, from when the first one asks for it. Nothing waits for it. */
-export const ingress = part({
-  async start({ options, place, directory, payload, mesh, localApi, ownPorts, networkAccess, log }: Needs) {
-    const { clock } = mesh.consensus
-    const watch = new IngressWatch({
-      directory,
-      payload,
-      clock,
-      nodeName: place.nodeName,
-      serviceCidr: place.serviceCidr,
-      network: networkAccess,
-      client: localApi.client('system:skein-proxy'),
-      reservedPorts: [...[...options.listen, options.mesh.listen].map(({ port }) => port), ...Object.values(ownPorts)],
-      makeStandIn: () => standInCertificate(clock.nowMs()),
-      log: log.child('ingress'),
-    })
-    await mesh.leadership.follow(async ({ role, term }) => watch.lead(role === 'leader' ? term : undefined))
-    return {
-      stop: () => watch.stop(),
-      status: () => ({ remarks: watch.proxy?.remarks ?? [] }),
-      admin: { 'ingress-list': async () => watch.proxy?.overview() ?? [] },
-    }
-  },
-})
+export async function start({
+  options,
+  place,
+  directory,
+  payload,
+  mesh,
+  localApi,
+  ownPorts,
+  networkAccess,
+  log,
+}: Needs): Promise<Started> {
+  const { clock } = mesh.consensus
+  const watch = new IngressWatch({
+    directory,
+    payload,
+    clock,
+    nodeName: place.nodeName,
+    serviceCidr: place.serviceCidr,
+    network: networkAccess,
+    client: localApi.client('system:skein-proxy'),
+    reservedPorts: [...[...options.listen, options.mesh.listen].map(({ port }) => port), ...Object.values(ownPorts)],
+    makeStandIn: () => standInCertificate(clock.nowMs()),
+    log: log.child('ingress'),
+  })
+  await mesh.leadership.follow(async ({ role, term }) => watch.lead(role === 'leader' ? term : undefined))
+  return {
+    stop: () => watch.stop(),
+    status: () => ({ remarks: watch.proxy?.remarks ?? [] }),
+    admin: { 'ingress-list': async () => watch.proxy?.overview() ?? [] },
+  }
+}
 
 /** Of an authority that is thrown away: its key is worth nothing to who gets it out of the proxy. */
 async function standInCertificate(nowMs: number): Promise<string> {

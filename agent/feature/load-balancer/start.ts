@@ -3,7 +3,7 @@ import { EventRecorder } from '../../../api/client/event/event-recorder.ts'
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import type { PartSources } from '../../node/part-options.ts'
 import { AnnouncedAddresses } from './announce/announced-addresses.ts'
@@ -19,38 +19,36 @@ interface Needs extends PartSources {
 }
 
 /** Answers on the local network for addresses of the pools, and for that of the API. */
-export const announcing = part({
-  async start(node: Needs) {
-    const log = node.log.child('addresses')
-    const client = node.localApi.client('system:skein-addresses')
-    const events = new EventRecorder(client, node.mesh.consensus.clock, log)
-    const addresses = new AnnouncedAddresses({
-      client,
-      events,
-      log,
-      access: node.networkAccess,
-      nodeName: node.place.nodeName,
-      apiEndpoint: node.apiEndpoint,
-      ownApiAddresses: node.options.apiAddresses ?? [],
-      certify: node.certifyApi,
-      key: createHmac('sha256', node.keyring.clusterSeed).update('skein address bids').digest(),
-    })
-    await addresses.start()
-    const poolAdmin = () => import('./admin.ts')
-    return {
-      stop: () => {
-        void events.stop()
-        return addresses.stop()
-      },
-      status: () => ({
-        remarks: addresses.announcer?.remarks ?? [],
-        ...(addresses.api.length > 0 && { apiAddresses: addresses.api.map(apiAddressText) }),
-      }),
-      admin: {
-        'pool-enable': async () => (await poolAdmin()).enablePools(client),
-        'pool-add': async (request) => (await poolAdmin()).addPool(client, request),
-        'pool-list': async () => (await poolAdmin()).listPools(client, addresses),
-      },
-    }
-  },
-})
+export async function start(node: Needs): Promise<Started> {
+  const log = node.log.child('addresses')
+  const client = node.localApi.client('system:skein-addresses')
+  const events = new EventRecorder(client, node.mesh.consensus.clock, log)
+  const addresses = new AnnouncedAddresses({
+    client,
+    events,
+    log,
+    access: node.networkAccess,
+    nodeName: node.place.nodeName,
+    apiEndpoint: node.apiEndpoint,
+    ownApiAddresses: node.options.apiAddresses ?? [],
+    certify: node.certifyApi,
+    key: createHmac('sha256', node.keyring.clusterSeed).update('skein address bids').digest(),
+  })
+  await addresses.start()
+  const poolAdmin = () => import('./admin.ts')
+  return {
+    stop: () => {
+      void events.stop()
+      return addresses.stop()
+    },
+    status: () => ({
+      remarks: addresses.announcer?.remarks ?? [],
+      ...(addresses.api.length > 0 && { apiAddresses: addresses.api.map(apiAddressText) }),
+    }),
+    admin: {
+      'pool-enable': async () => (await poolAdmin()).enablePools(client),
+      'pool-add': async (request) => (await poolAdmin()).addPool(client, request),
+      'pool-list': async () => (await poolAdmin()).listPools(client, addresses),
+    },
+  }
+}

@@ -8,7 +8,7 @@ import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.t
 import { queueFigures } from '../../control/loop/queue-figures.ts'
 import { schedulerFigures } from '../../control/scheduler/figures.ts'
 import type { AdminHandlers } from '../../framework/admin-rpc.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import type { OwnPorts } from '../../network/own-ports.ts'
 import { proxyFigures } from '../../network/services/figures.ts'
@@ -27,30 +27,28 @@ interface Needs extends PartSources {
 }
 
 /** A page of figures for each program of Kubernetes that this node stands for, at the kubelet's port and through the API. */
-export const monitoring = part({
-  async start(node: Needs) {
-    const { podStreams, apiMonitoring, addresses, place, ownPorts, log } = node
-    const text = (...figures: Figure[][]) => figureText([...figures.flat(), ...processFigures()])
-    podStreams.offer({
-      metrics: async (ofWorker) => (await ofWorker()) + text(clientFigures('kubelet')),
-      'metrics/apiserver': () => apiMonitoring.text(),
-      'metrics/scheduler': () => text(schedulerFigures(), clientFigures('scheduler')),
-      'metrics/controller-manager': () => text(queueFigures(), clientFigures('controller-manager')),
-      'metrics/proxy': () => text(proxyFigures()),
-    })
-    const figures = () => [...nodeFigures(node), ...clientFigures('apiserver'), ...processFigures()]
-    if (ownPorts.kubelet === undefined) {
-      log.warn("another program has the kubelet's port 10250: this node's metrics are served through the API alone")
-      return { figures, admin: adminOf(node) }
-    }
-    const port = apiMonitoring.openKubeletPort({
-      host: addresses.node,
-      port: ownPorts.kubelet,
-      nodeName: place.nodeName,
-    })
-    return { figures, admin: adminOf(node), stop: () => port.stop() }
-  },
-})
+export async function start(node: Needs): Promise<Started> {
+  const { podStreams, apiMonitoring, addresses, place, ownPorts, log } = node
+  const text = (...figures: Figure[][]) => figureText([...figures.flat(), ...processFigures()])
+  podStreams.offer({
+    metrics: async (ofWorker) => (await ofWorker()) + text(clientFigures('kubelet')),
+    'metrics/apiserver': () => apiMonitoring.text(),
+    'metrics/scheduler': () => text(schedulerFigures(), clientFigures('scheduler')),
+    'metrics/controller-manager': () => text(queueFigures(), clientFigures('controller-manager')),
+    'metrics/proxy': () => text(proxyFigures()),
+  })
+  const figures = () => [...nodeFigures(node), ...clientFigures('apiserver'), ...processFigures()]
+  if (ownPorts.kubelet === undefined) {
+    log.warn("another program has the kubelet's port 10250: this node's metrics are served through the API alone")
+    return { figures, admin: adminOf(node) }
+  }
+  const port = apiMonitoring.openKubeletPort({
+    host: addresses.node,
+    port: ownPorts.kubelet,
+    nodeName: place.nodeName,
+  })
+  return { figures, admin: adminOf(node), stop: () => port.stop() }
+}
 
 /** What `skein monitoring` has to know of the cluster. */
 function adminOf({ place, localApi }: Needs): AdminHandlers {

@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../../../api/object/object.ts'
 import { ingresses } from '../../../api/schema/generated/resources.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import type { PartSources } from '../../node/part-options.ts'
 import type { FollowedOwners } from '../ingress/followed-owners.ts'
@@ -22,73 +22,71 @@ interface Needs extends PartSources {
 }
 
 /** Has applications behind NAT reached through public hosts. Until something asks for that, it only looks at annotations. */
-export const publishing = part({
-  async start(node: Needs) {
-    const { networkAccess: access, options, mesh } = node
-    const { clock } = mesh.consensus
-    const log = node.log.child('publish')
-    const client = node.localApi.client('system:skein-publish')
-    const seed = createHmac('sha256', node.keyring.clusterSeed).update('skein publish').digest()
-    const informer = createInformer(client, ingresses, { log })
-    await informer.synced()
-    const services = new Map<string, Published>()
-    const objects = () => [
-      ...informer.list().map((object): Published => ({ kind: 'Ingress', object })),
-      ...services.values(),
-    ]
-    let owners: FollowedOwners | undefined
-    const load = async () => {
-      const { Publisher } = await import('./publisher.ts')
-      const { FollowedOwners } = await import('../ingress/followed-owners.ts')
-      const followed = new FollowedOwners(client, log, () => saw())
-      owners = followed
-      return new Publisher({
-        hostOwners: () => followed.current(),
-        client,
-        access,
-        seed,
-        objects,
-        clock,
-        log,
-        events: new EventRecorder(client, clock, log),
-        nodeName: node.place.nodeName,
-        nodeAddress: node.addresses.node,
-        runDirectory: node.directory.run,
-        serviceCidr: node.place.serviceCidr,
-        allowance: options.publishAllowance,
-        rendezvous: () => rendezvousOf(node),
-      })
-    }
-    let publisher: Promise<Publisher> | undefined
-    let isStopped = false
-    const saw = (...seen: (KubernetesObject | undefined)[]) => {
-      if (!isStopped && (options.publishAllowance || seen.some(isOfPublishing))) publisher ??= load()
-      void publisher?.then((loaded) => loaded.changed())
-    }
-    informer.addHandler({ added: saw, updated: saw, deleted: saw })
-    access.followServices((key) => {
-      const object = access.service(key)
-      if (object && isOfPublishing(object)) services.set(key, { kind: 'Service', object })
-      else if (!services.delete(key)) return
-      saw(object)
+export async function start(node: Needs): Promise<Started> {
+  const { networkAccess: access, options, mesh } = node
+  const { clock } = mesh.consensus
+  const log = node.log.child('publish')
+  const client = node.localApi.client('system:skein-publish')
+  const seed = createHmac('sha256', node.keyring.clusterSeed).update('skein publish').digest()
+  const informer = createInformer(client, ingresses, { log })
+  await informer.synced()
+  const services = new Map<string, Published>()
+  const objects = () => [
+    ...informer.list().map((object): Published => ({ kind: 'Ingress', object })),
+    ...services.values(),
+  ]
+  let owners: FollowedOwners | undefined
+  const load = async () => {
+    const { Publisher } = await import('./publisher.ts')
+    const { FollowedOwners } = await import('../ingress/followed-owners.ts')
+    const followed = new FollowedOwners(client, log, () => saw())
+    owners = followed
+    return new Publisher({
+      hostOwners: () => followed.current(),
+      client,
+      access,
+      seed,
+      objects,
+      clock,
+      log,
+      events: new EventRecorder(client, clock, log),
+      nodeName: node.place.nodeName,
+      nodeAddress: node.addresses.node,
+      runDirectory: node.directory.run,
+      serviceCidr: node.place.serviceCidr,
+      allowance: options.publishAllowance,
+      rendezvous: () => rendezvousOf(node),
     })
-    saw(access.nodes().find(({ metadata }) => metadata?.name === node.place.nodeName))
-    const publishAdmin = () => import('./admin.ts')
-    return {
-      async stop() {
-        isStopped = true
-        informer.stop()
-        const loaded = await publisher
-        owners?.stop()
-        await loaded?.stop()
-      },
-      admin: {
-        'publish-list': async () => (await publishAdmin()).listPublished(objects(), seed),
-        'publish-set': async (request) => (await publishAdmin()).setPublished(client, request),
-      },
-    }
-  },
-})
+  }
+  let publisher: Promise<Publisher> | undefined
+  let isStopped = false
+  const saw = (...seen: (KubernetesObject | undefined)[]) => {
+    if (!isStopped && (options.publishAllowance || seen.some(isOfPublishing))) publisher ??= load()
+    void publisher?.then((loaded) => loaded.changed())
+  }
+  informer.addHandler({ added: saw, updated: saw, deleted: saw })
+  access.followServices((key) => {
+    const object = access.service(key)
+    if (object && isOfPublishing(object)) services.set(key, { kind: 'Service', object })
+    else if (!services.delete(key)) return
+    saw(object)
+  })
+  saw(access.nodes().find(({ metadata }) => metadata?.name === node.place.nodeName))
+  const publishAdmin = () => import('./admin.ts')
+  return {
+    async stop() {
+      isStopped = true
+      informer.stop()
+      const loaded = await publisher
+      owners?.stop()
+      await loaded?.stop()
+    },
+    admin: {
+      'publish-list': async () => (await publishAdmin()).listPublished(objects(), seed),
+      'publish-set': async (request) => (await publishAdmin()).setPublished(client, request),
+    },
+  }
+}
 
 /** Those that this node or any other was given. Public members are rendezvous too, but entrances by a flag of their own. */
 function rendezvousOf({ options, mesh: { membership, remembered } }: Needs): string[] {

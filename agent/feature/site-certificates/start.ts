@@ -4,7 +4,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { LeaderLoops } from '../../framework/leader-loops.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { linkedMembers } from '../../framework/peer-rpc.ts'
@@ -20,52 +20,49 @@ interface Needs {
 }
 
 /** Certificates for Ingresses and Gateways, got and renewed by the leader. */
-export const certificates = part({
-  async start({ keyring: { authority }, place, mesh, localApi, ...node }: Needs) {
-    const log = node.log.child('certificates')
-    const client = localApi.client('system:skein:certificates')
-    const members = () => mesh.membership?.members ?? []
-    const nodeNames = () => members().map(({ name }) => name)
-    const linkedAddresses = () =>
-      linkedMembers({ links: mesh.links, members }).map(({ number }) => clusterAddresses(place, number).node)
-    const options = {
-      client,
-      authority,
-      clusterDomain: place.clusterDomain,
-      nodeNames,
-      linkedAddresses,
-      clock: mesh.consensus.clock,
-      log,
+export async function start({ keyring: { authority }, place, mesh, localApi, ...node }: Needs): Promise<Started> {
+  const log = node.log.child('certificates')
+  const client = localApi.client('system:skein:certificates')
+  const members = () => mesh.membership?.members ?? []
+  const nodeNames = () => members().map(({ name }) => name)
+  const linkedAddresses = () =>
+    linkedMembers({ links: mesh.links, members }).map(({ number }) => clusterAddresses(place, number).node)
+  const options = {
+    client,
+    authority,
+    clusterDomain: place.clusterDomain,
+    nodeNames,
+    linkedAddresses,
+    clock: mesh.consensus.clock,
+    log,
+  }
+  let running: Certificates | undefined
+  const loops = new LeaderLoops((term) => {
+    running = startCertificates({ ...options, client: client.fenced(term) })
+    const stop = async () => {
+      await running?.stop()
+      running = undefined
     }
-    let running: Certificates | undefined
-    const loops = new LeaderLoops((term) => {
-      running = startCertificates({ ...options, client: client.fenced(term) })
-      const stop = async () => {
-        await running?.stop()
-        running = undefined
-      }
-      return { ready: async () => {}, stop }
-    }, log)
-    await mesh.leadership.follow((current) => loops.follow(current))
-    const administration = async () => new (await import('./administration.ts')).Administration(options)
-    return {
-      stop: () => loops.stop(),
-      status: () => ({ remarks: running?.controller?.remarks }),
-      figures: () =>
-        [...(running?.controller?.endsMs ?? [])].map(([certificate, endMs]) =>
-          gauge('skein_certificate_expiration_timestamp_seconds', 'When a certificate ends.', endMs / 1000, {
-            certificate,
-          }),
-        ),
-      admin: {
-        'certificate-trust': async () => (await administration()).trust(),
-        'certificate-list': async () => (await administration()).list(),
-        'certificate-allow': async (asked) =>
-          (await administration()).allow(asked as { name: string; isAllowed: boolean }),
-        'certificate-add-issuer': async (asked, signal) =>
-          (await administration()).addIssuer(asked as NewIssuer, signal),
-        'certificate-remove-issuer': async (asked) => (await administration()).removeIssuer(asked as { name: string }),
-      },
-    }
-  },
-})
+    return { ready: async () => {}, stop }
+  }, log)
+  await mesh.leadership.follow((current) => loops.follow(current))
+  const administration = async () => new (await import('./administration.ts')).Administration(options)
+  return {
+    stop: () => loops.stop(),
+    status: () => ({ remarks: running?.controller?.remarks }),
+    figures: () =>
+      [...(running?.controller?.endsMs ?? [])].map(([certificate, endMs]) =>
+        gauge('skein_certificate_expiration_timestamp_seconds', 'When a certificate ends.', endMs / 1000, {
+          certificate,
+        }),
+      ),
+    admin: {
+      'certificate-trust': async () => (await administration()).trust(),
+      'certificate-list': async () => (await administration()).list(),
+      'certificate-allow': async (asked) =>
+        (await administration()).allow(asked as { name: string; isAllowed: boolean }),
+      'certificate-add-issuer': async (asked, signal) => (await administration()).addIssuer(asked as NewIssuer, signal),
+      'certificate-remove-issuer': async (asked) => (await administration()).removeIssuer(asked as { name: string }),
+    },
+  }
+}

@@ -42,6 +42,16 @@ export interface CommandModule<Flags = Record<string, unknown>> {
   run(flags: Flags, args: string[], context: CommandContext): Promise<number | undefined> | number | undefined
 }
 
+/** A command as `skein help` lists it. */
+export interface CommandEntry {
+  name: string
+  /** One line for `skein help`. */
+  summary: string
+  /** Loaded only when asked for, so that `skein version` does not pay for the rest. */
+  // biome-ignore lint/suspicious/noExplicitAny: each command has flags of its own
+  load(): Promise<{ command: CommandModule<any> }>
+}
+
 /** A failure whose message is all that a person needs. */
 export class CommandError extends Error {
   constructor(

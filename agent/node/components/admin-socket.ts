@@ -1,10 +1,9 @@
 import { serveAdmin } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import type { RunningParts } from '../running-parts.ts'
 
 /** Answers this machine's root with what the parts answer. */
-export const adminSocket = part({
-  start: async ({ directory, parts }: { directory: DataDirectory; parts: RunningParts }) =>
-    serveAdmin(directory.adminSocket, parts.admin, () => parts.starting),
-})
+export async function start({ directory, parts }: { directory: DataDirectory; parts: RunningParts }): Promise<Started> {
+  return serveAdmin(directory.adminSocket, parts.admin, () => parts.starting)
+}

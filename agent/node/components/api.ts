@@ -1,5 +1,7 @@
 import { join } from 'node:path'
 import type { LocalApi } from '../../../api/local/local-api.ts'
+import type { Gateway } from '../../../api/server/gateway.ts'
+import type { ApiMonitoring } from '../../../api/server/monitoring/monitoring.ts'
 import { startApiServer } from '../../../api/server/server.ts'
 import { versionInfo } from '../../../api/server/version.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
@@ -12,11 +14,10 @@ import type { NodePlace } from '../../cluster/place/node-place.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { AuditFiles } from '../../feature/audit/audit-files.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import { part } from '../../framework/feature.ts'
+import type { RunningNode, Started } from '../../framework/feature.ts'
 import { refusedAddress } from '../../framework/refused-address.ts'
 import type { NodeOptions } from '../node-options.ts'
 import { release } from '../release.ts'
-import type { RunningParts } from '../running-parts.ts'
 
 interface Needs {
   options: NodeOptions
@@ -30,49 +31,48 @@ interface Needs {
   /** Where it has to answer what is sent to its service address. */
   apiEndpoint: { host: string; port: number }
   localApi: LocalApi
-  parts: RunningParts
+  parts: RunningNode
   log: Logger
 }
 
 /** The Kubernetes API over TLS, its certificate renewed while it serves. */
-export const api = part({
-  name: 'api',
-  async start(node: Needs) {
-    const { options, place, directory, keyring, addresses, parts } = node
-    const { clock } = node.mesh.consensus
-    const log = node.log.child('api')
-    const reachable = [addresses.apiService, addresses.node, ...options.listen.map(({ host }) => host)]
-    const names = apiServingNames(place.clusterDomain, reachable, place.nodeName)
-    const { authority } = keyring
-    const { certificateLifetimeMs: lifetimeMs } = options
-    const certificate = { path: directory.servingCertificate, authority, names, clock, log, lifetimeMs }
-    const serving = await openServingCertificate(certificate.path, authority, names, clock.nowMs(), lifetimeMs)
-    const starting = startApiServer({
-      api: node.localApi,
-      clock,
-      log,
-      listen: [...options.listen, node.apiEndpoint],
-      serving,
-      clientAuthorities: [authority.certificatePem],
-      authority,
-      serviceAccountKeys: keyring.serviceAccountKeys,
-      issuer: `https://kubernetes.default.svc.${place.clusterDomain}`,
-      podStreams: node.podStreams,
-      audit: node.auditFiles,
-      socketDirectory: join(directory.run, 'api'),
-      version: versionInfo({ version: release.version, commit: release.commit, date: '' }),
-    })
-    const server = await starting.catch((error) => {
-      throw refusedAddress(error, '--listen')
-    })
-    server.metrics.addSource(() => parts.figures())
-    const renewal = new CertificateRenewal(certificate, serving, server.serve)
-    const stop = async () => {
-      await renewal.stop()
-      await server.stop()
-    }
-    const certifyApi = (hosts: string[]) => renewal.cover(hosts)
-    const gives = { apiGateway: server.gateway, certifyApi, apiMonitoring: server.monitoring }
-    return { gives, stop, status: () => ({ remarks: server.remarks() }) }
-  },
-})
+export async function start(
+  node: Needs,
+): Promise<Started<{ apiGateway: Gateway; certifyApi(hosts: string[]): Promise<void>; apiMonitoring: ApiMonitoring }>> {
+  const { options, place, directory, keyring, addresses, parts } = node
+  const { clock } = node.mesh.consensus
+  const log = node.log.child('api')
+  const reachable = [addresses.apiService, addresses.node, ...options.listen.map(({ host }) => host)]
+  const names = apiServingNames(place.clusterDomain, reachable, place.nodeName)
+  const { authority } = keyring
+  const { certificateLifetimeMs: lifetimeMs } = options
+  const certificate = { path: directory.servingCertificate, authority, names, clock, log, lifetimeMs }
+  const serving = await openServingCertificate(certificate.path, authority, names, clock.nowMs(), lifetimeMs)
+  const starting = startApiServer({
+    api: node.localApi,
+    clock,
+    log,
+    listen: [...options.listen, node.apiEndpoint],
+    serving,
+    clientAuthorities: [authority.certificatePem],
+    authority,
+    serviceAccountKeys: keyring.serviceAccountKeys,
+    issuer: `https://kubernetes.default.svc.${place.clusterDomain}`,
+    podStreams: node.podStreams,
+    audit: node.auditFiles,
+    socketDirectory: join(directory.run, 'api'),
+    version: versionInfo({ version: release.version, commit: release.commit, date: '' }),
+  })
+  const server = await starting.catch((error) => {
+    throw refusedAddress(error, '--listen')
+  })
+  server.metrics.addSource(() => parts.figures())
+  const renewal = new CertificateRenewal(certificate, serving, server.serve)
+  const stop = async () => {
+    await renewal.stop()
+    await server.stop()
+  }
+  const certifyApi = (hosts: string[]) => renewal.cover(hosts)
+  const gives = { apiGateway: server.gateway, certifyApi, apiMonitoring: server.monitoring }
+  return { gives, stop, status: () => ({ remarks: server.remarks() }) }
+}

@@ -12,7 +12,7 @@ import type { ClusterAddresses } from '../../cluster/place/cluster-addresses.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import { startControl } from '../../control/control.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { LeaderLoops } from '../../framework/leader-loops.ts'
 
 interface Needs {
@@ -26,42 +26,39 @@ interface Needs {
 }
 
 /** The loops that run while this node leads; each leader first sees to it that the cluster has what every cluster has. */
-export const control = part({
-  name: 'control',
-  async start({ keyring, addresses, place, mesh, localApi, podStreams, log }: Needs) {
-    const { consensus, leadership } = mesh
-    const client = localApi.client('system:kube-controller-manager')
-    const { certificatePem: clusterCaPem } = await validAuthority(keyring.authority, consensus.clock.nowMs())
-    const authority = clusterAuthority(keyring.authority, localApi, podStreams, consensus.clock)
-    const heard = () => new Map([...consensus.alive].map(([key, atMs]) => [mesh.nameOf(key) ?? key, atMs]))
-    const readyForCustomObjects = async () =>
-      customObjectsWait(await consensus.requireLevel(customObjectsLevel), (key) => mesh.nameOf(key) ?? key)
-    const start = (term: number) => {
-      const apiServer = localApi.client('system:apiserver').fenced(term)
-      const bootstrapped = bootstrapCluster(apiServer, addresses)
-      // Nothing waits for it: after an upgrade it is one write for each service.
-      bootstrapped
-        .then(() => ensureServiceRange(apiServer, place.serviceCidr, consensus.clock.nowMs()))
-        .catch((error: unknown) =>
-          log.info('addresses of services are not all told by objects yet', { error: String(error) }),
-        )
-      const loops = startControl({
-        client,
-        term,
-        clock: consensus.clock,
-        log,
-        clusterCaPem,
-        authority,
-        heard,
-        readyForCustomObjects,
-      })
-      return {
-        ready: () => bootstrapped.then(() => loops.ready()),
-        stop: () => loops.stop(),
-      }
+export async function start({ keyring, addresses, place, mesh, localApi, podStreams, log }: Needs): Promise<Started> {
+  const { consensus, leadership } = mesh
+  const client = localApi.client('system:kube-controller-manager')
+  const { certificatePem: clusterCaPem } = await validAuthority(keyring.authority, consensus.clock.nowMs())
+  const authority = clusterAuthority(keyring.authority, localApi, podStreams, consensus.clock)
+  const heard = () => new Map([...consensus.alive].map(([key, atMs]) => [mesh.nameOf(key) ?? key, atMs]))
+  const readyForCustomObjects = async () =>
+    customObjectsWait(await consensus.requireLevel(customObjectsLevel), (key) => mesh.nameOf(key) ?? key)
+  const start = (term: number) => {
+    const apiServer = localApi.client('system:apiserver').fenced(term)
+    const bootstrapped = bootstrapCluster(apiServer, addresses)
+    // Nothing waits for it: after an upgrade it is one write for each service.
+    bootstrapped
+      .then(() => ensureServiceRange(apiServer, place.serviceCidr, consensus.clock.nowMs()))
+      .catch((error: unknown) =>
+        log.info('addresses of services are not all told by objects yet', { error: String(error) }),
+      )
+    const loops = startControl({
+      client,
+      term,
+      clock: consensus.clock,
+      log,
+      clusterCaPem,
+      authority,
+      heard,
+      readyForCustomObjects,
+    })
+    return {
+      ready: () => bootstrapped.then(() => loops.ready()),
+      stop: () => loops.stop(),
     }
-    const loops = new LeaderLoops(start, log.child('control'))
-    await leadership.follow((current) => loops.follow(current))
-    return { stop: () => loops.stop() }
-  },
-})
+  }
+  const loops = new LeaderLoops(start, log.child('control'))
+  await leadership.follow((current) => loops.follow(current))
+  return { stop: () => loops.stop() }
+}

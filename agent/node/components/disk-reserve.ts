@@ -1,6 +1,6 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { Rounds } from '../../framework/reconciler.ts'
 import { DiskReserve } from '../disk-reserve.ts'
@@ -9,37 +9,35 @@ import { DiskReserve } from '../disk-reserve.ts'
 const intervalMs = 10_000
 
 /** Keeps the disk reserve. It starts after the runtime is unpacked, which needs the space more; `startNode` releases it at a start. */
-export const diskReserve = part({
-  async start({ directory, log }: { directory: DataDirectory; log: Logger }) {
-    const reserves = await DiskReserve.of(directory, log)
-    let looking = Promise.resolve()
-    const look = async () => {
-      for (const reserve of reserves) {
-        await reserve.releaseIfFull()
-        await reserve.restore()
-      }
+export async function start({ directory, log }: { directory: DataDirectory; log: Logger }): Promise<Started> {
+  const reserves = await DiskReserve.of(directory, log)
+  let looking = Promise.resolve()
+  const look = async () => {
+    for (const reserve of reserves) {
+      await reserve.releaseIfFull()
+      await reserve.restore()
     }
-    const round = async () => {
-      looking = look()
-      await looking
-      return intervalMs
-    }
-    const rounds = new Rounds(0, round, log)
-    const diskOf = (reserve: DiskReserve) => (reserve.directory === directory.run ? directory.root : reserve.directory)
-    const remarkOn = (reserve: DiskReserve) =>
-      `the disk of ${diskOf(reserve)} is nearly full, so the reserve that lets this node start on a full disk is released: free some space (see skein images list and skein volumes list), and the reserve is restored automatically`
-    return {
-      async stop() {
-        rounds.stop()
-        // Its failure is logged by the round.
-        await looking.catch(() => {})
-      },
-      status: () => ({ remarks: reserves.filter(({ state }) => state.isReleased).map(remarkOn) }),
-      figures: () =>
-        reserves.map((reserve) => {
-          const help = 'Space held back so that the node can start on a full disk.'
-          return gauge('skein_disk_reserve_bytes', help, reserve.state.heldBytes, { path: diskOf(reserve) })
-        }),
-    }
-  },
-})
+  }
+  const round = async () => {
+    looking = look()
+    await looking
+    return intervalMs
+  }
+  const rounds = new Rounds(0, round, log)
+  const diskOf = (reserve: DiskReserve) => (reserve.directory === directory.run ? directory.root : reserve.directory)
+  const remarkOn = (reserve: DiskReserve) =>
+    `the disk of ${diskOf(reserve)} is nearly full, so the reserve that lets this node start on a full disk is released: free some space (see skein images list and skein volumes list), and the reserve is restored automatically`
+  return {
+    async stop() {
+      rounds.stop()
+      // Its failure is logged by the round.
+      await looking.catch(() => {})
+    },
+    status: () => ({ remarks: reserves.filter(({ state }) => state.isReleased).map(remarkOn) }),
+    figures: () =>
+      reserves.map((reserve) => {
+        const help = 'Space held back so that the node can start on a full disk.'
+        return gauge('skein_disk_reserve_bytes', help, reserve.state.heldBytes, { path: diskOf(reserve) })
+      }),
+  }
+}

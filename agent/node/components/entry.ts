@@ -1,16 +1,21 @@
 import { systemClock } from '../../../mesh/clock/clock.ts'
+import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import type { NodeKey } from '../../../mesh/identity/node-key.ts'
 import { openNodeKey } from '../../../mesh/identity/node-key.ts'
 import type { PeerKey } from '../../../mesh/link/links.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { answeringVoters } from '../../cluster/answering.ts'
+import type { ClusterMade } from '../../cluster/enter.ts'
 import { enterCluster } from '../../cluster/enter.ts'
 import { recordEntry } from '../../cluster/first-start.ts'
 import { logIdentity } from '../../cluster/mesh.ts'
+import type { ClusterAddresses } from '../../cluster/place/cluster-addresses.ts'
 import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
+import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { takeNextState } from '../../cluster/recovery/next-state.ts'
 import { recoverIfAsked } from '../../cluster/recovery/recover.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import type { NodeOptions } from '../node-options.ts'
 
 interface Needs {
@@ -20,30 +25,36 @@ interface Needs {
   signal: AbortSignal
 }
 
+interface Identity {
+  nodeKey: NodeKey
+  place: NodePlace
+  keyring: Keyring
+  addresses: ClusterAddresses
+  /** Only when this start created the cluster. */
+  made?: ClusterMade
+}
+
 /** Who this node is, and in which cluster: the one it is in, joins or makes; recovered first where that was asked for. */
-export const entry = part({
-  name: 'mesh',
-  async start({ options, directory, log, signal }: Needs) {
-    const nodeKey = await openNodeKey(directory.nodeKey)
-    // Before the node looks who it is: a restore may have been cut short.
-    await takeNextState(directory, log)
-    const entered = await enterCluster({ options, directory, log, nodeKey, signal })
-    await recordEntry({ options, directory, log, place: entered.place })
-    const answering = (voters: readonly PeerKey[]) =>
-      answeringVoters({ ...entered, options, directory, log, nodeKey }, voters)
-    const recovered = await recoverIfAsked({
-      ...logIdentity(nodeKey, entered.keyring),
-      ...entered,
-      directory,
-      clock: systemClock,
-      logger: log,
-      answering,
-    })
-    const { place, keyring } = recovered ?? entered
-    const addresses = clusterAddresses(place, place.nodeNumber)
-    return {
-      gives: { nodeKey, place, keyring, addresses, made: entered.made },
-      status: () => ({ node: place.nodeName, cluster: place.clusterName }),
-    }
-  },
-})
+export async function start({ options, directory, log, signal }: Needs): Promise<Started<Identity>> {
+  const nodeKey = await openNodeKey(directory.nodeKey)
+  // Before the node looks who it is: a restore may have been cut short.
+  await takeNextState(directory, log)
+  const entered = await enterCluster({ options, directory, log, nodeKey, signal })
+  await recordEntry({ options, directory, log, place: entered.place })
+  const answering = (voters: readonly PeerKey[]) =>
+    answeringVoters({ ...entered, options, directory, log, nodeKey }, voters)
+  const recovered = await recoverIfAsked({
+    ...logIdentity(nodeKey, entered.keyring),
+    ...entered,
+    directory,
+    clock: systemClock,
+    logger: log,
+    answering,
+  })
+  const { place, keyring } = recovered ?? entered
+  const addresses = clusterAddresses(place, place.nodeNumber)
+  return {
+    gives: { nodeKey, place, keyring, addresses, made: entered.made },
+    status: () => ({ node: place.nodeName, cluster: place.clusterName }),
+  }
+}

@@ -1,51 +1,48 @@
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import type { RunningParts } from '../running-parts.ts'
 import { StoreHealth, storeLookMs } from '../status/store-health.ts'
 
 /** Reads the store again and again, and gives the failing health checks of all parts to /metrics. */
-export const health = part({
-  name: 'store',
-  async start({
-    parts,
-    mesh: { consensus },
-    cluster: { store },
-  }: {
-    parts: RunningParts
-    mesh: Mesh
-    cluster: OpenCluster
-  }) {
-    const storeHealth = new StoreHealth()
-    let hasFailed = false
-    const look = async () => {
-      const error = await store.list('', { limit: 1 }).then(
-        () => undefined,
-        ({ message }: Error) => message,
-      )
-      const { commit, applied } = consensus.status
-      storeHealth.note({ error, revision: store.revision, commit, applied })
-      if (store.failure === undefined) return
-      if (!hasFailed) parts.fail('store', 'it has stopped')
-      hasFailed = true
-      // As a leader it could run no controller, and nobody would notice that it is not ready.
-      consensus.standDown()
-    }
-    const timer = setInterval(() => void look(), storeLookMs)
-    return {
-      stop: async () => clearInterval(timer),
-      failures: () => storeHealth.failures,
-      figures() {
-        const failures = parts.failures()
-        const checks = new Map(failures.map(({ check, peer = '' }) => [`${check} ${peer}`, { check, peer }]))
-        return [
-          gauge('skein_health_checks_failing', 'Health checks that fail on this node.', failures.length),
-          ...[...checks.values()].map((labels) =>
-            gauge('skein_health_check_failing', 'A health check that fails; absent while it passes.', 1, labels),
-          ),
-        ]
-      },
-    }
-  },
-})
+export async function start({
+  parts,
+  mesh: { consensus },
+  cluster: { store },
+}: {
+  parts: RunningParts
+  mesh: Mesh
+  cluster: OpenCluster
+}): Promise<Started> {
+  const storeHealth = new StoreHealth()
+  let hasFailed = false
+  const look = async () => {
+    const error = await store.list('', { limit: 1 }).then(
+      () => undefined,
+      ({ message }: Error) => message,
+    )
+    const { commit, applied } = consensus.status
+    storeHealth.note({ error, revision: store.revision, commit, applied })
+    if (store.failure === undefined) return
+    if (!hasFailed) parts.fail('store', 'it has stopped')
+    hasFailed = true
+    // As a leader it could run no controller, and nobody would notice that it is not ready.
+    consensus.standDown()
+  }
+  const timer = setInterval(() => void look(), storeLookMs)
+  return {
+    stop: async () => clearInterval(timer),
+    failures: () => storeHealth.failures,
+    figures() {
+      const failures = parts.failures()
+      const checks = new Map(failures.map(({ check, peer = '' }) => [`${check} ${peer}`, { check, peer }]))
+      return [
+        gauge('skein_health_checks_failing', 'Health checks that fail on this node.', failures.length),
+        ...[...checks.values()].map((labels) =>
+          gauge('skein_health_check_failing', 'A health check that fails; absent while it passes.', 1, labels),
+        ),
+      ]
+    },
+  }
+}

@@ -1,9 +1,10 @@
+import type { LocalApi } from '../../../api/local/local-api.ts'
 import { startLocalApi } from '../../../api/local/local-api.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { nodePorts } from '../../network/services/frontend.ts'
 import { countedClient } from '../metrics/client-figures.ts'
 
@@ -15,16 +16,14 @@ interface Needs {
 }
 
 /** The Kubernetes API for this process; `api` serves it to others. */
-export const localApi = part({
-  async start({ place, mesh, cluster, log }: Needs) {
-    const localApi = await startLocalApi({
-      store: cluster.store,
-      clock: mesh.consensus.clock,
-      log: log.child('api'),
-      peer: place.nodeName,
-      ranges: { clusterCidr: place.serviceCidr, nodePorts },
-    })
-    const client = (user: string) => countedClient(localApi.client(user), user)
-    return { gives: { localApi: { ...localApi, client } }, stop: () => localApi.stop() }
-  },
-})
+export async function start({ place, mesh, cluster, log }: Needs): Promise<Started<{ localApi: LocalApi }>> {
+  const localApi = await startLocalApi({
+    store: cluster.store,
+    clock: mesh.consensus.clock,
+    log: log.child('api'),
+    peer: place.nodeName,
+    ranges: { clusterCidr: place.serviceCidr, nodePorts },
+  })
+  const client = (user: string) => countedClient(localApi.client(user), user)
+  return { gives: { localApi: { ...localApi, client } }, stop: () => localApi.stop() }
+}

@@ -1,10 +1,8 @@
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { LoopDelay, loopFigures } from '../metrics/loop-delay.ts'
 
 /** How late the process answers. */
-export const loopDelay = part({
-  async start() {
-    const loop = new LoopDelay()
-    return { stop: async () => loop.stop(), figures: () => loopFigures(loop.read()) }
-  },
-})
+export async function start(): Promise<Started> {
+  const loop = new LoopDelay()
+  return { stop: async () => loop.stop(), figures: () => loopFigures(loop.read()) }
+}

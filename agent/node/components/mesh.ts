@@ -1,5 +1,5 @@
 import { Mesh, type MeshSources } from '../../cluster/mesh.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { refusedAddress } from '../../framework/refused-address.ts'
 import { linkFigures } from '../metrics/mesh-figures.ts'
 import { namedLinks, remarksOnLinks } from '../status/link-status.ts'
@@ -14,24 +14,21 @@ const withoutLog =
   'Start the other servers. If they are lost permanently, run skein recover on a server that still has its data'
 
 /** The way to the others; nobody is linked before the store is there. */
-export const mesh = part({
-  name: 'mesh',
-  async start(node: Needs) {
-    const failed = ({ message }: Error) => node.ended(`${message}; start it again when that is mended`)
-    const mesh = await Mesh.open(node, failed).catch((error) => {
-      throw refusedAddress(error, '--mesh-listen')
-    })
-    const { links, consensus } = mesh
-    return {
-      gives: { mesh },
-      stop: () => mesh.stop(),
-      status: () => {
-        const named = namedLinks(links.status(), (key) => mesh.nameOf(key))
-        const clusterTime = new Date(consensus.clock.nowMs()).toISOString()
-        const remarks = [...remarksOnLinks(named), ...(consensus.waitsForQuorum ? [withoutLog] : [])]
-        return { clusterTime, links: named, remarks }
-      },
-      figures: () => linkFigures(links.status(), (key) => mesh.nameOf(key)),
-    }
-  },
-})
+export async function start(node: Needs): Promise<Started<{ mesh: Mesh }>> {
+  const failed = ({ message }: Error) => node.ended(`${message}; start it again when that is mended`)
+  const mesh = await Mesh.open(node, failed).catch((error) => {
+    throw refusedAddress(error, '--mesh-listen')
+  })
+  const { links, consensus } = mesh
+  return {
+    gives: { mesh },
+    stop: () => mesh.stop(),
+    status: () => {
+      const named = namedLinks(links.status(), (key) => mesh.nameOf(key))
+      const clusterTime = new Date(consensus.clock.nowMs()).toISOString()
+      const remarks = [...remarksOnLinks(named), ...(consensus.waitsForQuorum ? [withoutLog] : [])]
+      return { clusterTime, links: named, remarks }
+    },
+    figures: () => linkFigures(links.status(), (key) => mesh.nameOf(key)),
+  }
+}

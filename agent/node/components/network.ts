@@ -2,11 +2,13 @@ import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import { memberRanges } from '../../cluster/place/member-ranges.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { counter, gauge } from '../../framework/metrics.ts'
 import { networkAdmin } from '../../network/admin.ts'
 import type { NetworkLinks } from '../../network/between/network-links.ts'
+import type { Network } from '../../network/network.ts'
 import { startNetwork } from '../../network/network.ts'
+import type { NetworkAccess } from '../../network/network-access.ts'
 import type { OwnPorts } from '../../network/own-ports.ts'
 import { PathProbes } from '../../network/probe/path-probes.ts'
 import { networkFigures } from '../metrics/network-figures.ts'
@@ -20,46 +22,45 @@ interface Needs extends PartSources {
   ownPorts: OwnPorts
 }
 
+type Gives = Pick<Network, 'podStatus' | 'policiesStand'> & { networkAccess: NetworkAccess }
+
 /** Pods' network, services and DNS; it leads what is sent to the API's service to where the API listens. */
-export const network = part({
-  name: 'network',
-  async start(node: Needs) {
-    const { options, place, mesh, localApi, networkLinks } = node
-    const { membership, store } = node.cluster
-    const network = await startNetwork({
-      ...networkOptions({ ...node, clock: mesh.consensus.clock }),
-      client: localApi.client(`system:node:${place.nodeName}`),
-      links: networkLinks,
-      members: {
-        ranges: () => memberRanges(place, membership.members),
-        onChange: (changed) => membership.onChange(changed),
-      },
-      isStoreStopped: () => store.failure !== undefined,
-      ports: node.ownPorts,
-      reflectors: [...new Set([...options.mesh.rendezvous, ...mesh.remembered.rendezvous])],
-    })
-    const probes = new PathProbes({ ...networkOptions(node), ports: node.ownPorts, access: network.probeAccess() })
-    probes.start()
-    return {
-      gives: { networkAccess: network.access(), podStatus: network.podStatus, policiesStand: network.policiesStand },
-      stop() {
-        probes.stop()
-        return network.stop()
-      },
-      status: () => ({ remarks: network.remarks }),
-      failures: () => [...network.failures, ...probes.failures()],
-      admin: networkAdmin(network, probes),
-      figures: () => [
-        ...networkFigures(network.counters(), network.ways()),
-        ...Object.entries(network.refusedClaims).map(([kind, count]) =>
-          gauge('skein_port_claims_refused', 'Services and pods that are refused a port or address.', count, { kind }),
-        ),
-        counter(
-          'skein_network_repairs_total',
-          'Settings and routes of the host that were restored after another program changed them.',
-          probes.repairs,
-        ),
-      ],
-    }
-  },
-})
+export async function start(node: Needs): Promise<Started<Gives>> {
+  const { options, place, mesh, localApi, networkLinks } = node
+  const { membership, store } = node.cluster
+  const network = await startNetwork({
+    ...networkOptions({ ...node, clock: mesh.consensus.clock }),
+    client: localApi.client(`system:node:${place.nodeName}`),
+    links: networkLinks,
+    members: {
+      ranges: () => memberRanges(place, membership.members),
+      onChange: (changed) => membership.onChange(changed),
+    },
+    isStoreStopped: () => store.failure !== undefined,
+    ports: node.ownPorts,
+    reflectors: [...new Set([...options.mesh.rendezvous, ...mesh.remembered.rendezvous])],
+  })
+  const probes = new PathProbes({ ...networkOptions(node), ports: node.ownPorts, access: network.probeAccess() })
+  probes.start()
+  return {
+    gives: { networkAccess: network.access(), podStatus: network.podStatus, policiesStand: network.policiesStand },
+    stop() {
+      probes.stop()
+      return network.stop()
+    },
+    status: () => ({ remarks: network.remarks }),
+    failures: () => [...network.failures, ...probes.failures()],
+    admin: networkAdmin(network, probes),
+    figures: () => [
+      ...networkFigures(network.counters(), network.ways()),
+      ...Object.entries(network.refusedClaims).map(([kind, count]) =>
+        gauge('skein_port_claims_refused', 'Services and pods that are refused a port or address.', count, { kind }),
+      ),
+      counter(
+        'skein_network_repairs_total',
+        'Settings and routes of the host that were restored after another program changed them.',
+        probes.repairs,
+      ),
+    ],
+  }
+}

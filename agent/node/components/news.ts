@@ -3,7 +3,7 @@ import { createJoinToken } from '../../cluster/admin.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { ClusterMade } from '../../cluster/enter.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import type { NodeOptions } from '../node-options.ts'
 
 /** What a person is to be shown, when this start made the cluster and someone looks on. Secrets. */
@@ -23,9 +23,7 @@ interface Needs {
 const firstToken = { ttlMs: 24 * 3600_000, uses: 16 }
 
 /** The first token, and the recovery key, for who has just made a cluster. */
-export const news = part({
-  async start(node: Needs): Promise<{ gives: { news?: News } }> {
-    if (node.made === undefined || !node.options.showsSecrets) return { gives: {} }
-    return { gives: { news: { ...node.made, joinToken: await createJoinToken(node, firstToken) } } }
-  },
-})
+export async function start(node: Needs): Promise<Started<{ news?: News }>> {
+  if (node.made === undefined || !node.options.showsSecrets) return { gives: {} }
+  return { gives: { news: { ...node.made, joinToken: await createJoinToken(node, firstToken) } } }
+}

@@ -1,6 +1,6 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { assertPayloadFits, type Payload } from '../../payload/payload.ts'
 import { openPayloadBeside } from '../../payload/payload-thread.ts'
 import type { NodeOptions } from '../node-options.ts'
@@ -13,32 +13,35 @@ interface Needs {
 }
 
 /** A disk that has no room for the container runtime is told before a cluster is made. */
-export const payloadRoom = part({
-  async start({ options, directory }: Pick<Needs, 'options' | 'directory'>) {
-    if (options.runtimeEndpoint === undefined) assertPayloadFits(directory.payload)
-    return {}
-  },
-})
+export async function checkSpace({ options, directory }: Pick<Needs, 'options' | 'directory'>): Promise<Started> {
+  if (options.runtimeEndpoint === undefined) assertPayloadFits(directory.payload)
+  return {}
+}
 
 /**
  * Begins to unpack the container runtime inside the executable, beside what does not need it. Not earlier than the cluster
  * is made: at a first start 100 MB are written, and every write of the store would wait for them.
  */
-export const unpacking = part({
-  async start({ directory, signal, log }: Needs) {
-    const unpacked = openPayloadBeside(directory.payload, log.child('payload'), signal)
-    // Whoever waits for it is told; a start that fails before has its own reason.
-    unpacked.catch(() => {})
-    return { gives: { unpacked } }
-  },
-})
+export async function startUnpacking({
+  directory,
+  signal,
+  log,
+}: Needs): Promise<Started<{ unpacked: Promise<Payload> }>> {
+  const unpacked = openPayloadBeside(directory.payload, log.child('payload'), signal)
+  // Whoever waits for it is told; a start that fails before has its own reason.
+  unpacked.catch(() => {})
+  return { gives: { unpacked } }
+}
 
 /** The container runtime, and the libraries that the network needs too. */
-export const payload = part({
-  start: async (node: { options: NodeOptions; unpacked: Promise<Payload> }) => ({
+export async function start(node: {
+  options: NodeOptions
+  unpacked: Promise<Payload>
+}): Promise<Started<{ payload: Payload | undefined }>> {
+  return {
     gives: { payload: await opened(node) },
-  }),
-})
+  }
+}
 
 async function opened({ options, unpacked }: { options: NodeOptions; unpacked: Promise<Payload> }) {
   try {

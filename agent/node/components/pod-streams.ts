@@ -3,7 +3,7 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { maxPods } from '../../worker/node/node-object.ts'
 import { maxLogBytes, maxLogFiles } from '../../worker/stream/rotated-files.ts'
 
@@ -14,13 +14,11 @@ interface Needs {
 }
 
 /** Logs, exec, attach and port-forward of pods wherever they run; those of this node once its runtime is there. */
-export const podStreams = part({
-  async start({ mesh, place, log }: Needs) {
-    const podStreams = new NodePodStreams(place.nodeName, kubeletConfiguration(place))
-    podStreams.join(mesh.tunnels, (name) => mesh.membership?.named(name)?.key, log.child('streams'))
-    return { gives: { podStreams } }
-  },
-})
+export async function start({ mesh, place, log }: Needs): Promise<Started<{ podStreams: NodePodStreams }>> {
+  const podStreams = new NodePodStreams(place.nodeName, kubeletConfiguration(place))
+  podStreams.join(mesh.tunnels, (name) => mesh.membership?.named(name)?.key, log.child('streams'))
+  return { gives: { podStreams } }
+}
 
 /** The fields of a kubelet's configuration that say something here, as tools read them at `configz`. */
 function kubeletConfiguration(place: NodePlace): object {

@@ -7,7 +7,7 @@ import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { recoveryHandlers } from '../../cluster/recovery/recover.ts'
 import { snapshotHandlers } from '../../feature/backup/snapshot.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 
 interface Needs {
   directory: DataDirectory
@@ -19,10 +19,8 @@ interface Needs {
 }
 
 /** Snapshots of the cluster, and going on from this node alone. */
-export const recovery = part({
-  async start(node: Needs) {
-    const { store } = node.cluster
-    const asked = { ...node, whoAnswers: () => whoAnswers(node), revision: () => store.revision }
-    return { admin: { ...snapshotHandlers({ ...node, store }), ...recoveryHandlers(asked) } }
-  },
-})
+export async function start(node: Needs): Promise<Started> {
+  const { store } = node.cluster
+  const asked = { ...node, whoAnswers: () => whoAnswers(node), revision: () => store.revision }
+  return { admin: { ...snapshotHandlers({ ...node, store }), ...recoveryHandlers(asked) } }
+}

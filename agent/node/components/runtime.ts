@@ -3,15 +3,14 @@ import { timeSetLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
-import { part } from '../../framework/feature.ts'
+import type { RunningNode, Started } from '../../framework/feature.ts'
 import { controllerRemarks, readControllerFacts } from '../../worker/runtime/cgroup-controllers.ts'
 import type { WorkerOptions } from '../../worker/worker.ts'
 import { storageFigures } from '../metrics/storage-figures.ts'
 import { type PartSources, workerOptions } from '../part-options.ts'
-import type { RunningParts } from '../running-parts.ts'
 
 interface Needs extends PartSources {
-  parts: RunningParts
+  parts: RunningNode
   cluster: OpenCluster
   mesh: Mesh
   localApi: LocalApi
@@ -22,33 +21,30 @@ interface Needs extends PartSources {
 }
 
 /** The worker, which runs this node's pods. */
-export const runtime = part({
-  name: 'runtime',
-  async start(node: Needs) {
-    // Their clients of the runtime take long to load, and the API is there before them.
-    const { startWorker } = await import('../../worker/worker.ts')
-    const { workerAdmin } = await import('../../worker/admin.ts')
-    const { consensus } = node.mesh
-    const worker = await startWorker({
-      ...workerOptions({ ...node, clock: consensus.clock }),
-      client: node.localApi.client(`system:node:${node.place.nodeName}`),
-      clockSkewMs: () => consensus.status.skewMs,
-      // With a stopped store the node cannot write that it is not ready: the leader does, when it hears of it no more.
-      live: () => node.cluster.store.failure === undefined && consensus.live(),
-      failures: () => node.parts.failures(),
-      tellsPrivateApart: () => consensus.status.featureLevel >= timeSetLevel,
-      pageOfNode: (nodeName, path) => node.podStreams.nodePage(nodeName, path),
-      signal: node.signal,
-      podStatus: node.podStatus,
-      policiesStand: node.policiesStand,
-    })
-    node.podStreams.connect(worker.podStreams)
-    const ofCgroups = controllerRemarks(readControllerFacts())
-    return {
-      stop: () => worker.stop(),
-      status: async () => ({ pulls: await worker.pulls(), remarks: [...ofCgroups, ...worker.remarks] }),
-      admin: workerAdmin(worker, node.place.nodeName),
-      figures: () => storageFigures(worker),
-    }
-  },
-})
+export async function start(node: Needs): Promise<Started> {
+  // Their clients of the runtime take long to load, and the API is there before them.
+  const { startWorker } = await import('../../worker/worker.ts')
+  const { workerAdmin } = await import('../../worker/admin.ts')
+  const { consensus } = node.mesh
+  const worker = await startWorker({
+    ...workerOptions({ ...node, clock: consensus.clock }),
+    client: node.localApi.client(`system:node:${node.place.nodeName}`),
+    clockSkewMs: () => consensus.status.skewMs,
+    // With a stopped store the node cannot write that it is not ready: the leader does, when it hears of it no more.
+    live: () => node.cluster.store.failure === undefined && consensus.live(),
+    failures: () => node.parts.failures(),
+    tellsPrivateApart: () => consensus.status.featureLevel >= timeSetLevel,
+    pageOfNode: (nodeName, path) => node.podStreams.nodePage(nodeName, path),
+    signal: node.signal,
+    podStatus: node.podStatus,
+    policiesStand: node.policiesStand,
+  })
+  node.podStreams.connect(worker.podStreams)
+  const ofCgroups = controllerRemarks(readControllerFacts())
+  return {
+    stop: () => worker.stop(),
+    status: async () => ({ pulls: await worker.pulls(), remarks: [...ofCgroups, ...worker.remarks] }),
+    admin: workerAdmin(worker, node.place.nodeName),
+    figures: () => storageFigures(worker),
+  }
+}

@@ -1,10 +1,9 @@
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { serveStatus } from '../../framework/status.ts'
 import type { RunningParts } from '../running-parts.ts'
 
 /** Answers `skein status`, from the first moment. */
-export const statusSocket = part({
-  start: async ({ directory, parts }: { directory: DataDirectory; parts: RunningParts }) =>
-    serveStatus(directory.statusSocket, () => parts.status()),
-})
+export async function start({ directory, parts }: { directory: DataDirectory; parts: RunningParts }): Promise<Started> {
+  return serveStatus(directory.statusSocket, () => parts.status())
+}

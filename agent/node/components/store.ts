@@ -1,9 +1,10 @@
 import { adminHandlers, whoAnswers } from '../../cluster/admin.ts'
+import type { OpenCluster } from '../../cluster/cluster.ts'
 import { openCluster } from '../../cluster/cluster.ts'
 import { removedReason } from '../../cluster/leave.ts'
 import type { Mesh, MeshSources } from '../../cluster/mesh.ts'
 import { timeHandlers } from '../../cluster/time-admin.ts'
-import { part } from '../../framework/feature.ts'
+import type { Started } from '../../framework/feature.ts'
 import { storeFigures } from '../metrics/mesh-figures.ts'
 import { quorumStatus, remarksOn } from '../status/cluster-status.ts'
 
@@ -14,29 +15,26 @@ interface Needs extends MeshSources {
 }
 
 /** The cluster's log and state, and this node's place among its members. */
-export const store = part({
-  name: 'store',
-  async start(node: Needs) {
-    const { mesh, place, log, ended } = node
-    const cluster = await openCluster({
-      ...node,
-      failed: ({ message }) => ended(`${message}; start it again when that is mended`),
-      removed: () => ended(removedReason),
-    })
-    log.info('in the cluster', { cluster: place.clusterName, node: place.nodeName, number: place.nodeNumber })
-    const { consensus, links } = mesh
-    return {
-      gives: { cluster },
-      stop: () => cluster.stop(),
-      async status() {
-        const voters = await whoAnswers({ mesh, cluster })
-        return {
-          quorum: quorumStatus(consensus.status, cluster.membership, voters),
-          remarks: remarksOn(consensus.status, cluster.membership, voters),
-        }
-      },
-      admin: { ...adminHandlers({ ...node, cluster }), ...timeHandlers({ mesh, cluster }) },
-      figures: () => storeFigures(links.self, consensus.status, consensus.durations, cluster.store.durations),
-    }
-  },
-})
+export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster }>> {
+  const { mesh, place, log, ended } = node
+  const cluster = await openCluster({
+    ...node,
+    failed: ({ message }) => ended(`${message}; start it again when that is mended`),
+    removed: () => ended(removedReason),
+  })
+  log.info('in the cluster', { cluster: place.clusterName, node: place.nodeName, number: place.nodeNumber })
+  const { consensus, links } = mesh
+  return {
+    gives: { cluster },
+    stop: () => cluster.stop(),
+    async status() {
+      const voters = await whoAnswers({ mesh, cluster })
+      return {
+        quorum: quorumStatus(consensus.status, cluster.membership, voters),
+        remarks: remarksOn(consensus.status, cluster.membership, voters),
+      }
+    },
+    admin: { ...adminHandlers({ ...node, cluster }), ...timeHandlers({ mesh, cluster }) },
+    figures: () => storeFigures(links.self, consensus.status, consensus.durations, cluster.store.durations),
+  }
+}

@@ -1,9 +1,9 @@
 import type { Tunnel } from '../../../../mesh/tunnel/tunnels.ts'
 import { hostAddresses } from '../../../cluster/own-addresses.ts'
+import type { RunningNode } from '../../../framework/feature.ts'
 import { send } from '../../../framework/frame.ts'
 import type { NamedLink, QuorumStatus } from '../../../framework/status.ts'
 import type { NodeWay } from '../../../network/admin.ts'
-import type { RunningParts } from '../../../node/running-parts.ts'
 
 /** In a tunnel of this purpose come lines: a `NodeReport` in JSON, or nothing as a sign of life. Fields are only added. */
 export const reportPurpose = 'node-reports'
@@ -19,7 +19,7 @@ export interface NodeReport {
   links: (Pick<NamedLink, 'node' | 'way' | 'via' | 'host' | 'rttMs' | 'lastError'> & { loss?: number })[]
 }
 
-export async function ownReport(parts: RunningParts): Promise<NodeReport> {
+export async function ownReport(parts: RunningNode): Promise<NodeReport> {
   const status = await parts.status()
   const ways = ((await parts.admin['network-ways']?.({}, new AbortController().signal)) ?? []) as NodeWay[]
   // The network's probes go all the time; a busy link has no need to ping, so its own round trip may be old.

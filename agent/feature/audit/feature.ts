@@ -1,0 +1,14 @@
+import { defineFeature } from '../../framework/feature.ts'
+
+/** Writes this node's audit log, and reads the logs of all nodes as one. */
+export const audit = defineFeature({
+  name: 'audit',
+  commands: [
+    {
+      name: 'audit',
+      summary: 'show who asked what of the API, on all nodes of the cluster',
+      load: () => import('./command.ts'),
+    },
+  ],
+  load: () => import('./start.ts'),
+})

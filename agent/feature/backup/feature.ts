@@ -1,0 +1,14 @@
+import { defineFeature } from '../../framework/feature.ts'
+
+/** Takes scheduled snapshots of the cluster and copies them to other nodes and destinations. */
+export const backup = defineFeature({
+  name: 'backup',
+  commands: [
+    {
+      name: 'snapshot',
+      summary: 'list, take and schedule snapshots of the cluster; restore one on a fresh server',
+      load: () => import('./command.ts'),
+    },
+  ],
+  load: () => import('./start.ts'),
+})

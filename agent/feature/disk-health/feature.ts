@@ -1,0 +1,7 @@
+import { defineFeature } from '../../framework/feature.ts'
+
+/** Warns about disks that show signs of failure. */
+export const diskHealth = defineFeature({
+  name: 'disk-health',
+  load: () => import('./start.ts'),
+})

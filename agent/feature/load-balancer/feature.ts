@@ -1,0 +1,14 @@
+import { defineFeature } from '../../framework/feature.ts'
+
+/** Allocates addresses to LoadBalancer Services and announces them on the local network. */
+export const loadBalancer = defineFeature({
+  name: 'load-balancer',
+  commands: [
+    {
+      name: 'pool',
+      summary: 'give services of type LoadBalancer addresses of the local network, and show who answers for them',
+      load: () => import('./command.ts'),
+    },
+  ],
+  load: () => import('./start.ts'),
+})

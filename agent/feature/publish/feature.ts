@@ -1,0 +1,14 @@
+import { defineFeature } from '../../framework/feature.ts'
+
+/** Exposes applications behind NAT through a public host, by reverse tunnels. */
+export const publish = defineFeature({
+  name: 'publish',
+  commands: [
+    {
+      name: 'publish',
+      summary: 'have an application behind NAT reached through a public member or rendezvous',
+      load: () => import('./command.ts'),
+    },
+  ],
+  load: () => import('./start.ts'),
+})

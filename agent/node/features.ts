@@ -1,0 +1,71 @@
+import type { Logger } from '../../mesh/logger/logger.ts'
+import { alerts } from '../feature/alerts/feature.ts'
+import { audit } from '../feature/audit/feature.ts'
+import { backup } from '../feature/backup/feature.ts'
+import { dashboard } from '../feature/dashboard/feature.ts'
+import { diskHealth } from '../feature/disk-health/feature.ts'
+import { history, reversal } from '../feature/history/feature.ts'
+import { ingress } from '../feature/ingress/feature.ts'
+import { loadBalancer } from '../feature/load-balancer/feature.ts'
+import { monitoring } from '../feature/monitoring/feature.ts'
+import { publish } from '../feature/publish/feature.ts'
+import { siteCertificates } from '../feature/site-certificates/feature.ts'
+import type { DataDirectory } from '../framework/data-directory.ts'
+import { FeatureList } from '../framework/feature.ts'
+import * as core from './components/manifests.ts'
+import type { NodeOptions } from './node-options.ts'
+import type { RunningParts } from './running-parts.ts'
+
+export interface NodeCalls {
+  /** Aborted when the node shall stop, also while it starts. */
+  signal: AbortSignal
+  /** The node can go on no further, and should stop: why, and what to do. */
+  ended(reason: string): void
+}
+
+/** What exists before the first feature starts. */
+export interface NodeContext extends NodeCalls {
+  options: NodeOptions
+  directory: DataDirectory
+  log: Logger
+  /** The features that have started. */
+  parts: RunningParts
+}
+
+/** Everything that runs in a node, in start order. A new feature is a folder in `agent/feature` and a line here. */
+export const nodeFeatures = FeatureList.of<NodeContext>()
+  .with(core.statusSocket)
+  .with(core.payloadSpace)
+  .with(core.entry)
+  .with(core.upkeep)
+  .with(diskHealth)
+  .with(core.mesh)
+  .with(core.podStreams)
+  .with(audit)
+  .with(core.networkLinks)
+  .with(core.store)
+  .with(core.health)
+  .with(core.recovery)
+  .with(core.adminSocket)
+  .with(core.localApi)
+  .with(alerts)
+  .with(history)
+  .with(core.control)
+  .with(core.bootstrap)
+  .with(backup)
+  .with(siteCertificates)
+  .with(core.unpacking)
+  .with(core.networkAddress)
+  .with(core.api)
+  .with(dashboard)
+  .with(reversal)
+  .with(core.payload)
+  .with(core.diskReserve)
+  .with(core.network)
+  .with(loadBalancer)
+  .with(publish)
+  .with(core.loopDelay)
+  .with(monitoring)
+  .with(ingress)
+  .with(core.runtime)
+  .with(core.news)
