@@ -7,13 +7,13 @@ import type { Figure } from '../../api/server/metrics.ts'
 import type { AdminHandlers } from './admin-rpc.ts'
 import type { CommandEntry } from './command/command.ts'
 import type { HealthFailure } from './health.ts'
-import type { NodeStatus, PartName } from './status.ts'
+import type { ComponentName, NodeStatus } from './status.ts'
 
 export interface Feature<Needs = never, Gives = unknown> {
   /** Unique, in lower case with dashes. A feature in `agent/feature` has its folder's name. */
   name: string
   /** The line of `skein status` that shows how its start went. A line is ready when the last feature that names it has started. */
-  readiness?: PartName
+  readiness?: ComponentName
   /** The commands that it adds to `skein`. */
   commands?: readonly CommandEntry[]
   /** Loads the code that runs in a node. */

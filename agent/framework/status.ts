@@ -7,13 +7,13 @@ import type { Upkeep } from '../node/status/upkeep.ts'
 import type { PullStatus } from '../worker/image/images.ts'
 import type { HealthFailure } from './health.ts'
 
-export type PartName = 'mesh' | 'store' | 'api' | 'runtime' | 'network' | 'control'
-export type PartState = 'starting' | 'ready' | 'failed' | 'stopped'
+export type ComponentName = 'mesh' | 'store' | 'api' | 'runtime' | 'network' | 'control'
+export type ComponentState = 'starting' | 'ready' | 'failed' | 'stopped'
 
 /** What one part says of itself. `message` says what is wrong and what to do. */
-export interface PartStatus {
-  name: PartName
-  state: PartState
+export interface ComponentStatus {
+  name: ComponentName
+  state: ComponentState
   message: string
 }
 
@@ -26,9 +26,9 @@ export interface NodeStatus {
   /** Cluster time when this was asked, once it is known: the machine's clock may be wrong. */
   clusterTime?: string
   ready: boolean
-  parts: PartStatus[]
+  parts: ComponentStatus[]
   /** Health checks that fail now, with the part that reports them; each is among the remarks too. Absent in older releases. */
-  failures?: (HealthFailure & { part?: PartName })[]
+  failures?: (HealthFailure & { part?: ComponentName })[]
   /** Once this node is in a cluster. */
   quorum?: QuorumStatus
   /** Once this node is in a cluster: what runs out with time. */
@@ -66,21 +66,21 @@ export interface NamedLink extends LinkStatus {
 
 /** The states of a node's parts, in start-up order. */
 export class StatusBoard {
-  readonly #parts = new Map<PartName, PartStatus>()
+  readonly #parts = new Map<ComponentName, ComponentStatus>()
   readonly #log: Logger
 
   constructor(log: Logger) {
     this.#log = log
   }
 
-  set(name: PartName, state: PartState, message = ''): void {
+  set(name: ComponentName, state: ComponentState, message = ''): void {
     this.#parts.set(name, { name, state, message })
     const fields = { part: name, ...(message === '' ? {} : { message }) }
     if (state === 'failed') this.#log.error('part failed', fields)
     else this.#log.info(`part ${state}`, fields)
   }
 
-  get parts(): PartStatus[] {
+  get parts(): ComponentStatus[] {
     return [...this.#parts.values()]
   }
 

@@ -14,7 +14,7 @@ import type { DataDirectory } from '../framework/data-directory.ts'
 import { FeatureList } from '../framework/feature.ts'
 import * as core from './components/manifests.ts'
 import type { NodeOptions } from './node-options.ts'
-import type { RunningParts } from './running-parts.ts'
+import type { RunningFeatures } from './running-features.ts'
 
 export interface NodeCalls {
   /** Aborted when the node shall stop, also while it starts. */
@@ -29,7 +29,7 @@ export interface NodeContext extends NodeCalls {
   directory: DataDirectory
   log: Logger
   /** The features that have started. */
-  parts: RunningParts
+  parts: RunningFeatures
 }
 
 /** Everything that runs in a node, in start order. A new feature is a folder in `agent/feature` and a line here. */

@@ -7,7 +7,7 @@ import type { News } from './components/news.ts'
 import { DiskReserve } from './disk-reserve.ts'
 import { type NodeCalls, nodeFeatures } from './features.ts'
 import type { NodeOptions } from './node-options.ts'
-import { RunningParts } from './running-parts.ts'
+import { RunningFeatures } from './running-features.ts'
 
 /** A running node. */
 export interface Node {
@@ -18,7 +18,7 @@ export interface Node {
 
 /** Resolves when every part is ready. Rejects when one cannot start, or with the signal's reason. */
 export async function startNode(options: NodeOptions, log: Logger, calls: NodeCalls): Promise<Node> {
-  const parts = new RunningParts(new StatusBoard(log), calls.signal)
+  const parts = new RunningFeatures(new StatusBoard(log), calls.signal)
   const aborted = new Promise<never>((_, reject) => {
     calls.signal.addEventListener('abort', () => reject(calls.signal.reason))
   })

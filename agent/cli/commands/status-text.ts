@@ -1,6 +1,6 @@
 import type { KeptHistory } from '../../../mesh/store/retention.ts'
 import { statusRow } from '../../feature/backup/scheduled/report.ts'
-import type { NamedLink, NodeStatus, PartStatus, QuorumStatus } from '../../framework/status.ts'
+import type { ComponentStatus, NamedLink, NodeStatus, QuorumStatus } from '../../framework/status.ts'
 import type { Upkeep } from '../../node/status/upkeep.ts'
 import type { PullStatus } from '../../worker/image/images.ts'
 
@@ -29,7 +29,7 @@ function healthText({ failures = [] }: NodeStatus): string {
   return `unhealthy: ${failures.length === 1 ? '1 health check fails' : `${failures.length} health checks fail`}`
 }
 
-function partRow({ name, state, message }: PartStatus, { failures = [] }: NodeStatus): string[] {
+function partRow({ name, state, message }: ComponentStatus, { failures = [] }: NodeStatus): string[] {
   const checks = new Set(failures.filter(({ part }) => part === name).map(({ check }) => check))
   return state === 'ready' && checks.size > 0 ? [name, 'failing', [...checks].join(', ')] : [name, state, message]
 }

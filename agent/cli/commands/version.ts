@@ -1,5 +1,5 @@
 import type { CommandContext, CommandModule } from '../../framework/command/command.ts'
-import { release } from '../../node/release.ts'
+import { release } from '../../framework/release.ts'
 
 interface VersionFlags {
   parts?: boolean

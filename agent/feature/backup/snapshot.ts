@@ -16,8 +16,8 @@ import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { makeNextState, takeNextState } from '../../cluster/recovery/next-state.ts'
 import { type AdminHandlers, AdminRefusal } from '../../framework/admin-rpc.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../framework/data-directory.ts'
+import { release } from '../../framework/release.ts'
 import { assertNoneRuns } from '../../framework/status.ts'
-import { release } from '../../node/release.ts'
 import { isSealed, type Opener, unseal } from './seal.ts'
 
 /** The admin request that streams a snapshot. */

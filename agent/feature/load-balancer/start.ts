@@ -5,9 +5,9 @@ import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
+import { type ApiAddress, apiAddressText } from '../../network/ownership/api-address.ts'
 import type { PartSources } from '../../node/part-options.ts'
 import { AnnouncedAddresses } from './announce/announced-addresses.ts'
-import { type ApiAddress, apiAddressText } from './announce/api-address.ts'
 
 interface Needs extends PartSources {
   keyring: Keyring

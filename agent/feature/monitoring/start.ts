@@ -8,14 +8,14 @@ import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.t
 import { queueFigures } from '../../control/loop/queue-figures.ts'
 import { schedulerFigures } from '../../control/scheduler/figures.ts'
 import type { AdminHandlers } from '../../framework/admin-rpc.ts'
+import { clientFigures } from '../../framework/client-metrics.ts'
 import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
+import { release } from '../../framework/release.ts'
 import type { OwnPorts } from '../../network/own-ports.ts'
 import { proxyFigures } from '../../network/services/figures.ts'
-import { clientFigures } from '../../node/metrics/client-figures.ts'
-import { diskFigures, processFigures } from '../../node/metrics/process-figures.ts'
 import type { PartSources } from '../../node/part-options.ts'
-import { release } from '../../node/release.ts'
+import { diskFigures, processFigures } from './process-metrics.ts'
 
 interface Needs extends PartSources {
   keyring: Keyring

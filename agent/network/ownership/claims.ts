@@ -1,7 +1,7 @@
 /** The claims that a Service makes, apart from its cluster IP and its ports at the nodes' load balancer addresses. */
 import type { Service } from '../../../api/schema/generated/types/core-v1.ts'
 import { type ClaimStamp, claimNames, isProxied } from '../../../api/schema/service/port-claims.ts'
-import { addressedCondition } from '../../feature/load-balancer/announce/plan.ts'
+import { addressedCondition } from './announcement-plan.ts'
 import type { Listener } from './node-report.ts'
 
 /** An (address, protocol, port). The address is an IPv4 address, or `everyAddressOf(node)`. */

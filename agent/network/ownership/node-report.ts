@@ -1,7 +1,7 @@
 /** What only a node can know about its addresses and ports. It is stored as JSON in an annotation of the Node. */
 import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
-import { stateAnnotation } from '../../feature/ingress/node-state.ts'
 import { parseAddress } from '../address/address.ts'
+import { stateAnnotation } from './ingress-state.ts'
 
 export const reportAnnotation = 'skein.local/host'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import type { Node, Service, ServiceSpec } from '../../../api/schema/generated/types/core-v1.ts'
 import { claimsAnnotation, stampedClaims } from '../../../api/schema/service/port-claims.ts'
-import { type ProxyState, stateAnnotation } from '../../feature/ingress/node-state.ts'
+import { type ProxyState, stateAnnotation } from './ingress-state.ts'
 import { type NodeReport, reportAnnotation } from './node-report.ts'
 import { PortOwners } from './port-owners.ts'
 

@@ -6,10 +6,10 @@ import {
   grantsOf,
   type PortGrants,
 } from '../../../api/schema/service/port-grants.ts'
-import { type ProxyState, proxyStateOf } from '../../feature/ingress/node-state.ts'
-import type { ApiAddress } from '../../feature/load-balancer/announce/api-address.ts'
 import { addressOf, type Cidr, contains, parseCidr } from '../address/address.ts'
+import type { ApiAddress } from './api-address.ts'
 import { type Claim, everyAddressOf, nodesClass, type Place, statusAddresses } from './claims.ts'
+import { type ProxyState, proxyStateOf } from './ingress-state.ts'
 import { isIpv4, type NodeReport, reportOf } from './node-report.ts'
 
 export interface ReservationSources {

@@ -1,9 +1,15 @@
 import { serveAdmin } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
-import type { RunningParts } from '../running-parts.ts'
+import type { RunningFeatures } from '../running-features.ts'
 
 /** Answers this machine's root with what the parts answer. */
-export async function start({ directory, parts }: { directory: DataDirectory; parts: RunningParts }): Promise<Started> {
+export async function start({
+  directory,
+  parts,
+}: {
+  directory: DataDirectory
+  parts: RunningFeatures
+}): Promise<Started> {
   return serveAdmin(directory.adminSocket, parts.admin, () => parts.starting)
 }

@@ -16,8 +16,8 @@ import type { AuditFiles } from '../../feature/audit/audit-files.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { refusedAddress } from '../../framework/refused-address.ts'
+import { release } from '../../framework/release.ts'
 import type { NodeOptions } from '../node-options.ts'
-import { release } from '../release.ts'
 
 interface Needs {
   options: NodeOptions

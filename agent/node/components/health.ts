@@ -2,7 +2,7 @@ import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
-import type { RunningParts } from '../running-parts.ts'
+import type { RunningFeatures } from '../running-features.ts'
 import { StoreHealth, storeLookMs } from '../status/store-health.ts'
 
 /** Reads the store again and again, and gives the failing health checks of all parts to /metrics. */
@@ -11,7 +11,7 @@ export async function start({
   mesh: { consensus },
   cluster: { store },
 }: {
-  parts: RunningParts
+  parts: RunningFeatures
   mesh: Mesh
   cluster: OpenCluster
 }): Promise<Started> {

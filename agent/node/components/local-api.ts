@@ -4,9 +4,9 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
+import { countedClient } from '../../framework/client-metrics.ts'
 import type { Started } from '../../framework/feature.ts'
 import { nodePorts } from '../../network/services/frontend.ts'
-import { countedClient } from '../metrics/client-figures.ts'
 
 interface Needs {
   place: NodePlace

@@ -1,9 +1,15 @@
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import { serveStatus } from '../../framework/status.ts'
-import type { RunningParts } from '../running-parts.ts'
+import type { RunningFeatures } from '../running-features.ts'
 
 /** Answers `skein status`, from the first moment. */
-export async function start({ directory, parts }: { directory: DataDirectory; parts: RunningParts }): Promise<Started> {
+export async function start({
+  directory,
+  parts,
+}: {
+  directory: DataDirectory
+  parts: RunningFeatures
+}): Promise<Started> {
   return serveStatus(directory.statusSocket, () => parts.status())
 }

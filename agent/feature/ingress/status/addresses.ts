@@ -1,8 +1,8 @@
 import { nodes, services } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import { type ProxyState, proxyStateOf } from '../../../network/ownership/ingress-state.ts'
 import { isIpv4, reportOf } from '../../../network/ownership/node-report.ts'
 import { poolAddresses } from '../gateway/sites.ts'
-import { type ProxyState, proxyStateOf } from '../node-state.ts'
 import { Refusal } from '../plan/checks.ts'
 import type { Objects } from '../plan/sources.ts'
 

@@ -1,10 +1,15 @@
 import { createWorkQueue } from '../../../../api/client/work-queue.ts'
 import { configmaps } from '../../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.ts'
+import { planName, readPlan } from '../../../network/ownership/announcement-plan.ts'
+import {
+  type ApiAddress,
+  apiAddressesOf,
+  apiAddressName,
+  apiAddressText,
+} from '../../../network/ownership/api-address.ts'
 import { followSystemConfigMap } from '../../../network/system-config-map.ts'
 import type { Announcer, AnnouncerOptions } from './announcer.ts'
-import { type ApiAddress, apiAddressesOf, apiAddressName, apiAddressText } from './api-address.ts'
-import { planName, readPlan } from './plan.ts'
 
 export interface AnnouncedAddressesOptions extends AnnouncerOptions {
   /** What this node was given by `--api-address`. */

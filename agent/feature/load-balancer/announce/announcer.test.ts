@@ -3,10 +3,10 @@ import type { Client } from '../../../../api/client/client.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
 import { until, untilEqual } from '../../../../test/lab/until.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
+import { parseApiAddress } from '../../../network/ownership/api-address.ts'
 import { type Echo, echo, source, udpClient } from '../../../network/test/echo.ts'
 import { join, Namespace } from '../../../network/test/namespace.ts'
 import { Announcer } from './announcer.ts'
-import { parseApiAddress } from './api-address.ts'
 import { bidFrames, readBidFrame } from './bid-frames.ts'
 
 /** One node, and a client whose kernel asks it by ARP and NDP. Several nodes: test/cluster/addresses.long.ts. */

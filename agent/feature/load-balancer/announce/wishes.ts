@@ -1,12 +1,12 @@
 import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import { parseAddress } from '../../../network/address/address.ts'
 import { type NetworkAccess, readyNodes } from '../../../network/network-access.ts'
+import type { Plan } from '../../../network/ownership/announcement-plan.ts'
+import type { ApiAddress } from '../../../network/ownership/api-address.ts'
+import { proxyStateOf } from '../../../network/ownership/ingress-state.ts'
 import { isServedByNodes } from '../../../network/services/service-frontends.ts'
 import { sourceRangesOf } from '../../../network/services/source-ranges.ts'
-import { proxyStateOf } from '../../ingress/node-state.ts'
-import type { ApiAddress } from './api-address.ts'
 import type { PlacedWish } from './devices.ts'
-import type { Plan } from './plan.ts'
 import type { SixRelay } from './six-relay.ts'
 
 /** An address that this node would answer for, with what it takes to serve there if it is of IPv6. */

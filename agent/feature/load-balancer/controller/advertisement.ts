@@ -2,7 +2,7 @@
 import type { Node, Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import { keyOf, nameOf } from '../../../control/object/meta.ts'
 import { addressOf, contains } from '../../../network/address/address.ts'
-import { type Candidate, networksOf, type Plan } from '../announce/plan.ts'
+import { type Candidate, networksOf, type Plan } from '../../../network/ownership/announcement-plan.ts'
 import { type Allocation, anyMatches, isChosen } from './allocation.ts'
 import type { L2Advertisement } from './kinds.ts'
 import { isExcluded } from './node-addresses.ts'

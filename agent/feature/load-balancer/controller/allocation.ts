@@ -6,7 +6,7 @@ import { ClaimStamps } from '../../../../api/schema/service/port-claims.ts'
 import { byCreation, keyOf, namespaceOf } from '../../../control/object/meta.ts'
 import { type Labels, labelPredicate } from '../../../control/object/selector.ts'
 import { type Family, formatAddress, parseAddress } from '../../../network/address/address.ts'
-import type { PlannedAddress } from '../announce/plan.ts'
+import type { PlannedAddress } from '../../../network/ownership/announcement-plan.ts'
 import { annotationOf } from './kinds.ts'
 import { addressesOf, hasAddress, type Pool } from './pool.ts'
 

@@ -8,7 +8,7 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { ServiceSpec } from '../../../../api/schema/generated/types/core-v1.ts'
 import { SimulatedCluster } from '../../../control/test/cluster.ts'
-import { planName } from '../announce/plan.ts'
+import { planName } from '../../../network/ownership/announcement-plan.ts'
 import { poolDefinitions } from './definitions.ts'
 import { advertisementsRef, poolsRef } from './kinds.ts'
 

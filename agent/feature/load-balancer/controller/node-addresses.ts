@@ -3,6 +3,7 @@ import type { Node, Service } from '../../../../api/schema/generated/types/core-
 import type { ControlContext } from '../../../control/loop/context.ts'
 import type { ControllerDefinition } from '../../../control/loop/controller.ts'
 import { isDeleting } from '../../../control/object/meta.ts'
+import { isAddressed } from '../../../network/ownership/announcement-plan.ts'
 import {
   makesClaims,
   mayHaveNodes,
@@ -11,7 +12,6 @@ import {
   waitingReasons,
 } from '../../../network/ownership/claims.ts'
 import type { PortOwners } from '../../../network/ownership/port-owners.ts'
-import { isAddressed } from '../announce/plan.ts'
 import { isReady, planKey, portOwners, watchOwnership } from './ownership.ts'
 import { hasRefusal, type Outcome, tellServices } from './service-status.ts'
 

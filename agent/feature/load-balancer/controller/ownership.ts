@@ -4,10 +4,10 @@ import type { Node, Service } from '../../../../api/schema/generated/types/core-
 import { type Watch, watch } from '../../../control/loop/controller.ts'
 import type { Informers } from '../../../control/loop/informers.ts'
 import { keyOf } from '../../../control/object/meta.ts'
+import { networksAnnotation, planName } from '../../../network/ownership/announcement-plan.ts'
+import { apiAddressesOf, apiAddressName } from '../../../network/ownership/api-address.ts'
 import { nodeFace } from '../../../network/ownership/node-report.ts'
 import { PortOwners } from '../../../network/ownership/port-owners.ts'
-import { apiAddressesOf, apiAddressName } from '../announce/api-address.ts'
-import { networksAnnotation, planName } from '../announce/plan.ts'
 
 export const planKey = `kube-system/${planName}`
 export const apiAddressKey = `kube-system/${apiAddressName}`

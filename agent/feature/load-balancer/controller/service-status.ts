@@ -6,9 +6,9 @@ import type { Condition } from '../../../../api/schema/generated/types/meta-v1.t
 import type { Writer } from '../../../control/loop/writer.ts'
 import { isEquivalent } from '../../../control/object/equal.ts'
 import { hasFinalizer, isDeleting, withMetadata, withoutFinalizer } from '../../../control/object/meta.ts'
+import { addressedCondition, isAddressed } from '../../../network/ownership/announcement-plan.ts'
 import { waitingReasons } from '../../../network/ownership/claims.ts'
 import type { PortOwners } from '../../../network/ownership/port-owners.ts'
-import { addressedCondition, isAddressed } from '../announce/plan.ts'
 import { fromPoolAnnotation } from './kinds.ts'
 
 /** Cloud load balancers hold services by it until they have let go of them; here there is nothing to let go of. */

@@ -1,7 +1,7 @@
 /** What the parts of this process ask of the API, under the names of client-go, which asks by HTTP. */
-import type { Client } from '../../../api/client/client.ts'
-import { ApiError } from '../../../api/object/api-error.ts'
-import { Counter, type Figure, Histogram, secondsSince } from '../../../api/resource/figure.ts'
+import type { Client } from '../../api/client/client.ts'
+import { ApiError } from '../../api/object/api-error.ts'
+import { Counter, type Figure, Histogram, secondsSince } from '../../api/resource/figure.ts'
 
 /** Whose work it is in Kubernetes. */
 export type Component = 'apiserver' | 'kubelet' | 'scheduler' | 'controller-manager'

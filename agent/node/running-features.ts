@@ -2,8 +2,8 @@ import type { Figure } from '../../api/server/metrics.ts'
 import type { AdminHandler } from '../framework/admin-rpc.ts'
 import type { Feature, FeatureList, FeatureModule, RunningNode, Started } from '../framework/feature.ts'
 import { failureText } from '../framework/health.ts'
-import type { NodeStatus, PartName, StatusBoard } from '../framework/status.ts'
-import { release } from './release.ts'
+import { release } from '../framework/release.ts'
+import type { ComponentName, NodeStatus, StatusBoard } from '../framework/status.ts'
 
 type Running = Started & Pick<Feature, 'readiness'>
 
@@ -11,7 +11,7 @@ type Running = Started & Pick<Feature, 'readiness'>
 const startPatienceMs = 3000
 
 /** The parts that have started: each says how it went, and what they say of themselves is told together. */
-export class RunningParts implements RunningNode {
+export class RunningFeatures implements RunningNode {
   /** Grows with the parts. */
   readonly admin: Record<string, AdminHandler> = {}
   readonly #board: StatusBoard
@@ -49,7 +49,11 @@ export class RunningParts implements RunningNode {
     return node as unknown as Provided
   }
 
-  async #start({ start }: FeatureModule<object, unknown>, name: PartName | undefined, node: object): Promise<unknown> {
+  async #start(
+    { start }: FeatureModule<object, unknown>,
+    name: ComponentName | undefined,
+    node: object,
+  ): Promise<unknown> {
     let started: Started<unknown>
     try {
       started = await start(node)
@@ -94,7 +98,7 @@ export class RunningParts implements RunningNode {
   }
 
   /** A part that had started can work no more: the node is not ready from now on. */
-  fail(name: PartName, message: string): void {
+  fail(name: ComponentName, message: string): void {
     this.#board.set(name, 'failed', message)
   }
 

@@ -1,7 +1,7 @@
-import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.ts'
-import { formatAddress, parseAddress } from '../../../network/address/address.ts'
-import { isHostName, splitPort } from '../../../network/address/host-name.ts'
-import { isForHosts } from '../../../network/address/private.ts'
+import type { ConfigMap } from '../../../api/schema/generated/types/core-v1.ts'
+import { formatAddress, parseAddress } from '../address/address.ts'
+import { isHostName, splitPort } from '../address/host-name.ts'
+import { isForHosts } from '../address/private.ts'
 
 /** The ConfigMap in kube-system: by the name of each node that was given `--api-address`, what it was given. */
 export const apiAddressName = 'skein-api-address'
