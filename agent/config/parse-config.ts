@@ -1,8 +1,8 @@
 import { isAbsolute } from 'node:path'
 import type { Option } from 'commander'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, type YAMLError } from 'yaml'
+import { nearestKey } from '../framework/nearest-key.ts'
 import type { ConfigText } from './config-text.ts'
-import { nearestKey } from './nearest-key.ts'
 import { ConfigError, isPathFlag, type SettingKeys, type SettingValue } from './setting.ts'
 
 /** One key of a configuration file. */

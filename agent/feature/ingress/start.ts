@@ -1,13 +1,13 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import { createAuthority, issueCertificate } from '../../../mesh/identity/certificate.ts'
+import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import type { OwnPorts } from '../../network/own-ports.ts'
-import type { PartSources } from '../../node/part-options.ts'
 import { IngressWatch } from './ingress.ts'
 
-interface Needs extends PartSources {
+interface Needs extends ComponentSources {
   mesh: Mesh
   localApi: LocalApi
   ownPorts: OwnPorts

@@ -2,14 +2,14 @@ import { createHmac } from 'node:crypto'
 import { EventRecorder } from '../../../api/client/event/event-recorder.ts'
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import { type ApiAddress, apiAddressText } from '../../network/ownership/api-address.ts'
-import type { PartSources } from '../../node/part-options.ts'
 import { AnnouncedAddresses } from './announce/announced-addresses.ts'
 
-interface Needs extends PartSources {
+interface Needs extends ComponentSources {
   keyring: Keyring
   mesh: Mesh
   localApi: LocalApi

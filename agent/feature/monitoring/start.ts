@@ -3,6 +3,7 @@ import type { LocalApi } from '../../../api/local/local-api.ts'
 import { type Figure, figureText } from '../../../api/resource/figure.ts'
 import type { ApiMonitoring } from '../../../api/server/monitoring/monitoring.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import { queueFigures } from '../../control/loop/queue-figures.ts'
@@ -14,10 +15,9 @@ import { gauge } from '../../framework/metrics.ts'
 import { release } from '../../framework/release.ts'
 import type { OwnPorts } from '../../network/own-ports.ts'
 import { proxyFigures } from '../../network/services/figures.ts'
-import type { PartSources } from '../../node/part-options.ts'
 import { diskFigures, processFigures } from './process-metrics.ts'
 
-interface Needs extends PartSources {
+interface Needs extends ComponentSources {
   keyring: Keyring
   mesh: Mesh
   localApi: LocalApi

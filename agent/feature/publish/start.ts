@@ -5,16 +5,16 @@ import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { KubernetesObject } from '../../../api/object/object.ts'
 import { ingresses } from '../../../api/schema/generated/resources.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
-import type { PartSources } from '../../node/part-options.ts'
 import type { FollowedOwners } from '../ingress/followed-owners.ts'
 import { isOfPublishing } from './annotations.ts'
 import type { Published } from './publication.ts'
 import type { Publisher } from './publisher.ts'
 
-interface Needs extends PartSources {
+interface Needs extends ComponentSources {
   keyring: Keyring
   mesh: Mesh
   localApi: LocalApi

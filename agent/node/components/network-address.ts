@@ -1,11 +1,11 @@
+import { type ComponentSources, networkOptions } from '../../cluster/component-options.ts'
 import type { Started } from '../../framework/feature.ts'
 import { prepareNetwork } from '../../network/network.ts'
 import type { OwnPorts } from '../../network/own-ports.ts'
-import { networkOptions, type PartSources } from '../part-options.ts'
 
 /** This node's address in the mesh, and where API and DNS listen there: before the API, which waits for nothing else of the network. */
 export async function start(
-  node: PartSources,
+  node: ComponentSources,
 ): Promise<Started<{ ownPorts: OwnPorts; apiEndpoint: { host: string; port: number } }>> {
   const ports = await prepareNetwork(networkOptions(node))
   return { gives: { ownPorts: ports, apiEndpoint: { host: node.addresses.node, port: ports.api } } }

@@ -1,5 +1,6 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
+import { type ComponentSources, networkOptions } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import { memberRanges } from '../../cluster/place/member-ranges.ts'
 import type { Started } from '../../framework/feature.ts'
@@ -12,9 +13,8 @@ import type { NetworkAccess } from '../../network/network-access.ts'
 import type { OwnPorts } from '../../network/own-ports.ts'
 import { PathProbes } from '../../network/probe/path-probes.ts'
 import { networkFigures } from '../metrics/network-figures.ts'
-import { networkOptions, type PartSources } from '../part-options.ts'
 
-interface Needs extends PartSources {
+interface Needs extends ComponentSources {
   mesh: Mesh
   cluster: OpenCluster
   localApi: LocalApi

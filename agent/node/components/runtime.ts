@@ -1,15 +1,15 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import { timeSetLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
+import { type ComponentSources, workerOptions } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { controllerRemarks, readControllerFacts } from '../../worker/runtime/cgroup-controllers.ts'
 import type { WorkerOptions } from '../../worker/worker.ts'
 import { storageFigures } from '../metrics/storage-figures.ts'
-import { type PartSources, workerOptions } from '../part-options.ts'
 
-interface Needs extends PartSources {
+interface Needs extends ComponentSources {
   parts: RunningNode
   cluster: OpenCluster
   mesh: Mesh

@@ -2,18 +2,18 @@ import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { type Clock, systemClock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
-import { MeshAddresses } from '../cluster/mesh-addresses.ts'
-import { hostAddresses } from '../cluster/own-addresses.ts'
-import type { ClusterAddresses } from '../cluster/place/cluster-addresses.ts'
-import type { NodePlace } from '../cluster/place/node-place.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import type { NetworkOptions } from '../network/network.ts'
+import type { NodeOptions } from '../node/node-options.ts'
 import type { Payload } from '../payload/payload.ts'
 import type { WorkerOptions } from '../worker/worker.ts'
-import type { NodeOptions } from './node-options.ts'
+import { MeshAddresses } from './mesh-addresses.ts'
+import { hostAddresses } from './own-addresses.ts'
+import type { ClusterAddresses } from './place/cluster-addresses.ts'
+import type { NodePlace } from './place/node-place.ts'
 
 /** What the options of parts follow from: the same at start and when a node is removed. */
-export interface PartSources {
+export interface ComponentSources {
   options: NodeOptions
   place: NodePlace
   directory: DataDirectory
@@ -32,7 +32,7 @@ export function networkOptions({
   payload,
   clock = systemClock,
   log,
-}: PartSources): Omit<NetworkOptions, 'client'> {
+}: ComponentSources): Omit<NetworkOptions, 'client'> {
   const { nodeName, clusterCidr, serviceCidr, nodeCidr, clusterDomain } = place
   return {
     nodeName,
@@ -66,7 +66,7 @@ export function workerOptions({
   payload,
   clock = systemClock,
   log,
-}: PartSources): Omit<WorkerOptions, 'client'> {
+}: ComponentSources): Omit<WorkerOptions, 'client'> {
   const { has: isInside } = new MeshAddresses(place)
   return {
     nodeName: place.nodeName,
