@@ -6,16 +6,17 @@ import { Lab } from '../lab/lab.ts'
 import { leaderOf } from '../lab/leader.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
+import { serveAcme } from './acme-server.ts'
 import { OutsideHost } from './outside-host.ts'
 
 const bindingKey = randomBytes(32).toString('base64url')
 const servers: Server[] = []
 let lab: Lab
 let outside: OutsideHost
+let directoryUrl: string
 /** Every name leads to it, and it does not lead at first. */
 let asked: Server
 
-const curl = (...words: string[]) => outside.host.run(['curl', '-sS', '--max-time', '20', ...words])
 const addressOf = (server: Server) => `51.10.0.${servers.indexOf(server) + 1}`
 
 beforeAll(async () => {
@@ -31,40 +32,15 @@ beforeAll(async () => {
   asked = servers.findLast((server) => server !== leader)!
   await asked.writeKubeconfig()
   outside = await OutsideHost.open(lab, ['pebble'])
-  await outside.certify()
-  await outside.serve(8055, [
-    'pebble-challtestsrv',
-    '-defaultIPv4',
-    addressOf(asked),
-    ...['-defaultIPv6', '-http01', '-https01', '-tlsalpn01'].flatMap((flag) => [flag, '']),
-  ])
-  const pebble = {
-    listenAddress: ':14000',
-    managementListenAddress: ':15000',
-    httpPort: 80,
-    tlsPort: 443,
-    certificate: outside.path('tls.crt'),
-    privateKey: outside.path('tls.key'),
-    certificateValidityPeriod: 90,
-    externalAccountBindingRequired: true,
-    externalAccountMACKeys: { shop: bindingKey },
-  }
-  const command = [
-    'pebble',
-    '-strict',
-    '-dnsserver',
-    '127.0.0.1:8053',
-    '-config',
-    outside.write('pebble.json', JSON.stringify({ pebble })),
-  ]
-  await outside.serve(15000, command, { PEBBLE_VA_NOSLEEP: '1', PEBBLE_WFE_NONCEREJECT: '25' })
-  await curl(
-    '--cacert',
-    outside.path('ca.crt'),
-    '-o',
-    outside.path('pebble.crt'),
-    `https://${outside.address}:15000/roots/0`,
-  )
+  directoryUrl = await serveAcme(outside, {
+    nodeAddress: addressOf(asked),
+    rejectedNoncesPercent: 25,
+    settings: {
+      certificateValidityPeriod: 90,
+      externalAccountBindingRequired: true,
+      externalAccountMACKeys: { shop: bindingKey },
+    },
+  })
 }, 900_000)
 afterAll(async () => {
   await outside?.close()
@@ -90,7 +66,7 @@ async function served(server: Server, host: string, authority: string, before?: 
     `${server.name} shows a new certificate for ${host}`,
     async () => {
       await Bun.sleep(250)
-      const { exitCode, stdout } = await curl(
+      const { exitCode, stdout } = await outside.curl(
         '--cacert',
         outside.path(authority),
         '--resolve',
@@ -111,7 +87,7 @@ async function served(server: Server, host: string, authority: string, before?: 
 }
 
 test('an issuer is set up by one command, which says what is missing', async () => {
-  const flags = ['--server', `https://${outside.address}:14000/dir`, '--email', 'ops@example.com']
+  const flags = ['--server', directoryUrl, '--email', 'ops@example.com']
   const add = (...more: string[]) => {
     flags.push(...more)
     return asked.ask('certificate', 'add-issuer', ...flags)
@@ -179,7 +155,7 @@ test('a Gateway gets one too, where its definitions come later', async () => {
 }, 600_000)
 
 test('a name that leads elsewhere is one event', async () => {
-  await curl(
+  await outside.curl(
     '-d',
     JSON.stringify({ host: 'lost.example.com', addresses: [outside.address] }),
     'http://127.0.0.1:8055/add-a',

@@ -6,6 +6,7 @@ import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { messageOf } from '../lab/failure.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
+import { receivedMessages, serveMail } from './mail-server.ts'
 import { OutsideHost } from './outside-host.ts'
 
 let cluster: ClusterOfThree
@@ -18,24 +19,14 @@ beforeAll(async () => {
   cluster = await ClusterOfThree.open('notify', { images: [] })
   ;[s1, s2, s3] = cluster.servers as [Server, Server, Server]
   outside = await OutsideHost.open(cluster.lab, ['python3-aiosmtpd'])
-  await outside.certify()
-  outside.write('arrived', '')
-  await outside.serve(8080, [
-    '/usr/bin/python3',
-    join(import.meta.dir, 'mail-server.py'),
-    outside.address,
-    outside.directory,
-  ])
+  await serveMail(outside)
 }, 600_000)
 afterAll(async () => {
   await outside?.close()
   await cluster?.close()
 }, 300_000)
 
-function arrived(words: string): { to: string; peer: string; text: string }[] {
-  const lines = readFileSync(outside.path('arrived'), 'utf8').split('\n').slice(0, -1)
-  return lines.map((line) => JSON.parse(line)).filter(({ text }) => text.includes(words))
-}
+const arrived = (words: string) => receivedMessages(outside, words)
 
 async function toldToBoth(words: string): Promise<void> {
   const beganMs = performance.now()

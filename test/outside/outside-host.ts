@@ -3,9 +3,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Subprocess } from 'bun'
 import { createAuthority, issueCertificate } from '../../mesh/identity/certificate.ts'
+import type { Finished } from '../lab/command.ts'
 import type { Host } from '../lab/host.ts'
 import type { Lab } from '../lab/lab.ts'
 import { until } from '../lab/until.ts'
+
+/** A snapshot destination, with the text of its credentials file. */
+export interface Destination {
+  url: string
+  credentials: string
+}
 
 /** A public host of the lab that is no node, and runs other people's servers. */
 export class OutsideHost {
@@ -20,7 +27,7 @@ export class OutsideHost {
   /** @param packages of Debian; throws with those that are not installed */
   static async open(lab: Lab, packages: string[]): Promise<OutsideHost> {
     const missing = packages.filter((name) => !Bun.spawnSync(['dpkg', '--status', name]).success)
-    if (missing.length > 0) throw new Error(`this test needs: apt-get install ${missing.join(' ')}`)
+    if (missing.length > 0) throw new Error(`this test needs ${missing.join(', ')}: run it with scripts/test`)
     const { host, address } = await (await lab.segment()).publicHost('outside', 20)
     return new OutsideHost(host, address)
   }
@@ -33,6 +40,10 @@ export class OutsideHost {
   write(name: string, text: string): string {
     writeFileSync(this.path(name), text, { mode: 0o600 })
     return this.path(name)
+  }
+
+  curl(...args: string[]): Promise<Finished> {
+    return this.host.run(['curl', '-sS', '--noproxy', '*', '--max-time', '20', ...args])
   }
 
   /** Writes `tls.crt` and `tls.key` for this host's address, and `ca.crt` of an authority of its own. */

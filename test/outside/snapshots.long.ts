@@ -1,78 +1,24 @@
 /** Snapshots go to OpenSSH's SFTP and to SeaweedFS's S3 (from conda-forge, by micromamba), and outlive all servers. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync, readFileSync, truncateSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Listing } from '../../agent/feature/backup/scheduled/report.ts'
-import { cacheDirectory } from '../../scripts/debian/fetch.ts'
-import { output } from '../lab/command.ts'
 import { messageOf } from '../lab/failure.ts'
 import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 import { OutsideHost } from './outside-host.ts'
+import { serveS3 } from './s3-server.ts'
+import { serveSftp } from './sftp-server.ts'
 
 const equipment = { images: [], flags: ['--dht', 'none'] }
-const bucket = 's3://backups/shop'
 let lab: Lab
 let outside: OutsideHost
 let servers: [Server, Server, Server]
 let sftp: string
+let bucket: string
 let credentials: string
-
-async function serveSftp(): Promise<string> {
-  const [hostKey, userKey] = [outside.path('host-key'), outside.path('user-key')]
-  await output(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', hostKey])
-  await output(['ssh-keygen', '-q', '-t', 'ed25519', '-N', 'hush phrase', '-f', userKey])
-  mkdirSync('/run/sshd', { recursive: true })
-  const settings = [
-    `HostKey ${hostKey}`,
-    `AuthorizedKeysFile ${userKey}.pub`,
-    'StrictModes no',
-    'PidFile none',
-    'Subsystem sftp internal-sftp',
-    'ForceCommand internal-sftp',
-  ]
-  await outside.serve(22, ['/usr/sbin/sshd', '-D', '-e', '-f', outside.write('sshd.conf', settings.join('\n'))])
-  const [, fingerprint] = (await output(['ssh-keygen', '-lf', hostKey])).split(' ')
-  return `SFTP_KEY_FILE=${userKey}\nSFTP_KEY_PASSPHRASE=hush phrase\nSFTP_HOST_KEY=${fingerprint}\n`
-}
-
-async function serveS3(): Promise<string> {
-  const prefix = cacheDirectory('seaweedfs')
-  const weed = join(prefix, 'bin/weed')
-  if (!existsSync(weed))
-    await output(['micromamba', 'create', '-y', '-p', prefix, '-c', 'conda-forge', 'seaweedfs'], { timeoutMs: 600_000 })
-  const identities = [
-    {
-      name: 'shop',
-      credentials: [{ accessKey: 'shop', secretKey: 'hush-s3' }],
-      actions: ['Admin', 'Read', 'Write', 'List'],
-    },
-  ]
-  await outside.serve(8333, [
-    weed,
-    'server',
-    `-ip=${outside.address}`,
-    `-dir=${outside.path('weed')}`,
-    '-master.telemetry=false',
-    '-master.volumeSizeLimitMB=100',
-    '-volume.max=30',
-    '-s3',
-    `-s3.config=${outside.write('s3.json', JSON.stringify({ identities }))}`,
-    ...['s3', 'filer'].map((name) => `-${name}.localSocket=${outside.path(`${name}.sock`)}`),
-  ])
-  await outside.host.output([
-    'curl',
-    '-sf',
-    '--noproxy',
-    '*',
-    '-X',
-    'POST',
-    `http://${outside.address}:8888/buckets/backups/`,
-  ])
-  return `AWS_ENDPOINT_URL=http://${outside.address}:8333\nAWS_ACCESS_KEY_ID=shop\nAWS_SECRET_ACCESS_KEY=hush-s3\n`
-}
 
 const withCredentials = (text = credentials, name = 'asked') => ['--snapshots-credentials', outside.write(name, text)]
 const snapshot = async (server: Server, ...words: string[]): Promise<Listing> =>
@@ -82,10 +28,12 @@ const snapshot = async (server: Server, ...words: string[]): Promise<Listing> =>
 
 beforeAll(async () => {
   lab = await Lab.forTest('snap')
-  outside = await OutsideHost.open(lab, ['openssh-server'])
-  for (const name of ['sftp', 'weed', 'disk']) mkdirSync(outside.path(name))
-  sftp = `sftp://root@${outside.address}${outside.path('sftp')}`
-  credentials = (await serveSftp()) + (await serveS3())
+  outside = await OutsideHost.open(lab, ['openssh-client', 'libwrap0'])
+  mkdirSync(outside.path('disk'))
+  const [sftpServer, s3Server] = [await serveSftp(outside), await serveS3(outside)]
+  sftp = sftpServer.url
+  bucket = s3Server.url
+  credentials = sftpServer.credentials + s3Server.credentials
   servers = [
     await lab.publicServer('s1', 1, equipment),
     await lab.publicServer('s2', 2, equipment),
@@ -144,7 +92,7 @@ test('a wrong key, server or folder is one sentence, and no secret is in a log',
   const refusal = (where: string, from = '', to = '') =>
     messageOf(servers[0].ask('snapshot', 'list', where, ...withCredentials(credentials.replace(from, to))))
   expect(await refusal(sftp, 'SHA256:', 'SHA256:x')).toContain('the server shows the key SHA256:')
-  expect(await refusal(sftp, 'user-key', 'host-key')).toContain('does not let root in')
+  expect(await refusal(sftp, 'user-key', 'host-key')).toContain('does not let shop in')
   expect(await refusal(`${sftp}/none`)).toContain('no such folder')
   expect(await refusal(bucket, 'hush-s3', 'other')).toContain('SignatureDoesNotMatch')
   expect(await refusal(bucket, ':8333', ':8334')).toContain('ConnectionRefused')

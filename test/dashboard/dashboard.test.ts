@@ -1,0 +1,78 @@
+/** The web dashboard of one node in Chromium. The long test in this folder covers every view, with three nodes. */
+import { afterAll, afterEach, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Browser } from 'playwright-core'
+import { openBrowser } from '../lab/browser.ts'
+import { Lab } from '../lab/lab.ts'
+import type { Server } from '../lab/server.ts'
+import { pageLink, Visit } from './visit.ts'
+
+setDefaultTimeout(300_000)
+
+const deployment = 'object/deployments.apps/default/till'
+let lab: Lab
+let server: Server
+let browser: Browser
+let visit: Visit
+
+beforeAll(async () => {
+  lab = await Lab.forTest('dash')
+  server = await lab.publicServer('s1', 1, { images: ['busybox'], flags: ['--dht', 'none'] })
+  await server.up()
+  const script = ['sh', '-c', 'echo "order $((6 * 7)) paid"; exec sleep 100000']
+  await server.kubectl(['create', 'deployment', 'till', '--image=skein.local/busybox:1', '--', ...script])
+  browser = await openBrowser(server.host)
+  visit = await Visit.open(browser, await pageLink(server))
+  await server.kubectl(['rollout', 'status', 'deployment/till'])
+})
+
+// Script errors, violations of the Content Security Policy, and requests to other origins.
+afterEach(() => expect(visit.complaints.splice(0)).toEqual([]))
+
+afterAll(async () => {
+  await browser?.close()
+  await lab?.close()
+})
+
+test("the overview shows a node's warning when it appears", async () => {
+  await visit.go('overview')
+  const manifests = join(server.dataDirectory, 'manifests')
+  mkdirSync(manifests, { recursive: true, mode: 0o700 })
+  writeFileSync(join(manifests, 'broken.yaml'), 'kind: [')
+  await visit.sees('broken.yaml')
+})
+
+test('the mesh view shows the leader', async () => {
+  await visit.go('mesh')
+  await visit.sees('s1 leads')
+})
+
+test('a workload is listed, and its logs are shown', async () => {
+  await visit.go('workloads')
+  await visit.sees('busybox:1')
+  await visit.go(`${deployment}/logs`)
+  await visit.sees('order 42 paid', '.log')
+})
+
+test('a shell runs in a container', async () => {
+  await visit.go(`${deployment}/terminal`)
+  await visit.click('Open a shell')
+  await visit.sees('#', '.xterm-rows')
+  await visit.page.keyboard.type('echo $((6 * 7))th\n')
+  await visit.sees('42th', '.xterm-rows')
+})
+
+test('an edit in the YAML editor reaches the API', async () => {
+  await visit.go(`${deployment}/yaml`)
+  await visit.retype('replicas: 1', 'replicas: 0')
+  await visit.click('Review changes')
+  await visit.confirm('Apply')
+  expect(await server.kubectl(['get', 'deployment/till', '-o', 'jsonpath={.spec.replicas}'])).toBe('0')
+})
+
+test('a browser without a session is asked to sign in', async () => {
+  const stranger = await Visit.open(browser, visit.origin)
+  await stranger.sees('Sign in to Skein')
+  await stranger.close()
+})

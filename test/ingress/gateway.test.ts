@@ -1,0 +1,78 @@
+/** A Gateway and an HTTPRoute on one node, from curl to nginx pods. Gateway API's own tests are in gateway-conformance.long.ts. */
+import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
+import type { Host } from '../lab/host.ts'
+import { Lab } from '../lab/lab.ts'
+import { manifest } from '../lab/script-pod.ts'
+import type { Server } from '../lab/server.ts'
+import { untilEqual } from '../lab/until.ts'
+
+setDefaultTimeout(300_000)
+
+const nodeAddress = '51.10.0.1'
+const apiVersion = 'gateway.networking.k8s.io/v1'
+let lab: Lab
+let server: Server
+let client: Host
+
+const gateway = {
+  apiVersion,
+  kind: 'Gateway',
+  metadata: { name: 'web' },
+  spec: { gatewayClassName: 'skein', listeners: [{ name: 'http', port: 80, protocol: 'HTTP' }] },
+}
+
+const route = {
+  apiVersion,
+  kind: 'HTTPRoute',
+  metadata: { name: 'shop' },
+  spec: {
+    parentRefs: [{ name: 'web' }],
+    hostnames: ['shop.example.org'],
+    rules: [
+      { backendRefs: [{ name: 'web-1', port: 80 }] },
+      { matches: [{ headers: [{ name: 'version', value: 'next' }] }], backendRefs: [{ name: 'web-2', port: 80 }] },
+    ],
+  },
+}
+
+/** The body of a successful response; else the status, which is 000 without a response. */
+async function get(host: string, ...flags: string[]): Promise<string> {
+  const curl = ['curl', '-s', '--noproxy', '*', '--max-time', '20', '--write-out', '%{http_code}']
+  const { stdout } = await client.run([...curl, '-H', `host: ${host}`, ...flags, `http://${nodeAddress}/`])
+  return stdout.endsWith('200') ? stdout.slice(0, -3).trim() : stdout.slice(-3)
+}
+
+const field = (object: string, path: string) => server.kubectl(['get', object, '-o', `jsonpath={${path}}`])
+
+beforeAll(async () => {
+  lab = await Lab.forTest('gw')
+  server = await lab.publicServer('s1', 1, { images: ['nginx'], flags: ['--dht', 'none'] })
+  client = (await (await lab.segment()).publicHost('client', 20)).host
+  await server.up()
+  await server.kubectl(['apply', '-f', '-'], { stdin: await server.ask('ingress', 'definitions') })
+  await server.kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=150s'])
+  for (const version of [1, 2]) {
+    await server.kubectl(['run', `web-${version}`, `--image=skein.local/nginx:${version}`, '--port=80', '--expose'])
+  }
+  await server.kubectl(['apply', '-f', '-'], { stdin: manifest(gateway, route) })
+})
+
+afterAll(() => lab?.close())
+
+test('requests are routed by host name and header', async () => {
+  await untilEqual('the default rule', () => get('shop.example.org'), 'nginx 1')
+  await untilEqual('the rule with a header', () => get('shop.example.org', '-H', 'version: next'), 'nginx 2')
+  expect(await get('other.example.org')).toBe('404')
+})
+
+test('the Gateway and the route report their status', async () => {
+  await server.kubectl(['wait', '--for=condition=Programmed', 'gateway/web', '--timeout=150s'])
+  await untilEqual("the Gateway's address", () => field('gateway/web', '.status.addresses[*].value'), nodeAddress)
+  const accepted = '.status.parents[0].conditions[?(@.type=="Accepted")].status'
+  await untilEqual('the route is accepted', () => field('httproute/shop', accepted), 'True')
+})
+
+test('a deleted route is no longer served', async () => {
+  await server.kubectl(['delete', 'httproute/shop'])
+  await untilEqual('the route is gone', () => get('shop.example.org'), '404')
+})
