@@ -1,5 +1,5 @@
 import { within } from '../../../mesh/clock/deadline.ts'
-import type { Message } from './message.ts'
+import type { Notification } from './notification.ts'
 import type { Mail, Receiver, Webhook } from './receiver.ts'
 
 /** Without a problem, the message has arrived. */
@@ -17,11 +17,11 @@ const connectMs = 15_000
 export const deliveryMs = 60_000
 
 /** Sends from this node. Never rejects. */
-export function deliver({ way }: Receiver, message: Message): Promise<Outcome> {
+export function deliver({ way }: Receiver, message: Notification): Promise<Outcome> {
   return way.kind === 'webhook' ? post(way, message) : mail(way, message)
 }
 
-async function post({ url, token, caPem }: Webhook, message: Message): Promise<Outcome> {
+async function post({ url, token, caPem }: Webhook, message: Notification): Promise<Outcome> {
   // Chat services show `text`, and take what is in angle brackets for links and calls to everybody.
   const text = message.text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
   try {
@@ -47,7 +47,7 @@ async function post({ url, token, caPem }: Webhook, message: Message): Promise<O
   }
 }
 
-async function mail({ to, from, server, login, caPem }: Mail, { title, text }: Message): Promise<Outcome> {
+async function mail({ to, from, server, login, caPem }: Mail, { title, text }: Notification): Promise<Outcome> {
   const { createTransport } = await import('nodemailer')
   const secure = server.protocol === 'smtps:' || server.port === '465'
   // A password goes only to a server that proves its name. A relay that asks for none is taken as mail servers take each other.

@@ -1,7 +1,7 @@
-import { idOf, type Trouble } from './trouble.ts'
+import { type Alert, idOf } from './alert.ts'
 
 /** The last that a receiver was told of a trouble. Stored and sent: fields only get added. */
-export interface Told extends Trouble {
+export interface LedgerEntry extends Alert {
   receiver: string
   isOver: boolean
   atMs: number
@@ -17,9 +17,9 @@ const maxOver = 500
  * copy, and two that meet take the later of each line. Pure.
  */
 export class Ledger {
-  #lines = new Map<string, Told>()
+  #lines = new Map<string, LedgerEntry>()
 
-  get lines(): Told[] {
+  get lines(): LedgerEntry[] {
     return [...this.#lines.values()]
   }
 
@@ -34,11 +34,11 @@ export class Ledger {
   }
 
   /** What a receiver takes to be wrong. */
-  openFor(receiver: string): Told[] {
+  openFor(receiver: string): LedgerEntry[] {
     return this.lines.filter((line) => line.receiver === receiver && !line.isOver)
   }
 
-  note(receiver: string, troubles: readonly Trouble[], isOver: boolean, nowMs: number): void {
+  note(receiver: string, troubles: readonly Alert[], isOver: boolean, nowMs: number): void {
     const lines = troubles.map((trouble) => {
       // Later than what it replaces, also when the clock was set back.
       const beforeMs = this.#lines.get(keyOf({ receiver, id: trouble.id }))?.atMs ?? 0
@@ -47,7 +47,7 @@ export class Ledger {
     this.merge(lines, nowMs)
   }
 
-  merge(lines: readonly Told[], nowMs: number): void {
+  merge(lines: readonly LedgerEntry[], nowMs: number): void {
     for (const line of lines) {
       const own = this.#lines.get(keyOf(line))
       if (own === undefined || line.atMs > own.atMs || (line.atMs === own.atMs && line.isOver))
@@ -62,6 +62,6 @@ export class Ledger {
   }
 }
 
-function keyOf({ receiver, id }: Pick<Told, 'receiver' | 'id'>): string {
+function keyOf({ receiver, id }: Pick<LedgerEntry, 'receiver' | 'id'>): string {
   return `${receiver} ${id}`
 }

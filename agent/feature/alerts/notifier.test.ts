@@ -6,7 +6,7 @@ import { silentLogger as log } from '../../../mesh/logger/logger.ts'
 import { messageOf } from '../../../test/lab/failure.ts'
 import { failureText, type HealthFailure } from '../../framework/health.ts'
 import { linkedPeers } from '../../framework/test/peers.ts'
-import type { Message } from './message.ts'
+import type { Notification } from './notification.ts'
 import { Notifier } from './notifier.ts'
 import { answerPeers } from './peer-questions.ts'
 import { parseReceiver } from './receiver.ts'
@@ -22,7 +22,7 @@ const webhook = Bun.serve({
     const [, receiver = '', node = ''] = new URL(request.url).pathname.split('/')
     if (request.headers.get('authorization') !== 'Bearer hush') return new Response('', { status: 401 })
     if (barred.has(node) || barred.has(receiver)) return Response.redirect('/elsewhere')
-    const { text } = (await request.json()) as Message
+    const { text } = (await request.json()) as Notification
     arrived.push(`${receiver} by ${node}: ${text.split('\n').slice(1).join(' | ')}`)
     return new Response()
   },

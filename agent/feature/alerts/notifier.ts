@@ -5,13 +5,13 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import { failureText } from '../../framework/health.ts'
 import { linkedMembers, type Peer, type Peers } from '../../framework/peer-rpc.ts'
 import type { NodeStatus } from '../../framework/status.ts'
+import { type Alert, idOf, type Report, troublesOf, wrongIn } from './alert.ts'
+import { type AlertChanges, Debouncer } from './debouncer.ts'
 import { deliver, type Outcome } from './delivery.ts'
-import { Ledger, type Told } from './ledger.ts'
-import { type Message, messageOf } from './message.ts'
-import { type News, Settling } from './news.ts'
+import { Ledger, type LedgerEntry } from './ledger.ts'
+import { type Notification, notificationOf } from './notification.ts'
 import { type Answer, ledgerQuestion, reportQuestion, sendQuestion } from './peer-questions.ts'
 import type { Receiver } from './receiver.ts'
-import { idOf, type Report, type Trouble, troublesOf, wrongIn } from './trouble.ts'
 
 interface NotifierOptions {
   clusterName: string
@@ -27,9 +27,9 @@ interface NotifierOptions {
 
 /** What the teller knows of one receiver. */
 interface Outbox {
-  settling: Settling
+  settling: Debouncer
   sending?: Promise<void>
-  failure?: { trouble: Trouble; pauseMs: number; atMs: number }
+  failure?: { trouble: Alert; pauseMs: number; atMs: number }
   /** The node that got the last message out, and is asked first. */
   sender?: string
 }
@@ -72,7 +72,7 @@ export class Notifier {
     return [...this.#outboxes.values()].flatMap(({ failure }) => failure?.trouble.text ?? [])
   }
 
-  openFor(receiver: string): Told[] {
+  openFor(receiver: string): LedgerEntry[] {
     return this.#ledger.openFor(receiver)
   }
 
@@ -125,12 +125,12 @@ export class Notifier {
     }
   }
 
-  learn(ledger: Told[]): Promise<void> {
+  learn(ledger: LedgerEntry[]): Promise<void> {
     this.#ledger.merge(ledger, this.#options.clock.nowMs())
     return this.#store()
   }
 
-  async sendFromHere(name: string, message: Message): Promise<Outcome> {
+  async sendFromHere(name: string, message: Notification): Promise<Outcome> {
     const receiver = this.#options.receivers().find((known) => known.name === name)
     if (receiver === undefined) return { problem: 'it does not know this receiver yet' }
     const outcome = await deliver(receiver, message)
@@ -164,7 +164,7 @@ export class Notifier {
     // Where all fail the cluster is off the net, and has nobody to tell that.
     if (failures.length === receivers.length) failures.length = 0
     for (const { name, afterMs } of receivers) {
-      const outbox = this.#outboxes.get(name) ?? { settling: new Settling() }
+      const outbox = this.#outboxes.get(name) ?? { settling: new Debouncer() }
       this.#outboxes.set(name, outbox)
       const { failure } = outbox
       const present = [...troubles, ...failures.filter((trouble) => trouble !== failure?.trouble)]
@@ -175,7 +175,7 @@ export class Notifier {
     }
   }
 
-  async #post(receiver: string, news: News, outbox: Outbox): Promise<void> {
+  async #post(receiver: string, news: AlertChanges, outbox: Outbox): Promise<void> {
     const { log, clock } = this.#options
     try {
       const { node, rejected } = await this.#send(receiver, news, outbox.sender)
@@ -196,9 +196,9 @@ export class Notifier {
   }
 
   /** One node after the other, never two at a time: it is to arrive once. */
-  async #send(receiver: string, news: News, first?: string): Promise<Outcome & { node: string }> {
+  async #send(receiver: string, news: AlertChanges, first?: string): Promise<Outcome & { node: string }> {
     const { peers, clusterName, clock } = this.#options
-    const message = messageOf(clusterName, news, clock.nowMs())
+    const message = notificationOf(clusterName, news, clock.nowMs())
     const failed: (Outcome & { node: string })[] = []
     for (const { key, name: node } of linkedMembers(peers).sort(
       (a, b) => Number(b.name === first) - Number(a.name === first),
@@ -216,7 +216,7 @@ export class Notifier {
     throw new Error(`no node gets a message to ${receiver}; from ${telling?.node}: ${telling?.problem}`)
   }
 
-  #note(receiver: string, { wrong, over }: News): void {
+  #note(receiver: string, { wrong, over }: AlertChanges): void {
     this.#ledger.note(receiver, wrong, false, this.#options.clock.nowMs())
     this.#ledger.note(receiver, over, true, this.#options.clock.nowMs())
     void this.#store()

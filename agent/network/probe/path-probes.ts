@@ -10,13 +10,13 @@ import type { OwnPorts } from '../own-ports.ts'
 import { HostRepair } from '../pod-network/host-repair.ts'
 import { tableName } from '../services/layout.ts'
 import { probeAddresses, probePort } from './addresses.ts'
-import * as failures from './failures.ts'
 import { OutsideDns } from './outside-dns.ts'
 import { PeerPaths } from './peer-paths.ts'
 import type { ProbeAccess } from './probe-access.ts'
 import { ProbePods } from './probe-pods.ts'
 import { readUsedRanges } from './used-ranges.ts'
 import { type Outcome, Verdict } from './verdict.ts'
+import * as failures from './warnings.ts'
 
 export interface PathProbesOptions
   extends Pick<

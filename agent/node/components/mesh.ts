@@ -2,7 +2,7 @@ import { Mesh, type MeshSources } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 import { refusedAddress } from '../../framework/refused-address.ts'
 import { linkFigures } from '../metrics/mesh-figures.ts'
-import { namedLinks, remarksOnLinks } from '../status/link-status.ts'
+import { linkWarnings, namedLinks } from '../status/link-status.ts'
 
 interface Needs extends MeshSources {
   /** The node can go on no further: why, and what to do. */
@@ -26,7 +26,7 @@ export async function start(node: Needs): Promise<Started<{ mesh: Mesh }>> {
     status: () => {
       const named = namedLinks(links.status(), (key) => mesh.nameOf(key))
       const clusterTime = new Date(consensus.clock.nowMs()).toISOString()
-      const remarks = [...remarksOnLinks(named), ...(consensus.waitsForQuorum ? [withoutLog] : [])]
+      const remarks = [...linkWarnings(named), ...(consensus.waitsForQuorum ? [withoutLog] : [])]
       return { clusterTime, links: named, remarks }
     },
     figures: () => linkFigures(links.status(), (key) => mesh.nameOf(key)),

@@ -5,7 +5,7 @@ import { type ComponentSources, workerOptions } from '../../cluster/component-op
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
-import { controllerRemarks, readControllerFacts } from '../../worker/runtime/cgroup-controllers.ts'
+import { controllerWarnings, readControllerFacts } from '../../worker/runtime/cgroup-controllers.ts'
 import type { WorkerOptions } from '../../worker/worker.ts'
 import { storageFigures } from '../metrics/storage-figures.ts'
 
@@ -40,7 +40,7 @@ export async function start(node: Needs): Promise<Started> {
     policiesStand: node.policiesStand,
   })
   node.podStreams.connect(worker.podStreams)
-  const ofCgroups = controllerRemarks(readControllerFacts())
+  const ofCgroups = controllerWarnings(readControllerFacts())
   return {
     stop: () => worker.stop(),
     status: async () => ({ pulls: await worker.pulls(), remarks: [...ofCgroups, ...worker.remarks] }),

@@ -6,7 +6,7 @@ import type { Mesh, MeshSources } from '../../cluster/mesh.ts'
 import { timeHandlers } from '../../cluster/time-admin.ts'
 import type { Started } from '../../framework/feature.ts'
 import { storeFigures } from '../metrics/mesh-figures.ts'
-import { quorumStatus, remarksOn } from '../status/cluster-status.ts'
+import { clusterWarningsOf, quorumStatus } from '../status/cluster-status.ts'
 
 interface Needs extends MeshSources {
   mesh: Mesh
@@ -31,7 +31,7 @@ export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster
       const voters = await whoAnswers({ mesh, cluster })
       return {
         quorum: quorumStatus(consensus.status, cluster.membership, voters),
-        remarks: remarksOn(consensus.status, cluster.membership, voters),
+        remarks: clusterWarningsOf(consensus.status, cluster.membership, voters),
       }
     },
     admin: { ...adminHandlers({ ...node, cluster }), ...timeHandlers({ mesh, cluster }) },

@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
-import { remarksOn } from './cluster-status.ts'
-import { upkeepRemarks } from './upkeep.ts'
+import { clusterWarningsOf } from './cluster-status.ts'
+import { upkeepWarnings } from './upkeep.ts'
 
 const members = { members: [], member: () => undefined, finding: () => undefined }
 const whole = { leader: 'a', skewMs: undefined, refused: [] }
@@ -20,17 +20,17 @@ test.each([
     ['1 of 3 voters answer here, not s2 and s3: nothing can be written before a majority does'],
   ],
 ])('%s', (_name, answers, remarks) => {
-  expect(remarksOn(whole, members, answers)).toEqual(remarks)
+  expect(clusterWarningsOf(whole, members, answers)).toEqual(remarks)
 })
 
 test('no leader though all voters answer', () => {
-  expect(remarksOn({ ...whole, leader: null }, members, voters(true, true, true))).toEqual([
+  expect(clusterWarningsOf({ ...whole, leader: null }, members, voters(true, true, true))).toEqual([
     'no leader is known yet: nothing can be written before the voters have chosen one',
   ])
 })
 
 test('a disk that fills up is told before it is full', () => {
   const upkeep = { freeBytes: 300e6, totalBytes: 16e9, authorityEnds: '', hasRecoveryKey: true }
-  expect(upkeepRemarks(upkeep)).toEqual(["300 MB are free on this node's disk: make room, or it stops taking writes"])
-  expect(upkeepRemarks({ ...upkeep, freeBytes: 2e9 })).toEqual([])
+  expect(upkeepWarnings(upkeep)).toEqual(["300 MB are free on this node's disk: make room, or it stops taking writes"])
+  expect(upkeepWarnings({ ...upkeep, freeBytes: 2e9 })).toEqual([])
 })

@@ -33,7 +33,7 @@ function remarkOnVoters(voters: readonly VoterAnswer[]): string | undefined {
 }
 
 /** What is not as it should be with the quorum, the clock and how members find each other. Pure. */
-export function remarksOn(
+export function clusterWarningsOf(
   { leader, skewMs, refused }: Pick<ConsensusStatus, 'leader' | 'skewMs' | 'refused'>,
   members: Members,
   voters: readonly VoterAnswer[],

@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
 import type { LinkStatus } from '../../../mesh/link/links.ts'
-import { namedLinks, remarksOnLinks } from './link-status.ts'
+import { linkWarnings, namedLinks } from './link-status.ts'
 
 const [shop, home, stranger] = ['a', 'b', 'c'].map((digit) => digit.repeat(64)) as [string, string, string]
 const names = new Map([
@@ -33,13 +33,13 @@ test('names stand for keys, in texts too', () => {
 
 test('a server that reaches nobody, and a link that keeps changing its way', () => {
   const lost = { state: 'connecting' } as const
-  expect(remarksOnLinks([])).toEqual([])
-  expect(remarksOnLinks(named([link(shop, { recentWayChanges: 2 }), link(home, lost)]))).toEqual([])
-  expect(remarksOnLinks(named([link(shop, lost)]))[0]).toStartWith('this server does not reach shop: ')
-  expect(remarksOnLinks(named([link(shop, lost), link(home, lost)]))[0]).toStartWith(
+  expect(linkWarnings([])).toEqual([])
+  expect(linkWarnings(named([link(shop, { recentWayChanges: 2 }), link(home, lost)]))).toEqual([])
+  expect(linkWarnings(named([link(shop, lost)]))[0]).toStartWith('this server does not reach shop: ')
+  expect(linkWarnings(named([link(shop, lost), link(home, lost)]))[0]).toStartWith(
     'this server does not reach any of the 2 other nodes: ',
   )
-  expect(remarksOnLinks(named([link(shop, { recentWayChanges: 48 })]))).toEqual([
+  expect(linkWarnings(named([link(shop, { recentWayChanges: 48 })]))).toEqual([
     'the link to shop keeps changing its way, 48 times in 5 minutes: the network between is unsteady',
   ])
 })

@@ -17,7 +17,7 @@ export function namedLinks(links: readonly LinkStatus[], nameOf: (key: PeerKey) 
 }
 
 /** What is not as it should be with the links of a node. Pure. */
-export function remarksOnLinks(links: readonly NamedLink[]): string[] {
+export function linkWarnings(links: readonly NamedLink[]): string[] {
   if (links.length > 0 && links.every(({ state }) => state === 'connecting')) {
     const whom = links.length === 1 ? links[0]!.node : `any of the ${links.length} other nodes`
     return [`this server does not reach ${whom}: look at its own network first, then at what each link says`]

@@ -26,7 +26,7 @@ export async function readUpkeep(dataDirectory: string, keyring: Keyring): Promi
 }
 
 /** What somebody should see to before it stops the node. Pure. */
-export function upkeepRemarks({ freeBytes }: Upkeep): string[] {
+export function upkeepWarnings({ freeBytes }: Upkeep): string[] {
   if (freeBytes >= scarceBytes) return []
   return [`${Math.floor(freeBytes / 1e6)} MB are free on this node's disk: make room, or it stops taking writes`]
 }

@@ -68,7 +68,7 @@ function remedyFor(name: Controller, { kernelCommandLine, raspberryPiFile }: Con
 }
 
 /** For `skein status`. Controllers change only with a reboot. */
-export const controllerRemarks = (facts: ControllerFacts): string[] =>
+export const controllerWarnings = (facts: ControllerFacts): string[] =>
   missingControllers(facts).map(
     ({ name, cost, remedy }) => `this node has no ${name} cgroup controller (${cost}): ${remedy}`,
   )

@@ -15,7 +15,7 @@ export interface VolumeFolder {
 
 const mostNamed = 5
 
-export function folderRemarks(folders: readonly VolumeFolder[], directory: string): string[] {
+export function folderWarnings(folders: readonly VolumeFolder[], directory: string): string[] {
   const remark = (wanted: VolumeFolder['state'], sentence: (list: string) => string) => {
     const names = folders
       .filter(({ state }) => state === wanted)

@@ -12,7 +12,7 @@ import type { StorageClass } from '../../../api/schema/generated/types/storage-v
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { type FolderOwner, readOwner, writeOwner } from './folder-owner.ts'
-import { folderRemarks, type VolumeFolder } from './folder-report.ts'
+import { folderWarnings, type VolumeFolder } from './folder-report.ts'
 
 export const localPathProvisioner = 'skein/local-path'
 const provisionedBy = 'pv.kubernetes.io/provisioned-by'
@@ -168,7 +168,7 @@ export class LocalPathProvisioner {
   /** Never throws: status must work on a failing disk. */
   get remarks(): string[] {
     try {
-      return folderRemarks(this.folders(), this.#directory)
+      return folderWarnings(this.folders(), this.#directory)
     } catch (error) {
       return [`the volume folders cannot be listed: ${(error as Error).message}; check that disk`]
     }

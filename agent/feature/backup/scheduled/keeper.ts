@@ -3,7 +3,7 @@ import { rm } from 'node:fs/promises'
 import { linkedMembers, type Peers } from '../../../framework/peer-rpc.ts'
 import { fileQuestion, type Holdings, holdingsQuestion, newsQuestion, pruneQuestion } from './holdings.ts'
 import { deferenceMs, dueMs, holdersOf, hourMs, lacking, leftOver, type Situation, upTo, wanted } from './plan.ts'
-import { type Listing, listingOf, remarksOn, type SnapshotStatus, statusOf } from './report.ts'
+import { type Listing, listingOf, type SnapshotStatus, snapshotWarnings, statusOf } from './report.ts'
 import { parseSchedule, type Schedule, scheduleObject } from './schedule.ts'
 import { type Checked, type ConfirmedKeep, Stock, type StockOptions } from './stock.ts'
 
@@ -254,7 +254,7 @@ export class Keeper {
     const situation = await this.#look()
     const unreached = this.#ownOf(situation).destinations.filter(({ problem }) => problem !== undefined)
     const remarks = [
-      ...remarksOn(situation, this.#overdueMs(situation)),
+      ...snapshotWarnings(situation, this.#overdueMs(situation)),
       ...[...this.#problems].map(([what, why]) => `${failures[what]}: ${why}`),
       ...unreached.map(({ address, problem }) => `this node's snapshots do not get to ${address}: ${problem}`),
     ]

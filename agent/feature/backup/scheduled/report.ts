@@ -67,7 +67,7 @@ export function statusOf(situation: Situation): SnapshotStatus {
 }
 
 /** What is wrong with them, once the nodes have had an hour to mend it. `overdueMs`: for how long this node has seen one due. */
-export function remarksOn(situation: Situation, overdueMs: number): string[] {
+export function snapshotWarnings(situation: Situation, overdueMs: number): string[] {
   const { all, nowMs } = situation
   const [newest] = wanted(situation)
   if (overdueMs >= hourMs) {

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { NodeStatus } from '../../framework/status.ts'
 
-export interface Trouble {
+export interface Alert {
   /** The same for as long as it lasts, while the figures in its text change. */
   id: string
   text: string
@@ -45,7 +45,7 @@ export function wrongIn({ parts, remarks = [] }: Pick<NodeStatus, 'parts' | 'rem
 }
 
 /** Members that nobody has a link with first. What several nodes say alike of the cluster is one trouble. */
-export function troublesOf(reports: readonly Report[], members: readonly string[]): Trouble[] {
+export function troublesOf(reports: readonly Report[], members: readonly string[]): Alert[] {
   const heard = new Set(reports.flatMap(({ node, linked }) => [node, ...linked]))
   const silent = members
     .filter((name) => !heard.has(name))
@@ -54,7 +54,7 @@ export function troublesOf(reports: readonly Report[], members: readonly string[
       text: `${name} has fallen silent: look at its power and its network`,
       nodes: [],
     }))
-  const said = new Map<string, Trouble>()
+  const said = new Map<string, Alert>()
   for (const { node, wrong, confirmed } of reports) {
     for (const text of wrong) {
       const whose = /this (?:node|machine|server)/.test(text) ? node : ''

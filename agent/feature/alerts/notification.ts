@@ -1,8 +1,8 @@
-import type { News } from './news.ts'
-import type { Trouble } from './trouble.ts'
+import type { Alert } from './alert.ts'
+import type { AlertChanges } from './debouncer.ts'
 
 /** What goes out: as it is to a webhook, `title` and `text` by mail. Fields only get added. */
-export interface Message extends News {
+export interface Notification extends AlertChanges {
   cluster: string
   /** ISO. */
   time: string
@@ -13,7 +13,7 @@ export interface Message extends News {
 const maxTitleLength = 150
 
 /** Without news it is the message of `skein notify test`. Pure. */
-export function messageOf(cluster: string, { wrong, over }: News, nowMs: number): Message {
+export function notificationOf(cluster: string, { wrong, over }: AlertChanges, nowMs: number): Notification {
   const lines = [
     ...wrong.map((trouble) => `Wrong: ${lineOf(trouble)}`),
     ...over.map((trouble) => `Over: ${lineOf(trouble)}`),
@@ -32,7 +32,7 @@ export function messageOf(cluster: string, { wrong, over }: News, nowMs: number)
 }
 
 /** One line, whatever a tenant has put into the object that a remark is about. */
-function lineOf({ text, nodes }: Trouble): string {
+function lineOf({ text, nodes }: Alert): string {
   const who = nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(', ')
   return `${who === '' ? '' : `on ${who}: `}${text.replace(/\s/g, ' ')}`
 }

@@ -1,14 +1,14 @@
-import type { Trouble } from './trouble.ts'
+import type { Alert } from './alert.ts'
 
-export interface News {
-  wrong: Trouble[]
-  over: Trouble[]
+export interface AlertChanges {
+  wrong: Alert[]
+  over: Alert[]
 }
 
 interface Look {
-  present: readonly Trouble[]
+  present: readonly Alert[]
   /** What the receiver was told is wrong. */
-  open: readonly Trouble[]
+  open: readonly Alert[]
   /** Members that did not report: of their troubles nobody knows whether they are over. */
   unheard: readonly string[]
   /** Monotonic. */
@@ -19,13 +19,13 @@ interface Look {
 const promptMs = 60_000
 
 /** What one receiver has to be told: how the cluster differs from what it knows, once that has lasted. Pure. */
-export class Settling {
+export class Debouncer {
   #sinceMs = new Map<string, number>()
 
   /** Undefined while there is nothing to tell. */
-  look({ present, open, unheard, nowMs }: Look, afterMs: number): News | undefined {
-    const lacks = (troubles: readonly Trouble[], id: string) => !troubles.some((trouble) => trouble.id === id)
-    const isKnown = ({ nodes }: Trouble) => nodes.every((node) => !unheard.includes(node))
+  look({ present, open, unheard, nowMs }: Look, afterMs: number): AlertChanges | undefined {
+    const lacks = (troubles: readonly Alert[], id: string) => !troubles.some((trouble) => trouble.id === id)
+    const isKnown = ({ nodes }: Alert) => nodes.every((node) => !unheard.includes(node))
     const differences = {
       wrong: present.filter(({ id }) => lacks(open, id)),
       over: open.filter((trouble) => lacks(present, trouble.id) && isKnown(trouble)),
@@ -37,7 +37,7 @@ export class Settling {
       prompt.some(({ id }) => key === `wrong${id}`) ? afterMs : nowMs - this.#sinceMs.get(key)!
     if (!keys.some((key) => ageMs(key) >= afterMs)) return undefined
     // One cause shows here a little later than there: what is half-way goes along, not in a message of its own.
-    const ripe = (kind: keyof News) =>
+    const ripe = (kind: keyof AlertChanges) =>
       differences[kind]
         .filter(({ id }) => ageMs(kind + id) >= afterMs / 2)
         .map(({ id, text, nodes }) => ({ id, text, nodes }))
