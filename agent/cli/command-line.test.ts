@@ -53,9 +53,15 @@ describe('a command line that makes no sense', () => {
     [['fai'], "skein: unknown command 'fai' (Did you mean fail?); see skein help\n"],
     [['v'], "skein: unknown command 'v' (Did you mean version?); see skein help\n"],
     [['xyzzy'], "skein: unknown command 'xyzzy'; see skein help\n"],
-    [['fail', '--data-dri', 'x'], "skein: unknown option '--data-dri' (Did you mean --data-dir?); see skein help\n"],
-    [['version', '--outptu', 'json'], "skein: unknown option '--outptu' (Did you mean --output?); see skein help\n"],
-    [['fail', '--data-dir'], "skein: option '--data-dir <directory>' argument missing; see skein help\n"],
+    [
+      ['fail', '--data-dri', 'x'],
+      "skein: unknown option '--data-dri' (Did you mean --data-dir?); see skein help fail\n",
+    ],
+    [
+      ['version', '--outptu', 'json'],
+      "skein: unknown option '--outptu' (Did you mean --output?); see skein help version\n",
+    ],
+    [['fail', '--data-dir'], "skein: option '--data-dir <directory>' argument missing; see skein help fail\n"],
     [['help', 'versoin'], "skein: unknown command 'versoin' (Did you mean version?); see skein help\n"],
     [['fail', '--data-dir', ''], 'skein: --data-dir is empty: name a place, or leave it out\n'],
     [['fail', '--data-dir= '], 'skein: --data-dir is empty: name a place, or leave it out\n'],
@@ -117,9 +123,4 @@ describe('a command that runs', () => {
     expect((await skein(['paint'], { isOutTerminal: true })).out).toBe('true\n')
     expect((await skein(['paint'], { isOutTerminal: true, env: { NO_COLOR: '1' } })).out).toBe('false\n')
   })
-})
-
-test('every listed command loads', async () => {
-  for (const { name, load } of commandTable)
-    expect([name, typeof (await load()).command.run]).toEqual([name, 'function'])
 })

@@ -4,11 +4,19 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 import { ConfigError } from '../config/setting.ts'
 import type { CommandEntry } from '../framework/command/command.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../framework/command/command.ts'
+import {
+  addCommand,
+  type DeclaredCommand,
+  declareCommand,
+  findCommand,
+  namesOf,
+} from '../framework/command/command-tree.ts'
 import { leadsToJournal } from '../framework/logging/journal.ts'
 import { openLogger } from '../framework/logging/logging.ts'
 import { applyConfiguration } from './configured-flags.ts'
 import { bareProgram, type GlobalFlags } from './flags/bare-program.ts'
 import { declaredProgram } from './program.ts'
+import { type SelectedSubcommand, selectSubcommand, usedInput } from './subcommands.ts'
 import { commandTable } from './table.ts'
 
 /** What the command line touches of the process; tests give their own. */
@@ -49,11 +57,11 @@ function makeProgram(terminal: Terminal): Command {
     .showSuggestionAfterError(true)
 }
 
-/** Of the commands, the only one that begins so: who types `stat` means status. */
-function begunCommand({ message }: CommanderError, table: readonly CommandEntry[]): string | undefined {
+/** Suggests the only command that starts with the unknown word: `stat` means status. */
+function begunCommand({ message }: CommanderError, program: Command): string | undefined {
   const word = /unknown command '(.+?)'/.exec(message)?.[1]
-  const begun = table.filter(({ name }) => word !== undefined && name.startsWith(word))
-  return begun.length === 1 ? `unknown command '${word}' (Did you mean ${begun[0]!.name}?)` : undefined
+  const begun = program.commands.flatMap(namesOf).filter((name) => word !== undefined && name.startsWith(word))
+  return begun.length === 1 ? `unknown command '${word}' (Did you mean ${begun[0]}?)` : undefined
 }
 
 /** What only root of this machine may open is told as such, without what Bun guesses of sockets it may not open. */
@@ -66,6 +74,7 @@ function failureLine(error: Error): string {
 
 /** commander writes its suggestion on a second line, and begins with "error:". */
 function usageLine(error: CommanderError): string {
+  if (error.code === 'commander.help') return 'name a command'
   const [first = '', ...rest] = error.message
     .replace(/^error: /, '')
     .replace(/\.$/, '')
@@ -88,62 +97,76 @@ function refuseEmptyPlaces(command: Command): void {
   if (name !== undefined) throw new CommandError(`${name} is empty: name a place, or leave it out`, usageStatus)
 }
 
-/** The entry that the arguments name, so that only its module is loaded. */
-async function addCommands(
+/** The name of the command, and the words after it without the global flags, which `program` has parsed by then. */
+function splitCommandLine(program: Command, argv: readonly string[]): { name?: string; words: string[] } {
+  const { operands, unknown } = program.parseOptions([...argv])
+  const [name, ...rest] = operands
+  // `help X Y` is `X Y --help`: for an unknown X commander 15 prints the general help and does not mention the mistake.
+  if (name === 'help') return { name: rest[0] === 'help' ? undefined : rest[0], words: [...rest.slice(1), '--help'] }
+  // Operands may look like flags if they came after `--`, which commander has dropped.
+  return { name, words: unknown.length === 0 ? ['--', ...rest] : [...rest, ...unknown] }
+}
+
+/** A command or subcommand that is ready to parse `words`. */
+type Selected = SelectedSubcommand | { command: DeclaredCommand; module: CommandModule; words: string[] }
+
+/** Loads only the command that `argv` names. undefined: there is nothing to run, and the help has been printed. */
+async function selectCommand(
   program: Command,
   table: readonly CommandEntry[],
   argv: readonly string[],
-  run: (module: CommandModule, command: Command) => Promise<void>,
-): Promise<void> {
-  for (const entry of table) {
-    const command = program.command(entry.name).description(entry.summary)
-    command.action(() => {})
-    // A flag's value may equal a command's name; loading one module too many costs nothing else.
-    if (!argv.includes(entry.name)) continue
-    const module = (await entry.load()).command
-    module.declare(command)
-    command.action(() => run(module, command))
+): Promise<Selected | undefined> {
+  for (const entry of table) addCommand(program, entry)
+  const { name, words } = splitCommandLine(program, argv)
+  const command = findCommand(program, name)
+  if (command === undefined) {
+    // commander prints the general help, or throws what is wrong.
+    await program.parseAsync(name !== undefined ? ['--', name] : argv.length > 0 ? argv : ['help'], { from: 'user' })
+    return undefined
   }
+  const module = (await table.find((entry) => entry.name === command.name())!.load()).command
+  declareCommand(command, module)
+  if (!('subcommands' in module)) return { command, module, words }
+  const selected = selectSubcommand(command, module, words)
+  if (selected === undefined) command.outputHelp()
+  // usedInput counts the arguments.
+  else selected.command.allowExcessArguments()
+  return selected
 }
 
-/**
- * `--version` as `version`, and `help X` as `X --help`: for an unknown X commander 15 prints the general help and no
- * word of the mistake.
- */
-function withoutAliases(argv: readonly string[], table: readonly CommandEntry[]): readonly string[] {
-  const [first, name] = argv
-  if (first === '--version') return ['version', ...argv.slice(1)]
-  if (first !== 'help' || name === undefined || name.startsWith('-')) return argv
-  return table.some((entry) => entry.name === name) ? [name, '--help'] : [name]
+async function runCommand(program: Command, selected: Selected, terminal: Terminal): Promise<number> {
+  const { command, module, words } = selected
+  await command.parseAsync(words, { from: 'user' })
+  refuseEmptyPlaces(program)
+  refuseEmptyPlaces(command)
+  await applyConfiguration(program, command, module)
+  const { flags, args, notes } =
+    'foreignFlags' in selected ? usedInput(selected) : { flags: command.opts(), args: command.args, notes: [] }
+  for (const note of notes) terminal.err(`skein: warning: ${note}\n`)
+  const context = contextFor(program.opts<GlobalFlags>(), terminal, !module.isServer)
+  return (await module.run(flags, args, context)) ?? 0
 }
 
 /**
  * Runs `skein ARGV...` and resolves to the exit status: 0, 1 for a failure (one line on standard error), 2 for a
- * command line that makes no sense (one line, with the nearest name).
+ * usage error (one line, with the nearest name).
  */
 export async function runCommandLine(
   commandLine: readonly string[],
   terminal: Terminal,
   table: readonly CommandEntry[] = commandTable,
 ): Promise<number> {
-  const argv = withoutAliases(commandLine, table)
+  const argv = commandLine[0] === '--version' ? ['version', ...commandLine.slice(1)] : commandLine
   const program = makeProgram(terminal)
-  let status = 0
+  let selected: Selected | undefined
   try {
-    await addCommands(program, table, argv, async (module, command) => {
-      refuseEmptyPlaces(program)
-      refuseEmptyPlaces(command)
-      await applyConfiguration(program, command, module)
-      const context = contextFor(program.opts<GlobalFlags>(), terminal, !module.isServer)
-      status = (await module.run(command.opts(), command.args, context)) ?? 0
-    })
-    if (argv.length === 0) program.outputHelp()
-    else await program.parseAsync(argv, { from: 'user' })
-    return status
+    selected = await selectCommand(program, table, argv)
+    return selected === undefined ? 0 : await runCommand(program, selected, terminal)
   } catch (error) {
     if (error instanceof CommanderError) {
       if (error.exitCode === 0) return 0
-      terminal.err(`skein: ${begunCommand(error, table) ?? usageLine(error)}; see skein help\n`)
+      const help = selected === undefined ? 'skein help' : `skein help ${selected.command.path}`
+      terminal.err(`skein: ${begunCommand(error, program) ?? usageLine(error)}; see ${help}\n`)
       return usageStatus
     }
     const isDebug = program.opts<GlobalFlags>().logLevel === 'debug'

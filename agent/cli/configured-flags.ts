@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
 import { configDirectory } from '../config/location.ts'
 import { CommandError, type CommandModule, usageStatus } from '../framework/command/command.ts'
+import type { DeclaredCommand } from '../framework/command/command-tree.ts'
 import { ownUnit, packagedUnit } from '../host/systemd/unit.ts'
 import type { GlobalFlags } from './flags/bare-program.ts'
 
@@ -9,13 +10,17 @@ import type { GlobalFlags } from './flags/bare-program.ts'
  * Gives a command that has `--data-dir` the data directory of the configured node, and the other settings that it asks for, where
  * the command line has none. Throws for a configuration that cannot be used.
  */
-export async function applyConfiguration(program: Command, command: Command, module: CommandModule): Promise<void> {
+export async function applyConfiguration(
+  program: Command,
+  command: DeclaredCommand,
+  module: CommandModule,
+): Promise<void> {
   const { configured = [] } = module
   const { config } = program.opts<GlobalFlags>()
   if (configured === 'itself') return module.isServer ? applyLogSettings(program) : undefined
   if (!command.options.some(({ long }) => long === '--data-dir')) {
     if (config === undefined) return
-    throw new CommandError(`skein ${command.name()} reads no configuration file: leave out --config`, usageStatus)
+    throw new CommandError(`skein ${command.path} reads no configuration file: leave out --config`, usageStatus)
   }
   const isGiven = (name: string) => command.getOptionValueSource(name) === 'cli'
   // A broken file must not stand between an administrator and a running node.

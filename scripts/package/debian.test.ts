@@ -52,6 +52,8 @@ test.if(Bun.which('groff') !== null)('the manual page has every command, and gro
   expect(stderr.toString()).toBe('')
   const text = stdout.toString()
   for (const { name } of commandTable) expect(text).toContain(`   skein ${name}`)
-  expect(text).toContain('skein node list|remove|voters [name]')
+  expect(text).toMatch(
+    /skein token remove id\n\s+Revoke a join token\.[^$]+?Alias: revoke\.[^$]+?skein token remove 3f9a/,
+  )
   expect(text).toContain('-o, --output <format>')
 })

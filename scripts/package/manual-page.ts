@@ -1,15 +1,9 @@
 import type { Command, Option } from 'commander'
+import { commandsBelow, type DeclaredCommand } from '../../agent/framework/command/command-tree.ts'
 
 /** The manual page skein(8), in man(7)'s macros, from what the commands declare. */
 export function manualPage(program: Command, version: string): string {
-  const commands = program.commands.flatMap((command) => [
-    `.SS ${text(usage(command))}`,
-    sentence(command.description()),
-    ...command.registeredArguments
-      .filter((argument) => argument.description !== '')
-      .flatMap((argument) => ['.TP', `.I ${text(argument.name())}`, text(argument.description)]),
-    ...command.options.flatMap(flagLines),
-  ])
+  const commands = commandsBelow(program).flatMap(commandLines)
   return `${[
     `.TH SKEIN 8 "" "skein ${version}"`,
     '.SH NAME',
@@ -49,23 +43,35 @@ export function manualPage(program: Command, version: string): string {
   ].join('\n')}\n`
 }
 
-function usage(command: Command): string {
+function commandLines(command: DeclaredCommand): string[] {
+  const isGroup = command.commands.length > 0
+  const aliases = command.aliases().length === 0 ? [] : [`Alias: ${command.aliases().join(', ')}.`]
+  const examples = Object.entries(isGroup ? {} : command.examples)
+  return [
+    `.SS ${text(usage(command))}`,
+    ...[...command.description().split('\n\n'), ...aliases].flatMap((paragraph) => ['.PP', text(paragraph)]).slice(1),
+    ...command.registeredArguments
+      .filter((argument) => argument.description !== '')
+      .flatMap((argument) => ['.TP', `.I ${text(argument.name())}`, text(argument.description)]),
+    ...command.options.filter(({ hidden }) => !hidden).flatMap(flagLines),
+    ...(examples.length === 0 ? [] : ['.PP', 'Examples:']),
+    ...examples.flatMap(([line, effect]) => ['.TP', `\\fB${text(line)}\\fR`, text(effect)]),
+  ]
+}
+
+function usage(command: DeclaredCommand): string {
   const words = command.registeredArguments.map((argument) => {
     const word = argument.argChoices?.join('|') ?? argument.name()
     const whole = argument.variadic ? `${word}...` : word
     return argument.required ? whole : `[${whole}]`
   })
-  return ['skein', command.name(), ...words].join(' ')
+  return ['skein', command.path, ...words].join(' ')
 }
 
 function flagLines(flag: Option): string[] {
   const words = flag.argChoices === undefined ? '' : ` (${flag.argChoices.join(', ')})`
   const usual = flag.defaultValue === undefined ? '' : ` (default: ${flag.defaultValue})`
   return ['.TP', `.B ${text(flag.flags)}`, text(`${flag.description}${words}${usual}`)]
-}
-
-function sentence(summary: string): string {
-  return text(`${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`)
 }
 
 /**

@@ -1,10 +1,11 @@
 import { expect, test } from 'bun:test'
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { Command } from 'commander'
 import { runCommandLine } from '../../agent/cli/command-line.ts'
 import { optionsOf } from '../../agent/cli/flags/node-flags.ts'
+import { declaredProgram } from '../../agent/cli/program.ts'
 import { commandTable } from '../../agent/cli/table.ts'
+import { findCommand } from '../../agent/framework/command/command-tree.ts'
 import { readSource, root, sourceFiles } from './source-files.ts'
 
 const documents = [
@@ -39,7 +40,8 @@ function declaredCommands() {
         if (startsNode.includes(entry.name)) optionsOf(flags)
         return 0
       }
-      return { command: { ...command, run } }
+      if (!('subcommands' in command)) return { command: { ...command, run } }
+      return { command: { ...command, subcommands: command.subcommands.map((each) => ({ ...each, run })) } }
     },
   }))
 }
@@ -65,29 +67,24 @@ test.each(documents)('the command lines in %s make sense', async (document) => {
 test('a command line that makes no sense is noticed', async () => {
   expect(await complaint(['start', '--joyn', 'TOKEN'])).toContain("unknown option '--joyn'")
   expect(await complaint(['pack'])).toContain("'--out <file>' not specified")
-  expect(await complaint(['snapshot', 'store', 'file'])).toContain(
-    "the action is save, restore, list, take, check or schedule, not 'store'",
-  )
+  expect(await complaint(['snapshot', 'store', 'file'])).toContain("not 'store'")
   expect(await complaint(['install', '--listen', '6443'])).toContain('expected ADDRESS:PORT')
   expect(await complaint(['retsart'])).toContain('unknown command')
 })
 
 test.each(documents)('flags and commands in the text of %s exist', async (document) => {
-  const help = new Map<string, string>()
-  for (const { name, load } of commandTable) {
-    const flags: string[] = []
-    const command = new Command(name)
-    ;(await load()).command.declare(command)
-    for (const option of command.options) flags.push(option.long!)
-    help.set(name, [...flags, '--config', '--output', '--log-level', '--log-format', '--help'].join(' '))
-  }
+  const program = await declaredProgram()
   const text = readSource(document).replace(/```[\s\S]*?```/g, '')
   for (const [, span = ''] of text.matchAll(/`(skein [^`]+)`/g)) {
     const [, name = '', ...words] = span.split(/\s+/)
     if (name === 'help') continue
-    expect([span, help.has(name)]).toEqual([span, true])
+    const command = findCommand(program, name)
+    expect([span, command !== undefined]).toEqual([span, true])
+    const subcommand = findCommand(command!, words[0])
+    const declaring = subcommand === undefined ? [command!, ...command!.commands] : [subcommand]
+    const flags = ['--help', ...[program, ...declaring].flatMap(({ options }) => options.map(({ long }) => long))]
     for (const flag of words.filter((word) => word.startsWith('--'))) {
-      expect([span, flag, help.get(name)!.split(' ').includes(flag)]).toEqual([span, flag, true])
+      expect([span, flag, flags.includes(flag)]).toEqual([span, flag, true])
     }
   }
 })

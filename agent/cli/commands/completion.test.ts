@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
+import { commandsBelow } from '../../framework/command/command-tree.ts'
 import { runCommandLine } from '../command-line.ts'
 import { declaredProgram } from '../program.ts'
 
@@ -59,7 +60,15 @@ describe.each(Object.keys(askers) as (keyof typeof askers)[])('%s', (shell) => {
     ['completion ', ['bash', 'fish', 'zsh']],
     ['--output js', ['json']],
     ['status --output ', ['json', 'text']],
-    ['--output json token r', ['revoke']],
+    ['--output json token r', ['remove', 'revoke']],
+    ['token --data-dir list l', ['list']],
+    ['token create --t', ['--ttl']],
+    ['token list --t', []],
+    ['token list --d', ['--data-dir']],
+    ['token list --output js', ['json']],
+    ['token list r', []],
+    ['help token l', ['list']],
+    ['hel', ['help']],
     ['start --join x --rec', ['--recovery-key-file']],
     ['help unin', ['uninstall']],
     // As bash takes it apart; the others get it whole.
@@ -78,15 +87,10 @@ describe.each(Object.keys(askers) as (keyof typeof askers)[])('%s', (shell) => {
   })
 })
 
-test('a flag takes the same in every command, as the script for bash has it', async () => {
-  const kinds = new Map<string, Set<string>>()
-  for (const { options } of (await declaredProgram()).commands) {
-    for (const { long, flags } of options) {
-      const kind = /<(file|directory)|</.exec(flags)?.[0] ?? 'nothing'
-      kinds.set(long!, (kinds.get(long!) ?? new Set()).add(kind))
-    }
-  }
-  expect([...kinds].filter(([, { size }]) => size > 1)).toEqual([])
+test('a flag takes a value in every command or in none, as the script for fish assumes', async () => {
+  const flags = commandsBelow(await declaredProgram()).flatMap(({ options }) => options)
+  const valued = new Set(flags.filter(({ required }) => required).map(({ long }) => long))
+  expect(flags.filter(({ long, required }) => !required && valued.has(long)).map(({ long }) => long)).toEqual([])
 })
 
 test('another shell is refused in one sentence', async () => {

@@ -1,40 +1,63 @@
 import type { ListedToken } from '../../cluster/admin.ts'
-import { choice } from '../../framework/command/choice.ts'
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
+import type { CommandGroup, Subcommand } from '../../framework/command/command.ts'
 import { parseDuration } from '../../framework/command/duration.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
 
-interface Flags extends RunningNodeFlags {
-  ttl: string
-  uses: string
-}
-
-export const command: CommandModule<Flags> = {
+const add: Subcommand<RunningNodeFlags & { ttl: string; uses: string }> = {
+  name: 'add',
+  aliases: ['create'],
+  summary: 'create a join token and print it',
+  description: 'The token is a secret and is printed only once. Give it to skein install --join on the new server.',
+  examples: {
+    'skein token add': 'Create a token that one node can use within 24 hours.',
+    'skein token add --ttl 7d --uses 10': 'Create a token that ten nodes can use within a week.',
+  },
+  ignoredArguments: 1,
   declare(command) {
     command
-      .addArgument(choice('action', ['create', 'list', 'revoke']))
-      .argument('[id]', 'of the token to revoke, as list shows it')
-      .option('--ttl <duration>', 'create: how long it lets nodes in', '24h')
-      .option('--uses <number>', 'create: how many nodes it lets in', '1')
-    declareDataDirectory(command)
+      .option('--ttl <duration>', 'how long the token is valid', '24h')
+      .option('--uses <number>', 'how many nodes can join with the token', '1')
   },
-  async run(flags, [action, id], context) {
-    if (action === 'create') {
-      const request = { ttlMs: parseDuration('--ttl', flags.ttl), uses: Number(flags.uses) }
-      const { token } = await askNode<{ token: string }>(flags, 'token-create', request)
-      context.print(context.output === 'json' ? JSON.stringify({ token }) : token)
-    } else if (action === 'list') {
-      const tokens = await askNode<ListedToken[]>(flags, 'token-list')
-      context.print(context.output === 'json' ? JSON.stringify(tokens, undefined, 2) : tokensText(tokens))
-    } else {
-      if (id === undefined) throw new CommandError('skein token revoke ID: skein token list shows them', usageStatus)
-      const token = await askNode<ListedToken>(flags, 'token-revoke', { id })
-      context.print(context.output === 'json' ? JSON.stringify(token) : `token ${token.id} lets nobody in any more`)
-    }
+  async run(flags, _args, context) {
+    const request = { ttlMs: parseDuration('--ttl', flags.ttl), uses: Number(flags.uses) }
+    const { token } = await askNode<{ token: string }>(flags, 'token-create', request)
+    context.print(context.output === 'json' ? JSON.stringify({ token }) : token)
     return 0
   },
 }
+
+const list: Subcommand<RunningNodeFlags> = {
+  name: 'list',
+  summary: 'list the join tokens, with their expiry and use count',
+  examples: { 'skein token list': 'Show which tokens are still valid.' },
+  ignoredFlags: ['--ttl', '--uses'],
+  ignoredArguments: 1,
+  async run(flags, _args, context) {
+    const tokens = await askNode<ListedToken[]>(flags, 'token-list')
+    context.print(context.output === 'json' ? JSON.stringify(tokens, undefined, 2) : tokensText(tokens))
+    return 0
+  },
+}
+
+const remove: Subcommand<RunningNodeFlags> = {
+  name: 'remove',
+  aliases: ['revoke'],
+  summary: 'revoke a join token',
+  description: 'Nodes that have already joined with the token stay in the cluster.',
+  examples: { 'skein token remove 3f9a1c0b7d2e': 'Revoke the token with this ID.' },
+  ignoredFlags: ['--ttl', '--uses'],
+  declare(command) {
+    command.argument('<id>', 'ID of the token, as skein token list shows it')
+  },
+  async run(flags, [id], context) {
+    const token = await askNode<ListedToken>(flags, 'token-revoke', { id })
+    context.print(context.output === 'json' ? JSON.stringify(token) : `token ${token.id} lets nobody in any more`)
+    return 0
+  },
+}
+
+export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [add, list, remove] }
 
 function tokensText(tokens: ListedToken[]): string {
   const rows = tokens.map(({ id, expires, uses, maxUses, fault }) => [

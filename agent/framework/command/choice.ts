@@ -9,6 +9,7 @@ export function choice(name: string, words: readonly [string, ...string[]]): Arg
   })
 }
 
-function listed(words: readonly string[]): string {
+/** Such as `add, list or remove`. */
+export function listed(words: readonly string[]): string {
   return words.length === 1 ? words[0]! : `${words.slice(0, -1).join(', ')} or ${words.at(-1)}`
 }

@@ -19,12 +19,19 @@ export interface CommandContext {
   program(): Promise<Command>
 }
 
+/** Command lines for the help and the manual page, each with a sentence that says what it does. A test parses them. */
+export type Examples = Readonly<Record<`${string}skein ${string}`, string>>
+
 /**
- * One command: a file of its own in this folder, listed in table.ts.
+ * A command that does one thing, such as `skein pack`.
  * `Flags` is what its flags come to, in commander's spelling (`--data-dir` is `dataDir`).
  */
 export interface CommandModule<Flags = Record<string, unknown>> {
-  /** It serves others until it is ended: no reader of its log may hold it up. */
+  /** Whole sentences that its help shows after the summary. */
+  description?: string
+  /** At least one. */
+  examples?: Examples
+  /** It runs until it is stopped, so a slow reader of its log must not block it. */
   isServer?: boolean
   /**
    * A command with `--data-dir` gets its value from the configuration file. These are more keys that it gets from there;
@@ -34,7 +41,7 @@ export interface CommandModule<Flags = Record<string, unknown>> {
   /** A bad value of any setting in the configuration file makes it fail. */
   checksConfiguration?: boolean
   /** Declares arguments and flags. */
-  declare(command: Command): void
+  declare?(command: Command): void
   /**
    * Does the work; resolves to the exit status, 0 when undefined. An error that it throws is printed as one line
    * and ends the process with status 1, or that of a CommandError.
@@ -42,14 +49,48 @@ export interface CommandModule<Flags = Record<string, unknown>> {
   run(flags: Flags, args: string[], context: CommandContext): Promise<number | undefined> | number | undefined
 }
 
-/** A command as `skein help` lists it. */
-export interface CommandEntry {
+/** How a command or subcommand is named and listed. */
+export interface CommandName {
   name: string
-  /** One line for `skein help`. */
+  /** Other names that work in the same way. The help and the completions show them. */
+  aliases?: readonly string[]
+  /** One line for the list of commands: it starts with a lower-case verb and has no full stop. */
   summary: string
-  /** Loaded only when asked for, so that `skein version` does not pay for the rest. */
+}
+
+/**
+ * One verb of a group, such as `skein token list`. Use `list`, `add` and `remove` wherever that is the meaning.
+ * A flag that only another subcommand of the group declares is a usage error, which names that subcommand.
+ */
+export interface Subcommand<Flags = Record<string, unknown>> extends CommandName, CommandModule<Flags> {
+  examples: Examples
+  /**
+   * Flags of other subcommands, such as `--ttl`, that a release has accepted here without using them. They stay accepted and
+   * hidden, `run` does not get them, and a line on standard error says that they have no effect.
+   */
+  ignoredFlags?: readonly string[]
+  /** The same for arguments after the declared ones: how many are accepted. May be `Infinity`. */
+  ignoredArguments?: number
+}
+
+/** A command that consists of subcommands, such as `skein token`. Flags may stand before or after the verb. */
+export interface CommandGroup {
+  /** Whole sentences that its help shows after the summary. */
+  description?: string
+  /** Declares the flags that every subcommand has, such as `--data-dir`. */
+  declare?(command: Command): void
+  /** In the order of the help. */
+  // biome-ignore lint/suspicious/noExplicitAny: each subcommand has flags of its own
+  subcommands: readonly Subcommand<any>[]
+  /** The name of the subcommand that runs when the command line names none. */
+  defaultSubcommand?: string
+}
+
+/** A command in the command table or in a feature's manifest. */
+export interface CommandEntry extends CommandName {
+  /** Called only when the command is asked for, so that `skein version` does not pay for the others. */
   // biome-ignore lint/suspicious/noExplicitAny: each command has flags of its own
-  load(): Promise<{ command: CommandModule<any> }>
+  load(): Promise<{ command: CommandModule<any> | CommandGroup }>
 }
 
 /** A failure whose message is all that a person needs. */

@@ -1,0 +1,117 @@
+/** Finds the subcommand that a command line names, and judges the flags and arguments that it does not use. */
+
+import { type Command, Option } from 'commander'
+import { listed } from '../framework/command/choice.ts'
+import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../framework/command/command.ts'
+import { type DeclaredCommand, findCommand, subcommandsOf } from '../framework/command/command-tree.ts'
+
+export interface SelectedSubcommand {
+  command: DeclaredCommand
+  module: Subcommand
+  /** The words after the group's name, without the verb. */
+  words: string[]
+  /** Flags that only the other subcommands declare. `command` parses them, and its help hides them. */
+  foreignFlags: Option[]
+}
+
+/**
+ * `words` are those after the group's name, without global flags. undefined: they ask for the help of the whole group.
+ * Throws CommandError when they name no subcommand.
+ */
+export function selectSubcommand(
+  parent: DeclaredCommand,
+  group: CommandGroup,
+  words: readonly string[],
+): SelectedSubcommand | undefined {
+  const flags = subcommandsOf(parent).flatMap(({ options }) => options)
+  const { verbIndex, unknownFlag } = findVerb(words, flags)
+  const verb = verbIndex === undefined ? undefined : words[verbIndex]
+  if (findCommand(parent, verb) === undefined && asksForHelp(words)) return undefined
+  const command = findCommand(parent, verb ?? group.defaultSubcommand)
+  if (command === undefined) {
+    const verbs = listed(group.subcommands.map(({ name }) => name))
+    // After an unknown flag, the next word may be that flag's value and no verb.
+    const problem =
+      unknownFlag !== undefined
+        ? `unknown option '${unknownFlag}'`
+        : verb === undefined
+          ? `name a subcommand: ${verbs}`
+          : `the subcommand is ${verbs}, not '${verb}'`
+    throw new CommandError(`${problem}; see skein help ${parent.path}`, usageStatus)
+  }
+  return {
+    command,
+    module: group.subcommands.find(({ name }) => name === command.name())!,
+    words: words.filter((_, index) => index !== verbIndex),
+    foreignFlags: addForeignFlags(command, flags),
+  }
+}
+
+function asksForHelp(words: readonly string[]): boolean {
+  return words.includes('--help') || words.includes('-h')
+}
+
+/** The verb is the first word that is neither a flag nor a flag's value. */
+function findVerb(words: readonly string[], flags: readonly Option[]): { verbIndex?: number; unknownFlag?: string } {
+  const isFlag = (word: string) => word.length > 1 && word.startsWith('-')
+  let unknownFlag: string | undefined
+  for (let index = 0; index < words.length; index++) {
+    const word = words[index]!
+    if (word === '--') return { verbIndex: index + 1 < words.length ? index + 1 : undefined, unknownFlag }
+    if (!isFlag(word)) return { verbIndex: index, unknownFlag }
+    // In `--ttl=1h` and `-nshop` the word includes the value.
+    const name = word.startsWith('--') ? word.split('=')[0]! : word.slice(0, 2)
+    const flag = flags.find(({ long, short }) => long === name || short === name)
+    if (flag === undefined) unknownFlag ??= name
+    else if (flag.required && name === word) {
+      index++
+      while (flag.variadic && index + 1 < words.length && !isFlag(words[index + 1]!)) index++
+    }
+  }
+  return { unknownFlag }
+}
+
+function addForeignFlags(command: Command, flags: readonly Option[]): Option[] {
+  const added: Option[] = []
+  for (const { long, flags: declaration } of flags) {
+    if (command.options.some((own) => own.long === long)) continue
+    const hidden = new Option(declaration).hideHelp()
+    command.addOption(hidden)
+    added.push(hidden)
+  }
+  return added
+}
+
+/** What the subcommand runs with, and a line for the user about each flag or argument that has no effect. */
+export interface UsedInput {
+  flags: Record<string, unknown>
+  args: string[]
+  notes: string[]
+}
+
+/** After parsing. Throws CommandError for a flag that belongs to another subcommand and is not among `ignoredFlags`. */
+export function usedInput({ command, module, foreignFlags }: SelectedSubcommand): UsedInput {
+  const flags = { ...command.opts() }
+  const notes: string[] = []
+  for (const flag of foreignFlags) {
+    delete flags[flag.attributeName()]
+    if (command.getOptionValueSource(flag.attributeName()) !== 'cli') continue
+    if (!module.ignoredFlags?.includes(flag.long!)) {
+      const owners = subcommandsOf(command.parent!).filter(
+        (other) => other !== command && other.options.some(({ long }) => long === flag.long),
+      )
+      throw new CommandError(`${flag.long} goes with ${listed(owners.map(({ path }) => `skein ${path}`))}`, usageStatus)
+    }
+    notes.push(`${flag.long} has no effect on skein ${command.path}`)
+  }
+  const declared = command.registeredArguments
+  const count = declared.at(-1)?.variadic ? command.args.length : declared.length
+  const extraCount = command.args.length - count
+  // The extra words are not repeated: one may be a token.
+  const limit = count === 0 ? 'no arguments' : count === 1 ? 'one argument' : `${count} arguments`
+  if (extraCount > (module.ignoredArguments ?? 0)) {
+    throw new CommandError(`skein ${command.path} takes ${limit}; see skein help ${command.path}`, usageStatus)
+  }
+  if (extraCount > 0) notes.push(`skein ${command.path} takes ${limit}: an extra argument has no effect`)
+  return { flags, args: command.args.slice(0, count), notes }
+}

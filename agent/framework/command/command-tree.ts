@@ -1,0 +1,77 @@
+/** Turns the commands' declarations into commander's tree, which parsing, help, completions and the manual page all read. */
+
+import { Command } from 'commander'
+import type { CommandGroup, CommandModule, CommandName, Examples } from './command.ts'
+
+/** A command or subcommand in the tree. */
+export class DeclaredCommand extends Command {
+  examples: Examples = {}
+
+  /** Such as `token add`. */
+  get path(): string {
+    return this.parent instanceof DeclaredCommand ? `${this.parent.path} ${this.name()}` : this.name()
+  }
+}
+
+export function subcommandsOf(command: Command): DeclaredCommand[] {
+  return command.commands.filter((each) => each instanceof DeclaredCommand)
+}
+
+/** Every command and subcommand below `parent`, each group before its subcommands. */
+export function commandsBelow(parent: Command): DeclaredCommand[] {
+  return subcommandsOf(parent).flatMap((command) => [command, ...commandsBelow(command)])
+}
+
+/** Its name, then its aliases. */
+export function namesOf(command: Command): string[] {
+  return [command.name(), ...command.aliases()]
+}
+
+export function findCommand(parent: Command, word: string | undefined): DeclaredCommand | undefined {
+  return subcommandsOf(parent).find((command) => namesOf(command).includes(word ?? ''))
+}
+
+/** Adds a command by its name only, which is enough to list it. */
+export function addCommand(parent: Command, { name, aliases = [], summary }: CommandName): DeclaredCommand {
+  const command = new DeclaredCommand(name).copyInheritedSettings(parent) as DeclaredCommand
+  parent.addCommand(
+    command
+      .aliases([...aliases])
+      .summary(summary)
+      .helpCommand(false),
+  )
+  return command
+}
+
+/** Gives the command its arguments, flags, subcommands and help. */
+export function declareCommand(command: DeclaredCommand, module: CommandModule | CommandGroup): void {
+  const summary = command.summary()
+  const sentence = `${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`
+  command.description(module.description === undefined ? sentence : `${sentence}\n\n${module.description}`)
+  if ('subcommands' in module) declareGroup(command, module)
+  else {
+    module.declare?.(command)
+    command.examples = module.examples ?? {}
+  }
+  command.addHelpText('after', () => helpAfterFlags(command))
+}
+
+function declareGroup(command: DeclaredCommand, group: CommandGroup): void {
+  command.usage(group.defaultSubcommand === undefined ? '<subcommand> [options]' : '[subcommand] [options]')
+  for (const subcommand of group.subcommands) {
+    const child = addCommand(command, subcommand)
+    declareCommand(child, subcommand)
+    group.declare?.(child)
+    if (subcommand.name === group.defaultSubcommand) child.summary(`${subcommand.summary} (default)`)
+    const [firstExample] = Object.entries(subcommand.examples)
+    if (firstExample) command.examples = { ...command.examples, [firstExample[0]]: firstExample[1] }
+  }
+}
+
+function helpAfterFlags(command: DeclaredCommand): string {
+  const examples = Object.entries(command.examples).map(([line, effect]) => `  # ${effect}\n  ${line}`)
+  const sections = examples.length === 0 ? [] : [`Examples:\n${examples.join('\n\n')}`]
+  if (command.commands.length > 0)
+    sections.push(`For the flags of a subcommand: skein help ${command.path} <subcommand>`)
+  return sections.map((section) => `\n${section}`).join('\n')
+}
