@@ -1,148 +1,150 @@
-import { chmodSync, rmSync } from 'node:fs'
-import { frames, unframed } from './admin-stream.ts'
+import { type Field, FieldError, type Fields, field, type ObjectOf } from './request-schema.ts'
 
 /**
- * Requests of this machine's root to the node that runs here, on a unix socket in its private directory:
- * `POST /v1/NAME` with a JSON body, answered by JSON, or by a stream of bytes. A request or an answer that an older
- * build would get wrong gets a new name.
+ * Admin calls are the requests that `skein` commands send to the node on the same machine, over a Unix socket that only root
+ * can open. Each call is declared once, in the `rpc.ts` of the code that serves it:
+ *
+ *     export const removeReceiverCall = adminCall('notify-remove', { name: field.string }).returns<void>()
+ *
+ * The node lists `handle(removeReceiverCall, async ({ name }) => ...)` under `admin` in the result of its `start`. A command
+ * calls `askNode(flags, removeReceiverCall, { name })`. Both get their types from the declaration.
+ *
+ * The command and the node can be of different releases. Add only optional fields to a call. If an older release would
+ * misunderstand a request or a response, declare a call with a new name.
  */
-const versionPath = '/v1/'
-const maxRequestBytes = 1024 * 1024
-const maxConcurrentRequests = 64
+interface Call<Request> {
+  /** On the wire: `POST /v1/NAME`. */
+  readonly name: string
+  readonly request: Field<Request>
+}
 
-/** What a handler says a person did or can mend; its message is all that the other side sees. */
+/** The response is one JSON value. */
+export interface JsonCall<Request, Response> extends Call<Request> {
+  readonly kind: 'json'
+  /** Never set. It carries the type. */
+  readonly response?: [Response]
+}
+
+/** The response is a stream of bytes. */
+export interface ByteStreamCall<Request> extends Call<Request> {
+  readonly kind: 'bytes'
+}
+
+/** The response is a stream of JSON values, one on each line. */
+export interface ItemStreamCall<Request, Item> extends Call<Request> {
+  readonly kind: 'items'
+  /** Never set. It carries the type. */
+  readonly item?: [Item]
+}
+
+export type RequestOf<Declared extends Call<unknown>> = ReturnType<Declared['request']>
+
+/** A caller can leave out a request that has no required field. */
+export type RequestArgument<Request> = Record<never, never> extends Request ? [request?: Request] : [request: Request]
+
+interface CallBuilder<Request> {
+  returns<Response>(): JsonCall<Request, Response>
+  streamsBytes(): ByteStreamCall<Request>
+  streams<Item>(): ItemStreamCall<Request, Item>
+}
+
+/** Declares a call by its name and the fields of its request. One of the result's methods declares the response. */
+export function adminCall(name: string): CallBuilder<Record<string, never>>
+export function adminCall<Shape extends Fields>(name: string, fields: Shape): CallBuilder<ObjectOf<Shape>>
+export function adminCall(name: string, fields: Fields = {}): CallBuilder<unknown> {
+  const request = field.object(fields)
+  return {
+    returns: () => ({ kind: 'json', name, request }),
+    streamsBytes: () => ({ kind: 'bytes', name, request }),
+    streams: () => ({ kind: 'items', name, request }),
+  }
+}
+
+/** An error that the user caused or can fix. The command prints only its message. */
 export class AdminRefusal extends Error {
   override readonly name = 'AdminRefusal'
 }
 
-/** No node runs with this socket. */
-export class NoNodeRuns extends Error {
-  override readonly name = 'NoNodeRuns'
+/** The server's side of one call. `handle` creates it. */
+export interface AdminHandler {
+  readonly name: string
+  respond(body: unknown, signal: AbortSignal): Promise<unknown> | AsyncIterable<Uint8Array>
 }
 
 /**
- * Answers one request: a JSON value, or bytes, which are asked for as fast as they are read and end (`return()`) when the
- * reader goes. It must check the request itself; what it throws becomes the answer, an AdminRefusal as it is.
+ * Binds a call to the function that serves it. The function gets a request that matches the schema, and a signal that is
+ * aborted when the caller disconnects. An error that it throws is sent to the caller. A stream is read only as fast as the
+ * caller reads, and is ended (`return()`) when the caller disconnects.
  */
-export type AdminHandler = (request: unknown, signal: AbortSignal) => Promise<unknown> | AsyncIterable<Uint8Array>
-
-export type AdminHandlers = Readonly<Record<string, AdminHandler>>
-
-/**
- * Serves requests until stopped; only the socket's owner gets to it. `handlers` may grow while it serves. `starting`: the
- * parts of the node that may still bring some.
- */
-export function serveAdmin(
-  path: string,
-  handlers: AdminHandlers,
-  starting: () => readonly string[] = () => [],
-): { stop(): Promise<void> } {
-  rmSync(path, { force: true })
-  let running = 0
-  const server = Bun.serve({
-    unix: path,
-    maxRequestBodySize: maxRequestBytes,
-    async fetch(request) {
-      // A snapshot's reader may have a slow disk, and a handler much to do.
-      server.timeout(request, 0)
-      if (running >= maxConcurrentRequests) return refusal(503, `${running} requests are under way: try again later`)
-      running++
-      try {
-        return await answer(request, handlers, starting())
-      } catch (error) {
-        return refusal(error instanceof AdminRefusal ? 400 : 500, (error as Error).message)
-      } finally {
-        running--
-      }
-    },
-  })
-  chmodSync(path, 0o600)
+export function handle<Request, Response>(
+  call: JsonCall<Request, Response>,
+  serve: (request: Request, signal: AbortSignal) => NoInfer<Response | Promise<Response>>,
+): AdminHandler
+export function handle<Request>(
+  call: ByteStreamCall<Request>,
+  serve: (request: Request, signal: AbortSignal) => AsyncIterable<Uint8Array>,
+): AdminHandler
+export function handle<Request, Item>(
+  call: ItemStreamCall<Request, Item>,
+  serve: (request: Request, signal: AbortSignal) => AsyncIterable<NoInfer<Item>>,
+): AdminHandler
+export function handle<Request>(
+  call: JsonCall<Request, unknown> | ByteStreamCall<Request> | ItemStreamCall<Request, unknown>,
+  serve: (request: Request, signal: AbortSignal) => unknown,
+): AdminHandler {
   return {
-    async stop() {
-      await server.stop(true)
-      rmSync(path, { force: true })
+    name: call.name,
+    respond(body, signal) {
+      const result = serve(checkedRequest(call, body), signal)
+      if (call.kind === 'json') return Promise.resolve(result)
+      return call.kind === 'bytes' ? (result as AsyncIterable<Uint8Array>) : jsonLines(result as AsyncIterable<unknown>)
     },
   }
 }
 
-/** The JSON answer of the node that runs with this socket. Throws NoNodeRuns, AdminRefusal, or what the node could not do. */
-export async function askAdmin(path: string, name: string, request: unknown = {}, signal?: AbortSignal) {
-  const response = await post(path, name, request, signal)
-  return (await response.json()) as unknown
-}
-
-/** A streamed answer, read as it is asked for. Throws as `askAdmin` does, and when it is not complete. */
-export async function* streamAdmin(path: string, name: string, request: unknown = {}): AsyncGenerator<Uint8Array> {
-  const ending = new AbortController()
+function checkedRequest<Request>({ name, request }: Call<Request>, body: unknown): Request {
   try {
-    const response = await post(path, name, request, ending.signal)
-    if (response.body === null) return
-    yield* unframed(response.body)
-  } finally {
-    ending.abort()
-  }
-}
-
-async function answer(request: Request, handlers: AdminHandlers, starting: readonly string[]): Promise<Response> {
-  const { pathname } = new URL(request.url)
-  const name = pathname.slice(versionPath.length)
-  const handler = pathname.startsWith(versionPath) && Object.hasOwn(handlers, name) ? handlers[name] : undefined
-  if (handler === undefined && starting.length > 0) {
-    return refusal(503, `this node is still starting (${starting.join(', ')}): try again`)
-  }
-  if (handler === undefined) {
-    return refusal(
-      404,
-      `the node that runs does not know ${pathname}: its executable is another release's than this one`,
-    )
-  }
-  if (request.method !== 'POST') return refusal(405, `${pathname} takes POST`)
-  let body: unknown
-  try {
-    body = await request.json()
-  } catch {
-    return refusal(400, 'the request is not JSON')
-  }
-  const answered = handler(body, request.signal)
-  if (Symbol.asyncIterator in answered) return new Response(streamOf(frames(answered)))
-  return Response.json((await answered) ?? null)
-}
-
-function streamOf(chunks: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array> {
-  const iterator = chunks[Symbol.asyncIterator]()
-  return new ReadableStream({
-    async pull(controller) {
-      const { done, value } = await iterator.next()
-      if (done) controller.close()
-      else controller.enqueue(value)
-    },
-    async cancel() {
-      await iterator.return?.()
-    },
-  })
-}
-
-function refusal(status: number, message: string): Response {
-  return Response.json({ error: message }, { status })
-}
-
-async function post(path: string, name: string, request: unknown, signal?: AbortSignal): Promise<Response> {
-  const response = await connect(path, name, request, signal)
-  if (response.ok) return response
-  const { error } = (await response.json()) as { error: string }
-  if (response.status === 500) throw new Error(error)
-  throw new AdminRefusal(error)
-}
-
-async function connect(path: string, name: string, request: unknown, signal?: AbortSignal): Promise<Response> {
-  const body = JSON.stringify(request)
-  if (Buffer.byteLength(body) > maxRequestBytes)
-    throw new AdminRefusal(`a request has ${maxRequestBytes} bytes at most`)
-  try {
-    return await fetch(`http://node${versionPath}${name}`, { unix: path, method: 'POST', body, signal, timeout: false })
+    return request(body ?? {}, '')
   } catch (error) {
-    const code = (error as { code?: string }).code ?? ''
-    if (!['ENOENT', 'ECONNREFUSED', 'FailedToOpenSocket', 'ConnectionRefused'].includes(code)) throw error
-    throw new NoNodeRuns('no node runs here: start it by skein start', { cause: error })
+    throw error instanceof FieldError ? new AdminRefusal(`invalid ${name} request: ${error.message}`) : error
+  }
+}
+
+async function* jsonLines(items: AsyncIterable<unknown>): AsyncGenerator<Uint8Array> {
+  for await (const item of items) yield Buffer.from(`${JSON.stringify(item)}\n`)
+}
+
+/** Handlers by name, without a declaration. Use `handle` instead. */
+export type AdminHandlers = Readonly<Record<string, AdminHandler['respond']>>
+
+/** The calls that a node serves. Each component adds its handlers when it has started. */
+export class AdminRegistry {
+  readonly #handlers = new Map<string, AdminHandler>()
+
+  constructor(handlers: readonly AdminHandler[] | AdminHandlers = []) {
+    this.add(handlers)
+  }
+
+  /** Throws if a name already has a handler. */
+  add(given: readonly AdminHandler[] | AdminHandlers): void {
+    const handlers: readonly AdminHandler[] = Array.isArray(given)
+      ? given
+      : Object.entries(given as AdminHandlers).map(([name, respond]) => ({ name, respond }))
+    for (const handler of handlers) {
+      if (this.#handlers.has(handler.name)) throw new Error(`the admin call ${handler.name} is registered twice`)
+      this.#handlers.set(handler.name, handler)
+    }
+  }
+
+  get(name: string): AdminHandler | undefined {
+    return this.#handlers.get(name)
+  }
+
+  /** Makes a call within the node's own process. Resolves to undefined if its component has not started. */
+  async call<Request, Response>(
+    call: JsonCall<Request, Response>,
+    ...[request]: RequestArgument<NoInfer<Request>>
+  ): Promise<Response | undefined> {
+    return (await this.get(call.name)?.respond(request, new AbortController().signal)) as Response | undefined
   }
 }

@@ -43,7 +43,7 @@ export interface DataDirectory {
   /** Sockets and locks; short, since a unix socket's path has at most 107 bytes. */
   run: string
   statusSocket: string
-  /** Where root of this machine asks the running node for something, see admin-socket.ts. */
+  /** The Unix socket for admin calls, see admin-rpc.ts. */
   adminSocket: string
 }
 

@@ -4,7 +4,7 @@
  * so a manifest imports types and other declarations only. The core components (mesh, store, API, ...) use the same contract.
  */
 import type { Figure } from '../../api/server/metrics.ts'
-import type { AdminHandlers } from './admin-rpc.ts'
+import type { AdminHandler, AdminHandlers, AdminRegistry } from './admin-rpc.ts'
 import type { CommandEntry } from './command/command.ts'
 import type { HealthFailure } from './health.ts'
 import type { ComponentName, NodeStatus } from './status.ts'
@@ -39,7 +39,7 @@ export interface Started<Gives = unknown> {
    */
   failures?(): readonly HealthFailure[]
   /** Its handlers for calls from `skein` commands on this machine. */
-  admin?: AdminHandlers
+  admin?: readonly AdminHandler[] | AdminHandlers
   /** Its samples for /metrics. */
   figures?(): readonly Figure[]
 }
@@ -49,7 +49,7 @@ export interface RunningNode {
   status(): Promise<NodeStatus>
   failures(): NonNullable<NodeStatus['failures']>
   figures(): readonly Figure[]
-  readonly admin: AdminHandlers
+  readonly admin: Pick<AdminRegistry, 'call'>
 }
 
 /** Declares a feature. What it needs and provides is inferred from its `start`. */

@@ -1,27 +1,12 @@
-import type { AdminHandlers } from '../framework/admin-rpc.ts'
+import { type AdminHandler, handle } from '../framework/admin-rpc.ts'
 import type { Network } from './network.ts'
 import type { PathProbes } from './probe/path-probes.ts'
-
-/** How this node's pods reach another node's, as `skein network` shows it. */
-export interface NodeWay {
-  node: string
-  /** `route via 192.168.1.7`, `VXLAN to 172.16.0.3`, `tunnel`, `link`, or `none`. */
-  way: string
-  /** The other end of a tunnel or a link. */
-  via?: string
-  /** False: it does not answer, and nothing else does; or `pods` is failing. */
-  isWorking: boolean
-  /** The last result of probes from pod to pod. Untested: the node is off, starting, or of an older release. */
-  pods?: 'ok' | 'failing' | 'untested'
-  roundTripMs?: number
-  /** Share of probes in the last minute. */
-  loss?: number
-}
+import { networkWaysCall } from './rpc.ts'
 
 /** Answers `skein network`. */
-export function networkAdmin(network: Pick<Network, 'ways'>, probes: Pick<PathProbes, 'peerStates'>): AdminHandlers {
-  return {
-    'network-ways': async (): Promise<NodeWay[]> => {
+export function networkAdmin(network: Pick<Network, 'ways'>, probes: Pick<PathProbes, 'peerStates'>): AdminHandler[] {
+  return [
+    handle(networkWaysCall, () => {
       const ways = [...network.ways()].sort(([one], [other]) => (one < other ? -1 : 1))
       const states = probes.peerStates()
       return ways.map(([node, { kind, isWorking, ...figures }]) => ({
@@ -30,6 +15,6 @@ export function networkAdmin(network: Pick<Network, 'ways'>, probes: Pick<PathPr
         isWorking: (isWorking ?? kind !== 'none') && states.get(node) !== 'failing',
         pods: states.get(node) ?? 'untested',
       }))
-    },
-  }
+    }),
+  ]
 }

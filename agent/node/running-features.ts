@@ -1,5 +1,5 @@
 import type { Figure } from '../../api/server/metrics.ts'
-import type { AdminHandler } from '../framework/admin-rpc.ts'
+import { AdminRegistry } from '../framework/admin-rpc.ts'
 import type { Feature, FeatureList, FeatureModule, RunningNode, Started } from '../framework/feature.ts'
 import { failureText } from '../framework/health.ts'
 import { release } from '../framework/release.ts'
@@ -13,7 +13,7 @@ const startPatienceMs = 3000
 /** The parts that have started: each says how it went, and what they say of themselves is told together. */
 export class RunningFeatures implements RunningNode {
   /** Grows with the parts. */
-  readonly admin: Record<string, AdminHandler> = {}
+  readonly admin = new AdminRegistry()
   readonly #board: StatusBoard
   readonly #startedAt = new Date().toISOString()
   #running: Running[] = []
@@ -66,7 +66,7 @@ export class RunningFeatures implements RunningNode {
       throw new Error('the node stops')
     }
     this.#running.push({ readiness: name, ...started })
-    Object.assign(this.admin, started.admin)
+    this.admin.add(started.admin ?? [])
     return started.gives
   }
 

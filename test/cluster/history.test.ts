@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import { linesOf } from '../../agent/framework/command/running-node.ts'
+import { linesOf } from '../../agent/framework/admin-socket/client.ts'
 import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'
 

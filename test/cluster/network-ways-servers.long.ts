@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { join } from 'node:path'
-import type { NodeWay } from '../../agent/network/admin.ts'
+import type { NodeWay } from '../../agent/network/rpc.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'bun:test'
 import { historyApiVersion, historyPath, type Operation } from '../../agent/feature/history/api/kinds.ts'
-import { linesOf } from '../../agent/framework/command/running-node.ts'
+import { linesOf } from '../../agent/framework/admin-socket/client.ts'
 import { until } from '../lab/until.ts'
 import { startHistoryCluster } from './history-cluster.ts'
 

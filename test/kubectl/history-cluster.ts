@@ -7,7 +7,8 @@ import { addNodes, PretendWorkers, pretendNode } from '../../agent/control/test/
 import { historyAdmin, reversalAdmin } from '../../agent/feature/history/admin.ts'
 import { serveHistory } from '../../agent/feature/history/api/group.ts'
 import { RootHistory } from '../../agent/feature/history/root-history.ts'
-import { serveAdmin } from '../../agent/framework/admin-rpc.ts'
+import { AdminRegistry } from '../../agent/framework/admin-rpc.ts'
+import { serveAdmin } from '../../agent/framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import type { ApiServerOptions } from '../../api/server/server.ts'
 import { type Clock, systemClock } from '../../mesh/clock/clock.ts'
@@ -37,7 +38,7 @@ export async function startHistoryCluster({ logClock: clock = systemClock, isSti
   serveHistory(sources)
   const { adminSocket } = dataDirectoryAt(directory)
   mkdirSync(dirname(adminSocket), { recursive: true })
-  const admin = serveAdmin(adminSocket, { ...historyAdmin(sources), ...reversalAdmin(sources) })
+  const admin = serveAdmin(adminSocket, new AdminRegistry({ ...historyAdmin(sources), ...reversalAdmin(sources) }))
   const loops = isStill ? [] : await startLoops(t)
   return {
     ...t,

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'bun:test'
-import { streamAdmin } from '../../agent/framework/admin-rpc.ts'
+import { streamAdmin } from '../../agent/framework/admin-socket/client.ts'
 import { until } from '../lab/until.ts'
 import { startHistoryCluster } from './history-cluster.ts'
 

@@ -5,13 +5,13 @@ import { tableText } from '../../framework/command/table-text.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { failureText } from '../../framework/health.ts'
 import { readStatus } from '../../framework/status.ts'
-import type { NodeWay } from '../../network/admin.ts'
+import { type NodeWay, networkWaysCall } from '../../network/rpc.ts'
 
 export const command: CommandModule<RunningNodeFlags> = {
   declare: declareDataDirectory,
   /** Exit status 0 when every node is reached and no health check of the network fails, else 1. */
   async run(flags, _args, context) {
-    const ways = await askNode<NodeWay[]>(flags, 'network-ways')
+    const ways = await askNode(flags, networkWaysCall)
     const status = await readStatus(dataDirectoryAt(resolve(flags.dataDir)).statusSocket)
     const failures = status?.failures?.filter(({ part }) => part === 'network') ?? []
     const lines = [waysText(ways), ...failures.map((failure) => `! ${failureText(failure)}`)]

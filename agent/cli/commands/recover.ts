@@ -6,7 +6,7 @@ import {
   type RecoveryOutlook,
   recoverRequest,
 } from '../../cluster/recovery/recover.ts'
-import { askAdmin } from '../../framework/admin-rpc.ts'
+import { askAdmin } from '../../framework/admin-socket/client.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
 

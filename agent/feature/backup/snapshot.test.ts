@@ -12,7 +12,9 @@ import { put } from '../../../mesh/store/test/put.ts'
 import { messageOf } from '../../../test/lab/failure.ts'
 import { readPlace } from '../../cluster/place/node-place.ts'
 import { takeNextState } from '../../cluster/recovery/next-state.ts'
-import { serveAdmin, streamAdmin } from '../../framework/admin-rpc.ts'
+import { AdminRegistry } from '../../framework/admin-rpc.ts'
+import { streamAdmin } from '../../framework/admin-socket/client.ts'
+import { serveAdmin } from '../../framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { restoreSnapshot, snapshotHandlers, writeSnapshot } from './snapshot.ts'
 import { type Opened, openStore } from './test/open-store.ts'
@@ -39,7 +41,7 @@ afterAll(async () => {
 /** Takes a snapshot the way the command does. */
 async function save(file: string, sealing: Keyring, plain: boolean): Promise<string> {
   const socket = join(root, 'admin.sock')
-  const served = serveAdmin(socket, snapshotHandlers({ store: old.store, keyring: sealing, place }))
+  const served = serveAdmin(socket, new AdminRegistry(snapshotHandlers({ store: old.store, keyring: sealing, place })))
   try {
     await writeSnapshot(streamAdmin(socket, 'snapshot', { plain }), file)
     return file

@@ -14,7 +14,7 @@ async function historyOf(sources: Sources): Promise<RootHistory> {
 export function historyAdmin(sources: Sources): AdminHandlers {
   const lines = <Request>(
     ask: (history: RootHistory, request: Request, signal: AbortSignal) => AsyncIterable<object>,
-  ): AdminHandler =>
+  ): AdminHandler['respond'] =>
     async function* (request, signal) {
       for await (const value of ask(await historyOf(sources), request as Request, signal))
         yield Buffer.from(`${JSON.stringify(value)}\n`)

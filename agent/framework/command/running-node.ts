@@ -1,6 +1,13 @@
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
-import { AdminRefusal, askAdmin, NoNodeRuns, streamAdmin } from '../admin-rpc.ts'
+import {
+  AdminRefusal,
+  type ByteStreamCall,
+  type ItemStreamCall,
+  type JsonCall,
+  type RequestArgument,
+} from '../admin-rpc.ts'
+import { askAdmin, linesOf, NoNodeRuns, streamAdmin, streamAdminItems } from '../admin-socket/client.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../data-directory.ts'
 import { CommandError } from './command.ts'
 
@@ -13,47 +20,57 @@ export function declareDataDirectory(command: Command): void {
   command.option('--data-dir <directory>', 'where the node keeps its data', defaultDataDirectory)
 }
 
-/** Asks the node that runs here. Throws CommandError with one line for people. */
-export async function askNode<Answer>(
+/** Makes an admin call to the node that runs on this machine. A refusal or a missing node becomes a CommandError. */
+export function askNode<Request, Response>(
+  flags: RunningNodeFlags,
+  call: JsonCall<Request, Response>,
+  ...request: RequestArgument<NoInfer<Request>>
+): Promise<Response>
+export function askNode<Response>(flags: RunningNodeFlags, name: string, request?: object): Promise<Response>
+export async function askNode(
   { dataDir }: RunningNodeFlags,
-  name: string,
-  request: object = {},
-): Promise<Answer> {
+  call: string | { name: string },
+  request?: unknown,
+): Promise<unknown> {
   const { root, adminSocket } = dataDirectoryAt(resolve(dataDir))
   try {
-    return (await askAdmin(adminSocket, name, request)) as Answer
+    return await askAdmin(adminSocket, typeof call === 'string' ? call : call.name, request)
   } catch (error) {
-    throw forPeople(error, root)
+    throw commandErrorOf(error, root)
   }
 }
 
-/** The lines of an answer that comes bit by bit, such as JSON lines. Throws as `askNode` does. */
-export async function* nodeLines(
-  { dataDir }: RunningNodeFlags,
-  name: string,
-  request: object = {},
+/** The lines of a streamed text response. Throws as `askNode` does. */
+export function nodeLines<Request>(
+  flags: RunningNodeFlags,
+  call: ByteStreamCall<Request> | string,
+  ...request: RequestArgument<NoInfer<Request>>
 ): AsyncGenerator<string> {
+  return streamOfNode(flags, (socket) => linesOf(streamAdmin(socket, call, ...request)))
+}
+
+/** The values of a streamed response. Throws as `askNode` does. */
+export function nodeItems<Request, Item>(
+  flags: RunningNodeFlags,
+  call: ItemStreamCall<Request, Item>,
+  ...request: RequestArgument<NoInfer<Request>>
+): AsyncGenerator<Item> {
+  return streamOfNode(flags, (socket) => streamAdminItems(socket, call, ...request))
+}
+
+async function* streamOfNode<Item>(
+  { dataDir }: RunningNodeFlags,
+  open: (socket: string) => AsyncIterable<Item>,
+): AsyncGenerator<Item> {
   const { root, adminSocket } = dataDirectoryAt(resolve(dataDir))
   try {
-    yield* linesOf(streamAdmin(adminSocket, name, request))
+    yield* open(adminSocket)
   } catch (error) {
-    throw forPeople(error, root)
+    throw commandErrorOf(error, root)
   }
 }
 
-export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
-  const decoder = new TextDecoder()
-  let rest = ''
-  for await (const chunk of chunks) {
-    const lines = decoder.decode(chunk, { stream: true }).split('\n')
-    lines[0] = rest + lines[0]
-    rest = lines.pop()!
-    yield* lines
-  }
-  if (rest !== '') yield rest
-}
-
-function forPeople(error: unknown, root: string): unknown {
+function commandErrorOf(error: unknown, root: string): unknown {
   if (error instanceof NoNodeRuns) return new CommandError(`no node runs on ${root}: start it by skein start`)
   return error instanceof AdminRefusal ? new CommandError(error.message) : error
 }

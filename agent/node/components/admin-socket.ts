@@ -1,4 +1,4 @@
-import { serveAdmin } from '../../framework/admin-rpc.ts'
+import { serveAdmin } from '../../framework/admin-socket/server.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { RunningFeatures } from '../running-features.ts'

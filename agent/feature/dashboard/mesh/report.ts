@@ -3,7 +3,7 @@ import { hostAddresses } from '../../../cluster/own-addresses.ts'
 import type { RunningNode } from '../../../framework/feature.ts'
 import { send } from '../../../framework/frame.ts'
 import type { NamedLink, QuorumStatus } from '../../../framework/status.ts'
-import type { NodeWay } from '../../../network/admin.ts'
+import { networkWaysCall } from '../../../network/rpc.ts'
 
 /** In a tunnel of this purpose come lines: a `NodeReport` in JSON, or nothing as a sign of life. Fields are only added. */
 export const reportPurpose = 'node-reports'
@@ -21,7 +21,7 @@ export interface NodeReport {
 
 export async function ownReport(parts: RunningNode): Promise<NodeReport> {
   const status = await parts.status()
-  const ways = ((await parts.admin['network-ways']?.({}, new AbortController().signal)) ?? []) as NodeWay[]
+  const ways = (await parts.admin.call(networkWaysCall)) ?? []
   // The network's probes go all the time; a busy link has no need to ping, so its own round trip may be old.
   const probed = new Map(ways.map((way) => [way.node, way]))
   const unready = status.parts

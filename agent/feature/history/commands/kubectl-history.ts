@@ -1,5 +1,5 @@
+import { linesOf } from '../../../framework/admin-socket/client.ts'
 import { CommandError } from '../../../framework/command/command.ts'
-import { linesOf } from '../../../framework/command/running-node.ts'
 import {
   type ComparisonSpec,
   type ComparisonStatus,

@@ -1,10 +1,17 @@
-/** A stream of an admin answer: frames of u32 length (little endian) and bytes. These lengths stand for something else. */
+/**
+ * The wire format of admin calls: `POST /v1/NAME` with a JSON body. The response is JSON, or a stream of frames. An error
+ * response is `{ "error": MESSAGE }`.
+ */
+export const pathPrefix = '/v1/'
+export const maxRequestBytes = 1024 * 1024
+
+/** A frame is a length (u32, little endian) and that many bytes. This length marks the end of the stream. */
 const endMark = 0
-/** The stream broke off: a frame with the reason follows. */
+/** This length marks a failure. One more frame follows, with the error message. */
 const failureMark = 0xffff_ffff
 const maxFrameBytes = 4 * 1024 * 1024
 
-/** Frames of what is read from the chunks, one by one as they are asked for; a failure travels to the other side. */
+/** Encodes chunks as frames, reading each chunk only when it is needed. An error of the source is sent to the other side. */
 export async function* frames(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   try {
     for await (const chunk of chunks) {
@@ -17,7 +24,7 @@ export async function* frames(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
   }
 }
 
-/** The bytes behind the frames. Throws the other side's failure, and when the stream ends without its end. */
+/** Decodes frames. Throws the other side's error, and throws if the stream stops before its end mark. */
 export async function* unframed(received: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let rest = Buffer.alloc(0)
   let hasFailed = false
@@ -31,7 +38,7 @@ export async function* unframed(received: AsyncIterable<Uint8Array>): AsyncGener
         rest = rest.subarray(4)
         continue
       }
-      if (length > maxFrameBytes) throw new Error(`a frame of ${length} bytes: the answer is damaged`)
+      if (length > maxFrameBytes) throw new Error(`the response is damaged: it has a frame of ${length} bytes`)
       if (rest.byteLength < 4 + length) break
       const content = rest.subarray(4, 4 + length)
       if (hasFailed) throw new Error(content.toString())
@@ -39,7 +46,7 @@ export async function* unframed(received: AsyncIterable<Uint8Array>): AsyncGener
       rest = rest.subarray(4 + length)
     }
   }
-  throw new Error('the node went away before its answer was complete')
+  throw new Error('the node closed the connection before its response was complete')
 }
 
 function frame(content: Uint8Array): Uint8Array {

@@ -1,0 +1,88 @@
+import {
+  AdminRefusal,
+  type ByteStreamCall,
+  type ItemStreamCall,
+  type JsonCall,
+  type RequestArgument,
+} from '../admin-rpc.ts'
+import { maxRequestBytes, pathPrefix, unframed } from './wire.ts'
+
+/** No node listens on the socket. */
+export class NoNodeRuns extends Error {
+  override readonly name = 'NoNodeRuns'
+}
+
+/** Calls the node that listens on this socket. Throws NoNodeRuns, AdminRefusal, or an Error with the node's message. */
+export function askAdmin<Request, Response>(
+  socket: string,
+  call: JsonCall<Request, Response>,
+  ...request: RequestArgument<NoInfer<Request>>
+): Promise<Response>
+export function askAdmin(socket: string, name: string, request?: unknown): Promise<unknown>
+export async function askAdmin(socket: string, call: string | { name: string }, request?: unknown): Promise<unknown> {
+  const response = await post(socket, typeof call === 'string' ? call : call.name, request)
+  return await response.json()
+}
+
+/** Reads a stream of bytes as fast as it is consumed. Throws as `askAdmin` does, and if the stream is incomplete. */
+export function streamAdmin<Request>(
+  socket: string,
+  call: ByteStreamCall<Request> | string,
+  ...[request]: RequestArgument<NoInfer<Request>>
+): AsyncGenerator<Uint8Array> {
+  return readStream(socket, typeof call === 'string' ? call : call.name, request)
+}
+
+/** Reads a stream of JSON values. Throws as `streamAdmin` does. */
+export async function* streamAdminItems<Request, Item>(
+  socket: string,
+  call: ItemStreamCall<Request, Item>,
+  ...[request]: RequestArgument<NoInfer<Request>>
+): AsyncGenerator<Item> {
+  for await (const line of linesOf(readStream(socket, call.name, request))) yield JSON.parse(line)
+}
+
+/** Splits UTF-8 text into lines. */
+export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  const decoder = new TextDecoder()
+  let rest = ''
+  for await (const chunk of chunks) {
+    const lines = decoder.decode(chunk, { stream: true }).split('\n')
+    lines[0] = rest + lines[0]
+    rest = lines.pop()!
+    yield* lines
+  }
+  if (rest !== '') yield rest
+}
+
+async function* readStream(socket: string, name: string, request: unknown): AsyncGenerator<Uint8Array> {
+  const ending = new AbortController()
+  try {
+    const response = await post(socket, name, request, ending.signal)
+    if (response.body === null) return
+    yield* unframed(response.body)
+  } finally {
+    ending.abort()
+  }
+}
+
+async function post(socket: string, name: string, request: unknown, signal?: AbortSignal): Promise<Response> {
+  const response = await send(socket, name, JSON.stringify(request ?? {}), signal)
+  if (response.ok) return response
+  const { error } = (await response.json()) as { error: string }
+  if (response.status === 500) throw new Error(error)
+  throw new AdminRefusal(error)
+}
+
+async function send(unix: string, name: string, body: string, signal?: AbortSignal): Promise<Response> {
+  if (Buffer.byteLength(body) > maxRequestBytes) {
+    throw new AdminRefusal(`the request is larger than the limit of ${maxRequestBytes} bytes`)
+  }
+  try {
+    return await fetch(`http://node${pathPrefix}${name}`, { unix, method: 'POST', body, signal, timeout: false })
+  } catch (error) {
+    const code = (error as { code?: string }).code ?? ''
+    if (!['ENOENT', 'ECONNREFUSED', 'FailedToOpenSocket', 'ConnectionRefused'].includes(code)) throw error
+    throw new NoNodeRuns('no node runs here: start it by skein start', { cause: error })
+  }
+}

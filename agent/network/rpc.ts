@@ -1,0 +1,19 @@
+import { adminCall } from '../framework/admin-rpc.ts'
+
+/** How this node's pods reach another node's, as `skein network` shows it. */
+export interface NodeWay {
+  node: string
+  /** `route via 192.168.1.7`, `VXLAN to 172.16.0.3`, `tunnel`, `link`, or `none`. */
+  way: string
+  /** The other end of a tunnel or a link. */
+  via?: string
+  /** False: it does not answer, and nothing else does; or `pods` is failing. */
+  isWorking: boolean
+  /** The last result of probes from pod to pod. Untested: the node is off, starting, or of an older release. */
+  pods?: 'ok' | 'failing' | 'untested'
+  roundTripMs?: number
+  /** Share of probes in the last minute. */
+  loss?: number
+}
+
+export const networkWaysCall = adminCall('network-ways').returns<NodeWay[]>()
