@@ -1,3 +1,4 @@
+import { equalJitter, nextBackoffMs, withJitter } from '../../mesh/clock/backoff.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { isReason } from '../object/api-error.ts'
 import type { KubernetesObject } from '../object/object.ts'
@@ -121,8 +122,8 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
         else this.#options.log.warn('list or watch failed, trying again', fields)
         if (isExpired || !isServed) this.#resourceVersion = ''
       }
-      delayMs = Math.min(isServed ? maxDelayMs : maxUnservedDelayMs, delayMs === 0 ? firstDelayMs : delayMs * 2)
-      await this.#sleep(delayMs * (0.5 + 0.5 * (this.#options.random ?? Math.random)()))
+      delayMs = nextBackoffMs({ firstMs: firstDelayMs, maxMs: isServed ? maxDelayMs : maxUnservedDelayMs }, delayMs)
+      await this.#sleep(withJitter(delayMs, equalJitter, (this.#options.random ?? Math.random)()))
     }
   }
 

@@ -1,3 +1,4 @@
+import { backoffMs, withJitter } from '../../mesh/clock/backoff.ts'
 import { startLongTimer } from '../../mesh/clock/long-timer.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { ObjectKey, WorkQueue } from './informer.ts'
@@ -143,7 +144,8 @@ class KeyedQueue implements WorkQueue {
     const { baseDelayMs = 50, maxDelayMs = 60_000, random = Math.random, log } = this.#options
     const failures = (this.#failures.get(key) ?? 0) + 1
     this.#failures.set(key, failures)
-    const delayMs = Math.min(maxDelayMs, baseDelayMs * 2 ** Math.min(failures - 1, 30)) * (0.9 + 0.2 * random())
+    const fullMs = backoffMs({ firstMs: baseDelayMs, maxMs: maxDelayMs }, failures)
+    const delayMs = withJitter(fullMs, { min: 0.9, spread: 0.2 }, random())
     const fields = { key, failures, delayMs: Math.round(delayMs), error: String(error) }
     if (failures < 4) log.debug('work failed, again after a back-off', fields)
     else log.warn('work keeps failing, again after a back-off', fields)

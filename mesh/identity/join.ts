@@ -1,5 +1,6 @@
 import type NoiseSecretStream from '@hyperswarm/secret-stream'
 import { keyPair } from 'hypercore-crypto'
+import { nextBackoffMs } from '../clock/backoff.ts'
 import { firstToOpen } from '../link/first-to-open.ts'
 import type { Logger } from '../logger/logger.ts'
 import {
@@ -55,7 +56,8 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   let said = ''
   let notKnownSinceMs: number | undefined
   const { firstPauseMs = 250 } = options
-  for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(pauseMs * 2, longestPauseMs)) {
+  const backoff = { firstMs: firstPauseMs, maxMs: longestPauseMs }
+  for (let pauseMs = firstPauseMs; ; pauseMs = nextBackoffMs(backoff, pauseMs)) {
     signal.throwIfAborted()
     try {
       return await joinOnce(options)

@@ -1,4 +1,4 @@
-import { BackOff } from './back-off.ts'
+import { Backoff, equalJitter, withJitter } from '../clock/backoff.ts'
 import type { PeerAddresses, PeerKey } from './links.ts'
 import type { Connection, LinkTransport } from './transport.ts'
 
@@ -27,8 +27,8 @@ interface DiallerOptions {
 export class Dialler {
   addresses: PeerAddresses
   readonly #options: DiallerOptions
-  readonly #urgent: BackOff
-  readonly #better: BackOff
+  readonly #urgent: Backoff
+  readonly #better: Backoff
   #need: 'urgent' | 'better' | undefined
   /** Since when it has been wanted so. */
   #sinceMs = Number.NEGATIVE_INFINITY
@@ -39,8 +39,8 @@ export class Dialler {
   constructor(options: DiallerOptions) {
     this.#options = options
     this.addresses = options.addresses
-    this.#urgent = new BackOff(urgent.firstMs, urgent.limitMs, options.random)
-    this.#better = new BackOff(better.firstMs, better.limitMs, options.random)
+    this.#urgent = new Backoff({ firstMs: urgent.firstMs, maxMs: urgent.limitMs })
+    this.#better = new Backoff({ firstMs: better.firstMs, maxMs: better.limitMs })
   }
 
   /** Undefined when what there is cannot be improved by this transport. */
@@ -83,8 +83,8 @@ export class Dialler {
   #later(): void {
     clearTimeout(this.#timer)
     if (this.#need === undefined) return
-    const backOff = this.#need === 'urgent' ? this.#urgent : this.#better
-    this.#timer = setTimeout(() => this.#dial(), backOff.nextMs())
+    const backoff = this.#need === 'urgent' ? this.#urgent : this.#better
+    this.#timer = setTimeout(() => this.#dial(), withJitter(backoff.nextMs(), equalJitter, this.#options.random()))
   }
 
   #dial(): void {

@@ -1,5 +1,6 @@
 import { deviceClaimName } from '../../../api/schema/device-claims.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { backoffMs } from '../../../mesh/clock/backoff.ts'
 import { keyOf, uidOf } from '../object/meta.ts'
 import { Heap } from './heap.ts'
 
@@ -178,7 +179,7 @@ export class SchedulingQueue {
   }
 
   #wake(entry: Entry, nowMs: number): void {
-    const readyMs = entry.untilMs + backoffMs(entry.attempts)
+    const readyMs = entry.untilMs + podBackoffMs(entry.attempts)
     if (readyMs <= nowMs) this.#activate(entry, nowMs)
     else this.#postpone(entry, entry.untilMs)
   }
@@ -186,7 +187,7 @@ export class SchedulingQueue {
   #postpone(entry: Entry, fromMs: number): void {
     entry.place = 'backoff'
     entry.turn++
-    entry.untilMs = fromMs + backoffMs(entry.attempts)
+    entry.untilMs = fromMs + podBackoffMs(entry.attempts)
     this.#backoff.push({ entry, turn: entry.turn })
   }
 
@@ -209,8 +210,8 @@ export class SchedulingQueue {
   }
 }
 
-function backoffMs(attempts: number): number {
-  return Math.min(maxBackoffMs, firstBackoffMs * 2 ** Math.max(0, attempts - 1))
+function podBackoffMs(attempts: number): number {
+  return backoffMs({ firstMs: firstBackoffMs, maxMs: maxBackoffMs }, Math.max(1, attempts))
 }
 
 function isBefore(a: Entry, b: Entry): boolean {

@@ -1,3 +1,4 @@
+import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import { within } from '../../../mesh/clock/deadline.ts'
 import { readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
@@ -36,7 +37,7 @@ interface Outbox {
 
 /** Another node may be let in where one is not, but fifty wrong logins lock an account. */
 const maxRefusals = 3
-const longestRetryMs = 10 * 60_000
+const deliveryBackoff = { firstMs: 10_000, maxMs: 10 * 60_000 }
 
 /**
  * One node's share in telling people. Of the nodes that reach each other the one with the lowest number is the teller: it asks the others
@@ -188,7 +189,7 @@ export class Notifier {
       await Promise.all([this.#storing, this.#spread()])
     } catch (error) {
       const trouble = { id: idOf(`receiver ${receiver}`), text: (error as Error).message, nodes: [] }
-      const pauseMs = Math.min(2 * (outbox.failure?.pauseMs ?? 5000), longestRetryMs)
+      const pauseMs = nextBackoffMs(deliveryBackoff, outbox.failure?.pauseMs)
       outbox.failure = { trouble, pauseMs, atMs: clock.monotonicMs() }
       log.warn('a notification did not go out, and is tried again', { error: trouble.text })
     }

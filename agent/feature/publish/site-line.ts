@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net'
 import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
 import type { Duplex } from 'streamx'
+import { Backoff } from '../../../mesh/clock/backoff.ts'
 import { sourceTest } from '../../network/services/source-ranges.ts'
 import { socketSettings, splice } from '../../network/splice.ts'
 import type { Route } from './allowance.ts'
@@ -21,7 +22,7 @@ export interface Offered {
 }
 
 const offerMs = 5000
-const [firstRetryMs, lastRetryMs] = [250, 10_000]
+const redialBackoff = { firstMs: 250, maxMs: 10_000 }
 /** Of what an entrance says, which ends up in events. */
 const maxSentence = 300
 
@@ -42,7 +43,7 @@ export class SiteLine {
   #line: Line<Offer, Answer> | undefined
   #isWelcome = false
   #timer: ReturnType<typeof setTimeout> | undefined
-  #retryMs = firstRetryMs
+  readonly #backoff = new Backoff(redialBackoff)
 
   constructor(to: { host: string; port: number }, keyPair: NoiseKeyPair, changed: () => void) {
     this.#to = to
@@ -71,7 +72,7 @@ export class SiteLine {
         refusal = answer.refusal && sentenceOf(answer.refusal)
         if (refusal) return this.#line?.close()
         if (!this.#isWelcome) return this.#sayOffer()
-        this.#retryMs = firstRetryMs
+        this.#backoff.reset()
         const routes = answer.routes.filter(([route]) => this.#offered.targets.has(route))
         this.#heard({ routes: routes.map(([route, fault]) => [route, sentenceOf(fault)]) })
       },
@@ -80,8 +81,7 @@ export class SiteLine {
         this.#isWelcome = false
         clearTimeout(this.#timer)
         if (this.#line === undefined) return
-        this.#timer = setTimeout(() => this.#dial(), this.#retryMs)
-        this.#retryMs = Math.min(lastRetryMs, this.#retryMs * 2)
+        this.#timer = setTimeout(() => this.#dial(), this.#backoff.nextMs())
         refusal ??= `no connection (${reason}); it needs --allow-publish, and TCP port ${this.#to.port} open`
         this.#heard({ routes: [], refusal })
       },

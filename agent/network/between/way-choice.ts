@@ -1,3 +1,4 @@
+import { backoffMs } from '../../../mesh/clock/backoff.ts'
 import { type Address, contains, formatAddress } from '../address/address.ts'
 import { isPrivate } from '../address/private.ts'
 import type { PathFigures } from '../tunnel/tunnel.ts'
@@ -57,7 +58,7 @@ const beginningMs = 3000
 const trustedMs = 60_000
 /** How long a way that was just taken has to carry its first probe; how long one that did may be silent. */
 const [firstProbeMs, silenceMs] = [1500, 500]
-const barredMs = 10_000
+const barredBackoff = { firstMs: 10_000, maxMs: 320_000 }
 
 /**
  * Chooses the way to one peer: the best that both sides offer. What works is offered once it has done so for a while,
@@ -131,7 +132,7 @@ export class WayChoice {
     if (kind === undefined || isCarrying || this.#ignoresProbes || !seen.has(kind)) return
     if (nowMs - Math.max(this.#kindSince + firstProbeMs, this.#carriedMs) <= silenceMs) return
     if (kind === 'route' || kind === 'vxlan') {
-      this.#barredUntil.set(kind, nowMs + barredMs * 2 ** Math.min(5, this.#failures.get(kind) ?? 0))
+      this.#barredUntil.set(kind, nowMs + backoffMs(barredBackoff, (this.#failures.get(kind) ?? 0) + 1))
       return
     }
     this.#ignoresProbes = true
@@ -152,6 +153,6 @@ export class WayChoice {
   }
 
   #settleMsOf(kind: WayKind): number {
-    return Math.min(maxSettleMs, settleMs * 2 ** Math.max(0, (this.#failures.get(kind) ?? 0) - 1))
+    return backoffMs({ firstMs: settleMs, maxMs: maxSettleMs }, this.#failures.get(kind) || 1)
   }
 }

@@ -4,6 +4,7 @@ import { microTimestamp } from '../../../api/object/time.ts'
 import { leases, nodes } from '../../../api/schema/generated/resources.ts'
 import type { Lease } from '../../../api/schema/generated/types/coordination-v1.ts'
 import type { ContainerImage, Node, NodeStatus } from '../../../api/schema/generated/types/core-v1.ts'
+import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import { Ending } from '../../../mesh/clock/ending.ts'
 import { msUntilMark } from '../../../mesh/clock/marks.ts'
@@ -66,7 +67,8 @@ export class NodeRegistration {
 
   /** Resolves once the node is registered, however long the API takes. */
   async start(): Promise<void> {
-    for (let delayMs = 100; !this.#stopped; delayMs = Math.min(5000, delayMs * 2)) {
+    const backoff = { firstMs: 100, maxMs: 5000 }
+    for (let delayMs = backoff.firstMs; !this.#stopped; delayMs = nextBackoffMs(backoff, delayMs)) {
       try {
         await this.#register()
         await this.#writeStatus()

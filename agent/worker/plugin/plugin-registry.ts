@@ -1,6 +1,7 @@
 import { type FSWatcher, lstatSync, mkdirSync, readdirSync, watch } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import type { KubeletDirectory } from './kubelet-directory.ts'
@@ -116,7 +117,8 @@ export class PluginRegistry {
 
   async #serve(socket: string, gone: AbortSignal): Promise<void> {
     let said = ''
-    for (let delayMs = firstRetryMs; !gone.aborted; delayMs = Math.min(maxRetryMs, delayMs * 2)) {
+    const backoff = { firstMs: firstRetryMs, maxMs: maxRetryMs }
+    for (let delayMs = backoff.firstMs; !gone.aborted; delayMs = nextBackoffMs(backoff, delayMs)) {
       try {
         const deregister = await this.#register(socket)
         if (!gone.aborted) await new Promise((resolve) => gone.addEventListener('abort', resolve))

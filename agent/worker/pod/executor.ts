@@ -3,6 +3,7 @@ import { dirname } from 'node:path'
 import { isReason } from '../../../api/object/api-error.ts'
 import { pods } from '../../../api/schema/generated/resources.ts'
 import type { Container } from '../../../api/schema/generated/types/core-v1.ts'
+import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import { pressureFault } from '../eviction/admission.ts'
 import type { PodResizer } from '../resize/pod-resizer.ts'
 import { callTimeoutMs, isNotFound, runtimeMessage } from '../runtime/connection.ts'
@@ -19,7 +20,7 @@ import { runHook } from './hook.ts'
 import { ImagePuller } from './image-puller.ts'
 import { asksForSelinux, checkIsolation, failsWhenRejected, RejectionError, WaitError } from './isolation.ts'
 import type { PodContext } from './pod-context.ts'
-import { backOffOf, nextDelayMs, raiseBackOff } from './restart.ts'
+import { backOffOf, raiseBackOff } from './restart.ts'
 import { allContainers, imageVolumePrefix, imageVolumes, latest } from './state.ts'
 
 const stopMarginMs = 120_000
@@ -107,7 +108,7 @@ export class PodExecutor {
       // Their images may have been collected meanwhile.
       for (const { name } of imageVolumes(pod)) memory.images.delete(name)
       const before = memory.volumes.state === 'failed' ? memory.volumes.delayMs : undefined
-      const delayMs = nextDelayMs(before, 500, 120_000)
+      const delayMs = nextBackoffMs({ firstMs: 500, maxMs: 120_000 }, before)
       const message = runtimeMessage(error)
       memory.volumes = { state: 'failed', message, delayMs, retryAtMs: parts.clock.nowMs() + delayMs }
       const kind = error instanceof SetupError ? error.kind : 'failed'
@@ -155,7 +156,7 @@ export class PodExecutor {
         this.#context.event('Warning', error.reason, message)
         return
       }
-      const delayMs = nextDelayMs(memory.sandboxFailure?.delayMs, firstRetryMs, maxRetryMs)
+      const delayMs = nextBackoffMs({ firstMs: firstRetryMs, maxMs: maxRetryMs }, memory.sandboxFailure?.delayMs)
       if (!(error instanceof RejectionError || error instanceof WaitError)) countFailedStart(pod)
       const isForHardware = error instanceof WaitError
       memory.sandboxFailure = { message, delayMs, retryAtMs: parts.clock.nowMs() + delayMs, isForHardware }
@@ -199,7 +200,8 @@ export class PodExecutor {
         if (earlier) memory.backOffs.set(container.name, earlier)
         else memory.backOffs.delete(container.name)
       }
-      const delayMs = nextDelayMs(memory.failures.get(container.name)?.delayMs, firstRetryMs * 2, maxRetryMs)
+      const backoff = { firstMs: 2 * firstRetryMs, maxMs: maxRetryMs }
+      const delayMs = nextBackoffMs(backoff, memory.failures.get(container.name)?.delayMs)
       const waiting = { reason: error.reason, message: error.message }
       memory.failures.set(container.name, { waiting, delayMs, retryAtMs: parts.clock.nowMs() + delayMs })
       this.#context.event('Warning', 'Failed', `Error: ${error.message}`, container.name)

@@ -1,12 +1,12 @@
 import { secrets } from '../../../api/schema/generated/resources.ts'
 import type { Container, Pod, Secret } from '../../../api/schema/generated/types/core-v1.ts'
+import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import { progressText } from '../image/pull-progress.ts'
 import { defaultPullPolicy, parseReference } from '../image/reference.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import { readAll } from './container-starter.ts'
 import type { PodContext } from './pod-context.ts'
 import type { Offer } from './pull-records.ts'
-import { nextDelayMs } from './restart.ts'
 import type { ImageState } from './state.ts'
 
 const firstPullNewsMs = 10_000
@@ -35,7 +35,7 @@ export class ImagePuller {
     const policy = container.imagePullPolicy ?? defaultPullPolicy(image)
     const note = (state: ImageState) => memory.images.set(container.name, { ...state, image: container.image })
     const fail = (reason: string, message: string) => {
-      const next = nextDelayMs(delayMs, 10_000, 300_000)
+      const next = nextBackoffMs({ firstMs: 10_000, maxMs: 300_000 }, delayMs)
       const waiting =
         delayMs === undefined || reason === 'InvalidImageName'
           ? { reason, message }
@@ -114,7 +114,7 @@ export class ImagePuller {
           const message = `Pulling image "${image}": ${progressText(progress)}`
           this.#context.event('Normal', 'Pulling', message, container.name)
         }
-        tellIn(Math.min(maxPullSilenceMs, delayMs * 2))
+        tellIn(nextBackoffMs({ firstMs: firstPullNewsMs, maxMs: maxPullSilenceMs }, delayMs))
       }, delayMs)
     }
     tellIn(firstPullNewsMs)

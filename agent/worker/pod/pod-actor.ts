@@ -1,5 +1,6 @@
 import { timestamp } from '../../../api/object/time.ts'
 import type { ContainerStatus, Pod, PodStatus } from '../../../api/schema/generated/types/core-v1.ts'
+import { Backoff } from '../../../mesh/clock/backoff.ts'
 import type { WorkerParts } from '../parts.ts'
 import { type Neighbourhood, PodResizer } from '../resize/pod-resizer.ts'
 import type { Claim } from '../resize/room.ts'
@@ -22,8 +23,7 @@ import { type PodRecord, StatusWriter } from './status-writer.ts'
 
 /** What the API tells of volumes comes at once; this is for tokens, and for what was missed. */
 const volumeRefreshMs = 60_000
-const firstRetryMs = 500
-const maxRetryMs = 30_000
+const syncBackoff = { firstMs: 500, maxMs: 30_000 }
 /** A plan leads to another as long as something was done; more in a row than this means that they go in circles. */
 const maxStepsAtOnce = 200
 
@@ -52,7 +52,7 @@ export class PodActor {
   #isAsRead = false
   #run: Promise<void> | undefined
   #timer: ReturnType<typeof setTimeout> | undefined
-  #retryMs = firstRetryMs
+  readonly #backoff = new Backoff(syncBackoff)
   #refreshAtMs = 0
 
   constructor(
@@ -231,15 +231,14 @@ export class PodActor {
       try {
         if (++steps > maxStepsAtOnce) throw new Error('the pod does not come to rest')
         await timedStep(() => this.#step())
-        this.#retryMs = firstRetryMs
+        this.#backoff.reset()
       } catch (error) {
         const fields = { pod: this.pod.metadata!.name, error: runtimeMessage(error) }
         // The first failure may be a call of an agent that was killed, still under way in the runtime.
         const { log } = this.#parts
-        if (this.#retryMs === firstRetryMs) log.debug('pod not brought up to date, trying again', fields)
+        if (this.#backoff.failures === 0) log.debug('pod not brought up to date, trying again', fields)
         else log.warn('pod not brought up to date, trying again', fields)
-        this.#wakeIn(this.#retryMs)
-        this.#retryMs = Math.min(maxRetryMs, this.#retryMs * 2)
+        this.#wakeIn(this.#backoff.nextMs())
         return
       }
     }

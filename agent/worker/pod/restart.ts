@@ -1,11 +1,11 @@
 import type { Container, ContainerRestartRule, Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { backoffMs, nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import type { BackOff, ContainerState } from './state.ts'
 
 /** Upstream's figures (kubelet: MaxContainerBackOff, backOffPeriod). */
-const firstDelayMs = 10_000
-const maxDelayMs = 300_000
+const crashLoopBackoff = { firstMs: 10_000, maxMs: 300_000 }
 /** A container that ran this long begins anew. */
-const resetAfterMs = 2 * maxDelayMs
+const resetAfterMs = 2 * crashLoopBackoff.maxMs
 
 /** Whether an ended container is to be started again. Upstream: podutil.ContainerShouldRestart. */
 export function shouldRestart(pod: Pod, container: Container, exitCode: number): boolean {
@@ -56,7 +56,7 @@ export function isOutdated(pod: Pod, containers: readonly ContainerState[], cont
  */
 export function backOffOf(known: BackOff | undefined, ended: ContainerState): BackOff {
   if (known) return known
-  const delayMs = ended.attempt === 0 ? 0 : Math.min(maxDelayMs, firstDelayMs * 2 ** Math.min(ended.attempt - 1, 10))
+  const delayMs = backoffMs(crashLoopBackoff, ended.attempt)
   return { delayMs, sinceMs: ended.startedAtMs }
 }
 
@@ -69,14 +69,9 @@ export function restartAtMs(backOff: BackOff, ended: ContainerState): number {
 /** What to remember when it is started again. */
 export function raiseBackOff(backOff: BackOff, ended: ContainerState, nowMs: number): BackOff {
   if (backOff.delayMs === 0 || ended.finishedAtMs - backOff.sinceMs > resetAfterMs) {
-    return { delayMs: firstDelayMs, sinceMs: nowMs }
+    return { delayMs: crashLoopBackoff.firstMs, sinceMs: nowMs }
   }
-  return { delayMs: Math.min(maxDelayMs, backOff.delayMs * 2), sinceMs: nowMs }
-}
-
-/** Pauses between attempts at what failed for an outer reason (volumes, sandbox, images): doubles, bounded. */
-export function nextDelayMs(delayMs: number | undefined, firstMs: number, limitMs: number): number {
-  return delayMs === undefined ? firstMs : Math.min(limitMs, delayMs * 2)
+  return { delayMs: nextBackoffMs(crashLoopBackoff, backOff.delayMs), sinceMs: nowMs }
 }
 
 export function describeDelay(delayMs: number): string {

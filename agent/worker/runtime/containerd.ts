@@ -12,6 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
+import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { withUsualPriority } from '../../../mesh/thread/priority.ts'
@@ -261,7 +262,7 @@ export class Containerd {
       failures = 0
       log.warn('containerd has ended and is started again', { pid: this.#pid })
       if (delayMs > 0) await this.#pause(delayMs)
-      delayMs = Math.min(maxRestartDelayMs, delayMs === 0 ? 500 : delayMs * 2)
+      delayMs = nextBackoffMs({ firstMs: 500, maxMs: maxRestartDelayMs }, delayMs)
       if (this.#stopped) return
       try {
         await this.#launch()

@@ -1,4 +1,5 @@
 import type { Duplex } from 'streamx'
+import { backoffMs } from '../../clock/backoff.ts'
 import type { Clock } from '../../clock/clock.ts'
 import type { Logger } from '../../logger/logger.ts'
 import type { NodeId } from '../../raft/entry.ts'
@@ -129,7 +130,7 @@ export class LearnerFeed {
   async #reopen(): Promise<void> {
     const { open, logger } = this.#options
     while (this.#state === 'fed' && this.#source === undefined) {
-      const waitMs = Math.min(pauseMs * 2 ** (this.#failures - 1), longestPauseMs)
+      const waitMs = backoffMs({ firstMs: pauseMs, maxMs: longestPauseMs }, this.#failures)
       if (this.#failures++ > 0) await new Promise((resolve) => setTimeout(resolve, waitMs))
       try {
         this.#attach(await open(this.#stalledWith))

@@ -1,3 +1,5 @@
+import { backoffMs } from '../../clock/backoff.ts'
+
 const minRtoMs = 300
 const maxRtoMs = 4000
 const initialRtoMs = 1000
@@ -31,7 +33,7 @@ export class RoundTrip {
   }
 
   get timeoutMs(): number {
-    return Math.min(this.#rtoMs * 2 ** this.#backoff, maxRtoMs)
+    return backoffMs({ firstMs: this.#rtoMs, maxMs: maxRtoMs }, this.#backoff + 1)
   }
 
   /** A timeout happened: the next one comes later. */

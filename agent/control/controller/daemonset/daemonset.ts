@@ -1,5 +1,6 @@
 import type { DaemonSet, DaemonSetStatus } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Node, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { backoffMs } from '../../../../mesh/clock/backoff.ts'
 import { byCreation, isDeleting, nameOf, uidOf } from '../../object/meta.ts'
 import { isAvailable, isReady, phaseOf, untilAvailableMs } from '../../object/pod.ts'
 import { revisionHashLabel } from '../../object/revision.ts'
@@ -7,8 +8,7 @@ import { placementOn, targetNodeOf } from './placement.ts'
 import { allowsSurge, roll, surplusOn } from './rolling.ts'
 
 /** Failed daemons are replaced after a back-off that doubles. Source: daemon_controller.go, failedPodsBackoff. */
-const firstBackoffMs = 1000
-const maxBackoffMs = 15 * 60_000
+const failedPodsBackoff = { firstMs: 1000, maxMs: 15 * 60_000 }
 
 /** How often the daemon of a node failed, and since when. */
 export interface Failure {
@@ -89,13 +89,13 @@ function placeOn(node: Node, pods: Pod[], input: DaemonSetInput, plan: DaemonSet
     if (isDeleting(pod)) continue
     if (phaseOf(pod) === 'Failed' || phaseOf(pod) === 'Succeeded') {
       const failure = failures.get(name) ?? { count: 0, lastMs: Number.NEGATIVE_INFINITY }
-      const backoffMs = failure.count === 0 ? 0 : Math.min(maxBackoffMs, firstBackoffMs * 2 ** (failure.count - 1))
-      if (nowMs < failure.lastMs + backoffMs) {
-        waits.push(failure.lastMs + backoffMs - nowMs)
+      const delayMs = backoffMs(failedPodsBackoff, failure.count)
+      if (nowMs < failure.lastMs + delayMs) {
+        waits.push(failure.lastMs + delayMs - nowMs)
         continue
       }
       // Long without a failure: it starts anew.
-      const isForgotten = nowMs - failure.lastMs > 2 * maxBackoffMs
+      const isForgotten = nowMs - failure.lastMs > 2 * failedPodsBackoff.maxMs
       failures.set(name, { count: isForgotten ? 1 : failure.count + 1, lastMs: nowMs })
       plan.remove.push(pod)
       plan.ended.add(uidOf(pod))

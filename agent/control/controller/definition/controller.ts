@@ -1,6 +1,7 @@
 import { isReason } from '../../../../api/object/api-error.ts'
 import { customresourcedefinitions } from '../../../../api/schema/generated/resources.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
+import { nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
 import type { ControlContext } from '../../loop/context.ts'
 import type { ControllerDefinition } from '../../loop/controller.ts'
 import type { Writer } from '../../loop/writer.ts'
@@ -52,7 +53,7 @@ export function customResourceDefinitionController(context: ControlContext): Con
       if (isDeleting(definition)) {
         if (!hasFinalizer(definition, cleanup)) return undefined
         const isEmpty = await endInstances(context, definition)
-        const waitMs = Math.min(maxWaitMs, (waits.get(key) ?? firstWaitMs / 2) * 2)
+        const waitMs = nextBackoffMs({ firstMs: firstWaitMs, maxMs: maxWaitMs }, waits.get(key))
         if (isEmpty) waits.delete(key)
         else waits.set(key, waitMs)
         if (isEmpty) await writer.update(customresourcedefinitions, withoutFinalizer(definition, cleanup))

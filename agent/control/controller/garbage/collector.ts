@@ -5,6 +5,7 @@ import { ApiError, isReason } from '../../../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { customresourcedefinitions } from '../../../../api/schema/generated/resources.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
+import { nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
 import type { ControlContext, Loop } from '../../loop/context.ts'
 import { type ApiObject, apiVersionOf, hasFinalizer, uidOf, withMetadata, withoutFinalizer } from '../../object/meta.ts'
 import { customResource, deletableResources } from '../../object/resources.ts'
@@ -155,7 +156,7 @@ export class GarbageCollector implements Loop {
     const waitedMs = this.#waitsMs.get(item.uid)
     const [first] = dependents
     if (first === undefined) return false
-    const waitMs = Math.min(maxWaitMs, waitedMs === undefined ? firstWaitMs : waitedMs * 2)
+    const waitMs = nextBackoffMs({ firstMs: firstWaitMs, maxMs: maxWaitMs }, waitedMs)
     this.#waitsMs.set(item.uid, waitMs)
     this.#queue?.addAfter(item.uid, waitMs)
     const object = waitMs === maxWaitMs && waitedMs !== maxWaitMs ? await this.#fresh(item) : undefined

@@ -1,10 +1,10 @@
 import { millisOf } from '../../../../api/object/time.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { backoffMs } from '../../../../mesh/clock/backoff.ts'
 import { podCondition } from '../../object/pod.ts'
 
 /** Source of rules and figures: k8s.io/kubernetes/pkg/controller/job/backoff_utils.go. */
-const firstBackoffMs = 10_000
-const maxBackoffMs = 10 * 60_000
+const podFailureBackoff = { firstMs: 10_000, maxMs: 10 * 60_000 }
 
 /** When the pod's last container ended, as well as it can be told. */
 export function finishTimeMs(pod: Pod): number {
@@ -39,6 +39,5 @@ export function extendRow(row: FailureRow | undefined, succeeded: readonly Pod[]
 /** Milliseconds until new pods may be made. */
 export function remainingBackoffMs(row: FailureRow | undefined, nowMs: number): number {
   if (!row || row.count === 0) return 0
-  const backoffMs = Math.min(maxBackoffMs, firstBackoffMs * 2 ** (row.count - 1))
-  return Math.max(0, row.lastMs + backoffMs - nowMs)
+  return Math.max(0, row.lastMs + backoffMs(podFailureBackoff, row.count) - nowMs)
 }

@@ -5,6 +5,7 @@ import {
   pods as podsRef,
 } from '../../../../api/schema/generated/resources.ts'
 import type { Namespace } from '../../../../api/schema/generated/types/core-v1.ts'
+import { nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
 import type { ClusterAuthority } from '../../cluster-authority.ts'
 import type { ControlContext } from '../../loop/context.ts'
 import { type ControllerDefinition, reads, watch } from '../../loop/controller.ts'
@@ -80,7 +81,7 @@ export function namespaceController(
       if (!isEquivalent(conditions, namespace.status?.conditions)) {
         await writer.updateStatus(namespacesRef, { ...namespace, status: { ...namespace.status, conditions } })
       }
-      const waitMs = Math.min(maxWaitMs, (waits.get(key) ?? firstWaitMs / 2) * 2)
+      const waitMs = nextBackoffMs({ firstMs: firstWaitMs, maxMs: maxWaitMs }, waits.get(key))
       waits.set(key, waitMs)
       return waitMs
     },

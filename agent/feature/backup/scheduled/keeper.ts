@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
+import { Backoff } from '../../../../mesh/clock/backoff.ts'
 import { linkedMembers, type Peers } from '../../../framework/peer-rpc.ts'
 import { fileQuestion, type Holdings, holdingsQuestion, newsQuestion, pruneQuestion } from './holdings.ts'
 import { deferenceMs, dueMs, holdersOf, hourMs, lacking, leftOver, type Situation, upTo, wanted } from './plan.ts'
@@ -41,7 +42,7 @@ export class Keeper {
   /** When this node first saw that a snapshot is due: after a power cut all find it long overdue, and still take turns. */
   #seenDue: { dueMs: number; atMs: number } | undefined
   /** Short at first, while links come up. */
-  #restMs = 15_000
+  readonly #interval = new Backoff({ firstMs: 60_000, maxMs: hourMs, factor: 4 })
   /** The cluster's newest snapshot, as last seen. */
   #newestMs: number | undefined
   #turn: Promise<unknown> = Promise.resolve()
@@ -63,8 +64,7 @@ export class Keeper {
     })
     const situation = await this.tend()
     const untilMs = this.#untilOwnTurnMs(situation)
-    this.#restMs = Math.min(4 * this.#restMs, hourMs)
-    const pauseMs = Math.min(this.#restMs, this.status.remarks?.length ? retryMs : hourMs)
+    const pauseMs = Math.min(this.#interval.nextMs(), this.status.remarks?.length ? retryMs : hourMs)
     return Math.min(pauseMs, untilMs > 0 ? untilMs : (situation.schedule.everyMs ?? pauseMs))
   }
 

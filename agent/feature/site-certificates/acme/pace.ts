@@ -1,3 +1,5 @@
+import { nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
+
 const hourMs = 3600_000
 /** Let's Encrypt bears five failed proofs of a name in an hour: these are at minutes 0, 2, 6, 14 and 30. */
 const firstPauseMs = 2 * 60_000
@@ -28,7 +30,8 @@ export class Pace {
   /** Gives the pause before the next try. */
   failed(key: string, asked: string, nowMs: number, retryAfterMs = 0): number {
     const before = this.#failures.get(key)
-    const pauseMs = before?.asked === asked ? Math.min(2 * before.pauseMs, longestPauseMs) : firstPauseMs
+    const previousMs = before?.asked === asked ? before.pauseMs : undefined
+    const pauseMs = nextBackoffMs({ firstMs: firstPauseMs, maxMs: longestPauseMs }, previousMs)
     const waitMs = Math.max(pauseMs, Math.min(retryAfterMs, 24 * hourMs))
     this.#failures.set(key, { asked, pauseMs, untilMs: nowMs + waitMs })
     return waitMs
