@@ -1,7 +1,7 @@
 import { type Figure, figureText } from '../resource/figure.ts'
 import type { RequestInfo } from './request/request-info.ts'
 
-export type { Figure }
+export type { Figure } from '../resource/figure.ts'
 
 /** Upstream's buckets of apiserver_request_duration_seconds, thinned. */
 const durationSeconds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.8, 1.5, 3, 6, 10, 30, 60]
