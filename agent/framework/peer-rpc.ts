@@ -2,7 +2,7 @@ import { within } from '../../mesh/clock/deadline.ts'
 import type { Member } from '../../mesh/identity/member.ts'
 import type { Links, PeerKey } from '../../mesh/link/links.ts'
 import type { Tunnel, Tunnels } from '../../mesh/tunnel/tunnels.ts'
-import { FrameReader, send } from './frame.ts'
+import { FrameReader, send } from '../cluster/pod-stream/frame.ts'
 
 /** The nodes of a cluster, and the ways to them. */
 export interface Peers {
@@ -24,7 +24,7 @@ export function linkedMembers({ links, members }: Omit<Peers, 'tunnels'>): Peer[
 }
 
 /** What nodes ask each other, in a tunnel each time: JSON one way, then JSON or bytes the other. Fields only get added. */
-export class Question<Asked, Answer = never> {
+export class PeerCall<Asked, Answer = never> {
   /** @param timeoutMs for the answer to begin, and for each further piece of it */
   constructor(
     readonly purpose: string,

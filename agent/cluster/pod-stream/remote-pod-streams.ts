@@ -12,8 +12,8 @@ import type {
 import type { PeerKey } from '../../../mesh/link/links.ts'
 import type { Counts } from '../../../mesh/room/counts.ts'
 import type { Tunnel, Tunnels } from '../../../mesh/tunnel/tunnels.ts'
-import { encodeJson, FrameReader, kinds, send } from '../../framework/frame.ts'
 import { readableOf, writableOf } from './byte-stream.ts'
+import { encodeJson, FrameReader, kinds, send } from './frame.ts'
 import { remoteCommand } from './remote-command.ts'
 import { type CommandStreams, errorOf, type PodStreamRequest, podStreamPurpose } from './request.ts'
 

@@ -1,5 +1,6 @@
 import type { ExecSession } from '../../../api/server/pod/pod-streams.ts'
 import type { Tunnel } from '../../../mesh/tunnel/tunnels.ts'
+import { drainFor } from './byte-stream.ts'
 import {
   encodeFrame,
   encodeJson,
@@ -9,8 +10,7 @@ import {
   kinds,
   maxChunkBytes,
   send,
-} from '../../framework/frame.ts'
-import { drainFor } from './byte-stream.ts'
+} from './frame.ts'
 import { type CommandStreams, inputWindowBytes } from './request.ts'
 
 /** Carries a command of this node to the other end of the tunnel. Resolves when one of them has ended. */

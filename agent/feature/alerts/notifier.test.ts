@@ -8,7 +8,7 @@ import { failureText, type HealthFailure } from '../../framework/health.ts'
 import { linkedPeers } from '../../framework/test/peers.ts'
 import type { Notification } from './notification.ts'
 import { Notifier } from './notifier.ts'
-import { answerPeers } from './peer-questions.ts'
+import { servePeerCalls } from './peer-rpc.ts'
 import { parseReceiver } from './receiver.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-notify-'))
@@ -73,7 +73,7 @@ async function clusterOf(count: number, names = ['ops']) {
     }
   }
   await restart()
-  for (const { tunnels, links } of all) answerPeers(tunnels, async () => nodes.get(links.self)!)
+  for (const { tunnels, links } of all) servePeerCalls(tunnels, async () => nodes.get(links.self)!)
   /** What arrives in this time. */
   const during = async (minutes: number) => {
     for (let round = 0; round < 4 * minutes; round++) {

@@ -11,7 +11,7 @@ import { type AlertChanges, Debouncer } from './debouncer.ts'
 import { deliver, type Outcome } from './delivery.ts'
 import { Ledger, type LedgerEntry } from './ledger.ts'
 import { type Notification, notificationOf } from './notification.ts'
-import { type Answer, ledgerQuestion, reportQuestion, sendQuestion } from './peer-questions.ts'
+import { type Answer, ledgerCall, reportCall, sendCall } from './peer-rpc.ts'
 import type { Receiver } from './receiver.ts'
 
 interface NotifierOptions {
@@ -147,7 +147,7 @@ export class Notifier {
     const ask = ({ key }: Peer) =>
       key === peers.links.self
         ? this.report(digest, key)
-        : reportQuestion.ask(peers.tunnels, key, { digest }).catch(() => [])
+        : reportCall.ask(peers.tunnels, key, { digest }).catch(() => [])
     const answers = (await Promise.all(linkedMembers(peers).map(ask))).flat()
     if (answers.some(({ ledger }) => ledger !== undefined)) {
       void this.learn(answers.flatMap(({ ledger = [] }) => ledger))
@@ -207,7 +207,7 @@ export class Notifier {
       const asked =
         key === peers.links.self
           ? this.sendFromHere(receiver, message)
-          : sendQuestion.ask(peers.tunnels, key, { receiver, message })
+          : sendCall.ask(peers.tunnels, key, { receiver, message })
       const outcome = { node, ...(await asked.catch((error: Error): Outcome => ({ problem: error.message }))) }
       if (outcome.problem === undefined) return outcome
       failed.push(outcome)
@@ -228,7 +228,7 @@ export class Notifier {
     const { peers } = this.#options
     const others = linkedMembers(peers).filter(({ key }) => key !== peers.links.self)
     await Promise.allSettled(
-      others.map(({ key }) => ledgerQuestion.ask(peers.tunnels, key, { ledger: this.#ledger.lines })),
+      others.map(({ key }) => ledgerCall.ask(peers.tunnels, key, { ledger: this.#ledger.lines })),
     )
   }
 

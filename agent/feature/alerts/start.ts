@@ -9,7 +9,7 @@ import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { Rounds } from '../../framework/reconciler.ts'
 import type { Notifier } from './notifier.ts'
-import { answerPeers } from './peer-questions.ts'
+import { servePeerCalls } from './peer-rpc.ts'
 import { receiverSecrets, targetOf } from './receiver.ts'
 import { addReceiver, receiversOf, removeReceiver, unknownReceiver } from './receivers.ts'
 
@@ -63,7 +63,7 @@ export async function start({
     opened ??= load()
     return opened
   }
-  answerPeers(mesh.tunnels, open)
+  servePeerCalls(mesh.tunnels, open)
   const rounds = new Rounds(undefined, async () => (await open()).round(), log)
   stored.addHandler({
     added: () => rounds.wake(),

@@ -1,7 +1,7 @@
 import type { Member } from '../../../mesh/identity/member.ts'
 import type { PeerKey } from '../../../mesh/link/links.ts'
 import type { Tunnel, Tunnels } from '../../../mesh/tunnel/tunnels.ts'
-import { FrameReader, send } from '../../framework/frame.ts'
+import { FrameReader, send } from '../../cluster/pod-stream/frame.ts'
 import type { AuditFiles } from './audit-files.ts'
 import { type EventQuery, parseQuery, queryText } from './event-query.ts'
 import { merge, type Source, type Told } from './merge.ts'

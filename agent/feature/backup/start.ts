@@ -14,8 +14,8 @@ import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { Rounds } from '../../framework/reconciler.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
-import { answerPeers } from './scheduled/holdings.ts'
 import type { Keeper } from './scheduled/keeper.ts'
+import { servePeerCalls } from './scheduled/peer-rpc.ts'
 import type { SnapshotStatus } from './scheduled/report.ts'
 import { parseSchedule, scheduleByDefault, scheduleObject } from './scheduled/schedule.ts'
 
@@ -59,7 +59,7 @@ export async function start({
     keeper ??= new Keeper({ ...sources, ...options.snapshots, ...files, peers, schedule, readSchedule })
     return keeper
   }
-  answerPeers(mesh.tunnels, open)
+  servePeerCalls(mesh.tunnels, open)
   const isInUse = options.snapshots.destinations.length > 0 || existsSync(directory.snapshots)
   const situation = existsSync(directory.snapshotDue) ? 'restored' : isInUse ? 'inUse' : 'usual'
   const rounds = new Rounds(firstPauseMs[situation], async () => (await open()).round(), log)

@@ -23,9 +23,9 @@ import { restoreSnapshot } from '../snapshot.ts'
 import { type Opened, openStore } from '../test/open-store.ts'
 import { placeOf } from '../test/place.ts'
 import { newestFor } from './choice.ts'
-import { answerPeers } from './holdings.ts'
 import { Keeper } from './keeper.ts'
 import { clusterMark, nameOf } from './name.ts'
+import { servePeerCalls } from './peer-rpc.ts'
 import { hourMs } from './plan.ts'
 import { restoreOnTrial } from './trial.ts'
 
@@ -72,7 +72,7 @@ function clusterOf(count: number, schedule: Record<string, string> = {}, hasDest
       schedule: () => seen.stale ?? schedule,
       readSchedule: async () => (seen.hasQuorum ? schedule : Promise.reject(new Error('no quorum'))),
     })
-    answerPeers(peers.tunnels, async () => keeper)
+    servePeerCalls(peers.tunnels, async () => keeper)
     return keeper
   })
   const last = keepers.at(-1)!

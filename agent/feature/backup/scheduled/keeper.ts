@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { Backoff } from '../../../../mesh/clock/backoff.ts'
 import { linkedMembers, type Peers } from '../../../framework/peer-rpc.ts'
-import { fileQuestion, type Holdings, holdingsQuestion, newsQuestion, pruneQuestion } from './holdings.ts'
+import { fileCall, type Holdings, holdingsCall, newsCall, pruneCall } from './peer-rpc.ts'
 import { deferenceMs, dueMs, holdersOf, hourMs, lacking, leftOver, type Situation, upTo, wanted } from './plan.ts'
 import { type Listing, listingOf, type SnapshotStatus, snapshotWarnings, statusOf } from './report.ts'
 import { parseSchedule, type Schedule, scheduleObject } from './schedule.ts'
@@ -78,7 +78,7 @@ export class Keeper {
     const others = linkedMembers(peers).filter(({ key }) => key !== peers.links.self)
     // Who misses the news finds out in its next round.
     const spread = () =>
-      Promise.allSettled([this.tend(), ...others.map(({ key }) => newsQuestion.ask(peers.tunnels, key, {}))])
+      Promise.allSettled([this.tend(), ...others.map(({ key }) => newsCall.ask(peers.tunnels, key, {}))])
     await spread()
     // Now each sees where the others have put it.
     await spread()
@@ -108,7 +108,7 @@ export class Keeper {
     await this.pruneAll()
     const problems: string[] = []
     for (const { key, name } of linkedMembers(peers).filter(({ key }) => key !== peers.links.self)) {
-      await pruneQuestion.ask(peers.tunnels, key, {}).catch((error: Error) => {
+      await pruneCall.ask(peers.tunnels, key, {}).catch((error: Error) => {
         problems.push(`${name} did not prune its snapshots: ${error.message}`)
       })
     }
@@ -190,7 +190,7 @@ export class Keeper {
       key === peers.links.self
         ? this.stock.holdings(afresh)
         : // One that does not answer keeps none: the next takes its place.
-          holdingsQuestion.ask(peers.tunnels, key, { afresh }).catch(() => [])
+          holdingsCall.ask(peers.tunnels, key, { afresh }).catch(() => [])
     const linked = linkedMembers(peers)
     const rank = linked.findIndex(({ key }) => key === peers.links.self)
     const elders = peers.members().filter(({ number }) => number < (linked[rank]?.number ?? 0))
@@ -238,7 +238,7 @@ export class Keeper {
       const holders = holdersOf(situation.all, name)
       for (const holder of members().filter((member) => holders.includes(member.name))) {
         try {
-          await this.stock.receive(name, fileQuestion.askBytes(tunnels, holder.key, { name }))
+          await this.stock.receive(name, fileCall.askBytes(tunnels, holder.key, { name }))
           missing.delete(name)
           break
         } catch (error) {

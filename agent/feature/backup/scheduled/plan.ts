@@ -1,7 +1,7 @@
 /** Who takes, keeps and removes which snapshots. Pure: each node works it out from what all tell, and they come to the same. */
 import { type StoredFile, wholeName } from '../destination/destination.ts'
-import type { Holdings } from './holdings.ts'
 import { type Kept, snapshotsAmong, takenMsOf } from './name.ts'
+import type { Holdings } from './peer-rpc.ts'
 import type { Schedule } from './schedule.ts'
 
 /** The node that takes a snapshot, and two others. */

@@ -1,6 +1,7 @@
 /** What people are told of a cluster's snapshots. Pure. */
-import type { Holdings } from './holdings.ts'
+
 import { snapshotsAmong } from './name.ts'
+import type { Holdings } from './peer-rpc.ts'
 import { copiesWanted, holdersOf, hourMs, type Situation, upTo, wanted } from './plan.ts'
 
 /** In `skein status`; times are ISO. */

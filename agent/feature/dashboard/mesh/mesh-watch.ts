@@ -1,6 +1,6 @@
 import type { Member } from '../../../../mesh/identity/member.ts'
 import type { Tunnel, Tunnels } from '../../../../mesh/tunnel/tunnels.ts'
-import { FrameReader } from '../../../framework/frame.ts'
+import { FrameReader } from '../../../cluster/pod-stream/frame.ts'
 import { meshView } from './mesh-view.ts'
 import { beatMs, type NodeReport, reportPurpose } from './report.ts'
 

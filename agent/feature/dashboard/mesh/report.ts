@@ -1,7 +1,7 @@
 import type { Tunnel } from '../../../../mesh/tunnel/tunnels.ts'
 import { hostAddresses } from '../../../cluster/own-addresses.ts'
+import { send } from '../../../cluster/pod-stream/frame.ts'
 import type { RunningNode } from '../../../framework/feature.ts'
-import { send } from '../../../framework/frame.ts'
 import type { NamedLink, QuorumStatus } from '../../../framework/status.ts'
 import { networkWaysCall } from '../../../network/rpc.ts'
 

@@ -1,5 +1,5 @@
 import type { Tunnels } from '../../../../mesh/tunnel/tunnels.ts'
-import { Question } from '../../../framework/peer-rpc.ts'
+import { PeerCall } from '../../../framework/peer-rpc.ts'
 import type { Kept } from './name.ts'
 
 /** What a node tells of the snapshots that it has, and of those in its destinations. */
@@ -22,12 +22,12 @@ export interface DestinationState {
 }
 
 /** `afresh`: destinations are looked into, where they are else told as last seen. */
-export const holdingsQuestion = new Question<{ afresh?: boolean }, Holdings>('snapshot-holdings', 45_000)
-export const fileQuestion = new Question<{ name: string }>('snapshot-file', 120_000)
+export const holdingsCall = new PeerCall<{ afresh?: boolean }, Holdings>('snapshot-holdings', 45_000)
+export const fileCall = new PeerCall<{ name: string }>('snapshot-file', 120_000)
 /** There is a new snapshot: answered when the node has fetched it, if it is to, and has copied it to its destinations. */
-export const newsQuestion = new Question<object, void>('snapshot-news', 120_000)
+export const newsCall = new PeerCall<object, void>('snapshot-news', 120_000)
 /** Answered when the node has removed all snapshots that exceed `keep`. */
-export const pruneQuestion = new Question<object, void>('snapshot-prune', 120_000)
+export const pruneCall = new PeerCall<object, void>('snapshot-prune', 120_000)
 
 interface Answering {
   stock: { holdings(afresh?: boolean): Promise<Holdings>; read(name: string): AsyncIterable<Uint8Array> }
@@ -35,11 +35,11 @@ interface Answering {
   pruneAll(): Promise<void>
 }
 
-export function answerPeers(tunnels: Tunnels, open: () => Promise<Answering>): void {
-  holdingsQuestion.serve(tunnels, async ({ afresh }) => (await open()).stock.holdings(afresh))
-  newsQuestion.serve(tunnels, async () => void (await (await open()).tend()))
-  pruneQuestion.serve(tunnels, async () => (await open()).pruneAll())
-  fileQuestion.serveBytes(tunnels, async function* ({ name }) {
+export function servePeerCalls(tunnels: Tunnels, open: () => Promise<Answering>): void {
+  holdingsCall.serve(tunnels, async ({ afresh }) => (await open()).stock.holdings(afresh))
+  newsCall.serve(tunnels, async () => void (await (await open()).tend()))
+  pruneCall.serve(tunnels, async () => (await open()).pruneAll())
+  fileCall.serveBytes(tunnels, async function* ({ name }) {
     yield* (await open()).stock.read(name)
   })
 }

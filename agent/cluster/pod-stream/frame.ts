@@ -1,4 +1,4 @@
-import type { Tunnel } from '../../mesh/tunnel/tunnels.ts'
+import type { Tunnel } from '../../../mesh/tunnel/tunnels.ts'
 
 /**
  * What travels in a tunnel with purpose `pod-stream`: frames of u32 length (of what follows, big endian), u8 kind and

@@ -1,0 +1,29 @@
+import type { Tunnels } from '../../../mesh/tunnel/tunnels.ts'
+import { PeerCall } from '../../framework/peer-rpc.ts'
+import type { Report } from './alert.ts'
+import { deliveryMs, type Outcome } from './delivery.ts'
+import type { LedgerEntry } from './ledger.ts'
+import type { Notification } from './notification.ts'
+
+/** With the node's ledger, if its digest is not that of who asks. */
+export type Answer = Report & { ledger?: LedgerEntry[] }
+
+export const reportCall = new PeerCall<{ digest: string }, Answer>('notify-report', 15_000)
+export const ledgerCall = new PeerCall<{ ledger: LedgerEntry[] }, void>('notify-ledger', 15_000)
+/** Each node has the receivers itself: only a name travels. */
+export const sendCall = new PeerCall<{ receiver: string; message: Notification }, Outcome>(
+  'notify-send',
+  deliveryMs + 10_000,
+)
+
+interface Answering {
+  report(digest: string, asker: string): Promise<Answer>
+  learn(ledger: LedgerEntry[]): Promise<void>
+  sendFromHere(receiver: string, message: Notification): Promise<Outcome>
+}
+
+export function servePeerCalls(tunnels: Tunnels, open: () => Promise<Answering>): void {
+  reportCall.serve(tunnels, async ({ digest }, peer) => (await open()).report(digest, peer))
+  ledgerCall.serve(tunnels, async ({ ledger }) => (await open()).learn(ledger))
+  sendCall.serve(tunnels, async ({ receiver, message }) => (await open()).sendFromHere(receiver, message))
+}
