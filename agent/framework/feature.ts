@@ -3,11 +3,13 @@
  * the command line and to a node, and loads the code only when that is needed. Every `skein` invocation imports all manifests,
  * so a manifest imports types and other declarations only. The core components (mesh, store, API, ...) use the same contract.
  */
+
 import type { Figure } from '../../api/server/metrics.ts'
 import type { AdminHandler, AdminHandlers, AdminRegistry } from './admin-rpc.ts'
 import type { CommandEntry } from './command/command.ts'
-import type { HealthFailure } from './health.ts'
 import type { ComponentName, NodeStatus } from './status.ts'
+import type { WarningModules } from './warning.ts'
+import type { WarningCollector, WarningSource, WarningStatus } from './warning-collector.ts'
 
 export interface Feature<Needs = never, Gives = unknown> {
   /** Unique, in lower case with dashes. A feature in `agent/feature` has its folder's name. */
@@ -16,6 +18,8 @@ export interface Feature<Needs = never, Gives = unknown> {
   readiness?: ComponentName
   /** The commands that it adds to `skein`. */
   commands?: readonly CommandEntry[]
+  /** The `warnings.ts` files that define its health warnings. */
+  warnings?: WarningModules
   /** Loads the code that runs in a node. */
   load(): Promise<FeatureModule<Needs, Gives>>
 }
@@ -25,29 +29,26 @@ export interface FeatureModule<Needs, Gives> {
   start: (node: Needs) => Promise<Started<Gives>>
 }
 
-/** A running feature. */
-export interface Started<Gives = unknown> {
+/** A running feature. Its `warnings` are shown in status, alerts, metrics and the dashboard. */
+export type Started<Gives = unknown> = WarningSource & {
   /** What it provides to the features that start after it. */
   gives?: Gives
   /** Features stop in the reverse order of their start. */
   stop?(): Promise<void>
-  /** Its fields of `skein status`. The remarks of all features are concatenated. */
-  status?(): Partial<NodeStatus> | Promise<Partial<NodeStatus>>
-  /**
-   * Its health checks that fail now: shown in status, the Node's conditions, alerts, metrics and the dashboard. Called every
-   * few seconds, so it only returns what is already known.
-   */
-  failures?(): readonly HealthFailure[]
+  /** Its fields of `skein status`. */
+  status?(): StatusFields | Promise<StatusFields>
   /** Its handlers for calls from `skein` commands on this machine. */
   admin?: readonly AdminHandler[] | AdminHandlers
   /** Its samples for /metrics. */
   figures?(): readonly Figure[]
 }
 
+type StatusFields = Partial<Omit<NodeStatus, keyof WarningStatus>>
+
 /** What a feature can learn about all running features of its node. */
 export interface RunningNode {
   status(): Promise<NodeStatus>
-  failures(): NonNullable<NodeStatus['failures']>
+  readonly warnings: WarningCollector
   figures(): readonly Figure[]
   readonly admin: Pick<AdminRegistry, 'call'>
 }

@@ -1,8 +1,8 @@
-/** A health check that fails now. A component reports these by `failures` of its part, see `agent/framework/feature.ts`. */
+/** A warning of a health check, in the form of `failures` in the status and of the Node's condition. */
 export interface HealthFailure {
-  /** A stable name in lower case with dashes, such as `pod-to-pod`: a metric label, and the reason of the Node's condition. */
+  /** The warning's code, such as `pod-to-pod`: a metric label, and the reason of the Node's condition. */
   check: string
-  /** What does not work. Say "this node" in it. It is written to the Node when it changes, so it holds no counters or times. */
+  /** What does not work. */
   message: string
   /** What the administrator should do. */
   remedy: string
@@ -10,5 +10,5 @@ export interface HealthFailure {
   peer?: string
 }
 
-/** The failure as one sentence of `skein status`, an alert or the dashboard. */
+/** The failure as one line. */
 export const failureText = ({ message, remedy }: HealthFailure): string => `${message}: ${remedy}`

@@ -6,6 +6,7 @@ import type { SnapshotStatus } from '../feature/backup/scheduled/report.ts'
 import type { Upkeep } from '../node/status/upkeep.ts'
 import type { PullStatus } from '../worker/image/images.ts'
 import type { HealthFailure } from './health.ts'
+import type { Acknowledgement, Warning } from './warning.ts'
 
 export type ComponentName = 'mesh' | 'store' | 'api' | 'runtime' | 'network' | 'control'
 export type ComponentState = 'starting' | 'ready' | 'failed' | 'stopped'
@@ -43,8 +44,16 @@ export interface NodeStatus {
   history?: KeptHistory
   /** Images that this node pulls now. */
   pulls?: PullStatus[]
-  /** What is not as it should be though every part works, one sentence each, with what to do where there is something. */
+  /** The lines of `warnings`, except those about components that have failed or are starting. */
   remarks?: string[]
+  /** This node's active warnings. Absent in older releases. */
+  warnings?: NodeWarning[]
+  /** Of the whole cluster. Absent in older releases. */
+  acknowledgements?: Acknowledgement[]
+}
+
+export interface NodeWarning extends Warning {
+  acknowledged: boolean
 }
 
 /** As this node sees it; nodes by their names, or the begin of their keys. */

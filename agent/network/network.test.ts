@@ -11,6 +11,7 @@ import { systemClock } from '../../mesh/clock/clock.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../mesh/store/test/memory.ts'
 import { until, untilEqual } from '../../test/lab/until.ts'
+import { linesOf } from '../../test/lab/warning-lines.ts'
 import { type Network, type NetworkOptions, startNetwork } from './network.ts'
 import { preferredPorts } from './own-ports.ts'
 import { decode, encode, type PacketRecord } from './test/dns-packet.ts'
@@ -239,10 +240,10 @@ test("the site's zones are asked of the site's servers, also after a slip", asyn
   const maps = client.resource(configmaps, 'kube-system')
   await maps.create({ metadata: { name: 'kube-dns' }, data: { stubDomains: '{"Shop.example.": ["192.168.9.53"]}' } })
   await maps.patch('kube-dns', { data: { stubDomains: '{"shop.example": [' } }, { type: 'merge' })
-  await until('the slip is told', () => network.remarks.join().includes('stubDomains cannot be read'))
+  await until('the slip is told', () => linesOf(network.warnings).join().includes('stubDomains cannot be read'))
   for (const question of ['till.shop.example', '+tcp shop.example']) await dig(pod, question)
   await maps.delete('kube-dns')
-  await until('it is gone', () => network.remarks.length === 0)
+  await until('it is gone', () => linesOf(network.warnings).length === 0)
   site.close()
   expect(site.asked).toEqual(['till.shop.example A', 'shop.example A'])
 })

@@ -3,7 +3,7 @@ import type { Client } from '../../api/client/client.ts'
 import type { Node, Pod } from '../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
-import type { HealthFailure } from '../framework/health.ts'
+import type { Warning } from '../framework/warning.ts'
 import { type MemberRange, withMemberRanges } from './between/member-ranges.ts'
 import type { NetworkLinks } from './between/network-links.ts'
 import type { WayKind } from './between/peer.ts'
@@ -96,10 +96,8 @@ export interface Network {
   readonly ports: OwnPorts
   /** For the worker: what it knows of this node's pods, whether or not the cluster can be told. */
   readonly podStatus: TellPodStatus
-  /** What is not as it should be though the network works, a sentence each. */
-  readonly remarks: string[]
-  /** Health checks of the network's components that fail now. */
-  readonly failures: HealthFailure[]
+  /** Of policies, DNS, the host's firewall and Services. */
+  readonly warnings: Warning[]
   /** For the worker: resolves once a pod, whose address it has told, is held to the network policies. */
   readonly policiesStand: (pod: Pod) => Promise<void>
   /** Ends the agent's part; addresses, routes and rules stay, so that pods go on serving. DNS ends with it. */
@@ -305,17 +303,13 @@ class NodeNetwork implements Network {
     return this.#sync.ownership.refusedClaims
   }
 
-  get remarks(): string[] {
+  get warnings(): Warning[] {
     return [
-      ...(this.#policies?.remarks ?? []),
-      ...this.#dns.remarks,
-      ...(this.#firewall?.remarks ?? []),
-      ...this.#sync.remarks,
+      ...(this.#policies?.warnings ?? []),
+      ...this.#dns.warnings,
+      ...(this.#firewall?.warnings ?? []),
+      ...this.#sync.warnings,
     ]
-  }
-
-  get failures(): HealthFailure[] {
-    return [...(this.#firewall?.failures ?? [])]
   }
 
   async stop(): Promise<void> {

@@ -1,9 +1,9 @@
 import type { Figure } from '../../api/server/metrics.ts'
 import { AdminRegistry } from '../framework/admin-rpc.ts'
 import type { Feature, FeatureList, FeatureModule, RunningNode, Started } from '../framework/feature.ts'
-import { failureText } from '../framework/health.ts'
 import { release } from '../framework/release.ts'
 import type { ComponentName, NodeStatus, StatusBoard } from '../framework/status.ts'
+import { WarningCollector } from '../framework/warning-collector.ts'
 
 type Running = Started & Pick<Feature, 'readiness'>
 
@@ -14,6 +14,7 @@ const startPatienceMs = 3000
 export class RunningFeatures implements RunningNode {
   /** Grows with the parts. */
   readonly admin = new AdminRegistry()
+  readonly warnings = new WarningCollector(() => this.#board.parts)
   readonly #board: StatusBoard
   readonly #startedAt = new Date().toISOString()
   #running: Running[] = []
@@ -67,6 +68,7 @@ export class RunningFeatures implements RunningNode {
     }
     this.#running.push({ readiness: name, ...started })
     this.admin.add(started.admin ?? [])
+    this.warnings.add(name, started)
     return started.gives
   }
 
@@ -86,15 +88,7 @@ export class RunningFeatures implements RunningNode {
       parts: this.#board.parts,
     }
     const told = await Promise.all(this.#running.map(async (part) => part.status?.()))
-    const failures = this.failures()
-    const remarks = [...failures.map(failureText), ...told.flatMap((status) => status?.remarks ?? [])]
-    return Object.assign(own, ...told, { failures, remarks })
-  }
-
-  failures(): NonNullable<NodeStatus['failures']> {
-    return this.#running.flatMap(({ readiness: name, failures }) =>
-      (failures?.() ?? []).map((one) => ({ ...one, part: name })),
-    )
+    return Object.assign(own, ...told, await this.warnings.status())
   }
 
   /** A part that had started can work no more: the node is not ready from now on. */
@@ -103,7 +97,7 @@ export class RunningFeatures implements RunningNode {
   }
 
   figures(): readonly Figure[] {
-    return this.#running.flatMap((part) => part.figures?.() ?? [])
+    return [...this.#running.flatMap((part) => part.figures?.() ?? []), ...this.warnings.figures()]
   }
 
   /** A part that starts yet ends first: it works with those before it. */

@@ -2,6 +2,7 @@ import { join, resolve } from 'node:path'
 import type { Informer } from '../../api/client/informer.ts'
 import type { Pod, Service } from '../../api/schema/generated/types/core-v1.ts'
 import type { PodStreams } from '../../api/server/pod/pod-streams.ts'
+import type { Warning } from '../framework/warning.ts'
 import { NodePressure } from './eviction/node-pressure.ts'
 import { hardByDefault, parseThreshold } from './eviction/thresholds.ts'
 import { wakeConcerned } from './hardware/wake.ts'
@@ -152,10 +153,10 @@ export class NodeWorker implements Worker {
     return this.#given.parts.images.pulls()
   }
 
-  get remarks(): string[] {
+  get warnings(): Warning[] {
     const { devices } = this.#given.parts.volumes
     return [this.#staticPods, this.#shutdown, this.#images.integrity, this.#localPath, devices].flatMap(
-      (part) => part?.remarks ?? [],
+      (part) => part?.warnings ?? [],
     )
   }
 

@@ -4,6 +4,7 @@ import type { PodStreams } from '../../api/server/pod/pod-streams.ts'
 import type { Clock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { HealthFailure } from '../framework/health.ts'
+import type { Warning } from '../framework/warning.ts'
 import type { Payload } from '../payload/payload.ts'
 import type { Threshold } from './eviction/thresholds.ts'
 import type { HardwareSettings } from './hardware/settings.ts'
@@ -90,8 +91,8 @@ export interface Worker {
   volumeFolders(): VolumeFolder[]
   /** What `skein status` says of it. */
   status(): WorkerStatus
-  /** What is wrong with this node's own manifests, its images and its volumes, one sentence each. */
-  readonly remarks: string[]
+  /** Of static pods, graceful shutdown, images and volumes. */
+  readonly warnings: Warning[]
   /** Image pulls under way, for `skein status`. */
   pulls(): Promise<PullStatus[]>
   /** Ends the worker; containers, and the runtime, run on. */

@@ -75,8 +75,8 @@ export interface ApiServer {
   ports: number[]
   metrics: Metrics
   monitoring: ApiMonitoring
-  /** What is not as it should be though it serves, one sentence each. */
-  remarks(): string[]
+  /** Why the stored audit policy is not applied, as a sentence. */
+  auditPolicyProblem(): string | undefined
   /** One request without a socket, as this caller (of a client certificate; undefined: none). */
   handle(request: Request, user: UserInfo | undefined): Promise<Response>
   /** For the visitors of the page. */
@@ -132,9 +132,18 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     for (const front of fronts) front.serve(serving)
     monitoring.serve(serving)
   }
-  const remarks = () => (audit?.problem === undefined ? [] : [audit.problem])
+  const auditPolicyProblem = () => audit?.problem
   const gateway = new Gateway(handler)
-  return { ports: fronts.map((front) => front.port), metrics, monitoring, remarks, handle, gateway, serve, stop }
+  return {
+    ports: fronts.map((front) => front.port),
+    metrics,
+    monitoring,
+    auditPolicyProblem,
+    handle,
+    gateway,
+    serve,
+    stop,
+  }
 }
 
 function listenOn(options: TlsFrontOptions): TlsFront {

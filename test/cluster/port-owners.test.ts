@@ -1,4 +1,5 @@
 /** One node's real rules, the real API with admission, and the leader's controllers, with two tenants and a client outside. */
+
 import { afterAll, afterEach, beforeAll, expect, test } from 'bun:test'
 import { join as joinPath } from 'node:path'
 import { type Control, startControl } from '../../agent/control/control.ts'
@@ -13,6 +14,7 @@ import { silentLogger as log } from '../../mesh/logger/logger.ts'
 import { startTestServer, type TestServer } from '../kubectl/test-server.ts'
 import { failureOf } from '../lab/failure.ts'
 import { until, untilEqual } from '../lab/until.ts'
+import { linesOf } from '../lab/warning-lines.ts'
 
 const [lan, second, vpn] = ['192.168.9.1', '192.168.8.1', '100.64.0.7']
 /** Each tenant's pod answers with the name of its namespace. */
@@ -125,7 +127,7 @@ const answers = (address: string, port: number, who: string, from = outside) =>
   untilEqual(`${address}:${port}`, () => answerAt(address, port, from, 500), who)
 /** The node has seen the Service, and has refused it. */
 const isRemarked = (key: string) =>
-  until(`a warning about ${key}`, () => network.remarks.some((one) => one.includes(key)))
+  until(`a warning about ${key}`, () => linesOf(network.warnings).some((one) => one.includes(key)))
 
 test('a LoadBalancer shows the IPv4 address of the default route, and answers on every network', async () => {
   await create('shop/web', [8130])
@@ -228,7 +230,9 @@ test('a Service that multiplies to too many rules is refused, or skipped where i
   await answers(spec!.clusterIP!, 1000, 'lab', node)
   const endpoints = Array.from({ length: 600 }, (_, i) => ({ addresses: [`10.42.${1 + (i >> 8)}.${i & 255}`] }))
   await t.client.resource(endpointslices, 'lab').patch('wide', { endpoints }, { type: 'merge' })
-  await until('the warning', () => network.remarks.some((one) => /lab\/wide is not served.*60100 rules/.test(one)))
+  await until('the warning', () =>
+    linesOf(network.warnings).some((one) => /lab\/wide is not served.*60100 rules/.test(one)),
+  )
 })
 
 test('--node-ip chooses the only address at which LoadBalancers answer', async () => {

@@ -54,7 +54,7 @@ async function clusterOf(count: number, names = ['ops']) {
         remarks: [
           ...(failures[nodeName] ?? []).map(failureText),
           ...(remarks[nodeName] ?? []),
-          ...nodes.get(nodeName)!.remarks,
+          ...nodes.get(nodeName)!.warnings.map(({ line }) => line),
         ],
       })
       nodes.set(

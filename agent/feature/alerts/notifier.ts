@@ -6,6 +6,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import { failureText } from '../../framework/health.ts'
 import { linkedMembers, type Peer, type Peers } from '../../framework/peer-rpc.ts'
 import type { NodeStatus } from '../../framework/status.ts'
+import type { Warning } from '../../framework/warning.ts'
 import { type Alert, idOf, type Report, troublesOf, wrongIn } from './alert.ts'
 import { type AlertChanges, Debouncer } from './debouncer.ts'
 import { deliver, type Outcome } from './delivery.ts'
@@ -13,6 +14,7 @@ import { Ledger, type LedgerEntry } from './ledger.ts'
 import { type Notification, notificationOf } from './notification.ts'
 import { type Answer, ledgerCall, reportCall, sendCall } from './peer-rpc.ts'
 import type { Receiver } from './receiver.ts'
+import { deliveryFailed } from './warnings.ts'
 
 interface NotifierOptions {
   clusterName: string
@@ -69,8 +71,10 @@ export class Notifier {
   }
 
   /** At the teller: messages that do not get out. */
-  get remarks(): string[] {
-    return [...this.#outboxes.values()].flatMap(({ failure }) => failure?.trouble.text ?? [])
+  get warnings(): Warning[] {
+    return [...this.#outboxes].flatMap(([name, { failure }]) =>
+      failure ? deliveryFailed(name, failure.trouble.text) : [],
+    )
   }
 
   openFor(receiver: string): LedgerEntry[] {
@@ -111,7 +115,7 @@ export class Notifier {
     const linked = linkedMembers(peers)
     const rankOf = (peer: string) => linked.findIndex(({ key }) => key === peer)
     if (rankOf(asker) < rankOf(peers.links.self)) this.#askedMs = clock.monotonicMs()
-    const own = this.remarks
+    const own = this.warnings.map(({ line }) => line)
     const { wrong, confirmed } = await within(10_000, status(), () => new Error('a part of it hangs')).then(
       (told) => ({ wrong: wrongIn(told), confirmed: told.failures?.map(failureText) }),
       (error: Error) => ({ wrong: [`this node cannot tell its status: ${error.message}`], confirmed: undefined }),

@@ -3,24 +3,26 @@ import { isReason } from '../../../api/object/api-error.ts'
 import { secrets } from '../../../api/schema/generated/resources.ts'
 import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
 import { AdminRefusal } from '../../framework/admin-rpc.ts'
+import type { Warning } from '../../framework/warning.ts'
 import { parseReceiver, type Receiver, receiverSecrets } from './receiver.ts'
+import { receiverInvalid } from './warnings.ts'
 
 const { namespace, type, prefix } = receiverSecrets
 
-/** The receivers that Secrets stand for, and a remark for each that makes no sense. */
-export function receiversOf(stored: readonly Secret[]): { receivers: Receiver[]; remarks: string[] } {
+/** The receivers that Secrets stand for, and a warning for each invalid one. */
+export function receiversOf(stored: readonly Secret[]): { receivers: Receiver[]; warnings: Warning[] } {
   const receivers: Receiver[] = []
-  const remarks: string[] = []
+  const warnings: Warning[] = []
   for (const { metadata: { name = '' } = {}, data = {} } of stored) {
     try {
       if (!name.startsWith(prefix)) throw new Error(`its name has to begin with ${prefix}`)
       const settings = Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()])
       receivers.push(parseReceiver(name.slice(prefix.length), Object.fromEntries(settings)))
     } catch (error) {
-      remarks.push(`nobody is told by the Secret ${namespace}/${name}: ${(error as Error).message}`)
+      warnings.push(receiverInvalid(`${namespace}/${name}`, (error as Error).message))
     }
   }
-  return { receivers, remarks }
+  return { receivers, warnings }
 }
 
 export async function addReceiver(client: Client, name: string, settings: Record<string, string>): Promise<void> {

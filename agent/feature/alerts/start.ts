@@ -70,7 +70,7 @@ export async function start({
     updated: () => rounds.wake(),
     deleted: ({ metadata }) => void open().then((notifier) => notifier.forget(metadata!.name!.slice(prefix.length))),
   })
-  const remarks = async () => [...receiversOf(stored.list()).remarks, ...((await opened)?.remarks ?? [])]
+  const warnings = async () => [...receiversOf(stored.list()).warnings, ...((await opened)?.warnings ?? [])]
   return {
     async stop() {
       rounds.stop()
@@ -78,7 +78,7 @@ export async function start({
       // A message that has just arrived is noted, and not sent again.
       if (opened) await Promise.race([(await opened).sent(), Bun.sleep(2000)])
     },
-    status: async () => ({ remarks: await remarks() }),
+    warnings,
     admin: {
       'notify-add': (asked) => addReceiver(client, (asked as Asked).name, (asked as Asked).settings),
       'notify-remove': (asked) => removeReceiver(client, stored.list(), (asked as Asked).name),
@@ -95,7 +95,7 @@ export async function start({
           afterMs: one.afterMs,
           told: notifier.openFor(one.name).map(({ text }) => text),
         }))
-        return { receivers: listed, problems: await remarks() }
+        return { receivers: listed, problems: (await warnings()).map(({ line }) => line) }
       },
     },
   }

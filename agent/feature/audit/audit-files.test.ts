@@ -109,13 +109,13 @@ test.if(process.getuid!() === 0)(
       for (let second = 0; second < 200; second++) results.push(await files.write(event(second)))
       const written = results.filter(Boolean).length
       expect(written).toBeLessThan(200)
-      expect(files.problem).toContain(`lacks ${200 - written} events`)
+      expect(files.warnings[0]?.text).toContain(`lacks ${200 - written} events`)
       const text = readFileSync(join(directory, 'audit.log'), 'utf8')
       expect(text.trim().split('\n')).toHaveLength(written)
       expect(text).toEndWith('}\n')
       mount('mount', '-o', 'remount,size=1m', directory)
       expect(await files.write(event(200))).toBe(true)
-      expect(files.problem).toBeUndefined()
+      expect(files.warnings).toEqual([])
       expect((await read()).at(-1)).toBe(200)
     } finally {
       await files.stop()

@@ -4,6 +4,8 @@ import { basename, join } from 'node:path'
 import type { AuditLog } from '../../../api/server/audit/audit.ts'
 import { Bell } from '../../../mesh/clock/bell.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Warning } from '../../framework/warning.ts'
+import { auditEventsLost } from './warnings.ts'
 
 /** Room for the log on each node, in kube-apiserver's words: --audit-log-maxsize and so on. */
 export interface AuditRoom {
@@ -28,7 +30,7 @@ interface Waiting {
 
 /**
  * Files of lines, oldest first by name; the one that is written is the last. A line that cannot be written is missing:
- * whoever sent the request is not held up, and `problem` says so.
+ * whoever sent the request is not held up, and `warnings` says so.
  */
 export class AuditFiles implements AuditLog {
   readonly directory: string
@@ -56,11 +58,8 @@ export class AuditFiles implements AuditLog {
     })
   }
 
-  /** One sentence while lines are missing. */
-  get problem(): string | undefined {
-    if (!this.#failure) return undefined
-    const { message, since, missing } = this.#failure
-    return `the audit log lacks ${missing} events of this node since ${since}, and goes on without (${message}): make room in ${this.directory}`
+  get warnings(): Warning[] {
+    return this.#failure ? [auditEventsLost(this.#failure, this.directory)] : []
   }
 
   /** Oldest first. */

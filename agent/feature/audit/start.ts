@@ -31,7 +31,7 @@ export async function start({
   return {
     gives: { auditFiles },
     stop: () => auditFiles.stop(),
-    status: () => ({ remarks: auditFiles.problem === undefined ? [] : [auditFiles.problem] }),
+    warnings: () => auditFiles.warnings,
     admin: {
       'audit-events': (request, signal) => asLines(clusterEvents(cluster, auditFiles, parseQuery(request), signal)),
     },

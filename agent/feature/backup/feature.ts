@@ -10,5 +10,6 @@ export const backup = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
+  warnings: () => [import('./scheduled/warnings.ts')],
   load: () => import('./start.ts'),
 })

@@ -71,6 +71,7 @@ export async function start({
       schedules.stop()
     },
     status: () => keeper?.status ?? {},
+    warnings: () => keeper?.warnings ?? [],
     figures: () => figuresOf(keeper?.status.snapshots),
     admin: {
       'snapshot-take': async () => ({ name: await (await open()).take() }),

@@ -6,8 +6,10 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
+import type { Warning } from '../../framework/warning.ts'
 import { ownReport, reportPurpose, sendReports } from './mesh/report.ts'
 import type { Page } from './page.ts'
+import { dashboardNotServed } from './warnings.ts'
 
 interface Needs {
   directory: DataDirectory
@@ -39,13 +41,13 @@ export async function start({ directory, place, keyring, mesh, apiGateway, parts
     sendReports(tunnel, sources.ownReport).catch(() => tunnel.destroy())
   })
   let loaded: Page | undefined
-  let remarks: string[] = []
+  let warnings: Warning[] = []
   let last: Promise<unknown> = Promise.resolve()
   const inTurn = <Answer>(act: (page: Page) => Promise<Answer>) => {
     const acting = last.then(async () => {
       loaded ??= new (await import('./page.ts')).Page(sources)
       const answer = await act(loaded)
-      remarks = []
+      warnings = []
       return answer
     })
     // Who asked is told what failed.
@@ -55,12 +57,12 @@ export async function start({ directory, place, keyring, mesh, apiGateway, parts
   if (existsSync(directory.page)) {
     // A node runs without its page.
     inTurn((page) => page.resume()).catch((error: Error) => {
-      remarks = [`the page is not served until skein page is run again: ${error.message}`]
+      warnings = [dashboardNotServed(error.message)]
     })
   }
   return {
     stop: () => last.then(() => loaded?.stop()),
-    status: () => ({ remarks }),
+    warnings: () => warnings,
     admin: {
       'page-open': (request) => inTurn((page) => page.open(request)),
       'page-close': () => inTurn((page) => page.close()),

@@ -1,9 +1,11 @@
 import { readdir, readFile, readlink } from 'node:fs/promises'
 import { uptime } from 'node:os'
 import { basename } from 'node:path'
+import type { Warning } from '../../framework/warning.ts'
 import { KernelLog } from './kernel-log.ts'
 import { fileSystemsOf } from './mounts.ts'
 import { askSmart, smartSigns } from './smart.ts'
+import { diskFailing, fileSystemErrors, fileSystemReadOnly, raidDegraded } from './warnings.ts'
 
 const freshMs = 10_000
 const smartFreshMs = 30 * 60_000
@@ -13,7 +15,6 @@ const smartPatienceMs = 1000
 const toldSeconds = 7 * 24 * 3600
 /** Images, memory, floppies and CDs. */
 const noDisk = /^(?:loop|ram|zram|nbd|fd|sr)\d/
-const advice = 'save what is on it, and replace it'
 
 /** What the kernel does not have here reads as nothing. */
 const textOf = (path: string) =>
@@ -27,30 +28,28 @@ export class DiskHealth {
   readonly #kernelLog = new KernelLog()
   readonly #smartSigns = new Map<string, string[]>()
   #smartAskedMs = Number.NEGATIVE_INFINITY
-  #last: { atMs: number; remarks: Promise<string[]> } | undefined
+  #last: { atMs: number; warnings: Promise<Warning[]> } | undefined
 
-  remarks(): Promise<string[]> {
+  warnings(): Promise<Warning[]> {
     const atMs = performance.now()
-    if (this.#last === undefined || atMs - this.#last.atMs > freshMs) this.#last = { atMs, remarks: this.#look() }
-    return this.#last.remarks
+    if (this.#last === undefined || atMs - this.#last.atMs > freshMs) this.#last = { atMs, warnings: this.#look() }
+    return this.#last.warnings
   }
 
   close(): void {
     this.#kernelLog.close()
   }
 
-  async #look(): Promise<string[]> {
-    const remarks: string[] = []
+  async #look(): Promise<Warning[]> {
+    const warnings: Warning[] = []
     const ioErrors = this.#kernelLog.read()
     const disks = (await readdir('/sys/block').catch(() => [])).filter((name) => !noDisk.test(name))
     for (const { device, path, isForcedReadOnly } of fileSystemsOf(await textOf('/proc/self/mountinfo'))) {
       const name = basename(await readlink(`/sys/dev/block/${device}`).catch(() => device))
       if (noDisk.test(name)) continue
       const errors = Number(await textOf(`/sys/fs/ext4/${name}/errors_count`))
-      if (isForcedReadOnly || this.#kernelLog.isReadOnly.get(name))
-        remarks.push(`the kernel has made ${path} of this node read-only: see dmesg, and check its disk`)
-      else if (errors > 0)
-        remarks.push(`the file system at ${path} of this node has had ${errors} errors: check it by fsck`)
+      if (isForcedReadOnly || this.#kernelLog.isReadOnly.get(name)) warnings.push(fileSystemReadOnly(path))
+      else if (errors > 0) warnings.push(fileSystemErrors(path, errors))
     }
     await this.#refreshSmart(disks.filter((name) => /^(?:sd|nvme)/.test(name)))
     for (const disk of disks) {
@@ -60,13 +59,12 @@ export class DiskHealth {
       // Of eMMC: 2 when 80 % of the spare blocks are used, 3 at 90 %.
       if (/^mmcblk\d+$/.test(disk) && Number(await textOf(`/sys/block/${disk}/device/pre_eol_info`)) >= 2)
         signs.push('its spare blocks run out')
-      if (signs.length > 0)
-        remarks.push(`the disk ${disk} of this node begins to fail (${signs.join(', ')}): ${advice}`)
+      if (signs.length > 0) warnings.push(diskFailing(disk, signs))
       if (disk.startsWith('md') && Number(await textOf(`/sys/block/${disk}/md/degraded`)) > 0) {
-        remarks.push(`the RAID ${disk} of this node lacks a disk: see /proc/mdstat`)
+        warnings.push(raidDegraded(disk))
       }
     }
-    return remarks
+    return warnings
   }
 
   async #refreshSmart(disks: readonly string[]): Promise<void> {

@@ -4,6 +4,7 @@ import { connect } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { configmaps, ingressclasses, ingresses, nodes } from '../../../api/schema/generated/resources.ts'
 import { until, untilEqual } from '../../../test/lab/until.ts'
+import { linesOf } from '../../../test/lab/warning-lines.ts'
 import { hasOurStatus } from './classes.ts'
 import { entrySocket, programDirectory, proxyDirectory } from './haproxy/places.ts'
 import { endProxy } from './haproxy/processes.ts'
@@ -241,7 +242,7 @@ test('no value of an annotation or path keeps other routes from being served', a
   })
   await Promise.all([...odd, huge])
   expect(await lab.told('huge', 'UnsupportedValue')).toContain('too large')
-  expect(lab.watch.proxy!.remarks).toEqual([])
+  expect(linesOf(lab.watch.proxy!.warnings)).toEqual([])
   expect(await lab.who('http://first.test/')).toBe('one')
   for (const index of values.keys()) await own().delete(`odd${index}`)
 })
@@ -373,6 +374,6 @@ test("a port that another program has stays that program's, and the other is ser
   await lab.ingress('blocked', { className: 'skein' })
   expect(await lab.told('blocked', 'PortUnavailable')).toStartWith('port 80 is in use by another program on node-1')
   expect(await addressesOf('blocked')).toMatchObject([{ ports: [{ port: 80, error: 'skein.local/PortUnavailable' }] }])
-  expect(lab.watch.proxy!.remarks).toHaveLength(1)
+  expect(linesOf(lab.watch.proxy!.warnings)).toHaveLength(1)
   expect([await lab.who('http://blocked.test/'), await lab.who('https://blocked.test/')]).toEqual(['the host', 'one'])
 })

@@ -12,6 +12,7 @@ import {
 } from '../../../api/schema/generated/resources.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Warning } from '../../framework/warning.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import { type ProxyState, runsProxy, stateAnnotation } from '../../network/ownership/ingress-state.ts'
 import { EndpointUpdates } from './endpoint-updates.ts'
@@ -30,6 +31,7 @@ import { Rounds } from './rounds.ts'
 import { type Overview, overviewOf } from './status/overview.ts'
 import { Reporter } from './status/reporter.ts'
 import { Unloadable } from './unloadable.ts'
+import { ingressFailed, ingressPortTaken, routeRefused } from './warnings.ts'
 
 export interface IngressOptions {
   client: Client
@@ -119,14 +121,11 @@ export class NodeProxy {
     return this.#haproxy.reloads
   }
 
-  get remarks(): string[] {
+  get warnings(): Warning[] {
     return [
-      ...this.#state.taken.map(({ port, by }) => `routes are not served at port ${port} of this node: ${by} has it`),
-      ...this.#unloadable
-        .backendsOf(this.#endpoints.configuration)
-        .slice(0, 3)
-        .map((name) => `the route ${name} answers 503: HAProxy refuses one of its annotations or filters`),
-      ...(this.#failure ? [`routes cannot be put in force on this node: ${this.#failure}`] : []),
+      ...this.#state.taken.map(({ port, by }) => ingressPortTaken(port, by)),
+      ...this.#unloadable.backendsOf(this.#endpoints.configuration).slice(0, 3).map(routeRefused),
+      ...(this.#failure ? [ingressFailed(this.#failure)] : []),
     ]
   }
 

@@ -42,7 +42,7 @@ export async function start({
   await mesh.leadership.follow(async ({ role, term }) => watch.lead(role === 'leader' ? term : undefined))
   return {
     stop: () => watch.stop(),
-    status: () => ({ remarks: watch.proxy?.remarks ?? [] }),
+    warnings: () => watch.proxy?.warnings ?? [],
     admin: { 'ingress-list': async () => watch.proxy?.overview() ?? [] },
   }
 }

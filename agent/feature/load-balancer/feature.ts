@@ -10,5 +10,6 @@ export const loadBalancer = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
+  warnings: () => [import('./announce/warnings.ts')],
   load: () => import('./start.ts'),
 })

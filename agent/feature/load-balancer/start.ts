@@ -41,10 +41,8 @@ export async function start(node: Needs): Promise<Started> {
       void events.stop()
       return addresses.stop()
     },
-    status: () => ({
-      remarks: addresses.announcer?.remarks ?? [],
-      ...(addresses.api.length > 0 && { apiAddresses: addresses.api.map(apiAddressText) }),
-    }),
+    status: () => (addresses.api.length > 0 ? { apiAddresses: addresses.api.map(apiAddressText) } : {}),
+    warnings: () => addresses.announcer?.warnings ?? [],
     admin: {
       'pool-enable': async () => (await poolAdmin()).enablePools(client),
       'pool-add': async (request) => (await poolAdmin()).addPool(client, request),

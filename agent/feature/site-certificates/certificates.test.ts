@@ -7,6 +7,7 @@ import { systemClock } from '../../../mesh/clock/clock.ts'
 import { createAuthority } from '../../../mesh/identity/certificate.ts'
 import { silentLogger as log } from '../../../mesh/logger/logger.ts'
 import { until } from '../../../test/lab/until.ts'
+import { linesOf } from '../../../test/lab/warning-lines.ts'
 import { Administration } from './administration.ts'
 import { type Certificates, startCertificates } from './certificates.ts'
 import type { Issued } from './secret.ts'
@@ -124,7 +125,9 @@ test('a domain is signed for while it is allowed', async () => {
     await handshake(await issued('office'), 'office.example.org', (await administration.trust()).certificate),
   ).toBe('trusted')
   await administration.allow({ name: 'example.org', isAllowed: false })
-  await until('a remark', () => running.controller!.remarks.some((remark) => remark.includes('default/office ends on')))
+  await until('a remark', () =>
+    linesOf(running.controller!.warnings).some((remark) => remark.includes('default/office ends on')),
+  )
 }, 120_000)
 
 test('the next leader renews what is due, and leaves alone what somebody has put in its place', async () => {

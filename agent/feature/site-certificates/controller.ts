@@ -6,6 +6,7 @@ import { isReason } from '../../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../../api/object/object.ts'
 import { secrets } from '../../../api/schema/generated/resources.ts'
 import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Warning } from '../../framework/warning.ts'
 import { AcmeRefusal } from './acme/account.ts'
 import { publisher } from './acme/challenges.ts'
 import { orderCertificate, type Publish } from './acme/order.ts'
@@ -18,13 +19,14 @@ import type { Issuer } from './settings.ts'
 import { SiteAuthority } from './site-authority.ts'
 import { SiteKey } from './site-key.ts'
 import { followSources, type Sources } from './sources.ts'
+import { certificateNotRenewed, moreCertificatesNotRenewed } from './warnings.ts'
 import { type Wish, wishesOf } from './wishes.ts'
 
 /** Events last an hour, and clocks are set: what is wrong is said again, and what rests is looked at. */
 const lookAgainMs = 50 * 60_000
 /** Changes that come together are worked out once. */
 const gatherMs = 100
-const maxRemarks = 5
+const maxWarnings = 5
 
 /** At the leader: fills and renews the Secrets that Ingresses and Gateways ask for. */
 export class CertificateController {
@@ -60,17 +62,12 @@ export class CertificateController {
   }
 
   /** Sites that have a certificate and will lose it. One that never got any is its author's matter, who has an event. */
-  get remarks(): string[] {
+  get warnings(): Warning[] {
     const failing = [...this.#problems.keys()]
       .filter((key) => this.endsMs.has(key))
       .sort((a, b) => this.endsMs.get(a)! - this.endsMs.get(b)!)
-    const told = failing.slice(0, maxRemarks).map((key) => {
-      const day = new Date(this.endsMs.get(key)!).toISOString().slice(0, 10)
-      return `the certificate in the Secret ${key} ends on ${day}, and no new one comes: kubectl events -n ${key.split('/')[0]} says why`
-    })
-    return failing.length > maxRemarks
-      ? [...told, `${failing.length - maxRemarks} more certificates are not renewed`]
-      : told
+    const listed = failing.slice(0, maxWarnings).map((key) => certificateNotRenewed(key, this.endsMs.get(key)!))
+    return failing.length > maxWarnings ? [...listed, moreCertificatesNotRenewed(failing.length - maxWarnings)] : listed
   }
 
   async stop(): Promise<void> {

@@ -10,5 +10,6 @@ export const siteCertificates = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
+  warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
 })

@@ -49,7 +49,7 @@ export async function start({ keyring: { authority }, place, mesh, localApi, ...
   const administration = async () => new (await import('./administration.ts')).Administration(options)
   return {
     stop: () => loops.stop(),
-    status: () => ({ remarks: running?.controller?.remarks }),
+    warnings: () => running?.controller?.warnings ?? [],
     figures: () =>
       [...(running?.controller?.endsMs ?? [])].map(([certificate, endMs]) =>
         gauge('skein_certificate_expiration_timestamp_seconds', 'When a certificate ends.', endMs / 1000, {

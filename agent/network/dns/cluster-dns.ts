@@ -2,6 +2,7 @@ import type { Client } from '../../../api/client/client.ts'
 import { EventRecorder } from '../../../api/client/event/event-recorder.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Warning } from '../../framework/warning.ts'
 import { addressOf } from '../address/address.ts'
 import { clusterAddressTest } from '../pod-network/pod-network.ts'
 import { followSystemConfigMap } from '../system-config-map.ts'
@@ -11,6 +12,7 @@ import { DnsServer } from './server.ts'
 import { readSiteZones, type SiteZones, siteZonesName } from './site-zones.ts'
 import type { Server } from './upstream.ts'
 import { ServiceNameView } from './view.ts'
+import { dnsSettingsInvalid } from './warnings.ts'
 import { Zone } from './zone.ts'
 import { ZoneForwarding } from './zone-forwarding.ts'
 
@@ -73,8 +75,8 @@ export class ClusterDns {
     return this.#site.zones.get('')
   }
 
-  get remarks(): string[] {
-    return this.#site.faults.slice(0, 1).map((fault) => `ConfigMap kube-system/${siteZonesName}: ${fault}`)
+  get warnings(): Warning[] {
+    return this.#site.faults.slice(0, 1).map((fault) => dnsSettingsInvalid(`kube-system/${siteZonesName}`, fault))
   }
 
   /** From here on it answers. */

@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { until } from '../../../test/lab/until.ts'
-import type { HealthFailure } from '../../framework/health.ts'
 import type { NodeFacts } from '../services/frontend.ts'
 import { packedNft } from '../services/nft-program.ts'
 import { removeServiceRules, ServiceRules } from '../services/service-rules.ts'
@@ -122,13 +121,14 @@ test('a table that only its owner may change is reported with the rules to add, 
       'add rule inet owned f ip saddr 10.42.1.128/25 accept',
       'add rule inet owned f reject',
     )
-    await until('it is reported', () => firewall.failures.length > 0)
+    const failures = () => firewall.warnings.filter(({ isHealthCheck }) => isHealthCheck)
+    await until('it is reported', () => failures().length > 0)
     expect(await isReached()).toBe(false)
-    const [{ message, remedy }] = firewall.failures as [HealthFailure]
+    const { text: message, remedy } = failures()[0]!
     expect(message).toContain('inet owned f')
     const rules = remedy.slice(remedy.indexOf(': ') + 2).split('; ')
     tell(...rules.map((rule) => `insert rule inet owned f ${rule}`))
-    await until('it is not reported any more', () => firewall.failures.length === 0)
+    await until('it is not reported any more', () => failures().length === 0)
     expect(await isReached()).toBe(true)
   } finally {
     owner.kill()

@@ -1,5 +1,5 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import type { HealthFailure } from '../../framework/health.ts'
+import type { Warning } from '../../framework/warning.ts'
 import type { Nftables } from '../services/nftables.ts'
 import {
   type Hook,
@@ -25,6 +25,13 @@ import {
   type NftablesChain,
   nftablesChains,
 } from './reading.ts'
+import {
+  firewalldUpdateFailed,
+  firewallRefusesPods,
+  firewallRefusesPorts,
+  firewallRulesUnused,
+  firewallUnreadable,
+} from './warnings.ts'
 
 export interface HostFirewallOptions {
   nftables: Pick<Nftables, 'run' | 'list'>
@@ -48,12 +55,6 @@ const startingMs = 60_000
 
 type Passages = Record<Hook, Passage[]>
 
-/** What one look found. */
-interface Outcome {
-  failures: HealthFailure[]
-  remarks: string[]
-}
-
 /** What to do about a chain in a table that another program owns. */
 export const ownedTableRemedy = (passages: Passage[]): string =>
   'add these rules to that chain in the configuration of the program that owns the table, before the rule that refuses: ' +
@@ -67,7 +68,7 @@ export class HostFirewall {
   readonly #options: HostFirewallOptions
   readonly #mark: string
   readonly #firewalld: Firewalld
-  #outcome: Outcome = { failures: [], remarks: [] }
+  #warnings: Warning[] = []
   /** By owner: what else must get to this host. */
   readonly #admitted = new Map<string, Passage[]>()
   #legacyTimer: ReturnType<typeof setInterval> | undefined
@@ -84,14 +85,9 @@ export class HostFirewall {
     this.#firewalld = new Firewalld(this.#mark)
   }
 
-  /** Where the host's firewall is known to refuse what pods need. */
-  get failures(): HealthFailure[] {
-    return this.#outcome.failures
-  }
-
-  /** What could not be read, and refused ports that pods do not depend on. */
-  get remarks(): string[] {
-    return this.#outcome.remarks
+  /** What the firewall refuses, and what could not be read or changed. */
+  get warnings(): Warning[] {
+    return this.#warnings
   }
 
   /** Resolves once pods get through, or it is logged why not. */
@@ -129,14 +125,14 @@ export class HostFirewall {
 
   /** Leaves nothing of this instance in the host's chains. */
   async remove(): Promise<void> {
-    const outcome: Outcome = { failures: [], remarks: [] }
-    const chains = await this.#read(outcome)
-    await this.#placeAll(chains, { forward: [], input: [] }, outcome)
+    const found: Warning[] = []
+    const chains = await this.#read(found)
+    await this.#placeAll(chains, { forward: [], input: [] }, found)
     const table = firewalldTable(chains)
     await this.#firewalld
       .remove(table && this.#inPolicies(table))
-      .catch((error: Error) => outcome.remarks.push(error.message))
-    for (const error of [...outcome.remarks, ...outcome.failures.map(({ message }) => message)])
+      .catch((error: Error) => found.push(firewalldUpdateFailed(error.message)))
+    for (const { text: error } of found)
       this.#options.log.warn(`the host's firewall may have rules left that are marked ${this.#mark}`, { error })
   }
 
@@ -154,53 +150,48 @@ export class HostFirewall {
       this.#restTimer = undefined
       if (this.#isDue) this.changed()
     }, rest)
-    if (this.failures.length + this.remarks.length > 0) this.#retryTimer = setTimeout(() => this.changed(), retryMs)
+    if (this.#warnings.length > 0) this.#retryTimer = setTimeout(() => this.changed(), retryMs)
   }
 
   async #admitAll(wanted: Passages): Promise<void> {
-    const outcome: Outcome = { failures: [], remarks: [] }
-    const chains = await this.#read(outcome)
-    await this.#placeAll(chains, wanted, outcome)
-    await this.#placeInFirewalld(chains, wanted, outcome)
+    const found: Warning[] = []
+    const chains = await this.#read(found)
+    await this.#placeAll(chains, wanted, found)
+    await this.#placeInFirewalld(chains, wanted, found)
     for (const { hook, name, chain, others, owner } of chains) {
       if (owner !== 'another program') continue
       const refused = refusedBy(chain, others, wanted[hook])
-      noteRefusal(outcome, refused, hook, `${name}, whose table only its owner may change`, ownedTableRemedy(refused))
+      noteRefusal(found, refused, hook, `${name}, whose table only its owner may change`, ownedTableRemedy(refused))
     }
     if (this.#isStopped) return
-    const sentences = ({ failures, remarks }: Outcome) => [
-      ...failures.map(({ message, remedy }) => `${message}: ${remedy}`),
-      ...remarks,
-    ]
-    const known = sentences(this.#outcome)
-    for (const sentence of sentences(outcome)) if (!known.includes(sentence)) this.#options.log.warn(sentence)
-    this.#outcome = outcome
+    const known = this.#warnings.map(({ line }) => line)
+    for (const { line } of found) if (!known.includes(line)) this.#options.log.warn(line)
+    this.#warnings = found
   }
 
-  async #read(outcome: Outcome): Promise<NftablesChain[]> {
+  async #read(found: Warning[]): Promise<NftablesChain[]> {
     const { chains, unread } = await nftablesChains(
       (command) => this.#options.nftables.list(command),
       this.#mark,
     ).catch((error: Error) => ({ chains: [], unread: [firstLine(error)] }))
-    for (const reason of unread) outcome.remarks.push(this.#unreadRemark(reason))
+    for (const reason of unread) found.push(this.#unreadable(reason))
     return chains
   }
 
-  #unreadRemark(reason: string): string {
-    const rules = this.#options.forward.map(textOf).join(' and ')
-    return `the firewall of this node cannot be read (${reason})${rules && `: if it refuses forwarded packets, allow those ${rules}`}`
+  #unreadable(reason: string): Warning {
+    return firewallUnreadable(reason, this.#options.forward.map(textOf).join(' and '))
   }
 
   /** In the chains that anybody may change. One that cannot be changed does not keep the others from it. */
-  async #placeAll(chains: NftablesChain[], wanted: Passages, outcome: Outcome): Promise<void> {
+  async #placeAll(chains: NftablesChain[], wanted: Passages, found: Warning[]): Promise<void> {
     const place = async (name: string, hook: Hook, placement: Placement, apply: () => Promise<unknown>) => {
       try {
         await apply()
         this.#report(name, placement)
       } catch (error) {
         const where = `${name}, which could not be changed: ${firstLine(error as Error)}`
-        if (placement.add.length === 0) outcome.remarks.push(`the firewall of this node has unused rules in ${where}`)
-        noteRefusal(outcome, placement.add, hook, where, `allow there: ${placement.add.map(textOf).join('; ')}`)
+        if (placement.add.length === 0) found.push(firewallRulesUnused(name, where))
+        noteRefusal(found, placement.add, hook, where, `allow there: ${placement.add.map(textOf).join('; ')}`)
       }
     }
     for (const { hook, place: at, name, chain, others, owner } of chains) {
@@ -219,7 +210,7 @@ export class HostFirewall {
         })
       }
     } catch (error) {
-      outcome.remarks.push(this.#unreadRemark(`${legacyName}: ${firstLine(error as Error)}`))
+      found.push(this.#unreadable(`${legacyName}: ${firstLine(error as Error)}`))
     }
   }
 
@@ -231,7 +222,7 @@ export class HostFirewall {
     }
   }
 
-  async #placeInFirewalld(chains: NftablesChain[], asked: Passages, outcome: Outcome): Promise<void> {
+  async #placeInFirewalld(chains: NftablesChain[], asked: Passages, found: Warning[]): Promise<void> {
     const podRange = asked.forward.find(({ source }) => source !== undefined)?.source
     const table = firewalldTable(chains)
     if (table === undefined || podRange === undefined) return
@@ -248,15 +239,15 @@ export class HostFirewall {
       else await this.#firewalld.load(podRange, table)
     } catch (error) {
       reason = firstLine(error as Error)
-      if (add.length === 0) outcome.remarks.push(`Skein's policies in firewalld could not be updated: ${reason}`)
+      if (add.length === 0) found.push(firewalldUpdateFailed(reason))
     }
-    const after = add.length === 0 ? undefined : firewalldTable(await this.#read(outcome))
+    const after = add.length === 0 ? undefined : firewalldTable(await this.#read(found))
     if (after === undefined) return
     const hook = hooks.find((one) => missingIn(after, one).length > 0)
     if (hook === undefined) this.#report('firewalld', { add, remove: [] })
     else
       noteRefusal(
-        outcome,
+        found,
         missingIn(after, hook),
         hook,
         reason,
@@ -271,13 +262,10 @@ export class HostFirewall {
 }
 
 /** Pods depend on what is forwarded, and on what the cluster's own addresses send to this node (API and DNS). */
-function noteRefusal(outcome: Outcome, refused: Passage[], hook: Hook, where: string, remedy: string): void {
+function noteRefusal(found: Warning[], refused: Passage[], hook: Hook, where: string, remedy: string): void {
   if (refused.length === 0) return
-  if (hook === 'forward' || refused.some(({ source }) => source !== undefined)) {
-    const what = hook === 'forward' ? 'the traffic of pods' : 'what pods send to the API and to DNS'
-    const message = `the firewall of this node refuses ${what} (${where})`
-    outcome.failures.push({ check: 'host-firewall', message, remedy })
-  } else outcome.remarks.push(`the firewall of this node refuses ports that Skein listens on (${where}): ${remedy}`)
+  const affectsPods = hook === 'forward' || refused.some(({ source }) => source !== undefined)
+  found.push(affectsPods ? firewallRefusesPods(hook, where, remedy) : firewallRefusesPorts(where, remedy))
 }
 
 const firstLine = ({ message }: Error): string => message.split('\n')[0]!

@@ -5,6 +5,7 @@ import { nodes, servicecidrs } from '../../../api/schema/generated/resources.ts'
 import type { Node, Pod, Service } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Warning } from '../../framework/warning.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { followSystemConfigMap } from '../system-config-map.ts'
 import { type ApiAddress, apiAddressesOf, apiAddressName } from './api-address.ts'
@@ -14,6 +15,7 @@ import { proxyStateOf } from './ingress-state.ts'
 import { hostNetworkPorts, hostPortClaims, type Permit, podPermit, servicePermit } from './node-permits.ts'
 import { type Listener, type NodeReport, nodeFace, reportAnnotation, reportOf } from './node-report.ts'
 import { PortOwners } from './port-owners.ts'
+import { morePortsRefused, nodeIpMissing, portRefused } from './warnings.ts'
 
 export interface NodeOwnershipOptions extends HostFactsOptions {
   client: Client
@@ -31,7 +33,7 @@ const [watchfulMs, idleMs] = [2000, 30_000]
 /** Of listeners and of hostPorts in the Node's annotation. This node's own rules go by all of them. */
 const maxReported = 512
 const firstEphemeralPort = 32_768
-const maxRemarks = 5
+const maxWarnings = 5
 
 /** Applies `PortOwners` on this node: what each Service and pod may have here. Tells the cluster what the host uses itself. */
 export class NodeOwnership {
@@ -88,22 +90,16 @@ export class NodeOwnership {
     return this.#owners
   }
 
-  get remarks(): string[] {
-    const { nodeName } = this.#options
-    const refusals = (kind: string, all: ReadonlyMap<string, { permit?: Permit }>) =>
-      [...all].flatMap(([key, { permit }]) =>
-        permit?.refusal ? `the ${kind} ${key} is not fully served: ${permit.refusal}` : [],
-      )
-    const all = [...refusals('Service', this.#services), ...refusals('pod', this.#pods)].sort()
+  get warnings(): Warning[] {
+    const refusals = (kind: 'Service' | 'pod', all: ReadonlyMap<string, { permit?: Permit }>) =>
+      [...all].flatMap(([key, { permit }]) => (permit?.refusal ? portRefused(kind, key, permit.refusal) : []))
+    const all = [...refusals('Service', this.#services), ...refusals('pod', this.#pods)].sort((a, b) =>
+      a.line < b.line ? -1 : 1,
+    )
     return [
-      ...this.#host.missingAddresses.map(
-        (address) =>
-          `--node-ip ${address} is not an address of ${nodeName}, so nothing is offered there: correct the setting`,
-      ),
-      ...all.slice(0, maxRemarks),
-      ...(all.length > maxRemarks
-        ? [`${all.length - maxRemarks} more Services and pods do not get a port: see their events`]
-        : []),
+      ...this.#host.missingAddresses.map((address) => nodeIpMissing(address, this.#options.nodeName)),
+      ...all.slice(0, maxWarnings),
+      ...(all.length > maxWarnings ? [morePortsRefused(all.length - maxWarnings)] : []),
     ]
   }
 

@@ -4,11 +4,13 @@ import { createInformer, keyOf } from '../../../api/client/reflector.ts'
 import { namespaces, networkpolicies, pods } from '../../../api/schema/generated/resources.ts'
 import type { Namespace, Pod, PodStatus } from '../../../api/schema/generated/types/core-v1.ts'
 import type { NetworkPolicy } from '../../../api/schema/generated/types/networking-v1.ts'
+import type { Warning } from '../../framework/warning.ts'
 import { readPolicy } from './policy.ts'
 import { PolicyBudget } from './policy-budget.ts'
 import { hasRunning, policyPod } from './policy-pod.ts'
 import { PolicyRules, type PolicyRulesOptions } from './policy-rules.ts'
 import type { PolicyPod } from './policy-table.ts'
+import { morePoliciesUnsupported, policiesNotEnforced, policyTooLarge, policyUnsupported } from './warnings.ts'
 
 export interface NetworkPoliciesOptions extends PolicyRulesOptions {
   client: Client
@@ -53,15 +55,15 @@ export class NetworkPolicies {
     return this.#rules.counters
   }
 
-  /** What is not as people take it to be, a sentence each. */
-  get remarks(): string[] {
+  get warnings(): Warning[] {
     const { refusal } = this.#rules
-    const notInForce = `network policies are not in force as they are now; the kernel says: ${refusal}`
-    const [first, ...others] = [...this.#unknown].map(([key, what]) => remarkOn(key, what))
-    const more =
-      others.length === 0 ? [] : [`${others.length} more network policies are not understood either: see the log`]
-    const closed = [...this.#budget.closed].slice(0, 3).map(([key, { why }]) => closedRemark(key, why))
-    return [...(refusal === undefined ? [] : [notInForce]), ...closed, ...(first === undefined ? [] : [first, ...more])]
+    const [first, ...others] = this.#unknown
+    return [
+      ...(refusal === undefined ? [] : [policiesNotEnforced(refusal)]),
+      ...[...this.#budget.closed].slice(0, 3).map(([key, { why }]) => policyTooLarge(key, why)),
+      ...(first === undefined ? [] : [policyUnsupported(...first)]),
+      ...(others.length === 0 ? [] : [morePoliciesUnsupported(others.length)]),
+    ]
   }
 
   /** Resolves once the policies that are known are in force. Until then those of an earlier run hold. */
@@ -134,11 +136,11 @@ export class NetworkPolicies {
     const key = keyOf(object)
     const policy = readPolicy(this.#budget.admit(key, object))
     const closed = this.#budget.closed.get(key)
-    if (closed) this.#options.log.warn(closedRemark(key, closed.why))
+    if (closed) this.#options.log.warn(policyTooLarge(key, closed.why).line)
     this.#unknown.delete(key)
     if (policy.unknown.length > 0) {
       this.#unknown.set(key, policy.unknown)
-      this.#options.log.warn(remarkOn(key, policy.unknown))
+      this.#options.log.warn(policyUnsupported(key, policy.unknown).line)
     }
     this.#rules.table.setPolicy(key, policy)
     this.#known ??= this.#follow()
@@ -210,9 +212,3 @@ export class NetworkPolicies {
     }, restMs)
   }
 }
-
-const closedRemark = (key: string, why: string): string =>
-  `the network policy ${key} is too large and lets nobody through: ${why}`
-
-const remarkOn = (key: string, unknown: string[]): string =>
-  `the network policy ${key} lets nobody through where this release does not understand it: ${unknown.join(', ')}`

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { NetworkChanges } from '../../../mesh/udx/network-changes.ts'
-import type { HealthFailure } from '../../framework/health.ts'
+import type { Warning } from '../../framework/warning.ts'
 import { rcodes, types } from '../dns/wire.ts'
 import { RouteNetlink } from '../netlink/route.ts'
 import { families, NetlinkSocket } from '../netlink/socket.ts'
@@ -33,7 +33,7 @@ export interface PathProbesOptions
 interface Check {
   intervalMs: number
   attempt(pods: ProbePods): Promise<Outcome>
-  failure(): HealthFailure
+  failure(): Warning
   /** While that check fails, this one would only repeat it. */
   needs?: Check
   verdict: Verdict
@@ -109,7 +109,7 @@ export class PathProbes {
   }
 
   /** Causes first; what only follows from another failure is left out. */
-  failures(): HealthFailure[] {
+  warnings(): Warning[] {
     const { access, clusterCidr } = this.#options
     const isFailing = ({ verdict, needs }: Check) =>
       needs ? verdict.failsDespite(needs.verdict) : verdict.state === 'failing'
@@ -118,7 +118,7 @@ export class PathProbes {
     return [
       ...(this.#upkeep.repair.state === 'failing' ? [failures.noRepair(this.#errors.repair)] : []),
       ...(this.#upkeep.pods.state === 'failing' ? [failures.noProbes(this.#errors.pods)] : []),
-      ...(waitingMs > rulesPatienceMs ? [failures.rulesWait] : []),
+      ...(waitingMs > rulesPatienceMs ? [failures.rulesWait()] : []),
       ...this.#checks.filter(isFailing).map(({ failure }) => failure()),
       ...peers.map((name) => failures.podToPeer(name, clusterCidr)),
     ]
@@ -241,7 +241,7 @@ export class PathProbes {
 
   #logChanges(): void {
     const { log } = this.#options
-    const failing = new Set(this.failures().map(({ message }) => message))
+    const failing = new Set(this.warnings().map(({ text }) => text))
     for (const problem of failing.difference(this.#logged)) log.warn('a health check fails', { problem })
     for (const problem of this.#logged.difference(failing)) log.info('a health check no longer fails', { problem })
     this.#logged = failing

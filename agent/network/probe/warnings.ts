@@ -1,56 +1,7 @@
-/** What each failing probe tells the administrator. Pure. */
-import type { HealthFailure } from '../../framework/health.ts'
+import { defineWarning } from '../../framework/warning.ts'
 import { probePort } from './addresses.ts'
 
 const rules = 'see nft list ruleset and iptables-legacy -S'
-
-export const noProbes = (error: string): HealthFailure => ({
-  check: 'pod-network',
-  message: `this node cannot connect a network namespace as it does for pods (${error})`,
-  remedy: 'run skein check, and load the kernel module veth',
-})
-
-export const noRepair = (error: string): HealthFailure => ({
-  check: 'host-network',
-  message: `a network setting of this node was changed and cannot be restored (${error})`,
-  remedy: 'set it by hand, or restart the agent',
-})
-
-export const rulesWait: HealthFailure = {
-  check: 'service-rules',
-  message: 'this node cannot apply its nftables rules for Services',
-  remedy: "see the agent's log for the kernel's error, and run skein check",
-}
-
-export const podToPod = (clusterCidr: string): HealthFailure => ({
-  check: 'pod-to-pod',
-  message: 'pods on this node cannot reach each other',
-  remedy: `let the host's firewall forward packets from and to ${clusterCidr} (${rules})`,
-})
-
-export const podToService = (serviceCidr: string): HealthFailure => ({
-  check: 'pod-to-service',
-  message: 'pods on this node cannot reach Services',
-  remedy: `remove the firewall or NAT rule of the host that catches packets to ${serviceCidr} (${rules})`,
-})
-
-export const podToApi = (clusterCidr: string, address: string, port: number): HealthFailure => ({
-  check: 'pod-to-api',
-  message: 'pods on this node cannot reach the Kubernetes API at its Service address',
-  remedy: `let the host's firewall accept TCP from ${clusterCidr} to ${address} port ${port} (${rules})`,
-})
-
-export const clusterDns = (clusterCidr: string, address: string, port: number): HealthFailure => ({
-  check: 'cluster-dns',
-  message: 'pods on this node cannot resolve the names of Services',
-  remedy: `let the host's firewall accept UDP and TCP from ${clusterCidr} to ${address} port ${port} (${rules})`,
-})
-
-export const outsideDns = (servers: string, answersHost: boolean): HealthFailure => ({
-  check: 'outside-dns',
-  message: 'pods on this node cannot resolve names outside the cluster',
-  remedy: outsideDnsRemedy(servers, answersHost),
-})
 
 function outsideDnsRemedy(servers: string, answersHost: boolean): string {
   if (servers === '')
@@ -60,9 +11,139 @@ function outsideDnsRemedy(servers: string, answersHost: boolean): string {
     : `the name servers (${servers}) do not answer; check the uplink, or name working servers in /etc/resolv.conf`
 }
 
-export const podToPeer = (peer: string, clusterCidr: string): HealthFailure => ({
-  check: 'pod-to-remote-pod',
-  peer,
-  message: `pods on this node cannot reach pods on ${peer}, although that node is up`,
-  remedy: `run skein status on ${peer}, and let the firewalls of both nodes and between them pass ${clusterCidr} (the probe uses TCP port ${probePort})`,
-})
+export const noProbes = defineWarning(
+  {
+    code: 'pod-network',
+    severity: 'critical',
+    scope: 'node',
+    isHealthCheck: true,
+    summary: 'The node cannot connect a network namespace.',
+    remedy: 'Run skein check.',
+  },
+  (error: string) => ({
+    text: `this node cannot connect a network namespace as it does for pods (${error})`,
+    remedy: 'run skein check, and load the kernel module veth',
+  }),
+)
+
+export const noRepair = defineWarning(
+  {
+    code: 'host-network',
+    severity: 'critical',
+    scope: 'node',
+    isHealthCheck: true,
+    summary: 'A network setting of the host was changed and cannot be restored.',
+    remedy: 'Restore the setting, or restart the agent.',
+  },
+  (error: string) => ({
+    text: `a network setting of this node was changed and cannot be restored (${error})`,
+    remedy: 'set it by hand, or restart the agent',
+  }),
+)
+
+export const rulesWait = defineWarning(
+  {
+    code: 'service-rules',
+    severity: 'critical',
+    scope: 'node',
+    isHealthCheck: true,
+    summary: 'The nftables rules for Services cannot be applied.',
+    remedy: "Read the agent's log, and run skein check.",
+  },
+  () => ({
+    text: 'this node cannot apply its nftables rules for Services',
+    remedy: "see the agent's log for the kernel's error, and run skein check",
+  }),
+)
+
+export const podToPod = defineWarning(
+  {
+    code: 'pod-to-pod',
+    severity: 'critical',
+    scope: 'node',
+    isHealthCheck: true,
+    summary: 'Pods on the node cannot reach each other.',
+    remedy: "Let the host's firewall forward the pod range.",
+  },
+  (clusterCidr: string) => ({
+    text: 'pods on this node cannot reach each other',
+    remedy: `let the host's firewall forward packets from and to ${clusterCidr} (${rules})`,
+  }),
+)
+
+export const podToService = defineWarning(
+  {
+    code: 'pod-to-service',
+    severity: 'critical',
+    scope: 'node',
+    isHealthCheck: true,
+    summary: 'Pods on the node cannot reach Services.',
+    remedy: "Remove the host's firewall or NAT rule that matches the Service range.",
+  },
+  (serviceCidr: string) => ({
+    text: 'pods on this node cannot reach Services',
+    remedy: `remove the firewall or NAT rule of the host that catches packets to ${serviceCidr} (${rules})`,
+  }),
+)
+
+export const podToApi = defineWarning(
+  {
+    code: 'pod-to-api',
+    severity: 'critical',
+    scope: 'node',
+    isHealthCheck: true,
+    summary: 'Pods on the node cannot reach the Kubernetes API.',
+    remedy: "Let the host's firewall accept TCP from pods to the API's port.",
+  },
+  (clusterCidr: string, address: string, port: number) => ({
+    text: 'pods on this node cannot reach the Kubernetes API at its Service address',
+    remedy: `let the host's firewall accept TCP from ${clusterCidr} to ${address} port ${port} (${rules})`,
+  }),
+)
+
+export const clusterDns = defineWarning(
+  {
+    code: 'cluster-dns',
+    severity: 'critical',
+    scope: 'node',
+    isHealthCheck: true,
+    summary: 'Pods on the node cannot resolve the names of Services.',
+    remedy: "Let the host's firewall accept UDP and TCP from pods to the DNS port.",
+  },
+  (clusterCidr: string, address: string, port: number) => ({
+    text: 'pods on this node cannot resolve the names of Services',
+    remedy: `let the host's firewall accept UDP and TCP from ${clusterCidr} to ${address} port ${port} (${rules})`,
+  }),
+)
+
+export const outsideDns = defineWarning(
+  {
+    code: 'outside-dns',
+    severity: 'critical',
+    scope: 'node',
+    isHealthCheck: true,
+    summary: 'Pods on the node cannot resolve names outside the cluster.',
+    remedy: 'Check the uplink and the name servers in /etc/resolv.conf.',
+  },
+  (servers: string, answersHost: boolean) => ({
+    text: 'pods on this node cannot resolve names outside the cluster',
+    remedy: outsideDnsRemedy(servers, answersHost),
+  }),
+)
+
+export const podToPeer = defineWarning(
+  {
+    code: 'pod-to-remote-pod',
+    severity: 'critical',
+    scope: 'node',
+    isHealthCheck: true,
+    summary: 'Pods on the node cannot reach pods on another node.',
+    remedy: 'Let the firewalls of both nodes and between them pass the pod range.',
+  },
+  (peer: string, clusterCidr: string) => ({
+    subject: peer,
+    peer,
+    text: `pods on this node cannot reach pods on ${peer}, although that node is up`,
+    remedy: `run skein status on ${peer}, and let the firewalls of both nodes and between them pass ${clusterCidr} (the probe uses TCP port ${probePort})`,
+  }),
+)

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { failureOf } from '../../../test/lab/failure.ts'
+import { linesOf } from '../../../test/lab/warning-lines.ts'
 import type { Payload } from '../../payload/payload.ts'
 import { HostFirewall } from '../host-firewall/host-firewall.ts'
 import { nftablesChains } from '../host-firewall/reading.ts'
@@ -95,5 +96,5 @@ test("a crash while the host's firewall is read becomes a warning", async () => 
   const firewall = new HostFirewall({ nftables, instance: 'test', forward, input: [], log: silentLogger })
   await firewall.start()
   await firewall.stop()
-  expect(firewall.remarks).toEqual([expect.stringMatching(/firewall of this node cannot be read.*SIGSEGV/)])
+  expect(linesOf(firewall.warnings)).toEqual([expect.stringMatching(/firewall of this node cannot be read.*SIGSEGV/)])
 })

@@ -1,4 +1,5 @@
 import { isProxied } from '../../../api/schema/service/port-claims.ts'
+import type { Warning } from '../../framework/warning.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { maxSrvRecords, type ServiceNameView } from '../dns/view.ts'
 import type { OwnPods } from '../own-pods.ts'
@@ -15,6 +16,7 @@ import { hostPortFrontends } from './host-ports.ts'
 import { RuleBudget } from './rule-budget.ts'
 import { serviceFrontends } from './service-frontends.ts'
 import type { ServiceRules } from './service-rules.ts'
+import { serviceNotServed, serviceWithoutSrv } from './warnings.ts'
 
 export interface ServiceSyncOptions {
   facts: NodeFacts
@@ -27,7 +29,7 @@ export interface ServiceSyncOptions {
   }
 }
 
-const maxRemarks = 5
+const maxWarnings = 5
 const noCheck: [undefined, number] = [undefined, 0]
 
 /** Carries what changed in the cluster into names and rules: all of one turn of the loop in one transaction. */
@@ -61,13 +63,12 @@ export class ServiceSync {
     })
   }
 
-  get remarks(): string[] {
-    const skipped = [...this.#budget.skipped].slice(0, maxRemarks)
-    const own = skipped.map(([key, why]) => `the Service ${key} is not served on this node: ${why}`)
-    const srv = [...this.#options.names.withoutSrv]
-      .slice(0, maxRemarks)
-      .map((key) => `the Service ${key} has no SRV records: its addresses times its ports exceed ${maxSrvRecords}`)
-    return [...own, ...srv, ...this.ownership.remarks]
+  get warnings(): Warning[] {
+    return [
+      ...[...this.#budget.skipped].slice(0, maxWarnings).map(([key, why]) => serviceNotServed(key, why)),
+      ...[...this.#options.names.withoutSrv].slice(0, maxWarnings).map((key) => serviceWithoutSrv(key, maxSrvRecords)),
+      ...this.ownership.warnings,
+    ]
   }
 
   serviceChanged(key: string): void {

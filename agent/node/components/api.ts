@@ -18,6 +18,7 @@ import type { RunningNode, Started } from '../../framework/feature.ts'
 import { refusedAddress } from '../../framework/refused-address.ts'
 import { release } from '../../framework/release.ts'
 import type { NodeOptions } from '../node-options.ts'
+import { auditPolicyInvalid } from '../status/warnings.ts'
 
 interface Needs {
   options: NodeOptions
@@ -74,5 +75,9 @@ export async function start(
   }
   const certifyApi = (hosts: string[]) => renewal.cover(hosts)
   const gives = { apiGateway: server.gateway, certifyApi, apiMonitoring: server.monitoring }
-  return { gives, stop, status: () => ({ remarks: server.remarks() }) }
+  const warnings = () => {
+    const problem = server.auditPolicyProblem()
+    return problem === undefined ? [] : [auditPolicyInvalid(problem)]
+  }
+  return { gives, stop, warnings }
 }

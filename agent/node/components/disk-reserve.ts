@@ -4,6 +4,7 @@ import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { Rounds } from '../../framework/reconciler.ts'
 import { DiskReserve } from '../disk-reserve.ts'
+import { diskReserveReleased } from '../status/warnings.ts'
 
 /** A look reads file metadata only; it writes nothing while the reserve is whole. */
 const intervalMs = 10_000
@@ -25,15 +26,13 @@ export async function start({ directory, log }: { directory: DataDirectory; log:
   }
   const rounds = new Rounds(0, round, log)
   const diskOf = (reserve: DiskReserve) => (reserve.directory === directory.run ? directory.root : reserve.directory)
-  const remarkOn = (reserve: DiskReserve) =>
-    `the disk of ${diskOf(reserve)} is nearly full, so the reserve that lets this node start on a full disk is released: free some space (see skein images list and skein volumes list), and the reserve is restored automatically`
   return {
     async stop() {
       rounds.stop()
       // Its failure is logged by the round.
       await looking.catch(() => {})
     },
-    status: () => ({ remarks: reserves.filter(({ state }) => state.isReleased).map(remarkOn) }),
+    warnings: () => reserves.filter(({ state }) => state.isReleased).map((one) => diskReserveReleased(diskOf(one))),
     figures: () =>
       reserves.map((reserve) => {
         const help = 'Space held back so that the node can start on a full disk.'

@@ -33,9 +33,10 @@ export async function start({
   const timer = setInterval(() => void look(), storeLookMs)
   return {
     stop: async () => clearInterval(timer),
-    failures: () => storeHealth.failures,
+    warnings: () => storeHealth.warnings,
+    hasHealthChecks: true,
     figures() {
-      const failures = parts.failures()
+      const failures = parts.warnings.failures()
       const checks = new Map(failures.map(({ check, peer = '' }) => [`${check} ${peer}`, { check, peer }]))
       return [
         gauge('skein_health_checks_failing', 'Health checks that fail on this node.', failures.length),

@@ -47,6 +47,11 @@ export const store = defineFeature({
 export const health = defineFeature({
   name: 'health',
   readiness: 'store',
+  warnings: () => [
+    import('../../framework/warnings.ts'),
+    import('../../cluster/warnings.ts'),
+    import('../status/warnings.ts'),
+  ],
   load: () => import('./health.ts'),
 })
 
@@ -105,6 +110,14 @@ export const diskReserve = defineFeature({
 export const network = defineFeature({
   name: 'network',
   readiness: 'network',
+  warnings: () => [
+    import('../../network/dns/warnings.ts'),
+    import('../../network/host-firewall/warnings.ts'),
+    import('../../network/ownership/warnings.ts'),
+    import('../../network/policy/warnings.ts'),
+    import('../../network/probe/warnings.ts'),
+    import('../../network/services/warnings.ts'),
+  ],
   load: () => import('./network.ts'),
 })
 
@@ -116,6 +129,13 @@ export const loopDelay = defineFeature({
 export const runtime = defineFeature({
   name: 'runtime',
   readiness: 'runtime',
+  warnings: () => [
+    import('../../worker/image/integrity/warnings.ts'),
+    import('../../worker/node/warnings.ts'),
+    import('../../worker/runtime/warnings.ts'),
+    import('../../worker/static/warnings.ts'),
+    import('../../worker/volume/warnings.ts'),
+  ],
   load: () => import('./runtime.ts'),
 })
 

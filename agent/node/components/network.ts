@@ -48,8 +48,8 @@ export async function start(node: Needs): Promise<Started<Gives>> {
       probes.stop()
       return network.stop()
     },
-    status: () => ({ remarks: network.remarks }),
-    failures: () => [...network.failures, ...probes.failures()],
+    warnings: () => [...network.warnings, ...probes.warnings()],
+    hasHealthChecks: true,
     admin: networkAdmin(network, probes),
     figures: () => [
       ...networkFigures(network.counters(), network.ways()),

@@ -32,7 +32,7 @@ export async function start(node: Needs): Promise<Started> {
     clockSkewMs: () => consensus.status.skewMs,
     // With a stopped store the node cannot write that it is not ready: the leader does, when it hears of it no more.
     live: () => node.cluster.store.failure === undefined && consensus.live(),
-    failures: () => node.parts.failures(),
+    failures: () => node.parts.warnings.failures(),
     tellsPrivateApart: () => consensus.status.featureLevel >= timeSetLevel,
     pageOfNode: (nodeName, path) => node.podStreams.nodePage(nodeName, path),
     signal: node.signal,
@@ -43,7 +43,8 @@ export async function start(node: Needs): Promise<Started> {
   const ofCgroups = controllerWarnings(readControllerFacts())
   return {
     stop: () => worker.stop(),
-    status: async () => ({ pulls: await worker.pulls(), remarks: [...ofCgroups, ...worker.remarks] }),
+    status: async () => ({ pulls: await worker.pulls() }),
+    warnings: () => [...ofCgroups, ...worker.warnings],
     admin: workerAdmin(worker, node.place.nodeName),
     figures: () => storageFigures(worker),
   }

@@ -27,13 +27,10 @@ export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster
   return {
     gives: { cluster },
     stop: () => cluster.stop(),
-    async status() {
-      const voters = await whoAnswers({ mesh, cluster })
-      return {
-        quorum: quorumStatus(consensus.status, cluster.membership, voters),
-        remarks: clusterWarningsOf(consensus.status, cluster.membership, voters),
-      }
-    },
+    status: async () => ({
+      quorum: quorumStatus(consensus.status, cluster.membership, await whoAnswers({ mesh, cluster })),
+    }),
+    warnings: async () => clusterWarningsOf(consensus.status, cluster.membership, await whoAnswers({ mesh, cluster })),
     admin: { ...adminHandlers({ ...node, cluster }), ...timeHandlers({ mesh, cluster }) },
     figures: () => storeFigures(links.self, consensus.status, consensus.durations, cluster.store.durations),
   }

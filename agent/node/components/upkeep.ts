@@ -6,9 +6,7 @@ import { readUpkeep, upkeepWarnings } from '../status/upkeep.ts'
 /** Tells what runs out with time: room on the disk, and how long the cluster's keys are good. */
 export async function start({ directory, keyring }: { directory: DataDirectory; keyring: Keyring }): Promise<Started> {
   return {
-    async status() {
-      const upkeep = await readUpkeep(directory.root, keyring)
-      return { upkeep, remarks: upkeepWarnings(upkeep) }
-    },
+    status: async () => ({ upkeep: await readUpkeep(directory.root, keyring) }),
+    warnings: async () => upkeepWarnings(await readUpkeep(directory.root, keyring)),
   }
 }

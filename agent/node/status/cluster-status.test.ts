@@ -1,4 +1,5 @@
 import { expect, test } from 'bun:test'
+import { linesOf } from '../../../test/lab/warning-lines.ts'
 import { clusterWarningsOf } from './cluster-status.ts'
 import { upkeepWarnings } from './upkeep.ts'
 
@@ -20,17 +21,19 @@ test.each([
     ['1 of 3 voters answer here, not s2 and s3: nothing can be written before a majority does'],
   ],
 ])('%s', (_name, answers, remarks) => {
-  expect(clusterWarningsOf(whole, members, answers)).toEqual(remarks)
+  expect(linesOf(clusterWarningsOf(whole, members, answers))).toEqual(remarks)
 })
 
 test('no leader though all voters answer', () => {
-  expect(clusterWarningsOf({ ...whole, leader: null }, members, voters(true, true, true))).toEqual([
+  expect(linesOf(clusterWarningsOf({ ...whole, leader: null }, members, voters(true, true, true)))).toEqual([
     'no leader is known yet: nothing can be written before the voters have chosen one',
   ])
 })
 
 test('a disk that fills up is told before it is full', () => {
   const upkeep = { freeBytes: 300e6, totalBytes: 16e9, authorityEnds: '', hasRecoveryKey: true }
-  expect(upkeepWarnings(upkeep)).toEqual(["300 MB are free on this node's disk: make room, or it stops taking writes"])
-  expect(upkeepWarnings({ ...upkeep, freeBytes: 2e9 })).toEqual([])
+  expect(linesOf(upkeepWarnings(upkeep))).toEqual([
+    "300 MB are free on this node's disk: make room, or it stops taking writes",
+  ])
+  expect(linesOf(upkeepWarnings({ ...upkeep, freeBytes: 2e9 }))).toEqual([])
 })

@@ -4,6 +4,8 @@ import type { Membership } from '../../../mesh/identity/membership.ts'
 import { describeSinglePoint, singlePoints } from '../../../mesh/link/single-points.ts'
 import type { VoterAnswer } from '../../cluster/recovery/recover.ts'
 import type { QuorumStatus } from '../../framework/status.ts'
+import type { Warning } from '../../framework/warning.ts'
+import { clockSkew, memberRefused, noLeader, quorumLost, singlePointOfFailure, votersUnreachable } from './warnings.ts'
 
 type Members = Pick<Membership, 'member' | 'members' | 'finding'>
 
@@ -21,38 +23,33 @@ export function quorumStatus(status: ConsensusStatus, members: Members, voters: 
   }
 }
 
-/** Who of the voters does not answer, and what that means. */
-function remarkOnVoters(voters: readonly VoterAnswer[]): string | undefined {
+function voterWarning(voters: readonly VoterAnswer[]): Warning | undefined {
   const silent = voters.filter(({ answers }) => !answers).map(({ name }) => name)
   if (silent.length === 0) return undefined
   const answering = voters.length - silent.length
-  const majority = Math.floor(voters.length / 2) + 1
-  const who = `${answering} of ${voters.length} voters answer here, not ${silent.join(' and ')}`
-  if (answering < majority) return `${who}: nothing can be written before a majority does`
-  return answering === majority ? `${who}: one more loss stops all writes` : who
+  const quorum = Math.floor(voters.length / 2) + 1
+  return answering < quorum
+    ? quorumLost(voters.length, silent)
+    : votersUnreachable(voters.length, silent, answering === quorum)
 }
 
-/** What is not as it should be with the quorum, the clock and how members find each other. Pure. */
+/** Warnings about the quorum, the clock, and how members find each other. Pure. */
 export function clusterWarningsOf(
   { leader, skewMs, refused }: Pick<ConsensusStatus, 'leader' | 'skewMs' | 'refused'>,
   members: Members,
   voters: readonly VoterAnswer[],
-): string[] {
-  const remarks: string[] = []
-  const onVoters = remarkOnVoters(voters)
-  if (onVoters !== undefined) remarks.push(onVoters)
-  else if (leader === null)
-    remarks.push('no leader is known yet: nothing can be written before the voters have chosen one')
-  if (skewMs !== undefined && Math.abs(skewMs) > skewToTellMs) {
-    const side = skewMs > 0 ? 'ahead of' : 'behind'
-    remarks.push(`this machine's clock is ${Math.round(Math.abs(skewMs) / 1000)} s ${side} the cluster's: set it right`)
-  }
-  remarks.push(...refused.map(({ id, reason }) => `${nameOf(members, id)} takes no part: ${reason}`))
+): Warning[] {
+  const ofQuorum = voterWarning(voters) ?? (leader === null ? noLeader() : undefined)
   const findable = members.members.flatMap(({ key, name }) => {
     const finding = members.finding(key)
     return finding === undefined ? [] : [{ name, key, ...finding }]
   })
-  return [...remarks, ...singlePoints(findable).map(describeSinglePoint)]
+  return [
+    ...(ofQuorum ? [ofQuorum] : []),
+    ...(skewMs !== undefined && Math.abs(skewMs) > skewToTellMs ? [clockSkew(skewMs)] : []),
+    ...refused.map(({ id, reason }) => memberRefused(nameOf(members, id), reason)),
+    ...singlePoints(findable).map((point) => singlePointOfFailure(point.name, describeSinglePoint(point))),
+  ]
 }
 
 /** The begin of its key for who is no member any more. */

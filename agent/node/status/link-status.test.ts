@@ -1,5 +1,6 @@
 import { expect, test } from 'bun:test'
 import type { LinkStatus } from '../../../mesh/link/links.ts'
+import { linesOf } from '../../../test/lab/warning-lines.ts'
 import { linkWarnings, namedLinks } from './link-status.ts'
 
 const [shop, home, stranger] = ['a', 'b', 'c'].map((digit) => digit.repeat(64)) as [string, string, string]
@@ -33,13 +34,13 @@ test('names stand for keys, in texts too', () => {
 
 test('a server that reaches nobody, and a link that keeps changing its way', () => {
   const lost = { state: 'connecting' } as const
-  expect(linkWarnings([])).toEqual([])
-  expect(linkWarnings(named([link(shop, { recentWayChanges: 2 }), link(home, lost)]))).toEqual([])
-  expect(linkWarnings(named([link(shop, lost)]))[0]).toStartWith('this server does not reach shop: ')
-  expect(linkWarnings(named([link(shop, lost), link(home, lost)]))[0]).toStartWith(
+  expect(linesOf(linkWarnings([]))).toEqual([])
+  expect(linesOf(linkWarnings(named([link(shop, { recentWayChanges: 2 }), link(home, lost)])))).toEqual([])
+  expect(linesOf(linkWarnings(named([link(shop, lost)])))[0]).toStartWith('this server does not reach shop: ')
+  expect(linesOf(linkWarnings(named([link(shop, lost), link(home, lost)])))[0]).toStartWith(
     'this server does not reach any of the 2 other nodes: ',
   )
-  expect(linkWarnings(named([link(shop, { recentWayChanges: 48 })]))).toEqual([
+  expect(linesOf(linkWarnings(named([link(shop, { recentWayChanges: 48 })])))).toEqual([
     'the link to shop keeps changing its way, 48 times in 5 minutes: the network between is unsteady',
   ])
 })

@@ -1,5 +1,7 @@
 import type { LinkStatus, PeerKey } from '../../../mesh/link/links.ts'
 import type { NamedLink } from '../../framework/status.ts'
+import type { Warning } from '../../framework/warning.ts'
+import { linkUnstable, nodeIsolated } from './warnings.ts'
 
 /** Fewer changes of its way in the last minutes are a better way that was found, or a router that restarted. */
 const unsteadyChanges = 5
@@ -16,17 +18,11 @@ export function namedLinks(links: readonly LinkStatus[], nameOf: (key: PeerKey) 
   }))
 }
 
-/** What is not as it should be with the links of a node. Pure. */
-export function linkWarnings(links: readonly NamedLink[]): string[] {
-  if (links.length > 0 && links.every(({ state }) => state === 'connecting')) {
-    const whom = links.length === 1 ? links[0]!.node : `any of the ${links.length} other nodes`
-    return [`this server does not reach ${whom}: look at its own network first, then at what each link says`]
-  }
+/** Pure. */
+export function linkWarnings(links: readonly NamedLink[]): Warning[] {
+  if (links.length > 0 && links.every(({ state }) => state === 'connecting'))
+    return [nodeIsolated(links.map(({ node }) => node))]
   return links.flatMap(({ node, recentWayChanges = 0 }) =>
-    recentWayChanges < unsteadyChanges
-      ? []
-      : [
-          `the link to ${node} keeps changing its way, ${recentWayChanges} times in 5 minutes: the network between is unsteady`,
-        ],
+    recentWayChanges < unsteadyChanges ? [] : linkUnstable(node, recentWayChanges),
   )
 }

@@ -5,7 +5,7 @@ function after(looks: number, look: (count: number) => Partial<StoreLook>): stri
   const health = new StoreHealth()
   for (let count = 0; count < looks; count++)
     health.note({ error: undefined, revision: 5, commit: 9, applied: 9, ...look(count) })
-  return health.failures.map(({ message }) => message)
+  return health.warnings.map(({ text }) => text)
 }
 
 test('a store that cannot be read has stopped', () => {

@@ -1,4 +1,5 @@
-import type { HealthFailure } from '../../framework/health.ts'
+import type { Warning } from '../../framework/warning.ts'
+import { storeFailing } from './warnings.ts'
 
 /** What one look at this node's store finds. */
 export interface StoreLook {
@@ -16,7 +17,7 @@ const stuckLooks = 16
 
 /** Judges this node's store without a message to any other node. Pure. */
 export class StoreHealth {
-  failures: HealthFailure[] = []
+  warnings: Warning[] = []
   #position = ''
   #looksBehind = 0
 
@@ -24,13 +25,6 @@ export class StoreHealth {
     const position = `${revision} ${applied}`
     this.#looksBehind = applied < commit && position === this.#position ? this.#looksBehind + 1 : 0
     this.#position = position
-    if (error !== undefined) {
-      this.failures = [{ check: 'store', message: 'the store of this node has stopped', remedy: error }]
-    } else if (this.#looksBehind >= stuckLooks) {
-      const message = 'the store of this node no longer applies the writes of the cluster'
-      this.failures = [
-        { check: 'store', message, remedy: "check its disk and the agent's log, then restart the agent" },
-      ]
-    } else this.failures = []
+    this.warnings = error !== undefined || this.#looksBehind >= stuckLooks ? [storeFailing(error)] : []
   }
 }

@@ -1,6 +1,8 @@
 import { X509Certificate } from 'node:crypto'
 import { statfs } from 'node:fs/promises'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import type { Warning } from '../../framework/warning.ts'
+import { diskSpaceLow } from './warnings.ts'
 
 /** What a node stands on, and what runs out with time. */
 export interface Upkeep {
@@ -25,8 +27,7 @@ export async function readUpkeep(dataDirectory: string, keyring: Keyring): Promi
   }
 }
 
-/** What somebody should see to before it stops the node. Pure. */
-export function upkeepWarnings({ freeBytes }: Upkeep): string[] {
-  if (freeBytes >= scarceBytes) return []
-  return [`${Math.floor(freeBytes / 1e6)} MB are free on this node's disk: make room, or it stops taking writes`]
+/** Pure. */
+export function upkeepWarnings({ freeBytes }: Upkeep): Warning[] {
+  return freeBytes < scarceBytes ? [diskSpaceLow(freeBytes)] : []
 }

@@ -6,6 +6,7 @@ import type { PodSpec } from '../../../api/schema/generated/types/core-v1.ts'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { silentLogger as log } from '../../../mesh/logger/logger.ts'
 import { writeImageArchive } from '../../../test/fixtures/images/archive.ts'
+import { linesOf } from '../../../test/lab/warning-lines.ts'
 import { newPodMemory } from '../pod/state.ts'
 import { connectRuntime } from '../runtime/connection.ts'
 import { testOnNode } from '../test/namespace.ts'
@@ -76,10 +77,10 @@ testOnNode('images on a disk that fills or fails', import.meta.path, { images: [
     const collector = open()
     ofOtherNode = 'release 4'
     await collector.verify()
-    expect(collector.integrity!.remarks).toEqual([expect.stringContaining(`${nameOf(3)} is damaged`)])
+    expect(linesOf(collector.integrity!.warnings)).toEqual([expect.stringContaining(`${nameOf(3)} is damaged`)])
     ofOtherNode = 'release 3'
     await collector.verify()
-    expect(collector.integrity!.remarks).toEqual([])
+    expect(linesOf(collector.integrity!.warnings)).toEqual([])
     expect([readFileSync(await program(), 'utf8'), statSync(await program()).mode & 0o777]).toEqual([
       'release 3',
       0o750,
@@ -92,7 +93,7 @@ testOnNode('images on a disk that fills or fails', import.meta.path, { images: [
     const collector = open(true)
     await collector.verify()
     await collector.collect()
-    expect(collector.integrity!.remarks).toHaveLength(1)
+    expect(linesOf(collector.integrity!.warnings)).toHaveLength(1)
     await collector.beforeImport(archiveOf(3))
     await node.startWorker()
     await node.worker.importImages(archiveOf(3))

@@ -144,7 +144,7 @@ export class ImageCollector {
       this.#options.log.warn('unused images could not be removed', { error: runtimeMessage(error) })
     })
     // The runtime unpacks nothing that it has, however damaged.
-    if (!this.integrity?.remarks.length) return
+    if (!this.integrity?.warnings.length) return
     const names = (await readImageArchive(archive)).map(({ name }) => name)
     const { images, inUse } = await this.#list()
     await this.#removeDamaged(idsOf(images, names), inUse)

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Warning } from '../../framework/warning.ts'
 import { isCritical } from '../eviction/rank.ts'
 import type { WorkerParts } from '../parts.ts'
 import type { PodActor } from '../pod/pod-actor.ts'
@@ -7,6 +8,7 @@ import { isAlive } from '../pod/state.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import type { ShutdownGrace } from '../worker-options.ts'
 import { allowDelay, holdShutdown, isShuttingDown } from './shutdown-lock.ts'
+import { gracefulShutdownUnavailable } from './warnings.ts'
 
 const retryMs = 10_000
 const checkMs = 100
@@ -44,7 +46,7 @@ export async function endPods(
 /** Before the server powers off or reboots, its pods end as if they were deleted, and are made anew elsewhere. */
 export class GracefulShutdown {
   /** What keeps it from working. */
-  remarks: string[] = []
+  warnings: Warning[] = []
   readonly #stopping = new AbortController()
 
   /** @param tell has the node's status written */
@@ -72,12 +74,11 @@ export class GracefulShutdown {
         parts.isShuttingDown = await isShuttingDown()
         if (!parts.isShuttingDown) {
           await allowDelay(grace.totalMs + 2 * settleMs)
-          this.remarks = []
+          this.warnings = []
           await holdShutdown(() => this.#prepare(), signal)
         }
       } catch (error) {
-        const remark = `this node cannot end its pods before a shutdown, for which it needs systemd-logind: ${runtimeMessage(error)}`
-        if (!parts.isShuttingDown) this.remarks = [remark]
+        if (!parts.isShuttingDown) this.warnings = [gracefulShutdownUnavailable(runtimeMessage(error))]
       }
       await sleep(retryMs, undefined, { signal }).catch(() => {})
     }

@@ -1,5 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
+import type { Warning } from '../../framework/warning.ts'
 import type { LinuxResources } from '../pod/configuration.ts'
+import { cgroupControllerMissing } from './warnings.ts'
 
 /** The cgroup controllers that pods need, and what it costs to lack each. */
 const costs = {
@@ -68,10 +70,8 @@ function remedyFor(name: Controller, { kernelCommandLine, raspberryPiFile }: Con
 }
 
 /** For `skein status`. Controllers change only with a reboot. */
-export const controllerWarnings = (facts: ControllerFacts): string[] =>
-  missingControllers(facts).map(
-    ({ name, cost, remedy }) => `this node has no ${name} cgroup controller (${cost}): ${remedy}`,
-  )
+export const controllerWarnings = (facts: ControllerFacts): Warning[] =>
+  missingControllers(facts).map(cgroupControllerMissing)
 
 /** For a kernel without the memory controller, where runc starts no container that has any memory setting. */
 export function withoutMemorySettings(resources: LinuxResources): LinuxResources {

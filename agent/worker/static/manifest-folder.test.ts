@@ -3,6 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, wri
 import { join } from 'node:path'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { until } from '../../../test/lab/until.ts'
+import { linesOf } from '../../../test/lab/warning-lines.ts'
 import { testLogger } from '../test/node.ts'
 import { type FolderContent, isManifestName, ManifestFolder } from './manifest-folder.ts'
 
@@ -58,7 +59,7 @@ test('bad files are named, each in a sentence, and the others run', async () => 
   expect(images()).toEqual(['a-n nginx', 'f-n nginx'])
   expect(seen.isWhole).toBe(false)
   const at = (name: string) => `the manifest ${scratch}/${name} is not run: `
-  expect(folder!.faults).toEqual([
+  expect(linesOf(folder!.warnings)).toEqual([
     expect.stringContaining(at('b.json')),
     `${at('d.json')}every user may write to it: chmod o-w`,
     `${at('e.json')}it is a link to nothing`,
@@ -72,13 +73,13 @@ test('a file that is half-written, or replaced as editors do it, ends no pod', a
   await open()
   const whole = manifest('a', 'newer')
   write('a.json', whole.slice(0, 30))
-  await until('it is named', () => folder!.faults.length === 1)
-  expect(folder!.faults[0]).toEndWith('its pod runs on as it was')
+  await until('it is named', () => linesOf(folder!.warnings).length === 1)
+  expect(linesOf(folder!.warnings)[0]).toEndWith('its pod runs on as it was')
   expect(images()).toEqual(['a-n nginx'])
   write('next.tmp', whole)
   renameSync(join(scratch, 'next.tmp'), join(scratch, 'a.json'))
   await until('it is read', () => images()[0] === 'a-n newer')
-  expect(folder!.faults).toEqual([])
+  expect(linesOf(folder!.warnings)).toEqual([])
   rmSync(join(scratch, 'a.json'))
   await until('its pod is not wanted any more', () => seen.pods.length === 0)
   expect(seen.isWhole).toBe(true)
@@ -101,5 +102,5 @@ test('where everybody may write, nobody’s pods run', async () => {
   chmodSync(scratch, 0o777)
   await open()
   expect(seen).toEqual({ pods: [], isWhole: false })
-  expect(folder!.faults).toEqual([expect.stringContaining(`chmod o-w ${scratch}`)])
+  expect(linesOf(folder!.warnings)).toEqual([expect.stringContaining(`chmod o-w ${scratch}`)])
 })

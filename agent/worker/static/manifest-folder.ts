@@ -6,7 +6,9 @@ import { timestamp } from '../../../api/object/time.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Warning } from '../../framework/warning.ts'
 import { readManifest } from './manifest.ts'
+import { manifestFieldsIgnored, manifestFolderUnreadable, manifestInvalid, tooManyManifests } from './warnings.ts'
 
 const maxBytes = 10 * 1024 * 1024
 const maxFiles = 1000
@@ -35,7 +37,7 @@ interface KnownFile {
   next?: { print: string | undefined }
   pod?: Pod
   /** What is wrong with it. */
-  fault?: string
+  fault?: Warning
 }
 
 /** What editors and package managers leave beside a file, or have there while they write it. */
@@ -47,9 +49,9 @@ export const isManifestName = (name: string): boolean => !leftover.test(name)
 export class ManifestFolder {
   readonly #options: ManifestFolderOptions
   readonly #files = new Map<string, KnownFile>()
-  #fault: string | undefined
+  #fault: Warning | undefined
   /** What is said of pods that stand in two files. */
-  #doubles: string[] = []
+  #doubles: Warning[] = []
   #timer: ReturnType<typeof setTimeout> | undefined
   #looking: Promise<void> = Promise.resolve()
   #isFirst = true
@@ -59,8 +61,7 @@ export class ManifestFolder {
     this.#options = options
   }
 
-  /** One sentence for each thing that is not as it should be. */
-  get faults(): string[] {
+  get warnings(): Warning[] {
     const ofFiles = [...this.#files.values()].map(({ fault }) => fault)
     return [this.#fault, ...ofFiles, ...this.#doubles].flatMap((fault) => fault ?? [])
   }
@@ -81,20 +82,20 @@ export class ManifestFolder {
   }
 
   async #look(): Promise<void> {
-    const before = this.#fault
+    const before = this.#fault?.line
     let hasChanged = this.#isFirst
     try {
       const found = await this.#list()
-      this.#fault = found.length > maxFiles ? `${this.#options.path} holds more than ${maxFiles} files` : undefined
+      this.#fault = found.length > maxFiles ? tooManyManifests(this.#options.path, maxFiles) : undefined
       for (const path of new Set([...found.slice(0, maxFiles), ...this.#files.keys()])) {
         if (await this.#lookAt(path)) hasChanged = true
       }
     } catch (error) {
-      this.#fault = plain(`the manifests in ${this.#options.path} are not read: ${messageOf(error)}`)
+      this.#fault = manifestFolderUnreadable(this.#options.path, messageOf(error))
     }
-    if (this.#fault !== undefined && this.#fault !== before) this.#options.log.warn(this.#fault)
+    if (this.#fault !== undefined && this.#fault.line !== before) this.#options.log.warn(this.#fault.line)
     this.#isFirst = false
-    if (hasChanged || this.#fault !== before) this.#tell()
+    if (hasChanged || this.#fault?.line !== before) this.#tell()
   }
 
   /** Paths in their order. Throws where the folder is there and cannot be read, or anybody could write to it. */
@@ -135,9 +136,9 @@ export class ManifestFolder {
       this.#read(path, file, await Bun.file(path).slice(0, maxBytes).bytes())
     } catch (error) {
       const rest = file.pod ? '; its pod runs on as it was' : ''
-      file.fault = plain(`the manifest ${path} is not run: ${messageOf(error)}${rest}`)
+      file.fault = manifestInvalid(path, messageOf(error) + rest)
     }
-    if (file.fault !== undefined) this.#options.log.warn(file.fault)
+    if (file.fault !== undefined) this.#options.log.warn(file.fault.line)
     return true
   }
 
@@ -145,20 +146,20 @@ export class ManifestFolder {
     const { nodeName, clock } = this.#options
     const { pod, leftOut } = readManifest(bytes, { path, nodeName, seen: timestamp(clock.nowMs()) })
     file.pod = pod
-    if (leftOut.length > 0)
-      file.fault = plain(`the manifest ${path} runs without what is not known: ${leftOut.join(', ')}`)
+    if (leftOut.length > 0) file.fault = manifestFieldsIgnored(path, leftOut)
   }
 
   #tell(): void {
     const pods = new Map<string, { pod: Pod; path: string }>()
-    const doubles: string[] = []
+    const doubles: Warning[] = []
     for (const [path, { pod }] of [...this.#files].sort(([a], [b]) => (a < b ? -1 : 1))) {
       if (pod === undefined) continue
       const first = pods.get(keyOf(pod))
       if (first === undefined) pods.set(keyOf(pod), { pod, path })
-      else doubles.push(plain(`the manifest ${path} is not run: ${first.path} has a pod of the same name`))
+      else doubles.push(manifestInvalid(path, `${first.path} has a pod of the same name`))
     }
-    for (const double of doubles) if (!this.#doubles.includes(double)) this.#options.log.warn(double)
+    for (const { line } of doubles)
+      if (!this.#doubles.some((known) => known.line === line)) this.#options.log.warn(line)
     this.#doubles = doubles
     const isWhole = this.#fault === undefined && [...this.#files.values()].every(({ pod }) => pod !== undefined)
     this.#options.changed({ pods: [...pods.values()].map(({ pod }) => pod), isWhole })
@@ -166,9 +167,6 @@ export class ManifestFolder {
 }
 
 const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
-
-/** Names of files and what is in them stay text on one line. */
-const plain = (text: string): string => text.replace(/\p{Cc}+/gu, ' ')
 
 /** Of what a link leads to, or of the link where that is nothing; undefined where there is none either. */
 async function statOf(path: string): Promise<Stats | undefined> {

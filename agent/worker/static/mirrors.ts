@@ -3,10 +3,12 @@ import { keyOf } from '../../../api/client/reflector.ts'
 import { ApiError, isReason } from '../../../api/object/api-error.ts'
 import { nodes, pods } from '../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Warning } from '../../framework/warning.ts'
 import type { WorkerParts } from '../parts.ts'
 import type { PodActor } from '../pod/pod-actor.ts'
 import type { PodSet } from '../pod/pod-set.ts'
 import { isMirror, mirrorOf, shows } from './static-pod.ts'
+import { mirrorPodRefused } from './warnings.ts'
 
 const retryMs = 5000
 
@@ -47,7 +49,7 @@ export class Mirrors {
   readonly #informer: Informer<Pod>
   readonly #isWhole: () => boolean
   /** By pod: why the cluster takes no mirror of it. */
-  readonly #refusals = new Map<string, string>()
+  readonly #refusals = new Map<string, Warning>()
   /** Uids of mirrors that showed a pod of this run. */
   readonly #kept = new Set<string>()
   #running: Promise<void> | undefined
@@ -63,7 +65,7 @@ export class Mirrors {
     this.#isWhole = isWhole
   }
 
-  get refusals(): string[] {
+  get warnings(): Warning[] {
     return [...this.#refusals.values()]
   }
 
@@ -140,10 +142,10 @@ export class Mirrors {
       if (isReason(error, 'AlreadyExists') && (await this.#isShown(pod))) return true
       // Whatever else it is passes: the node is not registered yet, or there is no majority.
       const isRefused = error instanceof ApiError && [400, 403, 409, 422].includes(error.code)
-      const text = `the static pod ${keyOf(pod)} runs, and the cluster does not show it: ${String(error)}`
-      if (isRefused && this.#refusals.get(keyOf(pod)) !== text) {
-        this.#refusals.set(keyOf(pod), text)
-        log.warn(text)
+      const warning = mirrorPodRefused(keyOf(pod), String(error))
+      if (isRefused && this.#refusals.get(keyOf(pod))?.line !== warning.line) {
+        this.#refusals.set(keyOf(pod), warning)
+        log.warn(warning.line)
       } else log.debug('mirror not made, trying again', { pod: name, error: String(error) })
       return false
     }

@@ -5,6 +5,7 @@ import { pods } from '../../../api/schema/generated/resources.ts'
 import type { Pod, PodSpec } from '../../../api/schema/generated/types/core-v1.ts'
 import { type UsageReport, usagePage } from '../../../api/server/pod/pod-streams.ts'
 import { until } from '../../../test/lab/until.ts'
+import { linesOf } from '../../../test/lab/warning-lines.ts'
 import { testOnNode } from '../test/namespace.ts'
 import type { TestNode } from '../test/node.ts'
 import { forever, isReady, shell, statusOf } from '../test/pod.ts'
@@ -52,10 +53,10 @@ testOnNode(title, import.meta.path, { images: ['busybox'] }, (node) => {
     await node.worker.stop()
     writeFileSync(fileOf(node), '{"metadata":')
     await node.startWorker()
-    expect(node.worker.remarks).toEqual([expect.stringContaining('web.json is not run: ')])
+    expect(linesOf(node.worker.warnings)).toEqual([expect.stringContaining('web.json is not run: ')])
     write(node, says('first'))
     await until('it is found again', () => node.worker.status().runningContainers === 1)
-    expect(node.worker.remarks).toEqual([])
+    expect(linesOf(node.worker.warnings)).toEqual([])
     expect(containerOf(await node.podWhen('web-worker-1', isReady))).toBe(containerOf(first))
   })
 

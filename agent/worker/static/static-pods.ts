@@ -1,5 +1,6 @@
 import type { Informer } from '../../../api/client/informer.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Warning } from '../../framework/warning.ts'
 import type { WorkerParts } from '../parts.ts'
 import type { PodSet } from '../pod/pod-set.ts'
 import { type FolderContent, ManifestFolder } from './manifest-folder.ts'
@@ -22,9 +23,9 @@ export class StaticPods {
     this.#folder = new ManifestFolder({ path, nodeName, clock, log, changed })
   }
 
-  /** One sentence for each manifest that does not run as it says, or is not shown. */
-  get remarks(): string[] {
-    return [...this.#folder.faults, ...this.#mirrors.refusals]
+  /** One for each manifest that does not run as it says, or is not shown. */
+  get warnings(): Warning[] {
+    return [...this.#folder.warnings, ...this.#mirrors.warnings]
   }
 
   /** Resolves once the pods of the folder begin. */

@@ -7,6 +7,7 @@ import type { Happening } from '../../../api/client/event/event-sink.ts'
 import { silentLogger as log } from '../../../mesh/logger/logger.ts'
 import { output, run } from '../../../test/lab/command.ts'
 import { messageOf } from '../../../test/lab/failure.ts'
+import { linesOf } from '../../../test/lab/warning-lines.ts'
 import { testInNamespace } from '../test/namespace.ts'
 import { LocalDevices, localDeviceFolder } from './local-device.ts'
 import { unmountAllIn } from './mount-point.ts'
@@ -98,12 +99,12 @@ testInNamespace('a local volume on a device', import.meta.path, {}, () => {
     expect(await messageOf(mountLocalDevice({ path }, use('f', { on: newNode() })))).toContain('because it holds data')
     expect(reasons()).toEqual(['Pod FormatRefused', 'PersistentVolume FormatRefused'])
     expect(await messageOf(mountLocalDevice({ path }, use('f')))).toContain('was in use before')
-    expect(node.remarks).toEqual([expect.stringContaining(`e2fsck ${path}`)])
+    expect(linesOf(node.warnings)).toEqual([expect.stringContaining(`e2fsck ${path}`)])
     expect(hash()).toBe(before)
     await run(['e2fsck', '-y', path])
     await mountLocalDevice({ path }, use('f'))
     expect(readFileSync(join(targetOf('f'), 'file'), 'utf8')).toBe('orders')
-    expect(node.remarks).toEqual([])
+    expect(linesOf(node.warnings)).toEqual([])
     await release('f')
   })
 
@@ -113,7 +114,7 @@ testInNamespace('a local volume on a device', import.meta.path, {}, () => {
     await erase(path, 4096)
     expect(await messageOf(mountLocalDevice({ path }, use('g')))).toContain('because it holds data')
     node.forget('g')
-    expect(node.remarks).toEqual([])
+    expect(linesOf(node.warnings)).toEqual([])
   })
 
   test('a blank device is not formatted if it or its PV was mounted before', async () => {

@@ -5,10 +5,12 @@ import { join } from 'node:path'
 import type { EventType } from '../../../api/client/event/event-sink.ts'
 import type { PersistentVolume, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { Turns } from '../../../mesh/room/turns.ts'
+import type { Warning } from '../../framework/warning.ts'
 import { isBlank } from './device-content.ts'
 import { type BlockDevice, blockDeviceAt, DeviceRecords } from './device-records.ts'
 import type { DriverOptions } from './driver-options.ts'
 import { isMounted, runWaiting } from './mount-point.ts'
+import { deviceNotFormatted } from './warnings.ts'
 
 const mountTimeoutMs = 120_000
 const formatTimeoutMs = 30 * 60_000
@@ -35,7 +37,7 @@ export class LocalDevices {
   readonly #records: DeviceRecords
   readonly #turns = new Turns()
   /** Why a device is not formatted, by mount point. */
-  readonly #refusals = new Map<string, { podUid: string; text: string }>()
+  readonly #refusals = new Map<string, { podUid: string; warning: Warning }>()
 
   constructor(recordFolder: string, options: Options) {
     this.#options = options
@@ -43,8 +45,8 @@ export class LocalDevices {
   }
 
   /** One warning for each device that a pod waits for because it has no file system. */
-  get remarks(): string[] {
-    return [...new Set([...this.#refusals.values()].map(({ text }) => text))]
+  get warnings(): Warning[] {
+    return [...new Map([...this.#refusals.values()].map(({ warning }) => [warning.line, warning])).values()]
   }
 
   forget(uid: string): void {
@@ -95,15 +97,13 @@ export class LocalDevices {
   #refuse(use: DeviceUse, reason: string): never {
     const { pod, volume, target } = use
     const { path, fsType } = volume.spec!.local!
-    const text =
-      `${path} of PV ${volume.metadata!.name} has no recognisable file system and is not formatted, because ${reason}: ` +
-      `check that it is the right disk and repair it (for ext4: e2fsck ${path}), or erase it with mkfs.${fsType || 'ext4'} ${path}`
+    const warning = deviceNotFormatted(volume.metadata!.name!, path, fsType || 'ext4', reason)
     if (!this.#refusals.has(target)) {
       this.#options.log.warn('a device without a file system is not formatted', { path, reason })
-      this.#event(use, 'Warning', 'FormatRefused', text)
+      this.#event(use, 'Warning', 'FormatRefused', warning.line)
     }
-    this.#refusals.set(target, { podUid: pod.metadata!.uid!, text })
-    throw new Error(text)
+    this.#refusals.set(target, { podUid: pod.metadata!.uid!, warning })
+    throw new Error(warning.line)
   }
 
   #event({ pod, volume }: DeviceUse, type: EventType, reason: string, message: string): void {

@@ -15,6 +15,7 @@ import { systemClock } from '../../../mesh/clock/clock.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../mesh/store/test/memory.ts'
 import { until } from '../../../test/lab/until.ts'
+import { linesOf } from '../../../test/lab/warning-lines.ts'
 import { LocalPathProvisioner, localPathClass, localPathProvisioner, volumeFor } from './local-path.ts'
 
 let directory: string
@@ -189,16 +190,18 @@ test('a folder that outlives its PV says whose it was, is reported, and stays', 
       .catch(() => {})
   })
   await workedOnAll()
-  await until('it is reported', () => provisioner.remarks.length > 0)
-  expect(provisioner.remarks).toEqual([expect.stringContaining(`: ${name} (PVC default/data). To get one back`)])
+  await until('it is reported', () => linesOf(provisioner.warnings).length > 0)
+  expect(linesOf(provisioner.warnings)).toEqual([
+    expect.stringContaining(`: ${name} (PVC default/data). To get one back`),
+  ])
   expect(readdirSync(join(directory, name))).toEqual(['file'])
 })
 
 test('a folder of an earlier release gets its label, and a missing one is reported as a disk to check', async () => {
   const name = await createLeft('one', { phase: 'Bound' })
   await until('it is labelled', () => provisioner.folders()[0]?.owner?.name === 'data')
-  expect(provisioner.remarks).toEqual([])
+  expect(linesOf(provisioner.warnings)).toEqual([])
   rmSync(join(directory, name), { recursive: true })
-  await until('it is reported', () => provisioner.remarks.length > 0)
-  expect(provisioner.remarks).toEqual([expect.stringContaining('Check that the disk is mounted')])
+  await until('it is reported', () => linesOf(provisioner.warnings).length > 0)
+  expect(linesOf(provisioner.warnings)).toEqual([expect.stringContaining('Check that the disk is mounted')])
 })

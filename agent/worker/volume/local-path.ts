@@ -11,8 +11,10 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../../api/schem
 import type { StorageClass } from '../../../api/schema/generated/types/storage-v1.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
+import type { Warning } from '../../framework/warning.ts'
 import { type FolderOwner, readOwner, writeOwner } from './folder-owner.ts'
 import { folderWarnings, type VolumeFolder } from './folder-report.ts'
+import { volumeFoldersUnreadable } from './warnings.ts'
 
 export const localPathProvisioner = 'skein/local-path'
 const provisionedBy = 'pv.kubernetes.io/provisioned-by'
@@ -166,11 +168,11 @@ export class LocalPathProvisioner {
   }
 
   /** Never throws: status must work on a failing disk. */
-  get remarks(): string[] {
+  get warnings(): Warning[] {
     try {
       return folderWarnings(this.folders(), this.#directory)
     } catch (error) {
-      return [`the volume folders cannot be listed: ${(error as Error).message}; check that disk`]
+      return [volumeFoldersUnreadable((error as Error).message)]
     }
   }
 

@@ -20,7 +20,6 @@ import { checkContentSize, VolumeSources } from './content-size.ts'
 import type { DriverOptions } from './driver-options.ts'
 import { VolumeDrivers } from './drivers.ts'
 import { makeEmptyDirectory } from './empty-directory.ts'
-import { missingFolderAdvice } from './folder-report.ts'
 import { giveToGroup } from './group-ownership.ts'
 import { prepareHostPath } from './host-path.ts'
 import type { ImageMounts } from './image-mounts.ts'
@@ -29,6 +28,7 @@ import { openMemoryFolder } from './memory-folder.ts'
 import { mountNfs, nfsFolder } from './nfs.ts'
 import { SetupError } from './setup-error.ts'
 import type { VolumePath } from './volume-path.ts'
+import { missingFolderAdvice } from './warnings.ts'
 
 export interface PodVolumesOptions extends DriverOptions {
   /** Absent: the runtime's images cannot be mounted. */

@@ -62,12 +62,12 @@ test('a policy that makes no sense, written through an older node, leaves the de
     await t.api.registry.cache.waitFor(revision)
   }
   await commit(Buffer.from(JSON.stringify(map)))
-  expect(t.server.remarks()).toEqual([expect.stringContaining('kube-system/audit-policy is no audit policy')])
+  expect(t.server.auditPolicyProblem()).toContain('kube-system/audit-policy is no audit policy')
   events.length = 0
   await t.fetch('/api/v1/namespaces/default/pods/nobody', { method: 'DELETE' })
   expect(events).toHaveLength(1)
   await commit(null)
-  expect(t.server.remarks()).toEqual([])
+  expect(t.server.auditPolicyProblem()).toBeUndefined()
 })
 
 test('one that is refused is told once', async () => {

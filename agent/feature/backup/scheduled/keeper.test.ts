@@ -16,6 +16,7 @@ import { createRecoveryKey } from '../../../../mesh/identity/recovery-key.ts'
 import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
 import { put } from '../../../../mesh/store/test/put.ts'
 import { messageOf } from '../../../../test/lab/failure.ts'
+import { linesOf } from '../../../../test/lab/warning-lines.ts'
 import { linkedPeers } from '../../../framework/test/peers.ts'
 import { parseAddress } from '../destination/address.ts'
 import { folderAt } from '../destination/folder.ts'
@@ -152,9 +153,9 @@ test('one a day lies on three nodes, as many as asked, and is tried each week', 
   await after(0.5)
   for (let half = 0; half < 4; half++) await after(12)
   expect(await listed()).toEqual(['03T01:00 s1,s2,s3', '02T01:00 s1,s2,s3'])
-  expect(last.status).toMatchObject({ snapshots: { checked: '2027-03-01T01:00:00.000Z' }, remarks: [] })
+  expect(last).toMatchObject({ status: { snapshots: { checked: '2027-03-01T01:00:00.000Z' } }, warnings: [] })
   await after(5 * 24)
-  expect(last.status).toMatchObject({ snapshots: { checked: '2027-03-08T01:00:00.000Z' }, remarks: [] })
+  expect(last).toMatchObject({ status: { snapshots: { checked: '2027-03-08T01:00:00.000Z' } }, warnings: [] })
 }, 120_000)
 
 test('the next node takes the place of one that is away, from a copy that is whole, until it is back', async () => {
@@ -166,11 +167,11 @@ test('the next node takes the place of one that is away, from a copy that is who
   await after(1, keepers.slice(1))
   expect(readFileSync(join(directory, 's4', name))).toEqual(readFileSync(join(directory, 's1', name)))
   expect(await messageOf(keepers[1]!.check())).toContain('cut short')
-  expect(keepers[1]!.status.remarks).toEqual([expect.stringContaining('a trial restore has failed')])
+  expect(linesOf(keepers[1]!.warnings)).toEqual([expect.stringContaining('a trial restore has failed')])
   await after(23, keepers.slice(1))
   await after(0.25, keepers.slice(1))
   expect(await listed()).toEqual(['02T01:15 s2,s3,s4'])
-  expect(keepers[1]!.status.remarks).toEqual([])
+  expect(linesOf(keepers[1]!.warnings)).toEqual([])
   network.heal('s1')
   await after(24)
   expect(await listed()).toEqual(['03T01:15 s1,s2,s3'])
@@ -179,7 +180,7 @@ test('the next node takes the place of one that is away, from a copy that is who
 test('where the first does not take one, that is remarked on, and the second does', async () => {
   const { after, listed, last, keepers } = clusterOf(4)
   for (const hours of [2, 1]) await after(hours, [last])
-  expect(last.status.remarks).toEqual([expect.stringContaining('no snapshot was taken yet')])
+  expect(linesOf(last.warnings)).toEqual([expect.stringContaining('no snapshot was taken yet')])
   for (const hours of [0, 0.25]) await after(hours, keepers.slice(1))
   expect(await listed()).toEqual(['01T03:15 s1,s2,s3'])
 }, 120_000)
@@ -189,7 +190,7 @@ test('a node that starts before its links are up takes none of its own', async (
   await after(1)
   network.cut('s4')
   await after(5, [last])
-  expect(last.status.remarks).toEqual([])
+  expect(linesOf(last.warnings)).toEqual([])
   network.heal('s4')
   await after(0.25)
   expect(await listed()).toEqual(['01T01:00 s1,s2,s3'])
@@ -199,7 +200,7 @@ test('a destination gets them when it is there, loses only what is ours and old,
   const schedule = { keep: '1' }
   const { after, last, outside } = clusterOf(1, schedule, true)
   await after(0)
-  expect(last.status.remarks).toEqual([expect.stringContaining('no such folder')])
+  expect(linesOf(last.warnings)).toEqual([expect.stringContaining('no such folder')])
   mkdirSync(outside)
   const ofDay = (day: number) => nameOf(clusterMark(recoveryKey), beginMs + day * 24 * hourMs)
   const others = ['notes.txt', nameOf('00000000', beginMs), `${ofDay(0)}.keep`, ofDay(900)]
@@ -209,7 +210,7 @@ test('a destination gets them when it is there, loses only what is ours and old,
   expect(readdirSync(outside).sort()).toEqual([...others, ofDay(1)].sort())
   schedule.keep = 'thirty'
   for (let day = 0; day < 8; day++) await after(24)
-  expect(last.status.remarks).toEqual([expect.stringContaining('keep thirty: expected a number')])
+  expect(linesOf(last.warnings)).toEqual([expect.stringContaining('keep thirty: expected a number')])
   expect(readdirSync(outside)).toContain(ofDay(1))
 
   const files = await folderAt(outside).list()

@@ -2,11 +2,19 @@ import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { Backoff } from '../../../../mesh/clock/backoff.ts'
 import { linkedMembers, type Peers } from '../../../framework/peer-rpc.ts'
+import type { Warning } from '../../../framework/warning.ts'
 import { fileCall, type Holdings, holdingsCall, newsCall, pruneCall } from './peer-rpc.ts'
 import { deferenceMs, dueMs, holdersOf, hourMs, lacking, leftOver, type Situation, upTo, wanted } from './plan.ts'
 import { type Listing, listingOf, type SnapshotStatus, snapshotWarnings, statusOf } from './report.ts'
-import { parseSchedule, type Schedule, scheduleObject } from './schedule.ts'
+import { parseSchedule, type Schedule } from './schedule.ts'
 import { type Checked, type ConfirmedKeep, Stock, type StockOptions } from './stock.ts'
+import {
+  snapshotCheckFailed,
+  snapshotFailed,
+  snapshotFetchFailed,
+  snapshotScheduleInvalid,
+  snapshotUploadFailed,
+} from './warnings.ts'
 
 export interface KeeperOptions extends StockOptions {
   peers: Peers
@@ -21,12 +29,12 @@ export interface KeeperOptions extends StockOptions {
 const weekMs = 7 * 24 * hourMs
 const retryMs = 5 * 60_000
 
-/** What can fail, as the begin of the remark that says so. */
+/** The warning for each step that can fail. */
 const failures = {
-  schedule: `the ConfigMap ${scheduleObject.namespace}/${scheduleObject.name} makes no sense, so snapshots are taken daily and none is removed`,
-  take: 'this node cannot take a snapshot',
-  fetch: 'this node cannot fetch a snapshot',
-  check: 'a trial restore has failed on this node',
+  schedule: snapshotScheduleInvalid,
+  take: snapshotFailed,
+  fetch: snapshotFetchFailed,
+  check: snapshotCheckFailed,
 }
 
 /**
@@ -36,7 +44,8 @@ const failures = {
 export class Keeper {
   readonly stock: Stock
   /** As of the last round. */
-  status: { snapshots?: SnapshotStatus; remarks?: string[] } = {}
+  status: { snapshots?: SnapshotStatus } = {}
+  warnings: Warning[] = []
   readonly #options: KeeperOptions
   readonly #problems = new Map<keyof typeof failures, string>()
   /** When this node first saw that a snapshot is due: after a power cut all find it long overdue, and still take turns. */
@@ -64,7 +73,7 @@ export class Keeper {
     })
     const situation = await this.tend()
     const untilMs = this.#untilOwnTurnMs(situation)
-    const pauseMs = Math.min(this.#interval.nextMs(), this.status.remarks?.length ? retryMs : hourMs)
+    const pauseMs = Math.min(this.#interval.nextMs(), this.warnings.length > 0 ? retryMs : hourMs)
     return Math.min(pauseMs, untilMs > 0 ? untilMs : (situation.schedule.everyMs ?? pauseMs))
   }
 
@@ -253,12 +262,12 @@ export class Keeper {
   async #report(): Promise<Situation> {
     const situation = await this.#look()
     const unreached = this.#ownOf(situation).destinations.filter(({ problem }) => problem !== undefined)
-    const remarks = [
+    this.warnings = [
       ...snapshotWarnings(situation, this.#overdueMs(situation)),
-      ...[...this.#problems].map(([what, why]) => `${failures[what]}: ${why}`),
-      ...unreached.map(({ address, problem }) => `this node's snapshots do not get to ${address}: ${problem}`),
+      ...[...this.#problems].map(([what, why]) => failures[what](why)),
+      ...unreached.map(({ address, problem }) => snapshotUploadFailed(address, problem!)),
     ]
-    this.status = { snapshots: statusOf(situation), remarks }
+    this.status = { snapshots: statusOf(situation) }
     return situation
   }
 
@@ -274,7 +283,7 @@ export class Keeper {
       this.#problems.delete(what)
     } catch (error) {
       this.#problems.set(what, (error as Error).message)
-      this.#options.log.warn(failures[what], { error: (error as Error).message })
+      this.#options.log.warn(failures[what].kind.summary, { error: (error as Error).message })
     }
   }
 

@@ -1,8 +1,10 @@
 /** What people are told of a cluster's snapshots. Pure. */
 
+import type { Warning } from '../../../framework/warning.ts'
 import { snapshotsAmong } from './name.ts'
 import type { Holdings } from './peer-rpc.ts'
 import { copiesWanted, holdersOf, hourMs, type Situation, upTo, wanted } from './plan.ts'
+import { snapshotCopiesMissing, snapshotOverdue } from './warnings.ts'
 
 /** In `skein status`; times are ISO. */
 export interface SnapshotStatus {
@@ -68,18 +70,15 @@ export function statusOf(situation: Situation): SnapshotStatus {
 }
 
 /** What is wrong with them, once the nodes have had an hour to mend it. `overdueMs`: for how long this node has seen one due. */
-export function snapshotWarnings(situation: Situation, overdueMs: number): string[] {
+export function snapshotWarnings(situation: Situation, overdueMs: number): Warning[] {
   const { all, nowMs } = situation
   const [newest] = wanted(situation)
-  if (overdueMs >= hourMs) {
-    const since = newest === undefined ? 'yet' : `since ${new Date(newest.takenMs).toISOString().slice(0, 10)}`
-    return [`no snapshot was taken ${since}: skein snapshot take tries it, and says why not`]
-  }
+  if (overdueMs >= hourMs) return [snapshotOverdue(newest?.takenMs)]
   if (newest === undefined || nowMs < newest.takenMs + hourMs) return []
   const holders = holdersOf(all, newest.name)
   const full = all.filter(({ node, hasRoom }) => !hasRoom && !holders.includes(node)).map(({ node }) => node)
   if (holders.length >= copiesWanted || full.length === 0) return []
-  return [`the newest snapshot lies only on ${holders.join(' and ')}: make room on the disk of ${full.join(' or ')}`]
+  return [snapshotCopiesMissing(holders, full)]
 }
 
 /** State and text of the row in `skein status`. */

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import type { Client } from '../../../../api/client/client.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
 import { until, untilEqual } from '../../../../test/lab/until.ts'
+import { linesOf } from '../../../../test/lab/warning-lines.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
 import { parseApiAddress } from '../../../network/ownership/api-address.ts'
 import { type Echo, echo, source, udpClient } from '../../../network/test/echo.ts'
@@ -70,9 +71,9 @@ test("a client finds the addresses by ARP and NDP; IPv6 leads to the service's I
 })
 
 test("the router's address is not announced, and one that another device has is told of", async () => {
-  await until('both are told', () => announcer.remarks.length === 2)
-  expect(announcer.remarks[0]).toStartWith('192.168.9.254 is not announced, since a router has it')
-  expect(announcer.remarks[1]).toMatch(/^the device (..:){5}.. uses 192.168.9.2 too/)
+  await until('both are told', () => linesOf(announcer.warnings).length === 2)
+  expect(linesOf(announcer.warnings)[0]).toStartWith('192.168.9.254 is not announced, since a router has it')
+  expect(linesOf(announcer.warnings)[1]).toMatch(/^the device (..:){5}.. uses 192.168.9.2 too/)
 })
 
 test('nothing stays of addresses that are given up', async () => {

@@ -3,6 +3,7 @@ import type { EventSink, EventType } from '../../../../api/client/event/event-si
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { startThread } from '../../../../mesh/thread/thread.ts'
+import type { Warning } from '../../../framework/warning.ts'
 import { contains, parseAddress } from '../../../network/address/address.ts'
 import { RouteNetlink } from '../../../network/netlink/route.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
@@ -13,6 +14,13 @@ import type { Frontend } from '../../../network/services/frontend.ts'
 import { type HostNetwork, localNetworks, placeWishes, takenAddresses } from './devices.ts'
 import type { SixRelay } from './six-relay.ts'
 import type { RelayFaults } from './six-relay.worker.ts'
+import {
+  addressConflict,
+  addressNotServed,
+  addressTaken,
+  announcementFailed,
+  apiAddressUnreachable,
+} from './warnings.ts'
 import type { WiresOrder, WiresReport } from './wires.worker.ts'
 import { servedOfApi, servedOfPlan } from './wishes.ts'
 
@@ -31,7 +39,7 @@ export interface AnnouncerOptions {
 /** How often the host's devices are read. One that loses its carrier is noticed by the others, at once. */
 const lookMs = 3000
 
-type Fault = [address: string, sentence: string]
+type Fault = [address: string, warning: Warning]
 
 /** Has this node answer for its share of the pools' addresses and the API's. */
 export class Announcer {
@@ -77,10 +85,10 @@ export class Announcer {
     return new Map(this.#wires.report?.holders)
   }
 
-  get remarks(): string[] {
+  get warnings(): Warning[] {
     return [
-      ...this.#faults.map(([, sentence]) => sentence),
-      ...(this.#wires.report?.faults ?? []),
+      ...this.#faults.map(([, warning]) => warning),
+      ...(this.#wires.report?.faults ?? []).map(([device, reason]) => announcementFailed(device, reason)),
       ...this.#unreachedApi,
     ]
   }
@@ -118,10 +126,7 @@ export class Announcer {
     const { free = [], refused = [] } = Object.groupBy(served, ({ wish }) =>
       taken.has(wish.address) ? 'refused' : 'free',
     )
-    this.#refused = refused.map(({ wish: { address } }) => [
-      address,
-      `${address} is not announced, since ${taken.get(address)} has it: choose an address that is free`,
-    ])
+    this.#refused = refused.map(({ wish: { address } }) => [address, addressTaken(address, taken.get(address)!)])
     void access.leadHere('api-address', this.#apiFrontends)
     const wires = placeWishes(
       free.map(({ wish }) => wish),
@@ -146,25 +151,25 @@ export class Announcer {
       .map(({ host: address, port }) => ({ address, protocol: 'tcp', port, endpoints, scope: 'cluster' }))
   }
 
-  get #unreachedApi(): string[] {
+  get #unreachedApi(): Warning[] {
     const networks = this.#options.access.nodes().map(networksOf)
     return this.#api.flatMap(({ host }) => {
       const address = parseAddress(host)
       if (!address || networks.some((ofNode) => ofNode?.some((network) => contains(network, address)) ?? true))
         return []
-      return `no node is on the network of --api-address ${host}: choose a free address of the servers' own network`
+      return apiAddressUnreachable(host)
     })
   }
 
   get #faults(): Fault[] {
     const strangers = (this.#wires.report?.strangers ?? []).map(([address, hardware]): Fault => {
       const device = hardware.match(/../g)!.join(':')
-      return [
-        address,
-        `the device ${device} uses ${address} too: give it another address, and keep this one out of DHCP`,
-      ]
+      return [address, addressConflict(address, device)]
     })
-    return [...this.#refused, ...strangers, ...(this.#relays.report ?? [])]
+    const relays = (this.#relays.report ?? []).map(
+      ([address, endpoint, reason]): Fault => [address, addressNotServed(endpoint, reason)],
+    )
+    return [...this.#refused, ...strangers, ...relays]
   }
 
   /** What is new, to the log and as events of the services. */
@@ -183,7 +188,7 @@ export class Announcer {
     }
     for (const [address, node] of this.holders)
       if (node === nodeName) say(address, 'Normal', 'Announced', `node ${node} answers for ${address}`)
-    for (const [address, sentence] of this.#faults) say(address, 'Warning', 'AnnouncementFailed', sentence)
+    for (const [address, { line }] of this.#faults) say(address, 'Warning', 'AnnouncementFailed', line)
   }
 
   #tellNetworks(host: HostNetwork): void {

@@ -5,8 +5,8 @@ import { openRelay, type SixRelay } from './six-relay.ts'
 
 declare const self: Worker
 
-/** Of each relay that does not stand: why. */
-export type RelayFaults = [address: string, sentence: string][]
+/** The relays that could not be opened. */
+export type RelayFaults = [address: string, endpoint: string, reason: string][]
 
 /** The addresses are on `lo`, where the kernel answers no neighbour for them. An agent that was killed leaves them no longer than this. */
 const lifetimeSeconds = 60
@@ -50,7 +50,7 @@ async function serve(relays: SixRelay[]): Promise<RelayFaults> {
         code === 'EADDRINUSE'
           ? 'another program has the port at all addresses; end it, or choose another port'
           : message
-      faults.push([address, `this node does not serve ${protocol.toUpperCase()} [${address}]:${port}: ${why}`])
+      faults.push([address, `${protocol.toUpperCase()} [${address}]:${port}`, why])
     }
   }
   for (const address of before.difference(addresses)) netlink.removeAddress(onLoopback(address))

@@ -15,14 +15,14 @@ export interface WiresOrder {
 export interface WiresReport {
   holders: [address: string, node: string][]
   strangers: [address: string, hardware: string][]
-  faults: string[]
+  faults: [device: string, reason: string][]
 }
 
 /** Two steps to a beat. */
 const stepMs = Math.ceil(beatMs / 2)
 
 const wires = new Map<string, Wire>()
-let faults: string[] = []
+let faults: WiresReport['faults'] = []
 let reported = ''
 let nextTurn: ReturnType<typeof setImmediate> | undefined
 
@@ -40,7 +40,7 @@ self.onmessage = ({ data }: MessageEvent<WiresOrder | 'stop'>) => {
     try {
       wires.get(id)!.wish(wishes)
     } catch (error) {
-      faults.push(`this node cannot announce addresses on ${name}: ${(error as Error).message}`)
+      faults.push([name, (error as Error).message])
     }
   }
   nextTurn ??= setImmediate(turn)

@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
+import type { Warning } from '../../../framework/warning.ts'
 import type { WorkerParts } from '../../parts.ts'
 import { runtimeMessage } from '../../runtime/connection.ts'
 import type { Image } from '../../runtime/generated/cri/api_pb.ts'
@@ -7,6 +8,7 @@ import type { ImageMounts, Layer } from '../../volume/image-mounts.ts'
 import type { WorkerOptions } from '../../worker-options.ts'
 import type { LayerFile } from './layer-task.ts'
 import { LayerLists, replaceFile } from './layers.ts'
+import { imageDamaged } from './warnings.ts'
 
 /** Followed by `LAYER/HASH`. Nodes ask each other for it; the API does not serve it. */
 export const imageFilePage = 'skein/image-file/'
@@ -42,13 +44,8 @@ export class ImageIntegrity {
     this.#lists = new LayerLists(join(options.dataDirectory, 'image-layers'), options.signal)
   }
 
-  get remarks(): string[] {
-    return [...this.#known.values()]
-      .filter(({ damage }) => damage.length > 0)
-      .map(
-        ({ name }) =>
-          `the image ${name} is damaged on this node, and no other node has given it: bring it to another node, or remove its pods here and then pull or import it again`,
-      )
+  get warnings(): Warning[] {
+    return [...this.#known.values()].filter(({ damage }) => damage.length > 0).map(({ name }) => imageDamaged(name))
   }
 
   isDamaged(id: string): boolean {

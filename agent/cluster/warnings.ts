@@ -1,0 +1,12 @@
+import { defineWarning } from '../framework/warning.ts'
+
+export const nodeSilent = defineWarning(
+  {
+    code: 'node-silent',
+    severity: 'critical',
+    scope: 'cluster',
+    summary: 'No other node has a link to a node.',
+    remedy: "Check the node's power and network, then run skein status on it.",
+  },
+  (node: string) => ({ subject: node, text: `${node} has fallen silent`, remedy: 'look at its power and its network' }),
+)

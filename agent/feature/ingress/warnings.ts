@@ -1,0 +1,40 @@
+import { defineWarning } from '../../framework/warning.ts'
+
+export const ingressPortTaken = defineWarning(
+  {
+    code: 'ingress-port-taken',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'The ingress proxy cannot listen on a port because it is in use.',
+    remedy: 'Free the port, or use another port.',
+  },
+  (port: number, holder: string) => ({
+    subject: String(port),
+    text: `routes are not served at port ${port} of this node: ${holder} has it`,
+  }),
+)
+
+export const routeRefused = defineWarning(
+  {
+    code: 'ingress-route-refused',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'HAProxy refuses an annotation or filter of a route, which answers 503.',
+    remedy: "Correct the route's annotations or filters.",
+  },
+  (route: string) => ({
+    subject: route,
+    text: `the route ${route} answers 503: HAProxy refuses one of its annotations or filters`,
+  }),
+)
+
+export const ingressFailed = defineWarning(
+  {
+    code: 'ingress-failed',
+    severity: 'critical',
+    scope: 'node',
+    summary: 'The ingress proxy cannot apply the routes.',
+    remedy: "Read the agent's log on that node.",
+  },
+  (reason: string) => ({ text: `routes cannot be put in force on this node: ${reason}` }),
+)

@@ -1,0 +1,109 @@
+/**
+ * Health warnings. Each kind is defined once, in the `warnings.ts` beside the code that raises it, and its feature's manifest lists that
+ * file. Programs identify a warning by its code and subject, never by its text. Pure.
+ */
+
+/** `critical`: workloads, data or the control plane are affected now. `warning`: everything else. */
+export type Severity = 'critical' | 'warning'
+
+/** `node`: about the node that reports it. `cluster`: the same problem, whichever nodes report it. */
+export type Scope = 'node' | 'cluster'
+
+/** An entry of the catalogue. */
+export interface WarningKind {
+  /** Kebab case, unique, and never changed: users name it in acknowledgements and alert rules. */
+  code: string
+  severity: Severity
+  scope: Scope
+  /**
+   * It is confirmed by several attempts and means that the node is unhealthy: it fails `skein status --strict`, sets the Node's
+   * condition and is alerted without delay. Its text is written to the Node when it changes, so it must hold no counters or times.
+   */
+  isHealthCheck?: true
+  summary: string
+  /** For the catalogue, and for occurrences that have no remedy of their own. */
+  remedy: string
+}
+
+/** A warning that is active now. Sent between nodes and printed as JSON: fields are only added. */
+export interface Warning extends Omit<WarningKind, 'summary'> {
+  /** Tells occurrences of one code apart, such as a disk or an object's key. Empty if there can be only one. */
+  subject: string
+  /** What is wrong. */
+  text: string
+  /** The text, followed by the remedy if that is specific to this occurrence: the line in `skein status`, alerts and logs. */
+  line: string
+  /** The other node, for a health check of the path to it. */
+  peer?: string
+}
+
+interface Occurrence {
+  /** Must stay the same while the problem lasts. */
+  subject?: string
+  text: string
+  remedy?: string
+  /** Between text and remedy in the line; `: ` by default. */
+  separator?: string
+  peer?: string
+}
+
+/** Call it to raise the warning. */
+export type WarningDefinition<Args extends unknown[] = never> = ((...args: Args) => Warning) & { kind: WarningKind }
+
+/** Subjects are metric labels and are stored in acknowledgements. */
+export const maxSubjectLength = 320
+
+export function defineWarning<Args extends unknown[]>(
+  kind: WarningKind,
+  describe: (...args: Args) => Occurrence,
+): WarningDefinition<Args> {
+  const { code, severity, scope, isHealthCheck } = kind
+  const raise = (...args: Args): Warning => {
+    const { subject = '', text, remedy, separator = ': ', peer } = describe(...args)
+    return {
+      code,
+      // The end is kept, because paths and keys differ there.
+      subject: subject.replace(/\p{Cc}+/gu, ' ').slice(-maxSubjectLength),
+      severity,
+      scope,
+      text,
+      remedy: remedy ?? kind.remedy,
+      line: remedy === undefined ? text : text + separator + remedy,
+      ...(isHealthCheck && { isHealthCheck }),
+      ...(peer !== undefined && { peer }),
+    }
+  }
+  return Object.assign(raise, { kind })
+}
+
+/** Imports the `warnings.ts` files of a feature. They are loaded only when the catalogue is listed. */
+export type WarningModules = () => Promise<object>[]
+
+/** Every kind that these modules define, sorted by code. */
+export async function catalogueOf(modules: readonly Promise<object>[]): Promise<WarningKind[]> {
+  const exported: Partial<WarningDefinition>[] = (await Promise.all(modules)).flatMap(Object.values)
+  return exported.flatMap(({ kind }) => kind ?? []).sort((a, b) => (a.code < b.code ? -1 : 1))
+}
+
+/** Identifies one occurrence in the cluster. */
+export interface WarningId {
+  code: string
+  subject: string
+  /** Absent for a warning about the whole cluster. */
+  node?: string
+}
+
+export function warningIdOf({ code, subject, scope }: Warning, reporter: string): WarningId {
+  return scope === 'node' ? { code, subject, node: reporter } : { code, subject }
+}
+
+/** Stored in the alert ledger, so the format must not change. */
+export const warningKey = ({ code, subject, node = '' }: WarningId): string => `${code} ${node} ${subject}`
+
+/** An administrator knows of this warning: it is not alerted and does not fail `skein status --strict`. */
+export interface Acknowledgement extends WarningId {
+  /** ISO. */
+  time: string
+  /** The nodes that reported the warning then. Only they can tell that it has cleared. */
+  reporters: string[]
+}

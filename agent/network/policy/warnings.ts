@@ -1,0 +1,51 @@
+import { defineWarning } from '../../framework/warning.ts'
+
+export const policiesNotEnforced = defineWarning(
+  {
+    code: 'network-policies-not-enforced',
+    severity: 'critical',
+    scope: 'node',
+    summary: 'The kernel refuses the rules for the current NetworkPolicies.',
+    remedy: "Run skein check, and read the agent's log.",
+  },
+  (reason: string) => ({ text: `network policies are not in force as they are now; the kernel says: ${reason}` }),
+)
+
+export const policyTooLarge = defineWarning(
+  {
+    code: 'network-policy-too-large',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A NetworkPolicy exceeds the rule limit and allows no traffic.',
+    remedy: 'Reduce the peers or ports of the policy.',
+  },
+  (policy: string, reason: string) => ({
+    subject: policy,
+    text: `the network policy ${policy} is too large and lets nobody through: ${reason}`,
+  }),
+)
+
+export const policyUnsupported = defineWarning(
+  {
+    code: 'network-policy-unsupported',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A NetworkPolicy has rules that this release does not support; they allow no traffic.',
+    remedy: 'Remove the stated fields, or upgrade the node.',
+  },
+  (policy: string, fields: readonly string[]) => ({
+    subject: policy,
+    text: `the network policy ${policy} lets nobody through where this release does not understand it: ${fields.join(', ')}`,
+  }),
+)
+
+export const morePoliciesUnsupported = defineWarning(
+  {
+    code: 'network-policy-unsupported-more',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'More NetworkPolicies are unsupported than are listed.',
+    remedy: "Read the agent's log.",
+  },
+  (count: number) => ({ text: `${count} more network policies are not understood either`, remedy: 'see the log' }),
+)

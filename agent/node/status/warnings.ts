@@ -1,0 +1,184 @@
+import { defineWarning } from '../../framework/warning.ts'
+
+/** Sorted, so that all nodes give the same subject. */
+const subjectOf = (nodes: readonly string[]): string => nodes.toSorted().join(',')
+
+const votersText = (voters: number, unreachable: readonly string[]): string =>
+  `${voters - unreachable.length} of ${voters} voters answer here, not ${unreachable.join(' and ')}`
+
+export const votersUnreachable = defineWarning(
+  {
+    code: 'voters-unreachable',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'Some voters are unreachable, but the others still form a quorum.',
+    remedy: 'Bring the voters back, or remove lost ones with skein node remove.',
+  },
+  (voters: number, unreachable: readonly string[], isAtLimit: boolean) => ({
+    subject: subjectOf(unreachable),
+    text: votersText(voters, unreachable) + (isAtLimit ? ': one more loss stops all writes' : ''),
+  }),
+)
+
+export const quorumLost = defineWarning(
+  {
+    code: 'quorum-lost',
+    severity: 'critical',
+    scope: 'cluster',
+    summary: 'Too few voters are reachable, so nothing can be written.',
+    remedy: 'Bring the voters back. If they are lost permanently, see skein recover.',
+  },
+  (voters: number, unreachable: readonly string[]) => ({
+    subject: subjectOf(unreachable),
+    text: `${votersText(voters, unreachable)}: nothing can be written before a majority does`,
+  }),
+)
+
+export const noLeader = defineWarning(
+  {
+    code: 'no-leader',
+    severity: 'critical',
+    scope: 'cluster',
+    summary: 'All voters are reachable, but no leader is known.',
+    remedy: "Wait for the election. If this lasts, read the agent's log on the voters.",
+  },
+  () => ({ text: 'no leader is known yet: nothing can be written before the voters have chosen one' }),
+)
+
+export const clockSkew = defineWarning(
+  {
+    code: 'clock-skew',
+    severity: 'warning',
+    scope: 'node',
+    summary: "The machine's clock differs from cluster time.",
+    remedy: "Set the machine's clock, preferably by NTP.",
+  },
+  (skewMs: number) => ({
+    text: `this machine's clock is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'} the cluster's`,
+    remedy: 'set it right',
+  }),
+)
+
+export const memberRefused = defineWarning(
+  {
+    code: 'member-refused',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A member is excluded from replication.',
+    remedy: "Correct the stated reason on that node; its agent's log has the details.",
+  },
+  (node: string, reason: string) => ({ subject: node, text: `${node} takes no part: ${reason}` }),
+)
+
+export const singlePointOfFailure = defineWarning(
+  {
+    code: 'discovery-single-point',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'Some nodes can find each other only through one node or rendezvous.',
+    remedy: 'Give the nodes a second rendezvous with --rendezvous.',
+  },
+  (name: string, description: string) => ({ subject: name, text: description }),
+)
+
+export const nodeIsolated = defineWarning(
+  {
+    code: 'node-isolated',
+    severity: 'critical',
+    scope: 'node',
+    summary: 'The node has no link to any other node.',
+    remedy: "Check the node's own network, then the error of each link in skein status.",
+  },
+  (others: readonly string[]) => ({
+    text: `this server does not reach ${others.length === 1 ? others[0] : `any of the ${others.length} other nodes`}`,
+    remedy: 'look at its own network first, then at what each link says',
+  }),
+)
+
+export const linkUnstable = defineWarning(
+  {
+    code: 'link-unstable',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'The link to a node keeps changing its transport.',
+    remedy: 'Check the network between the nodes for packet loss and NAT timeouts.',
+  },
+  (node: string, changes: number) => ({
+    subject: node,
+    text: `the link to ${node} keeps changing its way, ${changes} times in 5 minutes: the network between is unsteady`,
+  }),
+)
+
+export const logMissing = defineWarning(
+  {
+    code: 'log-missing',
+    severity: 'critical',
+    scope: 'node',
+    summary: 'The node has no copy of the replicated log and cannot vote.',
+    remedy: 'Start the other servers, or run skein recover on a server that still has its data.',
+  },
+  () => ({
+    text: 'this node has no copy of the log, and has no vote until a leader elected by the other voters has brought it up to date',
+    separator: '. ',
+    remedy:
+      'Start the other servers. If they are lost permanently, run skein recover on a server that still has its data',
+  }),
+)
+
+export const storeFailing = defineWarning(
+  {
+    code: 'store',
+    severity: 'critical',
+    scope: 'node',
+    isHealthCheck: true,
+    summary: "The node's store has stopped, or no longer applies writes.",
+    remedy: "Check the disk and the agent's log, then restart the agent.",
+  },
+  (error?: string) => ({
+    text:
+      error === undefined
+        ? 'the store of this node no longer applies the writes of the cluster'
+        : 'the store of this node has stopped',
+    remedy: error ?? "check its disk and the agent's log, then restart the agent",
+  }),
+)
+
+export const diskSpaceLow = defineWarning(
+  {
+    code: 'disk-space-low',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'Less than 1 GB is free on the disk of the data directory.',
+    remedy: 'Free some space on that disk.',
+  },
+  (freeBytes: number) => ({
+    text: `${Math.floor(freeBytes / 1e6)} MB are free on this node's disk`,
+    remedy: 'make room, or it stops taking writes',
+  }),
+)
+
+export const diskReserveReleased = defineWarning(
+  {
+    code: 'disk-reserve-released',
+    severity: 'critical',
+    scope: 'node',
+    summary: 'A disk is nearly full, so the reserve for starting on a full disk was released.',
+    remedy: 'Free some space. The reserve is then restored automatically.',
+  },
+  (path: string) => ({
+    subject: path,
+    text: `the disk of ${path} is nearly full, so the reserve that lets this node start on a full disk is released`,
+    remedy: 'free some space (see skein images list and skein volumes list), and the reserve is restored automatically',
+  }),
+)
+
+export const auditPolicyInvalid = defineWarning(
+  {
+    code: 'audit-policy-invalid',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'The audit policy is invalid, so the default policy applies.',
+    remedy: 'Correct or delete the ConfigMap kube-system/audit-policy.',
+  },
+  (problem: string) => ({ text: problem }),
+)
