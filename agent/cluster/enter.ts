@@ -1,6 +1,6 @@
 import { rm, writeFile } from 'node:fs/promises'
 import { systemClock } from '../../mesh/clock/clock.ts'
-import { isPossibleTime } from '../../mesh/clock/possible-time.ts'
+import { isPlausibleTime } from '../../mesh/clock/plausible-time.ts'
 import { clusterKeyPair } from '../../mesh/identity/cluster-key.ts'
 import { joinCluster } from '../../mesh/identity/join.ts'
 import { createKeyring, type Keyring, parseKeyring, writeKeyring } from '../../mesh/identity/keyring.ts'
@@ -84,7 +84,7 @@ async function found({ options, directory, log }: EnterOptions, stored: string |
     return { place, keyring: parseKeyring(directory.keyring, stored), made: {} }
   }
   const nowMs = systemClock.nowMs()
-  if (!isPossibleTime(nowMs)) {
+  if (!isPlausibleTime(nowMs)) {
     const shown = new Date(nowMs).toISOString().slice(0, 10)
     throw new Error(
       `this machine's clock says ${shown}: set it (timedatectl set-ntp true, or date), then make the cluster`,

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { isReason } from '../../api/object/api-error.ts'
 import { endpoints, endpointslices, nodes, servicecidrs, services } from '../../api/schema/generated/resources.ts'
 import type { NodeAddress } from '../../api/schema/generated/types/core-v1.ts'
-import { portAnnotations } from '../network/own-ports.ts'
+import { portAnnotations } from '../network/ownership/agent-ports.ts'
 import { SimulatedCluster } from './test/cluster.ts'
 
 let cluster: SimulatedCluster

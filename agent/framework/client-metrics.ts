@@ -1,7 +1,7 @@
 /** What the parts of this process ask of the API, under the names of client-go, which asks by HTTP. */
 import type { Client } from '../../api/client/client.ts'
 import { ApiError } from '../../api/object/api-error.ts'
-import { Counter, type Figure, Histogram, secondsSince } from '../../api/resource/figure.ts'
+import { Counter, Histogram, type MetricSample, secondsSince } from '../../api/resource/metrics.ts'
 
 /** Whose work it is in Kubernetes. */
 export type Component = 'apiserver' | 'kubelet' | 'scheduler' | 'controller-manager'
@@ -42,7 +42,7 @@ class Requests {
     )
   }
 
-  figures(): Figure[] {
+  figures(): MetricSample[] {
     return [...this.#counts.figures(), ...this.#durations.figures()]
   }
 }
@@ -61,7 +61,7 @@ function componentOf(user: string): Component {
   return isLoop ? 'controller-manager' : 'apiserver'
 }
 
-export const clientFigures = (component: Component): Figure[] => requests[component].figures()
+export const clientFigures = (component: Component): MetricSample[] => requests[component].figures()
 
 /** The same client of this user, with its requests counted. */
 export function countedClient(client: Client, user: string): Client {

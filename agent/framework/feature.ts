@@ -4,7 +4,7 @@
  * so a manifest imports types and other declarations only. The core components (mesh, store, API, ...) use the same contract.
  */
 
-import type { Figure } from '../../api/server/metrics.ts'
+import type { MetricSample } from '../../api/server/metrics.ts'
 import type { AdminHandler, AdminHandlers, AdminRegistry } from './admin-rpc.ts'
 import type { CommandEntry } from './command/command.ts'
 import type { ComponentName, NodeStatus } from './status.ts'
@@ -40,7 +40,7 @@ export type Started<Gives = unknown> = WarningSource & {
   /** Its handlers for calls from `skein` commands on this machine. */
   admin?: readonly AdminHandler[] | AdminHandlers
   /** Its samples for /metrics. */
-  figures?(): readonly Figure[]
+  figures?(): readonly MetricSample[]
 }
 
 type StatusFields = Partial<Omit<NodeStatus, keyof WarningStatus>>
@@ -49,7 +49,7 @@ type StatusFields = Partial<Omit<NodeStatus, keyof WarningStatus>>
 export interface RunningNode {
   status(): Promise<NodeStatus>
   readonly warnings: WarningCollector
-  figures(): readonly Figure[]
+  figures(): readonly MetricSample[]
   readonly admin: Pick<AdminRegistry, 'call'>
 }
 

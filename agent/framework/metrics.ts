@@ -1,14 +1,14 @@
-import type { Figure } from '../../api/server/metrics.ts'
+import type { MetricSample } from '../../api/server/metrics.ts'
 
 type Labels = Record<string, string>
 
 /** A value as it is now, which may rise and fall. */
-export function gauge(name: string, help: string, value: number, labels?: Labels): Figure {
+export function gauge(name: string, help: string, value: number, labels?: Labels): MetricSample {
   return { name, help, type: 'gauge', labels, value }
 }
 
 /** What only grows, since the start. */
-export function counter(name: string, help: string, value: number, labels?: Labels): Figure {
+export function counter(name: string, help: string, value: number, labels?: Labels): MetricSample {
   return { name, help, type: 'counter', labels, value }
 }
 
@@ -22,7 +22,7 @@ export interface Summary {
 }
 
 /** The lines of a summary, in seconds. */
-export function summary(name: string, help: string, of: Summary): Figure[] {
+export function summary(name: string, help: string, of: Summary): MetricSample[] {
   const line = { name, help, type: 'summary' } as const
   const quantiles = { '0.5': of.p50Ms, '0.99': of.p99Ms, '1': of.longestMs }
   return [

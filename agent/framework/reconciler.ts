@@ -1,11 +1,11 @@
-import { Bell } from '../../mesh/clock/bell.ts'
+import { Signal } from '../../mesh/concurrency/signal.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 
 const afterFailureMs = 60_000
 
 /** Does something again and again, never twice at a time. */
 export class Rounds {
-  readonly #bell = new Bell()
+  readonly #bell = new Signal()
   #isWoken = false
   #isStopped = false
 

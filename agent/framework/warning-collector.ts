@@ -1,4 +1,4 @@
-import type { Figure } from '../../api/server/metrics.ts'
+import type { MetricSample } from '../../api/server/metrics.ts'
 import type { HealthFailure } from './health.ts'
 import { gauge } from './metrics.ts'
 import type { ComponentName, ComponentStatus, NodeStatus, NodeWarning } from './status.ts'
@@ -72,7 +72,7 @@ export class WarningCollector {
   }
 
   /** A scrape cannot wait, so a source that answers asynchronously shows what it answered last, usually to the scrape before. */
-  figures(): Figure[] {
+  figures(): MetricSample[] {
     const all = [...componentWarnings(this.#components()), ...this.#entries.flatMap(withoutWaiting)]
     const labels = this.#marked(all).map(({ code, subject, severity, acknowledged }) => ({
       code,

@@ -1,9 +1,9 @@
 import type { Namespace, Node, Service } from '../../api/schema/generated/types/core-v1.ts'
 import type { EndpointSlice } from '../../api/schema/generated/types/discovery-v1.ts'
-import type { ClusterView } from './cluster-view.ts'
-import type { Passage } from './host-firewall/chain.ts'
+import type { ClusterView } from './cluster-state/cluster-view.ts'
+import type { LocalPods } from './cluster-state/local-pods.ts'
+import type { AllowRule } from './host-firewall/chain.ts'
 import type { HostFirewall } from './host-firewall/host-firewall.ts'
-import type { OwnPods } from './own-pods.ts'
 import type { Listener } from './ownership/node-report.ts'
 import type { PortOwners } from './ownership/port-owners.ts'
 import type { Frontend } from './services/frontend.ts'
@@ -29,12 +29,12 @@ export interface NetworkAccess {
    */
   leadHere(owner: string, frontends: Frontend[]): Promise<void>
   /** Replaces what the host's firewall lets come to this host for an owner. */
-  admit(owner: string, passages: Passage[]): void
+  admit(owner: string, passages: AllowRule[]): void
 }
 
 interface NetworkParts {
   view: ClusterView
-  ownPods: OwnPods
+  ownPods: LocalPods
   sync: ServiceSync
   rules: ServiceRules
   firewall: HostFirewall

@@ -10,12 +10,12 @@ import { measureServices } from './benchmark/services.ts'
 import {
   type Load,
   measureUnderLoss,
+  TransportBenchmark,
+  type TransportMeasurements,
+  type TransportName,
   transferRate,
-  WayBenchmark,
-  type WayFigures,
-  type WayName,
   warmUpSeconds,
-} from './benchmark/ways.ts'
+} from './benchmark/transports.ts'
 
 const seconds = Number(process.argv[2] ?? 2)
 for (const tool of ['iperf3', 'dnsperf']) {
@@ -43,8 +43,8 @@ const loads = (['tcp', 'udp'] as const).flatMap((protocol) =>
 const tcp = loads[0]!
 const pairs = 5
 const policedPairs = 40
-const rates: Record<WayName, number[]> = { plain: [], route: [], vxlan: [], tunnel: [] }
-const ways = new WayBenchmark()
+const rates: Record<TransportName, number[]> = { plain: [], route: [], vxlan: [], tunnel: [] }
+const ways = new TransportBenchmark()
 let policed = ''
 try {
   for (const way of ['plain', 'route', 'vxlan', 'tunnel'] as const) {
@@ -72,7 +72,7 @@ try {
   await ways.remove()
 }
 const link = await measureLink(seconds)
-const ratio = (one: WayName, other: WayName) =>
+const ratio = (one: TransportName, other: TransportName) =>
   quantile(
     rates[one].map((rate, turn) => rate / rates[other][turn]!),
     0.5,
@@ -93,7 +93,7 @@ async function measurePoliced(): Promise<string> {
   ).toFixed(2)
 }
 
-function print(way: string, { protocol, flows, lossPercent }: Load, figures: WayFigures): void {
+function print(way: string, { protocol, flows, lossPercent }: Load, figures: TransportMeasurements): void {
   const { gbitPerSecond, cpuSecondsAGbit } = figures
   const text = `${gbitPerSecond.toFixed(2)} Gbit/s, ${cpuSecondsAGbit.toFixed(2)} CPU seconds a Gbit`
   console.log(`${way}: ${protocol}, flows ${flows}, loss ${lossPercent} %: ${text}`)

@@ -4,33 +4,33 @@ import type { Node, Pod } from '../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { Warning } from '../framework/warning.ts'
-import { type MemberRange, withMemberRanges } from './between/member-ranges.ts'
-import type { NetworkLinks } from './between/network-links.ts'
-import type { WayKind } from './between/peer.ts'
-import { PeerNetwork } from './between/peer-network.ts'
-import { removePeerRoutes } from './between/peer-routes.ts'
-import type { WayFigures } from './between/way-meter.ts'
-import { ClusterView } from './cluster-view.ts'
+import { BuiltInServices } from './built-in-services.ts'
+import { ClusterView } from './cluster-state/cluster-view.ts'
+import { LocalPods, type PodStatusListener } from './cluster-state/local-pods.ts'
 import { ClusterDns } from './dns/cluster-dns.ts'
 import { HostFirewall } from './host-firewall/host-firewall.ts'
+import { type MemberRange, withMemberRanges } from './inter-node/member-ranges.ts'
+import type { NetworkLinks } from './inter-node/network-links.ts'
+import type { TransportKind } from './inter-node/peer.ts'
+import { PeerNetwork } from './inter-node/peer-network.ts'
+import { removePeerRoutes } from './inter-node/peer-routes.ts'
+import type { TransportMetrics } from './inter-node/transport-meter.ts'
 import { type NetworkAccess, networkAccess } from './network-access.ts'
-import { OwnPods, type TellPodStatus } from './own-pods.ts'
-import { findOwnPorts, type OwnPorts } from './own-ports.ts'
-import { OwnServices } from './own-services.ts'
+import { packedNft } from './nftables/nft-program.ts'
+import type { Nftables } from './nftables/nftables.ts'
+import { type AgentPorts, findAgentPorts } from './ownership/agent-ports.ts'
 import type { HostSettings } from './ownership/host-facts.ts'
 import type { RefusedClaims } from './ownership/node-ownership.ts'
-import { AddressCleaning } from './pod-network/address-cleaning.ts'
-import { raiseTracking } from './pod-network/connection-tracking.ts'
-import { keepLoopbackIn, letLoopbackOut } from './pod-network/loopback.ts'
+import { AddressGarbageCollector } from './pod-network/address-gc.ts'
+import { raiseConntrackLimits } from './pod-network/connection-tracking.ts'
+import { disableLoopbackRouting, enableLoopbackRouting } from './pod-network/loopback.ts'
 import { type PodNetworkOptions, preparePodNetwork, removePodNetwork } from './pod-network/pod-network.ts'
 import { NetworkPolicies } from './policy/network-policies.ts'
 import { policyTableName, removalScript } from './policy/script.ts'
 import { type ProbeAccess, probeAccess } from './probe/probe-access.ts'
 import type { NodeFacts } from './services/frontend.ts'
-import { type PlainSenders, vxlanPort } from './services/guard.ts'
+import { type CleartextSenders, vxlanPort } from './services/guard.ts'
 import { HealthChecks } from './services/health-checks.ts'
-import { packedNft } from './services/nft-program.ts'
-import type { Nftables } from './services/nftables.ts'
 import { removeServiceRules, ServiceRules, type ServiceRulesCounters } from './services/service-rules.ts'
 import { ServiceSync } from './services/service-sync.ts'
 
@@ -53,7 +53,7 @@ export interface NetworkOptions {
   /** For what outlives a restart. */
   stateDirectory: string
   /** From `prepareNetwork`; absent: it is done at the start. */
-  ports?: OwnPorts
+  ports?: AgentPorts
   /** Whose nft is used; without it the host's. */
   payload?: { path(name: string): string }
   clock: Clock
@@ -68,7 +68,7 @@ export interface NetworkOptions {
   isStoreStopped?: () => boolean
   host?: HostSettings
   /** For tests: one way to all nodes. */
-  forcedWay?: WayKind
+  forcedWay?: TransportKind
   /** The UDP port of this node's tunnel; any by default. */
   tunnelPort?: number
   /** Rendezvous hosts, as `host:port`, which tell where the tunnel's socket is seen from outside. */
@@ -89,13 +89,13 @@ export interface Network {
   access(): NetworkAccess
   probeAccess(): ProbeAccess
   /** How packets get to each other node, in words, by its name. */
-  ways(): Map<string, WayFigures>
+  ways(): Map<string, TransportMetrics>
   /** The UDP port of this node's tunnel, once there are peers. */
   readonly tunnelPort: number | undefined
   /** Where API and DNS are expected at the node's address. */
-  readonly ports: OwnPorts
+  readonly ports: AgentPorts
   /** For the worker: what it knows of this node's pods, whether or not the cluster can be told. */
-  readonly podStatus: TellPodStatus
+  readonly podStatus: PodStatusListener
   /** Of policies, DNS, the host's firewall and Services. */
   readonly warnings: Warning[]
   /** For the worker: resolves once a pod, whose address it has told, is held to the network policies. */
@@ -131,9 +131,11 @@ function podNetworkOptions(options: Omit<NetworkOptions, 'client' | 'payload' | 
  * Gives this host the node's address, and finds ports there for what it answers itself: all that the API needs to listen.
  * Needs no payload. Rejects with one clear line.
  */
-export async function prepareNetwork(options: Omit<NetworkOptions, 'client' | 'payload' | 'clock'>): Promise<OwnPorts> {
+export async function prepareNetwork(
+  options: Omit<NetworkOptions, 'client' | 'payload' | 'clock'>,
+): Promise<AgentPorts> {
   preparePodNetwork(podNetworkOptions(options))
-  return findOwnPorts(options.nodeAddress)
+  return findAgentPorts(options.nodeAddress)
 }
 
 /** Resolves once pods can be made, services work and names resolve. Rejects with one clear line, and leaves nothing half. */
@@ -158,17 +160,17 @@ export async function removeNetwork(options: Omit<NetworkOptions, 'client' | 'cl
   })
   removePeerRoutes(options.instance)
   removePodNetwork(podNetworkOptions(options))
-  keepLoopbackIn(options.stateDirectory)
+  disableLoopbackRouting(options.stateDirectory)
 }
 
 function rulesOptions({ instance, payload, log }: Pick<NetworkOptions, 'instance' | 'payload' | 'log'>) {
   return { instance, nft: payload && packedNft(payload), log: log.child('services') }
 }
 
-type PreparedOptions = NetworkOptions & { ports: OwnPorts }
+type PreparedOptions = NetworkOptions & { ports: AgentPorts }
 
 class NodeNetwork implements Network {
-  readonly podStatus: TellPodStatus = (pod, status) => {
+  readonly podStatus: PodStatusListener = (pod, status) => {
     this.#policies?.podChanged(pod, status)
     const touched = this.#ownPods.tell(pod, status)
     if (touched.length === 0) return
@@ -179,8 +181,8 @@ class NodeNetwork implements Network {
   readonly #options: PreparedOptions
   readonly #facts: NodeFacts
   readonly #dns: ClusterDns
-  readonly #ownServices: OwnServices
-  readonly #ownPods = new OwnPods()
+  readonly #ownServices: BuiltInServices
+  readonly #ownPods = new LocalPods()
   readonly #healthChecks: HealthChecks
   readonly #sync: ServiceSync
   readonly #peers: PeerNetwork
@@ -188,8 +190,8 @@ class NodeNetwork implements Network {
   #rules: ServiceRules | undefined
   #policies: NetworkPolicies | undefined
   #firewall: HostFirewall | undefined
-  #cleaning: AddressCleaning | undefined
-  #senders: PlainSenders | undefined
+  #cleaning: AddressGarbageCollector | undefined
+  #senders: CleartextSenders | undefined
   #peersTimer: ReturnType<typeof setTimeout> | undefined
   #routedNodes: Node[] = []
   #unfollowMembers: (() => void) | undefined
@@ -217,7 +219,7 @@ class NodeNetwork implements Network {
     this.#sync = new ServiceSync({ facts: this.#facts, ...targets, node: options })
     const { instance, links, forcedWay, tunnelPort, reflectors } = options
     const services = { apiServiceAddress, dnsAddress, dns: this.#dns, ports: options.ports }
-    this.#ownServices = new OwnServices({ client, nodeName, nodeAddress, ...services, log })
+    this.#ownServices = new BuiltInServices({ client, nodeName, nodeAddress, ...services, log })
     const changed = () => this.#waysChanged()
     const ways = { links, forcedWay, tunnelPort, reflectors, changed }
     this.#peers = new PeerNetwork({ nodeName, nodeAddress, instance, ...ways, log })
@@ -254,9 +256,9 @@ class NodeNetwork implements Network {
     this.#setSenders()
     await this.#sync.flush()
     this.#healthChecks.start()
-    this.#cleaning = new AddressCleaning(join(stateDirectory, addressesName), log)
+    this.#cleaning = new AddressGarbageCollector(join(stateDirectory, addressesName), log)
     // Not before the rules, which keep others from what listens at 127.0.0.1.
-    const refusals = [...letLoopbackOut(stateDirectory), ...raiseTracking()]
+    const refusals = [...enableLoopbackRouting(stateDirectory), ...raiseConntrackLimits()]
     for (const refusal of refusals) log.warn(refusal)
     this.#ownServices.tell(this.#view.nodes())
     await this.#openFirewall(this.#rules.nftables)
@@ -291,7 +293,7 @@ class NodeNetwork implements Network {
     return probeAccess({ options: this.#options, rules: this.#rules!, dns: this.#dns, ...seen })
   }
 
-  get ports(): OwnPorts {
+  get ports(): AgentPorts {
     return this.#options.ports
   }
 
@@ -332,7 +334,7 @@ class NodeNetwork implements Network {
     await removeNetwork(this.#options)
   }
 
-  ways(): Map<string, WayFigures> {
+  ways(): Map<string, TransportMetrics> {
     return this.#peers.ways()
   }
 

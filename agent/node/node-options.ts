@@ -10,7 +10,7 @@ import { type Allowance, parseAllowance } from '../feature/publish/allowance.ts'
 import { defaultDataDirectory } from '../framework/data-directory.ts'
 import { durationMs } from '../framework/duration.ts'
 import { formatAddress, parseAddress as parseIp } from '../network/address/address.ts'
-import { isForHosts } from '../network/address/private.ts'
+import { isAssignable } from '../network/address/private.ts'
 import { type ApiAddress, parseApiAddress } from '../network/ownership/api-address.ts'
 import { hardByDefault, parseThreshold, type Threshold } from '../worker/eviction/thresholds.ts'
 import { type HardwareFlags, type HardwareSettings, hardwareSettings } from '../worker/hardware/settings.ts'
@@ -248,7 +248,7 @@ function apiAddress(text: string): ApiAddress {
 
 function nodeIp(text: string): string {
   const parsed = parseIp(text.trim())
-  if (parsed !== undefined && isForHosts(parsed)) return formatAddress(parsed)
+  if (parsed !== undefined && isAssignable(parsed)) return formatAddress(parsed)
   throw new OptionError(`--node-ip ${text}: expected an address of this server such as 192.168.1.20, without a port`)
 }
 

@@ -1,4 +1,4 @@
-import type { Figure } from '../../api/server/metrics.ts'
+import type { MetricSample } from '../../api/server/metrics.ts'
 import { AdminRegistry } from '../framework/admin-rpc.ts'
 import type { Feature, FeatureList, FeatureModule, RunningNode, Started } from '../framework/feature.ts'
 import { release } from '../framework/release.ts'
@@ -96,7 +96,7 @@ export class RunningFeatures implements RunningNode {
     this.#board.set(name, 'failed', message)
   }
 
-  figures(): readonly Figure[] {
+  figures(): readonly MetricSample[] {
     return [...this.#running.flatMap((part) => part.figures?.() ?? []), ...this.warnings.figures()]
   }
 

@@ -2,8 +2,8 @@ import type { Client } from '../../api/client/client.ts'
 import type { EventRecorder } from '../../api/client/event/event-recorder.ts'
 import type { Pod, PodStatus, Service } from '../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../mesh/clock/clock.ts'
+import type { Semaphore } from '../../mesh/concurrency/semaphore.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
-import type { Room } from '../../mesh/room/room.ts'
 import type { Pressure } from './eviction/thresholds.ts'
 import type { NodeHardware } from './hardware/node-hardware.ts'
 import type { Images } from './image/images.ts'
@@ -63,5 +63,5 @@ export interface WorkerParts {
   /** See WorkerOptions. */
   policiesStand(pod: Pod): Promise<void>
   /** Bounds how many sandboxes and containers are made at a time. */
-  creation: Room
+  creation: Semaphore
 }

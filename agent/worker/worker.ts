@@ -4,7 +4,7 @@ import { EventRecorder } from '../../api/client/event/event-recorder.ts'
 import { createInformer } from '../../api/client/reflector.ts'
 import { pods, services } from '../../api/schema/generated/resources.ts'
 import type { ContainerImage } from '../../api/schema/generated/types/core-v1.ts'
-import { Room } from '../../mesh/room/room.ts'
+import { Semaphore } from '../../mesh/concurrency/semaphore.ts'
 import { reclaimAddresses } from '../network/pod-network/reclaim-addresses.ts'
 import { NodeHardware } from './hardware/node-hardware.ts'
 import { hardwareSettings } from './hardware/settings.ts'
@@ -164,7 +164,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     services: () => serviceInformer.list(),
     podStatus: options.podStatus ?? (() => {}),
     policiesStand: options.policiesStand ?? (async () => {}),
-    creation: new Room(parallelCreations),
+    creation: new Semaphore(parallelCreations),
   }
   const registration = new NodeRegistration({
     client,

@@ -1,7 +1,7 @@
 import type { ApiObject } from '../object/object.ts'
 import type { GroupVersionKind } from '../schema/schema.ts'
 import type { ClusterView, ResourceDefinition, TransactionDraft, WriteContext } from './definition.ts'
-import type { Figure } from './figure.ts'
+import type { MetricSample } from './metrics.ts'
 
 export interface AdmissionRequest {
   /** `CONNECT`: what is asked of a running pod, node or service; the object is the options of that. */
@@ -45,7 +45,7 @@ export interface AdmissionPlugin {
   /** Looks only. */
   validate?(request: AdmissionRequest): void | Promise<void>
   /** Its lines of /metrics. */
-  figures?(): readonly Figure[]
+  figures?(): readonly MetricSample[]
 }
 
 export class Admission {

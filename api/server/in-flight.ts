@@ -1,4 +1,4 @@
-import { Counts } from '../../mesh/room/counts.ts'
+import { OwnerCounts } from '../../mesh/concurrency/owner-counts.ts'
 import { privilegedGroup } from '../auth/authorizer.ts'
 import { tooManyRequests } from '../object/status.ts'
 import { tenantOf, type UserInfo } from '../object/user.ts'
@@ -8,7 +8,7 @@ export class InFlight {
   #reading = 0
   #writing = 0
   #streaming = 0
-  readonly #streamsOf = new Counts()
+  readonly #streamsOf = new OwnerCounts()
 
   /** Of `maxStreaming`, a tenant gets a tenth. The last fifth is kept for tenants that have few. */
   constructor(readonly maxStreaming: number) {}

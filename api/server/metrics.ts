@@ -1,7 +1,7 @@
-import { type Figure, figureText } from '../resource/figure.ts'
+import { formatMetrics, type MetricSample } from '../resource/metrics.ts'
 import type { RequestInfo } from './request/request-info.ts'
 
-export type { Figure } from '../resource/figure.ts'
+export type { MetricSample } from '../resource/metrics.ts'
 
 /** Upstream's buckets of apiserver_request_duration_seconds, thinned. */
 const durationSeconds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.8, 1.5, 3, 6, 10, 30, 60]
@@ -44,14 +44,14 @@ export class Metrics {
   #series = new Map<string, Series>()
   #other = newSeries('verb="other"')
   #gauges: Gauge[] = []
-  #sources: (() => readonly Figure[])[] = []
+  #sources: (() => readonly MetricSample[])[] = []
 
   addGauge(gauge: Gauge): void {
     this.#gauges.push(gauge)
   }
 
   /** Figures of another part of the node, which may come and go. */
-  addSource(read: () => readonly Figure[]): void {
+  addSource(read: () => readonly MetricSample[]): void {
     this.#sources.push(read)
   }
 
@@ -102,7 +102,7 @@ export class Metrics {
       lines.push(`${name} ${read()}`)
     }
     const figures = [...terminations(all), ...this.#sources.flatMap((read) => read())]
-    return [...lines, ...objectiveLines(all), figureText(figures)].join('\n')
+    return [...lines, ...objectiveLines(all), formatMetrics(figures)].join('\n')
   }
 }
 
@@ -138,7 +138,7 @@ function objectiveLines(all: readonly Series[]): string[] {
 }
 
 /** Requests that the server gave up by itself. The 429 of an eviction is its budget's, and a proxy's codes are a pod's. */
-function terminations(all: readonly Series[]): Figure[] {
+function terminations(all: readonly Series[]): MetricSample[] {
   const own = all.filter(({ labels }) => !/subresource="(eviction|proxy)"/.test(labels))
   return [429, 504].map((code) => ({
     name: 'apiserver_request_terminations_total',

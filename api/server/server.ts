@@ -25,7 +25,7 @@ import { Gateway } from './gateway.ts'
 import { Handler, type HandlerOptions } from './handler.ts'
 import type { HealthCheck } from './health.ts'
 import { InFlight } from './in-flight.ts'
-import { type Figure, Metrics } from './metrics.ts'
+import { type MetricSample, Metrics } from './metrics.ts'
 import { ApiMonitoring } from './monitoring/monitoring.ts'
 import type { PodStreams } from './pod/pod-streams.ts'
 import { type Deadlines, defaultDeadlines } from './request/deadlines.ts'
@@ -184,7 +184,7 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
     read: () => inFlight.streaming,
   })
   metrics.addSource(() => fairness.figures())
-  const used = (kind: 'stale' | 'valid'): Figure => {
+  const used = (kind: 'stale' | 'valid'): MetricSample => {
     const name = `serviceaccount_${kind}_tokens_total`
     const help = `Cumulative ${kind} projected service account tokens used`
     return { name, help, type: 'counter', value: tokens.uses[kind] }

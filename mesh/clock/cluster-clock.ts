@@ -95,7 +95,7 @@ export class ClusterClock implements Clock {
 }
 
 /** Beyond this a node's machine has a wrong clock, which people should be told (condition ClockSkew). */
-export const skewToTellMs = 2000
+export const skewWarningMs = 2000
 
 /**
  * The leader's offset: so that most members' clocks are about right. `aheadMs`: how far each other member's clock is ahead of
@@ -124,5 +124,5 @@ export function firstOffsetMs(aheadMs: readonly number[], stampAheadMs: number):
 
 /** Whether most of a cluster's clocks agree with this offset; `clocks`: of all that vote, heard or not. */
 export function isAgreed(aheadMs: readonly number[], offsetMs: number, clocks: number): boolean {
-  return [0, ...aheadMs].filter((ms) => Math.abs(ms - offsetMs) < skewToTellMs).length > clocks / 2
+  return [0, ...aheadMs].filter((ms) => Math.abs(ms - offsetMs) < skewWarningMs).length > clocks / 2
 }

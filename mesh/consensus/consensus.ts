@@ -1,5 +1,5 @@
 import type { Clock } from '../clock/clock.ts'
-import { ClusterClock, skewToTellMs } from '../clock/cluster-clock.ts'
+import { ClusterClock, skewWarningMs } from '../clock/cluster-clock.ts'
 import type { Links } from '../link/links.ts'
 import { knownFeatureLevel, timeSetLevel } from '../log/codec/feature-level.ts'
 import type { LogDurations, MemberLog } from '../log/member-log.ts'
@@ -243,7 +243,7 @@ export class Consensus {
   async setTimeBack(): Promise<{ fromMs: number; toMs: number }> {
     const fromMs = this.#openLog.timeMs
     const toMs = this.clock.agreedMs()
-    if (fromMs - toMs < skewToTellMs) throw new StoreError('Invalid', 'cluster time is not ahead of the clocks')
+    if (fromMs - toMs < skewWarningMs) throw new StoreError('Invalid', 'cluster time is not ahead of the clocks')
     if ((this.#keeper?.commonLevel ?? 0) < timeSetLevel) {
       throw new StoreError(
         'Invalid',

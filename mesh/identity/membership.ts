@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import b4a from 'b4a'
-import { Bell } from '../clock/bell.ts'
 import type { Clock } from '../clock/clock.ts'
+import { Signal } from '../concurrency/signal.ts'
 import type { PeerAddresses, PeerKey } from '../link/links.ts'
 import type { Logger } from '../logger/logger.ts'
 import { Follower } from '../store/follower.ts'
@@ -164,7 +164,7 @@ export class Membership {
   }
 
   #revision = 0
-  readonly #progress = new Bell()
+  readonly #progress = new Signal()
 
   /** Resolves when changes up to the revision are seen here. */
   async #seen(revision: number): Promise<void> {

@@ -2,7 +2,7 @@ import { expect, test } from 'bun:test'
 import { encodeFrame } from './frame.ts'
 import { Link } from './link.ts'
 import type { LinkEffect } from './link-effect.ts'
-import type { Way } from './links.ts'
+import type { PathKind } from './links.ts'
 
 const giveUpMs = 60_000
 
@@ -17,7 +17,7 @@ class Pair {
   slow: number | undefined
   readonly #late: (() => void)[] = []
 
-  connect(id: number, way: Way = 'udp'): this {
+  connect(id: number, way: PathKind = 'udp'): this {
     this.a.open(id, way, this.nowMs)
     this.b.open(id, way, this.nowMs)
     return this.settle()
@@ -86,7 +86,7 @@ test('of two connections at once the end with the smaller key keeps one, and bot
   expect(pair.effects.b).toEqual(['opened'])
 })
 
-test.each<[Way, Way, number]>([
+test.each<[PathKind, PathKind, number]>([
   ['relayed', 'websocket', 2],
   ['relayed', 'udp', 2],
   ['websocket', 'udp', 2],

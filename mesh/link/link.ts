@@ -2,7 +2,7 @@ import { type Acknowledgement, bulkLane, controlLane, type DataFrame, decodeFram
 import { encodeHello, type Hello, isSameHalf, linkFormat, parseHello, type SessionHalf } from './hello.ts'
 import { KeepAlive } from './keep-alive.ts'
 import type { LinkEffect } from './link-effect.ts'
-import type { PeerKey, Priority, Way } from './links.ts'
+import type { PathKind, PeerKey, Priority } from './links.ts'
 import { isBetter, type OpenWay } from './open-way.ts'
 import type { Sender } from './send-lane.ts'
 import { Session, type Waiting } from './session.ts'
@@ -84,7 +84,7 @@ export class Link {
   }
 
   /** A connection with the peer is there. */
-  open(id: number, way: Way, nowMs: number): void {
+  open(id: number, way: PathKind, nowMs: number): void {
     this.#makeRoom()
     const keepAlive = new KeepAlive(this.#isChooser, nowMs)
     this.#ways.set(id, { id, way, openedAtMs: nowMs, isAttached: false, challengeToken: undefined, keepAlive })
@@ -123,7 +123,7 @@ export class Link {
   }
 
   /** A connection travels another way than it did. */
-  wayChanged(id: number, way: Way, nowMs: number): void {
+  wayChanged(id: number, way: PathKind, nowMs: number): void {
     const open = this.#ways.get(id)
     if (open === undefined) return
     open.way = way

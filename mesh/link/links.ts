@@ -44,13 +44,13 @@ export interface PeerAddresses {
 }
 
 /** How a link's bytes travel, from best to worst. */
-export type Way = 'udp' | 'websocket' | 'relayed'
+export type PathKind = 'udp' | 'websocket' | 'relayed'
 
 /** For `skein status`, metrics and tests. */
 export interface LinkStatus {
   peer: PeerKey
   state: 'connected' | 'connecting'
-  way?: Way
+  way?: PathKind
   /** Remote `host:port`, or the URL that was dialled. */
   via?: string
   /** The peer's address as this node sees it; undefined behind a relay. */

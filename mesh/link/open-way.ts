@@ -1,10 +1,10 @@
 import type { KeepAlive } from './keep-alive.ts'
-import type { Way } from './links.ts'
+import type { PathKind } from './links.ts'
 
 /** A connection as a link sees it. */
 export interface OpenWay {
   id: number
-  way: Way
+  way: PathKind
   openedAtMs: number
   /** True once the peer's hello has come. */
   isAttached: boolean
@@ -14,8 +14,8 @@ export interface OpenWay {
 }
 
 /** From best to worst. */
-const rankOf: Readonly<Record<Way, number>> = { udp: 0, websocket: 1, relayed: 2 }
+const rankOf: Readonly<Record<PathKind, number>> = { udp: 0, websocket: 1, relayed: 2 }
 
-export function isBetter(one: Way, other: Way): boolean {
+export function isBetter(one: PathKind, other: PathKind): boolean {
   return rankOf[one] < rankOf[other]
 }

@@ -1,5 +1,5 @@
 import type NoiseSecretStream from '@hyperswarm/secret-stream'
-import type { PeerAddresses, PeerKey, Way } from './links.ts'
+import type { PathKind, PeerAddresses, PeerKey } from './links.ts'
 
 /**
  * One open connection with a peer, whoever dialled. Handed over with the Noise handshake done, its owner not yet reading
@@ -14,7 +14,7 @@ export interface Connection {
   readonly stream: NoiseSecretStream
   readonly peer: PeerKey
   /** May get better while it runs (a relayed stream that becomes direct): `LinkTransportOwner.wayChanged`. */
-  way: Way
+  way: PathKind
   /** Remote `host:port` of a UDP connection, or the URL that was dialled, or `host:port` of who dialled a WebSocket. */
   via: string
   /** The peer's address, where this node dialled it or datagrams go to it directly; undefined behind a name or a relay. */

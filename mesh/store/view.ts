@@ -1,4 +1,4 @@
-import { Gathering } from '../gathering/gathering.ts'
+import { WriteBatcher } from '../batching/write-batcher.ts'
 import { copyOf } from '../log/codec/copy-of.ts'
 import type { Logger } from '../logger/logger.ts'
 import { ThreadCalls } from '../thread/calls.ts'
@@ -23,7 +23,7 @@ const changeBytes = 300
 export class View {
   readonly #calls: ThreadCalls
   #gathered: ViewBatch | undefined
-  readonly #gathering = new Gathering({ largeBytes, write: () => this.#write() })
+  readonly #gathering = new WriteBatcher({ largeBytes, write: () => this.#write() })
 
   private constructor(calls: ThreadCalls) {
     this.#calls = calls

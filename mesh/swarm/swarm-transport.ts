@@ -1,9 +1,9 @@
 import type NoiseSecretStream from '@hyperswarm/secret-stream'
 import type { Address } from 'hyperdht'
 import { within } from '../clock/deadline.ts'
+import { Semaphore } from '../concurrency/semaphore.ts'
 import type { PeerAddresses, PeerKey } from '../link/links.ts'
 import type { Connection, LinkTransport, LinkTransportOwner } from '../link/transport.ts'
-import { Room } from '../room/room.ts'
 import { connectionOf } from './connection.ts'
 import { dialDirectly, dialPeer } from './dial.ts'
 import { hostOf, resolveEndpoints, textOf } from './endpoint.ts'
@@ -25,7 +25,7 @@ export class SwarmTransport implements LinkTransport {
   readonly name = 'hyperswarm'
   readonly #options: SwarmOptions
   readonly #node: SwarmNode
-  readonly #dials = new Room(maxParallelDials)
+  readonly #dials = new Semaphore(maxParallelDials)
   readonly #connections = new Set<Connection>()
   readonly #watchers = new Set<() => void>()
   #peers: ReadonlyMap<PeerKey, PeerAddresses> = new Map()

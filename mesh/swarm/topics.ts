@@ -2,7 +2,7 @@ import type NoiseSecretStream from '@hyperswarm/secret-stream'
 import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
 import type { Server } from 'hyperdht'
 import Hyperswarm, { type Discovery, type HyperswarmOptions } from 'hyperswarm'
-import { Bell } from '../clock/bell.ts'
+import { Signal } from '../concurrency/signal.ts'
 import { closeUnheard, type Dial, firstToOpen } from '../link/first-to-open.ts'
 import type { DhtNode } from './dht-node.ts'
 import { headStartMs } from './dial.ts'
@@ -20,7 +20,7 @@ export class AnnouncedTopics {
   readonly #node: DhtNode
   readonly #swarm: Hyperswarm
   #topics: Discovery[] = []
-  readonly #wanted = new Bell()
+  readonly #wanted = new Signal()
   #announcing: Promise<void> | undefined
 
   constructor(node: DhtNode, keyPair: NoiseKeyPair, server: Server) {

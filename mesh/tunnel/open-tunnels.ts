@@ -1,4 +1,4 @@
-import { Bell } from '../clock/bell.ts'
+import { Signal } from '../concurrency/signal.ts'
 import type { Channel, ChannelHandlers, Links, PeerKey } from '../link/links.ts'
 import type { Logger } from '../logger/logger.ts'
 import { type SessionStream, TunnelSession } from './session.ts'
@@ -18,7 +18,7 @@ class LinkTunnels implements Tunnels {
   readonly #log: Logger
   readonly #sessions = new Map<PeerKey, TunnelSession>()
   readonly #purposes = new Map<string, Take>()
-  readonly #sessionOpened = new Bell()
+  readonly #sessionOpened = new Signal()
 
   constructor(links: Links, log: Logger) {
     this.#log = log

@@ -1,8 +1,8 @@
 import NoiseSecretStream, { type NoiseKeyPair } from '@hyperswarm/secret-stream'
 import type { Server, ServerWebSocket } from 'bun'
+import { FairSlots } from '../concurrency/fair-slots.ts'
 import type { IsInside } from '../link/outside.ts'
 import type { Logger } from '../logger/logger.ts'
-import { FairSlots } from '../room/fair-slots.ts'
 import { maxMessageBytes, WebSocketStream } from './websocket-stream.ts'
 
 /** Who answers at one path. */

@@ -46,10 +46,10 @@ export const compiledPackages = [
 ]
 
 /** What any part may use of the mesh: interfaces without a word of consensus or storage in them. */
-const common = ['mesh/logger', 'mesh/clock', 'mesh/thread', 'mesh/removal', 'mesh/room']
+const common = ['mesh/logger', 'mesh/clock', 'mesh/thread', 'mesh/removal', 'mesh/concurrency']
 
 /** Types and constants of Kubernetes' kinds, the way to the cluster, and counters: all that the agent's roles may see. */
-const cluster = ['api/client', 'api/schema', 'api/object', 'api/resource/figure.ts']
+const cluster = ['api/client', 'api/schema', 'api/object', 'api/resource/metrics.ts']
 
 /** How the leader and the nodes speak of the addresses that are announced. */
 const announced = ['address', 'announce/plan.ts', 'announce/api-address.ts', 'ingress/node-state.ts', 'ownership'].map(
@@ -81,7 +81,7 @@ export const importRules: readonly ImportRule[] = [
   // The process wires everything; only the roles below are held on a shorter line.
   { from: 'agent', to: ['api', 'mesh', 'package.json'] },
   // Where a node's API listens is told by its Node object.
-  { from: 'agent/control', to: [...common, ...cluster, 'agent/network/own-ports.ts', ...announced] },
+  { from: 'agent/control', to: [...common, ...cluster, 'agent/network/ownership/agent-ports.ts', ...announced] },
   {
     from: 'agent/worker',
     to: [

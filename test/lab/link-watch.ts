@@ -1,15 +1,15 @@
-import type { Way } from '../../mesh/link/links.ts'
+import type { PathKind } from '../../mesh/link/links.ts'
 import type { Server } from './server.ts'
 
 const lookEveryMs = 250
-const rankOf: Readonly<Record<Way, number>> = { udp: 0, websocket: 1, relayed: 2 }
+const rankOf: Readonly<Record<PathKind, number>> = { udp: 0, websocket: 1, relayed: 2 }
 
 /** What a link of one server was from a moment on. */
 interface Change {
   atMs: number
   /** `s1 -> s2`. */
   link: string
-  way: Way | undefined
+  way: PathKind | undefined
   via: string | undefined
   /** Another way than before that is no better: none at all, or a worse one. */
   isWorse: boolean
@@ -98,7 +98,7 @@ export class LinkWatch {
     if (quorum.term === this.#term) this.#leader ??= quorum.leader
   }
 
-  #note(key: string, link: string, way: Way | undefined, via: string | undefined): void {
+  #note(key: string, link: string, way: PathKind | undefined, via: string | undefined): void {
     const before = this.#last.get(key)
     if (before !== undefined && before.way === way && before.via === via) return
     const isWorse = before?.way !== undefined && (way === undefined || rankOf[way] >= rankOf[before.way])

@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
-import type { WayKind } from '../../agent/network/between/peer.ts'
-import type { WayFigures } from '../../agent/network/between/way-meter.ts'
+import type { TransportKind } from '../../agent/network/inter-node/peer.ts'
+import type { TransportMetrics } from '../../agent/network/inter-node/transport-meter.ts'
 import { type Echo, echo } from '../../agent/network/test/echo.ts'
 import { join, Namespace } from '../../agent/network/test/namespace.ts'
 import type { NetworkNodeOptions } from './network-node.ts'
@@ -87,11 +87,11 @@ export class NetworkLab {
   }
 
   /** Starts the network of every node; resolves when all are up. */
-  async start(forcedWay?: WayKind): Promise<void> {
+  async start(forcedWay?: TransportKind): Promise<void> {
     await Promise.all(this.nodes.map((one) => this.startNode(one.number, forcedWay)))
   }
 
-  async startNode(number: number, forcedWay?: WayKind): Promise<void> {
+  async startNode(number: number, forcedWay?: TransportKind): Promise<void> {
     const { node } = this.nodes[number - 1]!
     const linkAddresses = Object.fromEntries(this.nodes.map((one) => [one.number, `10.99.0.${one.number}`]))
     const ownAddresses = Object.fromEntries(
@@ -114,8 +114,8 @@ export class NetworkLab {
   }
 
   /** As `skein network` on this node shows it, by the other node's number. */
-  async ways(number: number): Promise<Map<number, WayFigures>> {
-    const ways = JSON.parse(await this.#ask(number, 'ways')) as [string, WayFigures][]
+  async ways(number: number): Promise<Map<number, TransportMetrics>> {
+    const ways = JSON.parse(await this.#ask(number, 'ways')) as [string, TransportMetrics][]
     return new Map(ways.map(([name, figures]) => [Number(name.slice(1)), figures]))
   }
 

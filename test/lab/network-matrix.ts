@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect } from 'bun:test'
-import type { WayKind } from '../../agent/network/between/peer.ts'
+import type { TransportKind } from '../../agent/network/inter-node/peer.ts'
 import { source } from '../../agent/network/test/echo.ts'
 import type { Namespace } from '../../agent/network/test/namespace.ts'
 import { NetworkLab, type Place, type Wire } from './network-lab.ts'
@@ -94,7 +94,7 @@ export function labTests(wire: Wire, places: Place[], tests: (lab: () => Network
 /** Runs the network of every node meanwhile. */
 export async function withWay(
   lab: NetworkLab,
-  forced: WayKind | undefined,
+  forced: TransportKind | undefined,
   action: () => Promise<void>,
 ): Promise<void> {
   await lab.start(forced)

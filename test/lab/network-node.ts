@@ -6,10 +6,10 @@
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import NoiseSecretStream from '@hyperswarm/secret-stream'
-import { NetworkLinks } from '../../agent/network/between/network-links.ts'
-import type { WayKind } from '../../agent/network/between/peer.ts'
+import { NetworkLinks } from '../../agent/network/inter-node/network-links.ts'
+import type { TransportKind } from '../../agent/network/inter-node/peer.ts'
 import { startNetwork } from '../../agent/network/network.ts'
-import { portAnnotations, preferredPorts } from '../../agent/network/own-ports.ts'
+import { portAnnotations, preferredPorts } from '../../agent/network/ownership/agent-ports.ts'
 import { startLocalApi } from '../../api/local/local-api.ts'
 import {
   endpointslices,
@@ -32,7 +32,7 @@ export interface NetworkNodeOptions {
   linkAddresses: Record<number, string>
   /** Of those nodes that see an address of their own on the wire: as their Node objects say. */
   ownAddresses: Record<number, string>
-  forcedWay?: WayKind
+  forcedWay?: TransportKind
   directory: string
   reflectors: string[]
 }

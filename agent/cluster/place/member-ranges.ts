@@ -1,4 +1,4 @@
-import type { MemberRange } from '../../network/between/member-ranges.ts'
+import type { MemberRange } from '../../network/inter-node/member-ranges.ts'
 import { clusterAddresses } from './cluster-addresses.ts'
 
 /** Each member's addresses, by its name. A member whose number lies beyond the ranges has none, and cannot start. */

@@ -8,9 +8,9 @@ import type {
   PodRef,
   PodStreams,
 } from '../../../api/server/pod/pod-streams.ts'
+import { OwnerCounts } from '../../../mesh/concurrency/owner-counts.ts'
 import type { PeerKey } from '../../../mesh/link/links.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { Counts } from '../../../mesh/room/counts.ts'
 import type { Tunnels } from '../../../mesh/tunnel/tunnels.ts'
 import { readHostLog } from './node-files.ts'
 import { RemotePodStreams } from './remote-pod-streams.ts'
@@ -23,7 +23,7 @@ type Page = (ofWorker: () => Promise<string>) => string | Promise<string>
 export class NodePodStreams implements PodStreams {
   readonly #nodeName: string
   readonly #configuration: object
-  readonly #remoteStreams = new Counts()
+  readonly #remoteStreams = new OwnerCounts()
   #local: PodStreams | undefined
   #pages = new Map<string, Page>()
   #others: { tunnels: Tunnels; peerOf: (nodeName: string) => PeerKey | undefined } | undefined

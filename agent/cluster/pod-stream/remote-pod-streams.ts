@@ -9,8 +9,8 @@ import type {
   PodRef,
   PodStreams,
 } from '../../../api/server/pod/pod-streams.ts'
+import type { OwnerCounts } from '../../../mesh/concurrency/owner-counts.ts'
 import type { PeerKey } from '../../../mesh/link/links.ts'
-import type { Counts } from '../../../mesh/room/counts.ts'
 import type { Tunnel, Tunnels } from '../../../mesh/tunnel/tunnels.ts'
 import { readableOf, writableOf } from './byte-stream.ts'
 import { encodeJson, FrameReader, kinds, send } from './frame.ts'
@@ -25,10 +25,10 @@ export const maxStreamsOfNamespace = 256
 export class RemotePodStreams implements PodStreams {
   readonly #tunnels: Tunnels
   readonly #peer: PeerKey
-  readonly #open: Counts
+  readonly #open: OwnerCounts
 
   /** `open` counts streams by node and namespace, and outlives this object. */
-  constructor(tunnels: Tunnels, peer: PeerKey, open: Counts) {
+  constructor(tunnels: Tunnels, peer: PeerKey, open: OwnerCounts) {
     this.#open = open
     this.#tunnels = tunnels
     this.#peer = peer

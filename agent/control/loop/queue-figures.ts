@@ -1,6 +1,6 @@
 /** The queues of controllers, over all leaderships of this process. Upstream: component-base's workqueue metrics. */
 import type { QueueObserver } from '../../../api/client/work-queue.ts'
-import { type Figure, Histogram } from '../../../api/resource/figure.ts'
+import { Histogram, type MetricSample } from '../../../api/resource/metrics.ts'
 
 const boundsSeconds = [0.0001, 0.001, 0.01, 0.1, 1, 10]
 const waits = new Histogram('workqueue_queue_duration_seconds', 'How long a key waited for its turn.', boundsSeconds)
@@ -21,8 +21,8 @@ export function queueObserver(controller: string): QueueObserver {
   return observer
 }
 
-export function queueFigures(): Figure[] {
-  const ofAll = (name: string, help: string, type: Figure['type'], key: 'adds' | 'retries' | 'depth') =>
+export function queueFigures(): MetricSample[] {
+  const ofAll = (name: string, help: string, type: MetricSample['type'], key: 'adds' | 'retries' | 'depth') =>
     Array.from(observers, ([queue, counts]) => ({ name, help, type, labels: { name: queue }, value: counts[key] }))
   return [
     ...ofAll('workqueue_adds_total', 'Keys that were queued.', 'counter', 'adds'),

@@ -1,22 +1,22 @@
 /** How long scheduling takes, over all leaderships of this process. Upstream: pkg/scheduler/metrics. */
-import { doubling, type Figure, Histogram, secondsSince } from '../../../api/resource/figure.ts'
+import { exponentialBuckets, Histogram, type MetricSample, secondsSince } from '../../../api/resource/metrics.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { uidOf } from '../object/meta.ts'
 
 const algorithm = new Histogram(
   'scheduler_scheduling_algorithm_duration_seconds',
   'How long choosing a node took.',
-  doubling(0.001, 15),
+  exponentialBuckets(0.001, 15),
 )
 const attempts = new Histogram(
   'scheduler_scheduling_attempt_duration_seconds',
   'How long an attempt took: the choice and the binding.',
-  doubling(0.001, 15),
+  exponentialBuckets(0.001, 15),
 )
 const pods = new Histogram(
   'scheduler_pod_scheduling_sli_duration_seconds',
   "From a pod's first attempt to its binding.",
-  doubling(0.01, 20),
+  exponentialBuckets(0.01, 20),
 )
 
 /** Pods that are deleted while they wait stay here until others push them out. */
@@ -45,7 +45,7 @@ export function attemptEnded(pod: Pod, result: 'scheduled' | 'unschedulable' | '
   waiting.delete(uidOf(pod))
 }
 
-export const schedulerFigures = (): Figure[] => [
+export const schedulerFigures = (): MetricSample[] => [
   ...[algorithm, attempts, pods].flatMap((one) => one.figures()),
   ...attempts.counts('scheduler_schedule_attempts_total', 'Attempts to schedule a pod, by their result.'),
 ]

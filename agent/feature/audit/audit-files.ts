@@ -2,7 +2,7 @@ import { constants } from 'node:fs'
 import { type FileHandle, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import type { AuditLog } from '../../../api/server/audit/audit.ts'
-import { Bell } from '../../../mesh/clock/bell.ts'
+import { Signal } from '../../../mesh/concurrency/signal.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { auditEventsLost } from './warnings.ts'
@@ -36,7 +36,7 @@ export class AuditFiles implements AuditLog {
   readonly directory: string
   readonly #room: AuditRoom
   readonly #log: Logger
-  readonly #grown = new Bell()
+  readonly #grown = new Signal()
   #file: FileHandle | undefined
   #sizeBytes = 0
   #waiting: Waiting[] = []

@@ -1,5 +1,5 @@
 import { tenantOf } from '../../../api/object/user.ts'
-import { SharedRoom } from '../../../mesh/room/shared-room.ts'
+import { FairSemaphore } from '../../../mesh/concurrency/fair-semaphore.ts'
 import type { Revision } from '../../../mesh/store/store.ts'
 import { AdminRefusal } from '../../framework/admin-rpc.ts'
 import type { ComparisonSpec, LoggedOperation, ObjectDiff, Scope } from './api/kinds.ts'
@@ -29,7 +29,7 @@ const maxLines = 10_000
 /** For who follows the log. */
 const lookAgainMs = 500
 /** However many follow, they take turns, and one tenant has one of the two slots at most. */
-const looks = new SharedRoom(2, 1)
+const looks = new FairSemaphore(2, 1)
 
 export async function log(inquiry: Inquiry, request: LogRequest): Promise<LogAnswer> {
   const { store } = inquiry

@@ -4,13 +4,13 @@ import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
-import type { OwnPorts } from '../../network/own-ports.ts'
+import type { AgentPorts } from '../../network/ownership/agent-ports.ts'
 import { IngressWatch } from './ingress.ts'
 
 interface Needs extends ComponentSources {
   mesh: Mesh
   localApi: LocalApi
-  ownPorts: OwnPorts
+  ownPorts: AgentPorts
   networkAccess: NetworkAccess
 }
 

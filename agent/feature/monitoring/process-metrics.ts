@@ -1,9 +1,9 @@
 import { statfsSync } from 'node:fs'
-import type { Figure } from '../../../api/resource/figure.ts'
+import type { MetricSample } from '../../../api/resource/metrics.ts'
 import { counter, gauge } from '../../framework/metrics.ts'
 
 /** Under the names of Prometheus' own libraries. */
-export function processFigures(): Figure[] {
+export function processFigures(): MetricSample[] {
   const { user, system } = process.cpuUsage()
   return [
     counter('process_cpu_seconds_total', 'Processor time of the whole agent.', (user + system) / 1e6),
@@ -13,7 +13,7 @@ export function processFigures(): Figure[] {
 }
 
 /** Of the disk that holds the data directory, as `df` tells them. */
-export function diskFigures(directory: string): Figure[] {
+export function diskFigures(directory: string): MetricSample[] {
   try {
     const { blocks, bfree, bavail, bsize } = statfsSync(directory)
     return [

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import type { LocalApi } from '../../../api/local/local-api.ts'
-import { type Figure, figureText } from '../../../api/resource/figure.ts'
+import { formatMetrics, type MetricSample } from '../../../api/resource/metrics.ts'
 import type { ApiMonitoring } from '../../../api/server/monitoring/monitoring.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { ComponentSources } from '../../cluster/component-options.ts'
@@ -13,8 +13,8 @@ import { clientFigures } from '../../framework/client-metrics.ts'
 import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { release } from '../../framework/release.ts'
-import type { OwnPorts } from '../../network/own-ports.ts'
-import { proxyFigures } from '../../network/services/figures.ts'
+import type { AgentPorts } from '../../network/ownership/agent-ports.ts'
+import { proxyMetrics } from '../../network/services/metrics.ts'
 import { diskFigures, processFigures } from './process-metrics.ts'
 
 interface Needs extends ComponentSources {
@@ -23,19 +23,19 @@ interface Needs extends ComponentSources {
   localApi: LocalApi
   podStreams: NodePodStreams
   apiMonitoring: ApiMonitoring
-  ownPorts: OwnPorts
+  ownPorts: AgentPorts
 }
 
 /** A page of figures for each program of Kubernetes that this node stands for, at the kubelet's port and through the API. */
 export async function start(node: Needs): Promise<Started> {
   const { podStreams, apiMonitoring, addresses, place, ownPorts, log } = node
-  const text = (...figures: Figure[][]) => figureText([...figures.flat(), ...processFigures()])
+  const text = (...figures: MetricSample[][]) => formatMetrics([...figures.flat(), ...processFigures()])
   podStreams.offer({
     metrics: async (ofWorker) => (await ofWorker()) + text(clientFigures('kubelet')),
     'metrics/apiserver': () => apiMonitoring.text(),
     'metrics/scheduler': () => text(schedulerFigures(), clientFigures('scheduler')),
     'metrics/controller-manager': () => text(queueFigures(), clientFigures('controller-manager')),
-    'metrics/proxy': () => text(proxyFigures()),
+    'metrics/proxy': () => text(proxyMetrics()),
   })
   const figures = () => [...nodeFigures(node), ...clientFigures('apiserver'), ...processFigures()]
   if (ownPorts.kubelet === undefined) {
@@ -63,7 +63,7 @@ function adminOf({ place, localApi }: Needs): AdminHandlers {
 }
 
 /** What the alerts go by that no other part tells. */
-function nodeFigures({ directory, keyring, apiMonitoring, mesh: { links, consensus } }: Needs): Figure[] {
+function nodeFigures({ directory, keyring, apiMonitoring, mesh: { links, consensus } }: Needs): MetricSample[] {
   const linked = links.status().flatMap(({ peer, state }) => (state === 'connected' ? [peer] : []))
   const answering = consensus.status.configuration.voters.filter((key) => key === links.self || linked.includes(key))
   const end = (certificate: string, endMs: number) =>

@@ -5,7 +5,7 @@ import type { Ingress } from '../../../api/schema/generated/types/networking-v1.
 import { ClaimStamps, claimNames } from '../../../api/schema/service/port-claims.ts'
 import { isHostName, plainName } from '../../network/address/host-name.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
-import { everyAddressOf, makesClaims, serviceOwner } from '../../network/ownership/claims.ts'
+import { everyAddressOf, hasPortClaims, serviceOwner } from '../../network/ownership/claims.ts'
 import type { Listener } from '../../network/ownership/node-report.ts'
 import type { PortOwners } from '../../network/ownership/port-owners.ts'
 import type { HostOwners } from '../ingress/plan/host-owners.ts'
@@ -121,7 +121,7 @@ export function sharedListeners(
   const published = new Set(publications.flatMap(({ routes }) => routes.map(({ route }) => route)))
   const closing = before.filter(({ port }) => open.includes(port) && !published.has(port))
   const shared = publications.flatMap(({ kind, object, routes }) => {
-    if (kind !== 'Service' || !makesClaims(object)) return []
+    if (kind !== 'Service' || !hasPortClaims(object)) return []
     const own = new Set(object.spec?.ports?.flatMap(({ port, nodePort }) => [port, nodePort]))
     return routes.flatMap(({ route: port }) =>
       isPort(port) && open.includes(port) && own.has(port)

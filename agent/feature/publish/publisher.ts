@@ -11,7 +11,7 @@ import { allowedAddressesAnnotation } from '../../../api/schema/service/port-gra
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { startThread } from '../../../mesh/thread/thread.ts'
-import { Reach } from '../../network/address/reach.ts'
+import { EgressFilter } from '../../network/address/egress-filter.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import { OrderedThread } from '../../network/ordered-thread.ts'
 import { proxyStateOf } from '../../network/ownership/ingress-state.ts'
@@ -138,7 +138,12 @@ export class Publisher {
     this.#publications = readPublications(objects(), access, hostOwners)
     this.#services = new Set(this.#publications.flatMap(servicesOf))
     const hostAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
-    const reach = new Reach(access.nodes(), this.#hostPods.list(), { serviceCidr, hostAddresses }, access.namespace)
+    const reach = new EgressFilter(
+      access.nodes(),
+      this.#hostPods.list(),
+      { serviceCidr, hostAddresses },
+      access.namespace,
+    )
     const targets = new Map(
       this.#publications.filter((one) => one.nodes.includes(nodeName)).flatMap((one) => this.#targetsOf(one, reach)),
     )
@@ -162,7 +167,7 @@ export class Publisher {
   }
 
   /** Adds a fault for an endpoint that may not be dialled. */
-  #targetsOf({ kind, object, routes, faults }: Publication, reach: Reach): [Route, Target][] {
+  #targetsOf({ kind, object, routes, faults }: Publication, reach: EgressFilter): [Route, Target][] {
     const { access, nodeName } = this.#options
     const allowedFrom = kind === 'Service' ? sourceRangesOf(object) : undefined
     return routes.map(({ route, to }) => {

@@ -1,12 +1,4 @@
-import { type Passage, placementIn, refusedBy } from '../../network/host-firewall/chain.ts'
-import {
-  hasUnsavedSettings,
-  ownerRemedy,
-  reloadRemedy,
-  unsavedSettingsMessage,
-} from '../../network/host-firewall/firewalld.ts'
-import { isLoaded } from '../../network/host-firewall/firewalld-policy.ts'
-import { ownedTableRemedy } from '../../network/host-firewall/host-firewall.ts'
+import { type AllowRule, placementIn, refusedBy } from '../../network/host-firewall/chain.ts'
 import {
   type FoundChain,
   firewalldTable,
@@ -16,8 +8,16 @@ import {
   legacyProgram,
   type NftablesChain,
   nftablesChains,
-} from '../../network/host-firewall/reading.ts'
-import { NftProgram, packedNft } from '../../network/services/nft-program.ts'
+} from '../../network/host-firewall/chain-discovery.ts'
+import {
+  hasUnsavedSettings,
+  ownerRemedy,
+  reloadRemedy,
+  unsavedSettingsMessage,
+} from '../../network/host-firewall/firewalld.ts'
+import { isLoaded } from '../../network/host-firewall/firewalld-policy.ts'
+import { ownedTableRemedy } from '../../network/host-firewall/host-firewall.ts'
+import { NftProgram, packedNft } from '../../network/nftables/nft-program.ts'
 import type { Payload } from '../../payload/payload.ts'
 import { type Finding, fail, lack, ok } from './finding.ts'
 
@@ -72,7 +72,7 @@ async function checkFirewalld(chains: NftablesChain[], clusterCidr: string): Pro
 
 /** The ports of API and DNS are chosen when a node starts, so `skein status` judges the input chains. */
 function checkOwned(chains: NftablesChain[], clusterCidr: string): Finding[] {
-  const pods: Passage[] = [{ source: clusterCidr }, { destination: clusterCidr }]
+  const pods: AllowRule[] = [{ source: clusterCidr }, { destination: clusterCidr }]
   return chains.flatMap(({ hook, name, chain, others, owner }) => {
     const refused = owner === 'another program' && hook === 'forward' ? refusedBy(chain, others, pods) : []
     if (refused.length === 0) return []

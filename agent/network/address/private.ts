@@ -19,4 +19,4 @@ export const isPrivate = (address: Address): boolean => privateNetworks.some((ne
 const notForHosts = ['0.0.0.0/8', '127.0.0.0/8', '224.0.0.0/3', '::/8', 'fe80::/10', 'ff00::/8'].map(parseCidr)
 
 /** Whether a host can be given the address for others to reach it there. */
-export const isForHosts = (address: Address): boolean => !notForHosts.some((network) => contains(network, address))
+export const isAssignable = (address: Address): boolean => !notForHosts.some((network) => contains(network, address))

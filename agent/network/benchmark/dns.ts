@@ -11,7 +11,7 @@ import { Zone } from '../dns/zone.ts'
 const services = 1000
 const address = '127.0.0.1'
 
-export interface DnsFigures {
+export interface DnsMeasurements {
   queriesPerSecond: number
   lost: number
   /** For each second of the server's CPU. */
@@ -19,7 +19,7 @@ export interface DnsFigures {
 }
 
 /** dnsperf asks for services as fast as it is answered by a server that has one core for itself. */
-export async function measureDns(seconds: number): Promise<DnsFigures> {
+export async function measureDns(seconds: number): Promise<DnsMeasurements> {
   const directory = mkdtempSync(join(tmpdir(), 'skein-bench-dns-'))
   const port = 20_000 + (process.pid % 10_000)
   const server = Bun.spawn(['taskset', '--cpu-list', '0', process.execPath, import.meta.path, String(port)], {

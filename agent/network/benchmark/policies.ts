@@ -1,11 +1,11 @@
 import type { NetworkPolicy } from '../../../api/schema/generated/types/networking-v1.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
+import { packedNft } from '../nftables/nft-program.ts'
+import { Nftables } from '../nftables/nftables.ts'
 import { readPolicy } from '../policy/policy.ts'
 import { PolicyRules } from '../policy/policy-rules.ts'
 import type { PolicyPod } from '../policy/policy-table.ts'
 import { policyTableName, removalScript } from '../policy/script.ts'
-import { packedNft } from '../services/nft-program.ts'
-import { Nftables } from '../services/nftables.ts'
 import { Namespace } from '../test/namespace.ts'
 import { testPayload } from '../test/test-payload.ts'
 
@@ -45,7 +45,7 @@ function policy(index: number, turn = 0): NetworkPolicy {
   }
 }
 
-export interface PolicyFigures {
+export interface PolicyMeasurements {
   /** All at once, as at start. */
   wholeMs: number
   /** One pod of another node gets another label, or one policy another peer: until it is in force. */
@@ -54,11 +54,11 @@ export interface PolicyFigures {
 }
 
 /** Times `changes` of each kind on a node that knows so many pods and policies, in a network namespace of its own. */
-export async function measurePolicies(pods: number, policies: number, changes: number): Promise<PolicyFigures> {
+export async function measurePolicies(pods: number, policies: number, changes: number): Promise<PolicyMeasurements> {
   const namespace = new Namespace('bench')
-  const node = await PolicedNode.open(namespace, 0)
+  const node = await PolicyBenchmarkNode.open(namespace, 0)
   try {
-    const figures: PolicyFigures = { wholeMs: 0, podChangesMs: [], policyChangesMs: [] }
+    const figures: PolicyMeasurements = { wholeMs: 0, podChangesMs: [], policyChangesMs: [] }
     const { table } = node.rules
     const timed = async (change: () => void) => {
       const start = performance.now()
@@ -82,7 +82,7 @@ export async function measurePolicies(pods: number, policies: number, changes: n
 }
 
 /** A node whose pods are held to policies. */
-export class PolicedNode {
+export class PolicyBenchmarkNode {
   readonly rules: PolicyRules
   readonly #nftables: Nftables
   readonly #number: number
@@ -93,9 +93,9 @@ export class PolicedNode {
     this.rules = new PolicyRules({ nftables, instance, ownServices: [], log })
   }
 
-  static async open(namespace: Namespace, number: number): Promise<PolicedNode> {
+  static async open(namespace: Namespace, number: number): Promise<PolicyBenchmarkNode> {
     const options = { tables: [policyTableName(instance)], nft: packedNft(await testPayload()) }
-    return new PolicedNode(await namespace.enter(() => Nftables.open(options, log)), number)
+    return new PolicyBenchmarkNode(await namespace.enter(() => Nftables.open(options, log)), number)
   }
 
   fill(pods: number, policies: number): void {

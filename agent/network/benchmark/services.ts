@@ -1,6 +1,6 @@
 import { silentLogger } from '../../../mesh/logger/logger.ts'
+import { packedNft } from '../nftables/nft-program.ts'
 import type { Frontend, NodeFacts } from '../services/frontend.ts'
-import { packedNft } from '../services/nft-program.ts'
 import { removeServiceRules, ServiceRules } from '../services/service-rules.ts'
 import { Namespace } from '../test/namespace.ts'
 import { testPayload } from '../test/test-payload.ts'
@@ -26,7 +26,7 @@ function frontend(index: number, turn: number): Frontend {
   return { address, protocol: 'tcp', port: 80, endpoints: [0, 1, 2].map(endpoint), scope: 'cluster' }
 }
 
-export interface ServiceFigures {
+export interface ServiceMeasurements {
   services: number
   /** The whole table at once, as at start. */
   rebuildMs: number
@@ -35,7 +35,7 @@ export interface ServiceFigures {
 }
 
 /** Times `changes` in a table of `services`, in a network namespace of its own. */
-export async function measureServices(services: number, changes: number): Promise<ServiceFigures> {
+export async function measureServices(services: number, changes: number): Promise<ServiceMeasurements> {
   const nft = packedNft(await testPayload())
   const namespace = new Namespace('bench')
   const leave = namespace.stay()

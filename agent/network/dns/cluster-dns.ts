@@ -4,12 +4,12 @@ import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { addressOf } from '../address/address.ts'
+import { watchSystemConfigMap } from '../cluster-state/system-config-map.ts'
 import { clusterAddressTest } from '../pod-network/pod-network.ts'
-import { followSystemConfigMap } from '../system-config-map.ts'
 import type { Forwarder } from './forwarder.ts'
 import { Resolver, type ResolverCounters } from './resolver.ts'
 import { DnsServer } from './server.ts'
-import { readSiteZones, type SiteZones, siteZonesName } from './site-zones.ts'
+import { readStubDomains, type StubDomains, stubDomainsConfigMapName } from './stub-domains.ts'
 import type { Server } from './upstream.ts'
 import { ServiceNameView } from './view.ts'
 import { dnsSettingsInvalid } from './warnings.ts'
@@ -34,7 +34,7 @@ export class ClusterDns {
   readonly #forwarder: ZoneForwarding
   readonly #resolver: Resolver
   #server: DnsServer | undefined
-  #site: SiteZones = { zones: new Map(), faults: [] }
+  #site: StubDomains = { zones: new Map(), faults: [] }
   #following: { stop(): void } | undefined
 
   constructor(options: ClusterDnsOptions) {
@@ -59,8 +59,8 @@ export class ClusterDns {
   async followZones(client: Client, host: string): Promise<void> {
     const { clock, log } = this.#options
     const events = new EventRecorder(client, clock, log)
-    const informer = followSystemConfigMap({ client, log }, siteZonesName, (object) => {
-      this.#site = readSiteZones(object?.data, this.#options, this.#site.zones)
+    const informer = watchSystemConfigMap({ client, log }, stubDomainsConfigMapName, (object) => {
+      this.#site = readStubDomains(object?.data, this.#options, this.#site.zones)
       this.#forwarder.setZones(this.#site.zones)
       const [message] = this.#site.faults
       if (object && message)
@@ -76,7 +76,9 @@ export class ClusterDns {
   }
 
   get warnings(): Warning[] {
-    return this.#site.faults.slice(0, 1).map((fault) => dnsSettingsInvalid(`kube-system/${siteZonesName}`, fault))
+    return this.#site.faults
+      .slice(0, 1)
+      .map((fault) => dnsSettingsInvalid(`kube-system/${stubDomainsConfigMapName}`, fault))
   }
 
   /** From here on it answers. */

@@ -1,7 +1,7 @@
 import type { Socket, TCPSocketListener } from 'bun'
+import { FairSlots } from '../../../mesh/concurrency/fair-slots.ts'
+import { OwnerCounts } from '../../../mesh/concurrency/owner-counts.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { Counts } from '../../../mesh/room/counts.ts'
-import { FairSlots } from '../../../mesh/room/fair-slots.ts'
 
 /** From a query's bytes to the answer's; undefined for none. */
 export type Resolve = (bytes: Uint8Array, isTcp: boolean) => Uint8Array | undefined | Promise<Uint8Array | undefined>
@@ -44,7 +44,7 @@ export class DnsServer {
     maxConnectionsOfClient,
     ({ data }) => data.pending === 0,
   )
-  readonly #waitingOf = new Counts()
+  readonly #waitingOf = new OwnerCounts()
   #waiting = 0
   readonly #idleSeconds: number
 

@@ -1,6 +1,6 @@
 import { Forwarder, type ForwarderOptions } from './forwarder.ts'
 import type { Forwarding } from './resolver.ts'
-import type { SiteZones } from './site-zones.ts'
+import type { StubDomains } from './stub-domains.ts'
 import type { Query } from './wire.ts'
 
 /** Gives each question to the servers of the narrowest zone that its name is in, else to the host's. */
@@ -16,7 +16,7 @@ export class ZoneForwarding implements Forwarding {
     this.ofHost = new Forwarder(options)
   }
 
-  setZones(zones: SiteZones['zones']): void {
+  setZones(zones: StubDomains['zones']): void {
     const before = this.#byServers
     this.#byServers = new Map()
     this.#byZone.clear()

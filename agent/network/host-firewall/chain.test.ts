@@ -1,8 +1,8 @@
 import { expect, test } from 'bun:test'
-import { type HostChain, type HostRule, type Passage, placementIn } from './chain.ts'
+import { type AllowRule, type HostChain, type HostRule, placementIn } from './chain.ts'
 import { placementCalls, readLegacyChains } from './legacy-chains.ts'
 
-const pods: Passage[] = [{ source: '10.42.0.0/16' }, { destination: '10.42.0.0/16' }]
+const pods: AllowRule[] = [{ source: '10.42.0.0/16' }, { destination: '10.42.0.0/16' }]
 const chain = (rules: Partial<HostRule>[], refusesRest = false): HostChain => ({
   name: 'FORWARD',
   refusesRest,
@@ -57,7 +57,7 @@ test('the chains of the older iptables', () => {
     ['-D', 'FORWARD', '1'],
     ['-I', 'FORWARD', '3', '-d', '10.42.0.0/16', '-m', 'comment', '--comment', 'skein-a b', '-j', 'ACCEPT'],
   ])
-  const socket: Passage = { source: '10.42.0.0/16', destination: '10.44.0.1', protocol: 'udp', port: 28453 }
+  const socket: AllowRule = { source: '10.42.0.0/16', destination: '10.44.0.1', protocol: 'udp', port: 28453 }
   const [call] = placementCalls('INPUT', { remove: [], add: [socket] }, 'skein-a')
   // What iptables makes of it.
   const listed = `-P INPUT DROP\n${call!.join(' ').replace('10.44.0.1', '10.44.0.1/32').replace('udp', 'udp -m udp')}`

@@ -6,7 +6,7 @@ export type Hook = 'forward' | 'input'
 export const hooks: readonly Hook[] = ['forward', 'input']
 
 /** What the host's firewall must let through: packets for which all of these hold. */
-export interface Passage {
+export interface AllowRule {
   /** Networks or addresses. */
   source?: string
   destination?: string
@@ -23,9 +23,9 @@ export interface HostRule {
   /** Some packets go back from here to where the chain was jumped to. */
   mayReturn?: boolean
   /** Of rules that accept, with no other conditions than those of a passage. */
-  accepts?: Passage
+  accepts?: AllowRule
   /** Of rules that jump, with no other conditions than those of a passage. */
-  jumps?: { passage: Passage; to: string }
+  jumps?: { passage: AllowRule; to: string }
   /** Of rules that Skein made: what they let through, as `textOf` says it. */
   own?: string
 }
@@ -39,7 +39,7 @@ export interface HostChain {
 }
 
 /** The same text for the same passage. */
-export const textOf = ({ source, destination, protocol, port }: Passage): string =>
+export const textOf = ({ source, destination, protocol, port }: AllowRule): string =>
   [source && `from ${source}`, destination && `to ${destination}`, protocol, port]
     .filter((part) => part !== undefined && part !== '')
     .join(' ')
@@ -47,7 +47,7 @@ export const textOf = ({ source, destination, protocol, port }: Passage): string
 export interface Placement {
   /** Ids of rules that are not wanted, or stand where they have no effect. */
   remove: string[]
-  add: Passage[]
+  add: AllowRule[]
   /** The id of the rule before which they are added; undefined: at the end. */
   before?: string
 }
@@ -56,7 +56,7 @@ export interface Placement {
  * How passages get through a chain: an accept in another table cannot undo a drop, so that they stand in the chain that
  * drops, as its last exceptions, behind whatever else the host's own rules refuse. A chain that refuses nothing needs none.
  */
-export function placementIn(chain: HostChain, others: ReadonlyMap<string, HostChain>, wanted: Passage[]): Placement {
+export function placementIn(chain: HostChain, others: ReadonlyMap<string, HostChain>, wanted: AllowRule[]): Placement {
   const end = chain.rules.findIndex((rule) => refuses(rule, others))
   const needed =
     end >= 0 || chain.refusesRest ? new Map(wanted.map((passage) => [textOf(passage), passage])) : new Map()
@@ -70,10 +70,10 @@ export function placementIn(chain: HostChain, others: ReadonlyMap<string, HostCh
 }
 
 /** Those of the passages that a chain refuses as it stands: for chains that Skein cannot change. */
-export function refusedBy(chain: HostChain, others: ReadonlyMap<string, HostChain>, wanted: Passage[]): Passage[] {
+export function refusedBy(chain: HostChain, others: ReadonlyMap<string, HostChain>, wanted: AllowRule[]): AllowRule[] {
   const end = chain.rules.findIndex((rule) => refuses(rule, others))
   if (end < 0 && !chain.refusesRest) return []
-  const accepted: Passage[] = []
+  const accepted: AllowRule[] = []
   const visited = new Set([chain.name])
   const visit = (rules: HostRule[]): void => {
     for (const { accepts, always } of rules) {
@@ -93,7 +93,7 @@ export function refusedBy(chain: HostChain, others: ReadonlyMap<string, HostChai
 }
 
 /** Whether all packets of the passage are among those of the wider one. */
-export function covers(wider: Passage, passage: Passage): boolean {
+export function covers(wider: AllowRule, passage: AllowRule): boolean {
   const isSocket = wider.protocol === undefined || (wider.protocol === passage.protocol && wider.port === passage.port)
   return isSocket && includes(wider.source, passage.source) && includes(wider.destination, passage.destination)
 }

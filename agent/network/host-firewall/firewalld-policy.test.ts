@@ -1,9 +1,9 @@
 import { expect, test } from 'bun:test'
-import type { Passage } from './chain.ts'
+import type { AllowRule } from './chain.ts'
 import { policyFile, policyName, richRule, settingsIn } from './firewalld-policy.ts'
 
-const dns: Passage = { source: '10.42.0.0/16', destination: '10.44.0.1', protocol: 'udp', port: 53 }
-const web: Passage = { protocol: 'tcp', port: 80 }
+const dns: AllowRule = { source: '10.42.0.0/16', destination: '10.44.0.1', protocol: 'udp', port: 53 }
+const web: AllowRule = { protocol: 'tcp', port: 80 }
 
 test('passages as rich rules', () => {
   expect([dns, web].map(richRule)).toEqual([

@@ -1,6 +1,6 @@
 /** Skein's passages in the terms of firewalld: see firewalld.policy(5) and firewalld.richlanguage(5). Pure. */
 
-import { covers, type Hook, type HostChain, type Passage } from './chain.ts'
+import { type AllowRule, covers, type Hook, type HostChain } from './chain.ts'
 
 const shapes = {
   forward: { suffix: 'fw', egressZone: 'ANY', chainPrefix: 'filter_FWD' },
@@ -34,13 +34,13 @@ export function isLoaded(chains: ReadonlyMap<string, HostChain>, mark: string, p
 }
 
 /** What the policy lets through now, read from the chains of firewalld's table. */
-export function passagesInForce(chains: ReadonlyMap<string, HostChain>, mark: string, hook: Hook): Passage[] {
+export function activeAllowRules(chains: ReadonlyMap<string, HostChain>, mark: string, hook: Hook): AllowRule[] {
   const chain = chains.get(`${shapes[hook].chainPrefix}_policy_${policyName(mark, hook)}_allow`)
   return chain?.rules.flatMap(({ accepts }) => accepts ?? []) ?? []
 }
 
 /** The elements of a rich rule, each with its attributes. */
-function elementsOf({ source, destination, protocol, port }: Passage): [string, string][] {
+function elementsOf({ source, destination, protocol, port }: AllowRule): [string, string][] {
   const elements: [string, string][] = []
   if (source) elements.push(['source', `address="${source}"`])
   if (destination) elements.push(['destination', `address="${destination}"`])
@@ -48,14 +48,14 @@ function elementsOf({ source, destination, protocol, port }: Passage): [string, 
   return elements
 }
 
-const familyOf = ({ source, destination }: Passage): string => (source || destination ? ' family="ipv4"' : '')
+const familyOf = ({ source, destination }: AllowRule): string => (source || destination ? ' family="ipv4"' : '')
 
 /** As `firewall-cmd --add-rich-rule` takes it. */
-export const richRule = (passage: Passage): string =>
+export const richRule = (passage: AllowRule): string =>
   [`rule${familyOf(passage)}`, ...elementsOf(passage).flat(), 'accept'].join(' ')
 
 /** The policy's permanent configuration. The same passages in another order give the same text. */
-export function policyFile(hook: Hook, passages: Passage[]): string {
+export function policyFile(hook: Hook, passages: AllowRule[]): string {
   const rules = passages.map((passage) => {
     const elements = elementsOf(passage).map(([name, attributes]) => `<${name} ${attributes}/>`)
     return `  <rule${familyOf(passage)}>${elements.join('')}<accept/></rule>`

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { type Hook, type HostChain, hooks, type Passage, textOf } from './chain.ts'
+import { type AllowRule, type Hook, type HostChain, hooks, textOf } from './chain.ts'
 import { policyFile, policyName, richRule, settingsIn, zoneFile, zoneName } from './firewalld-policy.ts'
 import { findProgram, output } from './program.ts'
 
@@ -35,7 +35,7 @@ export class Firewalld {
   }
 
   /** Writes the permanent configuration, if it differs. */
-  async store(wanted: Record<Hook, Passage[]>): Promise<void> {
+  async store(wanted: Record<Hook, AllowRule[]>): Promise<void> {
     for (const hook of hooks) await writeChanged(this.#file(hook), policyFile(hook, wanted[hook]))
   }
 
@@ -57,7 +57,7 @@ export class Firewalld {
   }
 
   /** Brings the policies that firewalld has loaded from `present` to `wanted`. Throws when it cannot. */
-  async update(present: Record<Hook, Passage[]>, wanted: Record<Hook, Passage[]>): Promise<void> {
+  async update(present: Record<Hook, AllowRule[]>, wanted: Record<Hook, AllowRule[]>): Promise<void> {
     this.#hasReloaded = false
     this.#unsavedIn = undefined
     for (const hook of hooks) {
@@ -70,7 +70,7 @@ export class Firewalld {
    * Removes policies and zone, also when firewalld is stopped (`present` is undefined then). If a reload would discard
    * somebody's settings, they stay in the running firewalld, empty, until its next reload.
    */
-  async remove(present: Record<Hook, Passage[]> | undefined): Promise<void> {
+  async remove(present: Record<Hook, AllowRule[]> | undefined): Promise<void> {
     const files = [...hooks.map((hook) => this.#file(hook)), this.#zoneFile].filter((file) => existsSync(file))
     // Asked first: firewall-cmd cannot list the permanent zones while a zone without a file is active.
     const mayReload = present !== undefined && files.length > 0 && !(await hasUnsavedSettings().catch(() => true))
@@ -84,7 +84,7 @@ export class Firewalld {
     await firewallCommand(`--zone=${zoneName(this.#mark)}`, ...sources)
   }
 
-  async #change(hook: Hook, verb: 'add' | 'remove', passages: Passage[]): Promise<void> {
+  async #change(hook: Hook, verb: 'add' | 'remove', passages: AllowRule[]): Promise<void> {
     if (passages.length === 0) return
     const rules = passages.map((passage) => `--${verb}-rich-rule=${richRule(passage)}`)
     await firewallCommand(`--policy=${policyName(this.#mark, hook)}`, ...new Set(rules))
@@ -131,7 +131,7 @@ function firewallCommand(...args: string[]): Promise<string> {
   return program === null ? Promise.reject(new Error('firewall-cmd is not installed')) : output([program, ...args])
 }
 
-export function without(passages: Passage[], others: Passage[]): Passage[] {
+export function without(passages: AllowRule[], others: AllowRule[]): AllowRule[] {
   const texts = new Set(others.map(textOf))
   return passages.filter((passage) => !texts.has(textOf(passage)))
 }

@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { until } from '../../../test/lab/until.ts'
+import { packedNft } from '../nftables/nft-program.ts'
 import type { NodeFacts } from '../services/frontend.ts'
-import { packedNft } from '../services/nft-program.ts'
 import { removeServiceRules, ServiceRules } from '../services/service-rules.ts'
 import { type Echo, echo, source } from '../test/echo.ts'
 import { join, Namespace } from '../test/namespace.ts'
 import { testPayload } from '../test/test-payload.ts'
-import type { Passage } from './chain.ts'
+import type { AllowRule } from './chain.ts'
 import { HostFirewall } from './host-firewall.ts'
 
 /** A pod behind a host whose firewall is made as dockerd, ufw and others make it, and a server beyond. */
@@ -24,7 +24,7 @@ const passages = {
   input: [
     { source: '10.42.1.0/24', destination: '192.168.9.1', protocol: 'udp', port: 53 },
     { protocol: 'udp', port: 8483 },
-  ] as Passage[],
+  ] as AllowRule[],
 }
 const facts: NodeFacts = {
   nodeName: 'one',

@@ -1,20 +1,16 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Warning } from '../../framework/warning.ts'
-import type { Nftables } from '../services/nftables.ts'
+import type { Nftables } from '../nftables/nftables.ts'
 import {
+  type AllowRule,
   type Hook,
   type HostChain,
   hooks,
-  type Passage,
   type Placement,
   placementIn,
   refusedBy,
   textOf,
 } from './chain.ts'
-import { Firewalld, ownerRemedy, reloadRemedy, unsavedSettingsMessage, without } from './firewalld.ts'
-import { isLoaded, passagesInForce } from './firewalld-policy.ts'
-import { placementCalls } from './legacy-chains.ts'
-import { conditionOf, placementScript } from './nftables-chains.ts'
 import {
   firewalldTable,
   hasLegacyRules,
@@ -24,7 +20,11 @@ import {
   legacyProgram,
   type NftablesChain,
   nftablesChains,
-} from './reading.ts'
+} from './chain-discovery.ts'
+import { Firewalld, ownerRemedy, reloadRemedy, unsavedSettingsMessage, without } from './firewalld.ts'
+import { activeAllowRules, isLoaded } from './firewalld-policy.ts'
+import { placementCalls } from './legacy-chains.ts'
+import { conditionOf, placementScript } from './nftables-chains.ts'
 import {
   firewalldUpdateFailed,
   firewallRefusesPods,
@@ -38,8 +38,8 @@ export interface HostFirewallOptions {
   /** Names this node's rules among those of others. */
   instance: string
   /** What must get through this host, and what to this host itself. */
-  forward: Passage[]
-  input: Passage[]
+  forward: AllowRule[]
+  input: AllowRule[]
   log: Logger
 }
 
@@ -53,10 +53,10 @@ const retryMs = 60_000
 /** For so long after a start, firewalld keeps what the run before admitted: its owners have not all asked again yet. */
 const startingMs = 60_000
 
-type Passages = Record<Hook, Passage[]>
+type Passages = Record<Hook, AllowRule[]>
 
 /** What to do about a chain in a table that another program owns. */
-export const ownedTableRemedy = (passages: Passage[]): string =>
+export const ownedTableRemedy = (passages: AllowRule[]): string =>
   'add these rules to that chain in the configuration of the program that owns the table, before the rule that refuses: ' +
   passages.map((passage) => `${conditionOf(passage)} accept`).join('; ')
 
@@ -70,7 +70,7 @@ export class HostFirewall {
   readonly #firewalld: Firewalld
   #warnings: Warning[] = []
   /** By owner: what else must get to this host. */
-  readonly #admitted = new Map<string, Passage[]>()
+  readonly #admitted = new Map<string, AllowRule[]>()
   #legacyTimer: ReturnType<typeof setInterval> | undefined
   #restTimer: ReturnType<typeof setTimeout> | undefined
   #retryTimer: ReturnType<typeof setTimeout> | undefined
@@ -103,7 +103,7 @@ export class HostFirewall {
     }, legacyIntervalMs)
   }
 
-  admit(owner: string, passages: Passage[]): void {
+  admit(owner: string, passages: AllowRule[]): void {
     if (Bun.deepEquals(passages, this.#admitted.get(owner) ?? [])) return
     this.#admitted.set(owner, passages)
     this.changed()
@@ -217,8 +217,8 @@ export class HostFirewall {
   /** What Skein's policies in firewalld's table let through. */
   #inPolicies(table: ReadonlyMap<string, HostChain>): Passages {
     return {
-      forward: passagesInForce(table, this.#mark, 'forward'),
-      input: passagesInForce(table, this.#mark, 'input'),
+      forward: activeAllowRules(table, this.#mark, 'forward'),
+      input: activeAllowRules(table, this.#mark, 'input'),
     }
   }
 
@@ -262,7 +262,7 @@ export class HostFirewall {
 }
 
 /** Pods depend on what is forwarded, and on what the cluster's own addresses send to this node (API and DNS). */
-function noteRefusal(found: Warning[], refused: Passage[], hook: Hook, where: string, remedy: string): void {
+function noteRefusal(found: Warning[], refused: AllowRule[], hook: Hook, where: string, remedy: string): void {
   if (refused.length === 0) return
   const affectsPods = hook === 'forward' || refused.some(({ source }) => source !== undefined)
   found.push(affectsPods ? firewallRefusesPods(hook, where, remedy) : firewallRefusesPorts(where, remedy))

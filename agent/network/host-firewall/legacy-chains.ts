@@ -1,4 +1,4 @@
-import { type HostChain, type HostRule, type Passage, type Placement, textOf } from './chain.ts'
+import { type AllowRule, type HostChain, type HostRule, type Placement, textOf } from './chain.ts'
 
 /** Chains of the older iptables, from `iptables -S`. Rules are named by their numbers in their chain. */
 export function readLegacyChains(text: string, mark: string): Map<string, HostChain> {
@@ -29,7 +29,7 @@ function readRule(words: string[], id: string, mark: string): HostRule {
   const rule = { id, always, mayReturn: target === 'RETURN' }
   if (given.get('--comment') !== mark) return rule
   const host = (option: string) => given.get(option)?.replace(/\/32$/, '')
-  const protocol = given.get('-p') as Passage['protocol']
+  const protocol = given.get('-p') as AllowRule['protocol']
   const port = given.has('--dport') ? Number(given.get('--dport')) : undefined
   return { ...rule, own: textOf({ source: host('-s'), destination: host('-d'), protocol, port }) }
 }
@@ -59,7 +59,7 @@ export function placementCalls(chain: string, { remove, add, before }: Placement
   return [...removals, ...additions]
 }
 
-function conditionsOf({ source, destination, protocol, port }: Passage): string[] {
+function conditionsOf({ source, destination, protocol, port }: AllowRule): string[] {
   return [
     ...(source ? ['-s', source] : []),
     ...(destination ? ['-d', destination] : []),

@@ -1,5 +1,5 @@
 import { isIPv4 } from 'node:net'
-import { type Hook, type HostChain, type HostRule, type Passage, type Placement, textOf } from './chain.ts'
+import { type AllowRule, type Hook, type HostChain, type HostRule, type Placement, textOf } from './chain.ts'
 
 /** A chain of nftables by its family, table and name; `iptables-nft` has its own in `ip filter`. */
 export interface ChainPlace {
@@ -84,8 +84,8 @@ function alwaysOf(statements: Statement[]): HostRule['always'] {
 }
 
 /** The conditions of a rule that has no others than those of a passage. */
-function passageOf(statements: Statement[]): Passage | undefined {
-  const passage: Passage = {}
+function passageOf(statements: Statement[]): AllowRule | undefined {
+  const passage: AllowRule = {}
   let hasProtocol = false
   for (const statement of statements) {
     if (isIdle(statement) || 'accept' in statement || 'jump' in statement) continue
@@ -128,7 +128,7 @@ export function placementScript(
 }
 
 /** The matches of a rule for a passage, in nft's syntax. */
-export function conditionOf({ source, destination, protocol, port }: Passage): string {
+export function conditionOf({ source, destination, protocol, port }: AllowRule): string {
   const parts = [
     source && `ip saddr ${source}`,
     destination && `ip daddr ${destination}`,

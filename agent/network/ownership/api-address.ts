@@ -1,7 +1,7 @@
 import type { ConfigMap } from '../../../api/schema/generated/types/core-v1.ts'
 import { formatAddress, parseAddress } from '../address/address.ts'
 import { isHostName, splitPort } from '../address/host-name.ts'
-import { isForHosts } from '../address/private.ts'
+import { isAssignable } from '../address/private.ts'
 
 /** The ConfigMap in kube-system: by the name of each node that was given `--api-address`, what it was given. */
 export const apiAddressName = 'skein-api-address'
@@ -17,7 +17,7 @@ export function parseApiAddress(text: string): ApiAddress | undefined {
   const { host = '', port = 0 } = splitPort(text.toLowerCase(), 6443) ?? {}
   const address = parseAddress(host)
   if (address === undefined) return isHostName(host) ? { host, port } : undefined
-  return isForHosts(address) ? { host: formatAddress(address), port } : undefined
+  return isAssignable(address) ? { host: formatAddress(address), port } : undefined
 }
 
 export const apiAddressText = ({ host, port }: ApiAddress): string =>

@@ -5,7 +5,7 @@ import { addressedCondition } from './announcement-plan.ts'
 import type { Listener } from './node-report.ts'
 
 /** An (address, protocol, port). The address is an IPv4 address, or `everyAddressOf(node)`. */
-export interface Place {
+export interface PortAddress {
   address: string
   /** `TCP`, `UDP` or `SCTP`. */
   protocol: string
@@ -16,7 +16,7 @@ export interface Place {
 export const everyAddressOf = (nodeName: string): string => `*${nodeName}`
 
 /** Every node has its own loopback addresses. */
-export const hostPortPlace = ({ address, protocol, port }: Listener, nodeName: string): Place => ({
+export const hostPortAddress = ({ address, protocol, port }: Listener, nodeName: string): PortAddress => ({
   address: address === undefined || address.startsWith('127.') ? everyAddressOf(nodeName) : address,
   protocol,
   port,
@@ -42,7 +42,7 @@ export const nodesClass = 'skein.local/nodes'
 export const waitingReasons = { port: 'PortInUse', node: 'NoReadyNode', size: 'TooLarge' }
 
 /** Whether the Service asks for anything beside its cluster IP. */
-export const makesClaims = (service: Service): boolean =>
+export const hasPortClaims = (service: Service): boolean =>
   isProxied(service) &&
   (service.spec?.type === 'LoadBalancer' || service.spec?.type === 'NodePort' || !!service.spec?.externalIPs?.length)
 

@@ -1,7 +1,7 @@
 /** Builds this node's report from what it sees on its host. */
 import { networkInterfaces } from 'node:os'
 import { addressOf, contains, parseCidr } from '../address/address.ts'
-import { isPodLink } from '../device-names.ts'
+import { isPodLink } from '../netlink/device-names.ts'
 import { readListeners, readTable } from './listeners.ts'
 import { type HostPortClaim, isIpv4, type Listener, type NodeReport } from './node-report.ts'
 import { defaultDevices, detectAddresses } from './offered-addresses.ts'

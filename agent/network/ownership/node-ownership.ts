@@ -6,14 +6,14 @@ import type { Node, Pod, Service } from '../../../api/schema/generated/types/cor
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Warning } from '../../framework/warning.ts'
-import type { ClusterView } from '../cluster-view.ts'
-import { followSystemConfigMap } from '../system-config-map.ts'
+import type { ClusterView } from '../cluster-state/cluster-view.ts'
+import { watchSystemConfigMap } from '../cluster-state/system-config-map.ts'
 import { type ApiAddress, apiAddressesOf, apiAddressName } from './api-address.ts'
-import { makesClaims } from './claims.ts'
+import { hasPortClaims } from './claims.ts'
 import { HostFacts, type HostFactsOptions } from './host-facts.ts'
 import { proxyStateOf } from './ingress-state.ts'
 import { hostNetworkPorts, hostPortClaims, type Permit, podPermit, servicePermit } from './node-permits.ts'
-import { type Listener, type NodeReport, nodeFace, reportAnnotation, reportOf } from './node-report.ts'
+import { type Listener, type NodeReport, ownershipFieldsOf, reportAnnotation, reportOf } from './node-report.ts'
 import { PortOwners } from './port-owners.ts'
 import { morePortsRefused, nodeIpMissing, portRefused } from './warnings.ts'
 
@@ -62,7 +62,7 @@ export class NodeOwnership {
     const changed = () => this.changed()
     this.#ranges = createInformer(client, servicecidrs, { log })
     this.#ranges.addHandler({ added: changed, updated: changed, deleted: changed })
-    this.#apiInformer = followSystemConfigMap(options, apiAddressName, (configMap) => {
+    this.#apiInformer = watchSystemConfigMap(options, apiAddressName, (configMap) => {
       this.#apiAddresses = apiAddressesOf(configMap?.data)
       changed()
     })
@@ -123,7 +123,7 @@ export class NodeOwnership {
   }
 
   nodesChanged(): void {
-    if (this.#view && !Bun.deepEquals(this.#view.nodes().map(nodeFace), this.#nodeFaces)) this.changed()
+    if (this.#view && !Bun.deepEquals(this.#view.nodes().map(ownershipFieldsOf), this.#nodeFaces)) this.changed()
   }
 
   /**
@@ -133,13 +133,13 @@ export class NodeOwnership {
   settle(serviceKeys: Set<string>, podKeys: Set<string>): void {
     const view = this.#view
     if (view === undefined) return
-    for (const key of serviceKeys) this.#note(this.#services, key, view.service(key), makesClaims)
+    for (const key of serviceKeys) this.#note(this.#services, key, view.service(key), hasPortClaims)
     for (const key of podKeys)
       this.#note(this.#pods, key, view.pod(key), (pod) => hostPortClaims(pod).length + hostNetworkPorts(pod).length > 0)
     if (!this.#isStale) return
     this.#isStale = false
     const { nodeName: name } = this.#options
-    this.#nodeFaces = view.nodes().map(nodeFace)
+    this.#nodeFaces = view.nodes().map(ownershipFieldsOf)
     this.#report = this.#look()
     const owners = new PortOwners({
       services: [...this.#services.values()].map(({ object }) => object),

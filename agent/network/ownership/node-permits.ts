@@ -2,10 +2,10 @@
 import type { Pod, Service } from '../../../api/schema/generated/types/core-v1.ts'
 import {
   everyAddressOf,
+  hostPortAddress,
   hostPortOwner,
-  hostPortPlace,
   nodePortsOf,
-  type Place,
+  type PortAddress,
   serviceOwner,
   statusAddresses,
 } from './claims.ts'
@@ -33,7 +33,7 @@ export function servicePermit(owners: PortOwners, service: Service, nodeName: st
   const owner = serviceOwner(service)
   const { externalIPs = [] } = service.spec!
   const ports = (service.spec!.ports ?? []).map(({ protocol = 'TCP', port }) => ({ protocol, port }))
-  const refuse = (address: string | undefined, { protocol, port }: Omit<Place, 'address'>) =>
+  const refuse = (address: string | undefined, { protocol, port }: Omit<PortAddress, 'address'>) =>
     permit.refused.add(permitKey(address, protocol, port))
   const inStatus = statusAddresses(service).filter(isIpv4)
   for (const address of [...inStatus, ...externalIPs.filter(isIpv4)])
@@ -78,7 +78,7 @@ export function podPermit(owners: PortOwners, pod: Pod, nodeName: string): Permi
   const permit: Permit = { refused: new Set(), moreAddresses: [] }
   const own = owners.reservations.hosts.find(({ name }) => name === nodeName)?.addresses ?? []
   for (const claim of hostPortClaims(pod)) {
-    const [owner, place] = [hostPortOwner(claim.namespace), hostPortPlace(claim, nodeName)]
+    const [owner, place] = [hostPortOwner(claim.namespace), hostPortAddress(claim, nodeName)]
     const isUsable = claim.address === undefined || isIpv4(claim.address)
     const refusal = isUsable ? owners.refusal(owner, place) : `the hostIP of port ${claim.port} is not an IPv4 address`
     if (refusal) permit.refused.add(permitKey(claim.address, claim.protocol, claim.port))

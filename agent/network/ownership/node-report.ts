@@ -39,7 +39,7 @@ export interface NodeReport {
 }
 
 /** What ownership depends on, of all that changes in a Node. */
-export const nodeFace = ({ metadata, spec, status }: Node): unknown => [
+export const ownershipFieldsOf = ({ metadata, spec, status }: Node): unknown => [
   [metadata?.name, metadata?.deletionTimestamp, metadata?.labels, spec?.podCIDRs, status?.addresses],
   [reportAnnotation, stateAnnotation].map((name) => metadata?.annotations?.[name]),
 ]

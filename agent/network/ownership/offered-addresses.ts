@@ -1,7 +1,7 @@
 /** At which of a server's addresses its LoadBalancer Services and Ingresses are offered. Pure. */
 import { addressOf } from '../address/address.ts'
-import { isForHosts, isPrivate } from '../address/private.ts'
-import { isPodLink } from '../device-names.ts'
+import { isAssignable, isPrivate } from '../address/private.ts'
+import { isPodLink } from '../netlink/device-names.ts'
 import { isIpv4 } from './node-report.ts'
 
 export interface DeviceAddress {
@@ -29,7 +29,7 @@ export function defaultDevices(table: string): string[] {
 export function detectAddresses(all: readonly DeviceAddress[], defaults: readonly string[]): string[] {
   const usable = all.filter(
     ({ device, address }) =>
-      isIpv4(address) && isForHosts(addressOf(address)) && (defaults.includes(device) || !isPodLink(device)),
+      isIpv4(address) && isAssignable(addressOf(address)) && (defaults.includes(device) || !isPodLink(device)),
   )
   const isPublic = ({ address }: DeviceAddress) => !isPrivate(addressOf(address))
   const local = usable.filter(({ device, address }) => !remoteDevices.test(device) && !address.startsWith('169.254.'))

@@ -5,12 +5,12 @@ import { maxPortsTimesAddresses, sizeFault } from '../../../api/schema/service/s
 import {
   type Claim,
   everyAddressOf,
+  hasPortClaims,
+  hostPortAddress,
   hostPortOwner,
-  hostPortPlace,
-  makesClaims,
   mayHaveNodes,
   nodePortsOf,
-  type Place,
+  type PortAddress,
   serviceOwner,
   statusAddresses,
   waitsForNodes,
@@ -58,13 +58,13 @@ export class PortOwners {
     )
     this.#offered = new Set(this.#offering.flatMap(({ report }) => report.addresses))
     const age = ({ metadata }: Service) => `${metadata?.creationTimestamp} ${metadata?.name}`
-    for (const service of sources.services.filter(makesClaims).sort((a, b) => (age(a) < age(b) ? -1 : 1)))
+    for (const service of sources.services.filter(hasPortClaims).sort((a, b) => (age(a) < age(b) ? -1 : 1)))
       this.#addService(service, sources.isAtNodes?.(service))
     for (const host of hosts) this.#addHostPorts(host, sources.own?.name)
   }
 
   /** The claim that has the place; undefined when nobody wants it or nobody may have it. */
-  ownerOf(place: Place): Claim | undefined {
+  ownerOf(place: PortAddress): Claim | undefined {
     const key = keyOf(place)
     if (this.#owners.has(key)) return this.#owners.get(key)
     const rank = (claim: Claim) =>
@@ -78,7 +78,7 @@ export class PortOwners {
   }
 
   /** Why `owner` does not have a place that it claims, and what to do; undefined when it has it. */
-  refusal(owner: string, place: Place): string | undefined {
+  refusal(owner: string, place: PortAddress): string | undefined {
     const isAlone = this.#soleOwners.get(`${place.protocol} ${place.port}`) === owner
     if (isAlone && this.#isOfNode(place.address) && !this.reservations.mayBeReserved(place.port)) return undefined
     const holder = this.ownerOf(place)
@@ -97,7 +97,7 @@ export class PortOwners {
   firstRefusal(service: Service): string | undefined {
     const owner = serviceOwner(service)
     const fault = this.sizeFault(service)
-    if (fault || !makesClaims(service)) return fault
+    if (fault || !hasPortClaims(service)) return fault
     for (const place of this.#placesOf(service)) {
       const refusal = this.refusal(owner, place)
       if (refusal) return refusal
@@ -125,7 +125,7 @@ export class PortOwners {
   }
 
   /** Whether a LoadBalancer that has a port at a node's offered address may also answer at another address of the node. */
-  mayAlsoServe(service: Service, offered: Place, address: string): boolean {
+  mayAlsoServe(service: Service, offered: PortAddress, address: string): boolean {
     const claim = this.ownerOf(offered)
     const place = { ...offered, address }
     if (claim?.kind !== 'nodes' || claim.owner !== serviceOwner(service)) return false
@@ -152,7 +152,7 @@ export class PortOwners {
     return this.reservations.hostsAt(address).length > 0
   }
 
-  *#placesOf(service: Service): Generator<Place> {
+  *#placesOf(service: Service): Generator<PortAddress> {
     const { ports = [], externalIPs = [] } = service.spec!
     const balanced = this.#atNodes.has(service) ? this.nodeAddressesOf(service) : statusAddresses(service)
     for (const address of [...balanced, ...externalIPs].filter(isIpv4))
@@ -212,7 +212,7 @@ export class PortOwners {
   #addHostPorts(host: Host, ownName: string | undefined): void {
     for (const hostPort of host.report.hostPorts) {
       const { namespace, sinceMs } = hostPort
-      const place = hostPortPlace(hostPort, host.name)
+      const place = hostPortAddress(hostPort, host.name)
       const hosts = this.reservations.hostsAt(place.address)
       // Another node's hostPort counts only at an address that is that node's and not also this one's.
       if (host.name !== ownName && (!hosts.includes(host) || hosts.some(({ name }) => name === ownName))) continue
@@ -220,7 +220,7 @@ export class PortOwners {
     }
   }
 
-  #add(place: Place, claim: Claim): void {
+  #add(place: PortAddress, claim: Claim): void {
     const known = this.#claims.get(keyOf(place))
     if (known) known.push(claim)
     else this.#claims.set(keyOf(place), [claim])
@@ -229,7 +229,7 @@ export class PortOwners {
     this.#soleOwners.set(port, sole === undefined || sole === claim.owner ? claim.owner : null)
   }
 
-  #claimsOn(place: Place): Claim[] {
+  #claimsOn(place: PortAddress): Claim[] {
     const hosts = this.reservations.hostsAt(place.address)
     const scopes = new Set([place.address, ...hosts.map(({ name }) => everyAddressOf(name))])
     if (hosts.length > 0 || !isIpv4(place.address)) scopes.add(everyNode)
@@ -237,11 +237,11 @@ export class PortOwners {
     return [...scopes].flatMap((address) => this.#claims.get(keyOf({ ...place, address })) ?? [])
   }
 
-  #obstacle(claim: Claim, place: Place): string | undefined {
+  #obstacle(claim: Claim, place: PortAddress): string | undefined {
     const holders = this.#assigned.get(place.address) ?? []
     const isOwn = holders.some(({ metadata }) => metadata?.namespace === claim.namespace)
     return this.reservations.obstacle(claim, place, isOwn || !holders[0] ? undefined : serviceOwner(holders[0]))
   }
 }
 
-const keyOf = ({ address, protocol, port }: Place): string => `${address} ${protocol} ${port}`
+const keyOf = ({ address, protocol, port }: PortAddress): string => `${address} ${protocol} ${port}`

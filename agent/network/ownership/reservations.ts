@@ -8,7 +8,7 @@ import {
 } from '../../../api/schema/service/port-grants.ts'
 import { addressOf, type Cidr, contains, parseCidr } from '../address/address.ts'
 import type { ApiAddress } from './api-address.ts'
-import { type Claim, everyAddressOf, nodesClass, type Place, statusAddresses } from './claims.ts'
+import { type Claim, everyAddressOf, nodesClass, type PortAddress, statusAddresses } from './claims.ts'
 import { type ProxyState, proxyStateOf } from './ingress-state.ts'
 import { isIpv4, type NodeReport, reportOf } from './node-report.ts'
 
@@ -83,7 +83,7 @@ export class Reservations {
    * Why the claim may not have the place, whoever else wants it; undefined when it may.
    * `holder`: another namespace's Service to which a load balancer assigned the address.
    */
-  obstacle(claim: Claim, place: Place, holder: string | undefined): string | undefined {
+  obstacle(claim: Claim, place: PortAddress, holder: string | undefined): string | undefined {
     const { address, protocol, port } = place
     const hosts = this.hostsAt(address)
     const grant = (annotation: string, value: string) =>
@@ -102,7 +102,7 @@ export class Reservations {
     return undefined
   }
 
-  isPortGranted({ namespace }: Claim, { protocol, port }: Place): boolean {
+  isPortGranted({ namespace }: Claim, { protocol, port }: PortAddress): boolean {
     return this.#grantsOf(namespace).ports.some(
       (one) => (one.protocol ?? protocol) === protocol && one.first <= port && port <= one.last,
     )
@@ -117,7 +117,7 @@ export class Reservations {
     return this.#grants.get(namespace)!
   }
 
-  #addressUse({ kind, author }: Claim, { address, protocol, port }: Place, holder?: string): string | undefined {
+  #addressUse({ kind, author }: Claim, { address, protocol, port }: PortAddress, holder?: string): string | undefined {
     if (!isIpv4(address)) return undefined
     const isInRange = () => this.#ranges.some((range) => contains(range, addressOf(address)))
     if (this.#areInRange.getOrInsertComputed(address, isInRange)) return "in one of the cluster's own ranges"
@@ -127,7 +127,11 @@ export class Reservations {
     return holder && kind !== 'assigned' && author === 'user' ? `the load balancer address of ${holder}` : undefined
   }
 
-  #portUse(claim: Claim, { address, protocol, port }: Place, { report, proxy, addresses }: Host): string | undefined {
+  #portUse(
+    claim: Claim,
+    { address, protocol, port }: PortAddress,
+    { report, proxy, addresses }: Host,
+  ): string | undefined {
     const isTcp = protocol === 'TCP'
     if (report.ownPorts.includes(port)) return 'is used by Skein itself'
     // What an earlier release served goes on working until something really listens there.

@@ -7,7 +7,7 @@ const folder = 'net/netfilter/nf_conntrack'
  * What the kernel must remember of connections, at least: all of pods pass through its table, and one that it forgets is
  * reset. Source of the numbers: kube-proxy's defaults (pkg/proxy/apis/config/v1alpha1/defaults.go).
  */
-export const leastTracking = (processors: number) =>
+export const minConntrackSettings = (processors: number) =>
   ({
     /** Connections; the kernel's own number follows from the memory, and is small on small machines. */
     max: Math.max(32 * 1024 * processors, 128 * 1024),
@@ -16,8 +16,8 @@ export const leastTracking = (processors: number) =>
   }) as const
 
 /** Raises what is lower; gives a sentence for each that cannot be changed, as in a container. */
-export function raiseTracking(): string[] {
-  return Object.entries(leastTracking(availableParallelism())).flatMap(([name, value]) => {
+export function raiseConntrackLimits(): string[] {
+  return Object.entries(minConntrackSettings(availableParallelism())).flatMap(([name, value]) => {
     try {
       const path = `${folder}_${name}`
       if (Number(readSysctl(path)) < value) setSysctl(path, `${value}`, 'for long and many connections')

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { addressOf, contains, formatAddress, formatCidr, parseCidr } from '../address/address.ts'
-import { tunnelName } from '../device-names.ts'
+import { tunnelName } from '../netlink/device-names.ts'
 import { type Link, type Route, type RouteNetlink, skeinRouteProtocol } from '../netlink/route.ts'
-import { raiseTracking } from './connection-tracking.ts'
-import { letLoopbackOut } from './loopback.ts'
+import { raiseConntrackLimits } from './connection-tracking.ts'
+import { enableLoopbackRouting } from './loopback.ts'
 import { readSysctl, setSysctl } from './sysctl.ts'
 
 export interface HostRepairOptions {
@@ -41,8 +41,8 @@ export class HostRepair {
     // systemd-networkd resets it for single devices.
     for (const name of this.#devices) this.#letForward(name)
     // Where the kernel refuses these, the start has logged it.
-    letLoopbackOut(this.#options.stateDirectory)
-    raiseTracking()
+    enableLoopbackRouting(this.#options.stateDirectory)
+    raiseConntrackLimits()
   }
 
   /** To be called when devices, addresses or routes have changed. Throws NetlinkError. */

@@ -10,7 +10,7 @@ const noteName = 'loopback-was-kept-in'
  * Lets the host's own packets get from 127.0.0.1 to pods, so that NodePorts and hostPorts answer there. Others are kept
  * from 127.0.0.1 by the rules alone then. Gives a sentence where the setting cannot be changed.
  */
-export function letLoopbackOut(stateDirectory: string): string[] {
+export function enableLoopbackRouting(stateDirectory: string): string[] {
   try {
     if (readSysctl(setting) === '1') return []
     writeFileSync(join(stateDirectory, noteName), '')
@@ -22,7 +22,7 @@ export function letLoopbackOut(stateDirectory: string): string[] {
 }
 
 /** As it was: without the rules nothing would keep others out. */
-export function keepLoopbackIn(stateDirectory: string): void {
+export function disableLoopbackRouting(stateDirectory: string): void {
   const note = join(stateDirectory, noteName)
   if (!existsSync(note)) return
   setSysctl(setting, '0', 'to keep others from what listens at 127.0.0.1')

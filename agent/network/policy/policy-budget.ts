@@ -1,6 +1,6 @@
 import type { NetworkPolicy } from '../../../api/schema/generated/types/networking-v1.ts'
 import { policyLists, policySets, policySizeFault } from '../../../api/schema/service/policy-size.ts'
-import { Counts } from '../../../mesh/room/counts.ts'
+import { OwnerCounts } from '../../../mesh/concurrency/owner-counts.ts'
 
 /** Different peer selectors and named ports in all policies of a namespace. */
 export const maxSetsPerNamespace = 1000
@@ -15,7 +15,7 @@ export class PolicyBudget {
   /** By namespace: how many policies use each set. */
   readonly #uses = new Map<string, Map<string, number>>()
   /** By the key of a policy, and by namespace for all its policies. */
-  readonly #lists = new Counts()
+  readonly #lists = new OwnerCounts()
 
   /** What to enforce for the policy. */
   admit(key: string, policy: NetworkPolicy): NetworkPolicy {

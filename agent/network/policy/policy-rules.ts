@@ -1,7 +1,7 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import type { Nftables } from '../services/nftables.ts'
+import type { Nftables } from '../nftables/nftables.ts'
+import { isEmpty } from './desired-rules.ts'
 import { PolicyTable } from './policy-table.ts'
-import { isEmpty } from './rule-book.ts'
 import { changeScript, policyTableName, removalScript, tableScript } from './script.ts'
 
 export interface PolicyRulesOptions {

@@ -1,5 +1,5 @@
+import { type Change, type Contents, DesiredRules } from './desired-rules.ts'
 import type { Policy, Rule } from './policy.ts'
-import { type Change, type Contents, RuleBook } from './rule-book.ts'
 import { type Direction, ruleText } from './rule-text.ts'
 import { type LabelledPod, type Selection, Selections } from './selections.ts'
 import type { Labels } from './selector.ts'
@@ -46,7 +46,7 @@ interface Shared {
 /** The map that leads from a pod's address to its rules. */
 export const mapOf = { ingress: 'to-pods', egress: 'from-pods' } as const
 /** Each isolated pod with itself: a pod always reaches itself, as through a service. */
-export const selvesSet = 'selves'
+export const hairpinSet = 'selves'
 const directions: readonly Direction[] = ['ingress', 'egress']
 
 /**
@@ -55,7 +55,7 @@ const directions: readonly Direction[] = ['ingress', 'egress']
  * follow the same policies share a chain, which ends in a drop.
  */
 export class PolicyTable {
-  readonly #book = new RuleBook()
+  readonly #book = new DesiredRules()
   readonly #policies = new Map<string, ActivePolicy>()
   readonly #pods = new Map<string, PolicyPod>()
   readonly #subjects = new Selections((_, key) => this.#dirty.add(this.#pods.get(key)!.address))
@@ -77,7 +77,7 @@ export class PolicyTable {
 
   constructor() {
     for (const name of Object.values(mapOf)) this.#book.addSet({ name, type: 'ip daddr : verdict' })
-    this.#book.addSet({ name: selvesSet, type: 'ip saddr . ip daddr' })
+    this.#book.addSet({ name: hairpinSet, type: 'ip saddr . ip daddr' })
   }
 
   /** How many addresses of this node are isolated. */
@@ -169,13 +169,13 @@ export class PolicyTable {
     }
     const itself = `${address} . ${address}`
     if (before !== undefined) {
-      this.#book.remove(selvesSet, itself)
+      this.#book.remove(hairpinSet, itself)
       for (const chain of Object.values(before.chains)) if (chain) this.#uncombine(chain)
       for (const active of before.policies) if (--active.uses === 0) this.#uninstall(active)
     }
     if (policies.size > 0) this.#isolations.set(address, after)
     else this.#isolations.delete(address)
-    if (policies.size > 0) this.#book.add(selvesSet, itself)
+    if (policies.size > 0) this.#book.add(hairpinSet, itself)
   }
 
   /** Gives the key of the chain for what is bound by all these; undefined when none speaks of the direction. */

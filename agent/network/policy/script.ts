@@ -1,6 +1,6 @@
 import { tableName } from '../services/layout.ts'
-import { mapOf, selvesSet } from './policy-table.ts'
-import type { Change, Contents, Element } from './rule-book.ts'
+import type { Change, Contents, Element } from './desired-rules.ts'
+import { hairpinSet, mapOf } from './policy-table.ts'
 
 /** The table of an instance's policies, beside that of its services: a change of one leaves the other alone. */
 export const policyTableName = (instance: string): string => `${tableName(instance)}-policies`
@@ -17,14 +17,14 @@ const baseChains = (ownServices: readonly string[]): string[] => [
   `chain egress {
     type filter hook forward priority filter - 2;
     ct state established,related accept
-    ip saddr . ip daddr @${selvesSet} accept
+    ip saddr . ip daddr @${hairpinSet} accept
     ${ownServices.length === 0 ? '' : `ct original ip daddr { ${ownServices.join(', ')} } accept`}
     ip saddr vmap @${mapOf.egress}
   }`,
   `chain ingress {
     type filter hook forward priority filter - 1;
     ct state established,related accept
-    ip saddr . ip daddr @${selvesSet} accept
+    ip saddr . ip daddr @${hairpinSet} accept
     ip daddr vmap @${mapOf.ingress}
   }`,
 ]
@@ -46,7 +46,7 @@ export function changeScript(change: Change, instance: string): string {
 /** nft commands that make the table anew with these contents, whatever was there before: one transaction. */
 export function tableScript(contents: Contents, ownServices: readonly string[], instance: string): string {
   const table = `ip ${policyTableName(instance)}`
-  const isBase = ({ name }: { name: string }) => name === selvesSet || Object.values<string>(mapOf).includes(name)
+  const isBase = ({ name }: { name: string }) => name === hairpinSet || Object.values<string>(mapOf).includes(name)
   const [base, others] = [contents.addSets.filter(isBase), contents.addSets.filter((set) => !isBase(set))]
   return lines([
     removalScript(instance).trimEnd(),

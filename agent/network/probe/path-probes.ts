@@ -2,20 +2,20 @@ import { join } from 'node:path'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { NetworkChanges } from '../../../mesh/udx/network-changes.ts'
 import type { Warning } from '../../framework/warning.ts'
+import { probeAddresses, probePort } from '../address/probe-addresses.ts'
 import { rcodes, types } from '../dns/wire.ts'
 import { RouteNetlink } from '../netlink/route.ts'
 import { families, NetlinkSocket } from '../netlink/socket.ts'
 import type { NetworkOptions } from '../network.ts'
-import type { OwnPorts } from '../own-ports.ts'
+import type { AgentPorts } from '../ownership/agent-ports.ts'
 import { HostRepair } from '../pod-network/host-repair.ts'
 import { tableName } from '../services/layout.ts'
-import { probeAddresses, probePort } from './addresses.ts'
-import { OutsideDns } from './outside-dns.ts'
+import { readUsedRanges } from '../services/used-ranges.ts'
+import { CheckState, type Outcome } from './check-state.ts'
+import { ExternalDnsProbe } from './external-dns.ts'
 import { PeerPaths } from './peer-paths.ts'
 import type { ProbeAccess } from './probe-access.ts'
 import { ProbePods } from './probe-pods.ts'
-import { readUsedRanges } from './used-ranges.ts'
-import { type Outcome, Verdict } from './verdict.ts'
 import * as failures from './warnings.ts'
 
 export interface PathProbesOptions
@@ -24,7 +24,7 @@ export interface PathProbesOptions
       'nodeAddress' | 'podCidr' | 'clusterCidr' | 'serviceCidr' | 'instance' | 'stateDirectory'
     >,
     Pick<NetworkOptions, 'dnsAddress' | 'apiServiceAddress' | 'clusterDomain'> {
-  ports: OwnPorts
+  ports: AgentPorts
   access: ProbeAccess
   log: Logger
 }
@@ -36,7 +36,7 @@ interface Check {
   failure(): Warning
   /** While that check fails, this one would only repeat it. */
   needs?: Check
-  verdict: Verdict
+  verdict: CheckState
   isRunning?: boolean
 }
 
@@ -61,7 +61,7 @@ export class PathProbes {
   readonly #peers = new PeerPaths()
   readonly #checks: Check[]
   /** Of the repairs, and of the probes' own devices. */
-  readonly #upkeep = { repair: new Verdict(), pods: new Verdict() }
+  readonly #upkeep = { repair: new CheckState(), pods: new CheckState() }
   readonly #errors = { repair: '', pods: '' }
   #pods: ProbePods | undefined
   #areRoutesStale = true
@@ -104,7 +104,7 @@ export class PathProbes {
   }
 
   /** By the other node's name; a node that is off, starting or of an older release is missing. */
-  peerStates(): Map<string, Verdict['state']> {
+  peerStates(): Map<string, CheckState['state']> {
     return this.#peers.states()
   }
 
@@ -128,7 +128,7 @@ export class PathProbes {
     const { nodeAddress, podCidr, clusterCidr, serviceCidr, dnsAddress, apiServiceAddress, ports } = this.#options
     const { access, clusterDomain, stateDirectory } = this.#options
     const check = (attempt: Check['attempt'], failure: Check['failure'], more?: Partial<Check>): Check => {
-      return { intervalMs: localIntervalMs, attempt, failure, verdict: new Verdict(), ...more }
+      return { intervalMs: localIntervalMs, attempt, failure, verdict: new CheckState(), ...more }
     }
     const connects = (address: string, port: number) => async (pods: ProbePods) =>
       outcomeOf(await pods.connects(address, port, timeoutMs))
@@ -140,7 +140,7 @@ export class PathProbes {
       },
       () => failures.clusterDns(clusterCidr, nodeAddress, ports.dns),
     )
-    const outside = new OutsideDns({
+    const outside = new ExternalDnsProbe({
       servers: access.nameServers,
       askAsPod: async (name, type) => this.#pods?.resolves(dnsAddress, name, type, outsideTimeoutMs),
       file: join(stateDirectory, 'working-name-servers'),

@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
+import type { Outcome } from './check-state.ts'
 import { PeerPaths, type ProbedPeer } from './peer-paths.ts'
-import type { Outcome } from './verdict.ts'
 
 const far: ProbedPeer = {
   name: 'n2',

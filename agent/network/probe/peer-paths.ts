@@ -1,4 +1,4 @@
-import { type Outcome, Verdict } from './verdict.ts'
+import { CheckState, type Outcome } from './check-state.ts'
 
 /** A node that is linked and has a probe target. */
 export interface ProbedPeer {
@@ -16,7 +16,7 @@ export interface ProbedPeer {
 
 interface Path {
   peer: ProbedPeer
-  verdict: Verdict
+  verdict: CheckState
   /** Something has changed since the last attempt began. */
   isStale: boolean
   isRunning: boolean
@@ -43,7 +43,7 @@ export class PeerPaths {
       peers.map((peer): [string, Path] => {
         const path = this.#paths.get(peer.name)
         if (path === undefined || path.peer.target !== peer.target || path.peer.linkedSinceMs !== peer.linkedSinceMs)
-          return [peer.name, { peer, verdict: new Verdict(), isStale: false, isRunning: false }]
+          return [peer.name, { peer, verdict: new CheckState(), isStale: false, isRunning: false }]
         return [peer.name, Object.assign(path, { peer, isStale: path.isStale || path.peer.way !== peer.way })]
       }),
     )
@@ -82,12 +82,12 @@ export class PeerPaths {
   }
 
   /** The nodes whose paths fail while the pod network of this node works. */
-  failingDespite(local: Verdict): string[] {
+  failingDespite(local: CheckState): string[] {
     return [...this.#paths].filter(([, { verdict }]) => verdict.failsDespite(local)).map(([name]) => name)
   }
 
   /** By the node's name. */
-  states(): Map<string, Verdict['state']> {
+  states(): Map<string, CheckState['state']> {
     return new Map([...this.#paths].map(([name, { verdict }]) => [name, verdict.state]))
   }
 }

@@ -1,14 +1,14 @@
 import { readFile } from 'node:fs/promises'
 import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
 import { addressOf } from '../address/address.ts'
-import type { NetworkLinks } from '../between/network-links.ts'
-import { peerOf } from '../between/peer.ts'
-import type { WayFigures } from '../between/way-meter.ts'
 import type { ClusterDns } from '../dns/cluster-dns.ts'
 import { nameServers } from '../dns/resolver-configuration.ts'
+import type { NetworkLinks } from '../inter-node/network-links.ts'
+import { peerOf } from '../inter-node/peer.ts'
+import type { TransportMetrics } from '../inter-node/transport-meter.ts'
 import type { Frontend } from '../services/frontend.ts'
 import type { ServiceRules } from '../services/service-rules.ts'
-import type { NameServer } from './outside-dns.ts'
+import type { NameServer } from './external-dns.ts'
 import type { ProbedPeer } from './peer-paths.ts'
 
 /** What the probes need of a node's running network. */
@@ -30,7 +30,7 @@ interface NetworkParts {
   options: { links?: NetworkLinks; resolvConf?: string; dnsAddress: string }
   rules: ServiceRules
   dns: ClusterDns
-  ways(): Map<string, WayFigures>
+  ways(): Map<string, TransportMetrics>
   ownNode(): Node | undefined
   firewallChanges(): number
 }

@@ -1,9 +1,9 @@
 import { randomInt } from 'node:crypto'
+import { clientByte, probeAddresses, probePort } from '../address/probe-addresses.ts'
 import { encodeQuestion } from '../dns/reply.ts'
 import { headerBytes } from '../dns/wire.ts'
 import { bindSocket, closeDescriptor, receive, SystemCallError, send } from '../netlink/libc.ts'
 import type { RouteNetlink } from '../netlink/route.ts'
-import { clientByte, probeAddresses, probePort } from './addresses.ts'
 import { ProbePod } from './probe-pod.ts'
 import {
   accept,

@@ -1,5 +1,5 @@
 import { defineWarning } from '../../framework/warning.ts'
-import { probePort } from './addresses.ts'
+import { probePort } from '../address/probe-addresses.ts'
 
 const rules = 'see nft list ruleset and iptables-legacy -S'
 

@@ -1,8 +1,8 @@
-import { tunnelName, vxlanName } from '../device-names.ts'
+import { tunnelName, vxlanName } from '../netlink/device-names.ts'
 import type { NodeFacts } from './frontend.ts'
 
 /** Who may send packets to this node's pods in the clear: members alone. */
-export interface PlainSenders {
+export interface CleartextSenders {
   /** Indexes of the devices by which plain routes of members lead here. */
   links: readonly number[]
   /** What comes by them: addresses of members and networks of their pods. */
@@ -48,7 +48,7 @@ export function guardDeclarations({ podCidr }: NodeFacts, instance: string): str
 }
 
 /** nft commands that let in these senders and no others. */
-export function sendersCommands({ links, sources, overlays, distant = {} }: PlainSenders, table: string): string[] {
+export function sendersCommands({ links, sources, overlays, distant = {} }: CleartextSenders, table: string): string[] {
   const sets = { 'plain-links': links, 'plain-sources': sources, 'overlay-sources': overlays }
   const maps = { 'distant-nodes': Object.entries(distant).map((pair) => pair.join(' : ')) }
   return Object.entries({ ...sets, ...maps }).flatMap(([set, elements]) => [

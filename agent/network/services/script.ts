@@ -1,8 +1,8 @@
-import { usedRangesDeclarations } from '../probe/used-ranges.ts'
 import type { Chain, Element } from './elements.ts'
 import type { NodeFacts } from './frontend.ts'
-import { guardDeclarations, type PlainSenders, sendersCommands } from './guard.ts'
+import { type CleartextSenders, guardDeclarations, sendersCommands } from './guard.ts'
 import { baseChains, mapDeclarations, tableName } from './layout.ts'
+import { usedRangesDeclarations } from './used-ranges.ts'
 
 /** What brings the table from one state to the next, in the order in which it must be done. */
 export interface Change {
@@ -11,7 +11,7 @@ export interface Change {
   addElements: Element[]
   deleteChains: string[]
   /** Absent: as before. */
-  senders?: PlainSenders
+  senders?: CleartextSenders
 }
 
 export const isEmpty = (change: Change): boolean =>
@@ -41,7 +41,7 @@ export function changeScript(change: Change, instance: string): string {
 export interface Contents {
   chains: Chain[]
   elements: Element[]
-  senders: PlainSenders
+  senders: CleartextSenders
 }
 
 /** nft commands that make the table anew with these contents, whatever was there before: one transaction. */

@@ -1,10 +1,10 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { timedSync } from './figures.ts'
+import type { PackedNft } from '../nftables/nft-program.ts'
+import { Nftables } from '../nftables/nftables.ts'
 import type { Frontend, NodeFacts } from './frontend.ts'
-import type { PlainSenders } from './guard.ts'
+import type { CleartextSenders } from './guard.ts'
 import { tableName } from './layout.ts'
-import type { PackedNft } from './nft-program.ts'
-import { Nftables } from './nftables.ts'
+import { timedSync } from './metrics.ts'
 import { changeScript, isEmpty, listenerTestScript, removalScript, tableScript } from './script.ts'
 import { ServiceTable } from './table.ts'
 
@@ -84,7 +84,7 @@ export class ServiceRules {
   }
 
   /** Replaces those who may send to pods in the clear; takes effect with the next `apply`. */
-  setSenders(senders: PlainSenders): void {
+  setSenders(senders: CleartextSenders): void {
     this.#table.setSenders(senders)
   }
 

@@ -1,18 +1,18 @@
 import { isProxied } from '../../../api/schema/service/port-claims.ts'
 import type { Warning } from '../../framework/warning.ts'
-import type { ClusterView } from '../cluster-view.ts'
+import type { ClusterView } from '../cluster-state/cluster-view.ts'
+import type { LocalPods } from '../cluster-state/local-pods.ts'
 import { maxSrvRecords, type ServiceNameView } from '../dns/view.ts'
-import type { OwnPods } from '../own-pods.ts'
-import { kubeletPort, type OwnPorts } from '../own-ports.ts'
+import { type AgentPorts, kubeletPort } from '../ownership/agent-ports.ts'
 import { isAddressed } from '../ownership/announcement-plan.ts'
 import type { HostSettings } from '../ownership/host-facts.ts'
 import { NodeOwnership, type NodeOwnershipOptions } from '../ownership/node-ownership.ts'
 import { permitKey } from '../ownership/node-permits.ts'
-import { ProgrammingTimes } from './figures.ts'
 import type { NodeFacts } from './frontend.ts'
 import { vxlanPort } from './guard.ts'
 import { type HealthChecks, healthCheckOf, proxyPort } from './health-checks.ts'
 import { hostPortFrontends } from './host-ports.ts'
+import { ProgrammingTimes } from './metrics.ts'
 import { RuleBudget } from './rule-budget.ts'
 import { serviceFrontends } from './service-frontends.ts'
 import type { ServiceRules } from './service-rules.ts'
@@ -21,10 +21,10 @@ import { serviceNotServed, serviceWithoutSrv } from './warnings.ts'
 export interface ServiceSyncOptions {
   facts: NodeFacts
   names: ServiceNameView
-  ownPods: OwnPods
+  ownPods: LocalPods
   healthChecks: HealthChecks
   node: Pick<NodeOwnershipOptions, 'client' | 'nodeAddress' | 'clock' | 'log'> & {
-    ports: OwnPorts
+    ports: AgentPorts
     host?: HostSettings
   }
 }

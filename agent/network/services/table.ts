@@ -1,6 +1,6 @@
 import { type Chain, type Element, type Rendered, render } from './elements.ts'
 import { type Frontend, frontendKey } from './frontend.ts'
-import type { PlainSenders } from './guard.ts'
+import type { CleartextSenders } from './guard.ts'
 import type { Change, Contents } from './script.ts'
 
 interface Claim {
@@ -23,7 +23,7 @@ export class ServiceTable {
   readonly #sharedUses = new Map<string, number>()
   readonly #chains = new Map<string, Chain>()
   readonly #dirty = new Set<string>()
-  #senders: PlainSenders = { links: [], sources: [], overlays: [] }
+  #senders: CleartextSenders = { links: [], sources: [], overlays: [] }
   #areSendersDirty = false
 
   /**
@@ -56,7 +56,7 @@ export class ServiceTable {
   }
 
   /** Replaces those who may send to pods in the clear. */
-  setSenders(senders: PlainSenders): void {
+  setSenders(senders: CleartextSenders): void {
     this.#senders = senders
     this.#areSendersDirty = true
   }

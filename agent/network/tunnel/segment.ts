@@ -16,7 +16,7 @@ const gsoTypes = { none: 0, tcp4: 1, tcp6: 4, ecn: 0x80 }
 export const kinds = { whole: 0, tcpSegment: 1, ping: 2, pong: 3 }
 
 /** Where a packet of the device is to be cut. */
-export interface Cut {
+export interface Segmentation {
   /** 1: it travels whole. */
   count: number
   /** IP and TCP headers, which every segment repeats; 0 for a whole packet. */
@@ -25,7 +25,7 @@ export interface Cut {
 }
 
 /** `packet` begins with the offload header. Undefined for what cannot be sent: cut off, or of an unknown offload. */
-export function cutPacket(packet: Buffer): Cut | undefined {
+export function segmentPacket(packet: Buffer): Segmentation | undefined {
   if (packet.length < offloadHeaderBytes + 20) return undefined
   const gsoType = packet[offsets.gsoType]! & ~gsoTypes.ecn
   if (gsoType === gsoTypes.none) return { count: 1, headerBytes: 0, payloadBytes: packet.length - offloadHeaderBytes }
@@ -43,7 +43,7 @@ export function cutPacket(packet: Buffer): Cut | undefined {
  * Writes a packet's segment `index` to `target` and returns its size. A packet's segments are written in order to the same
  * place: the headers that they have in common are written with the first.
  */
-export function writeSegment(packet: Buffer, cut: Cut, index: number, target: Buffer): number {
+export function writeSegment(packet: Buffer, cut: Segmentation, index: number, target: Buffer): number {
   const isLast = index === cut.count - 1
   const start = offloadHeaderBytes + cut.headerBytes
   if (index === 0) packet.copy(target, segmentHeaderBytes, 0, start)
@@ -58,7 +58,7 @@ export function writeSegment(packet: Buffer, cut: Cut, index: number, target: Bu
 }
 
 /** Joins segments that arrive in a row, and gives packets of the device to `write`. The buffer given is reused. */
-export class Joiner {
+export class Reassembler {
   readonly #write: (packet: Uint8Array) => void
   readonly #buffer = new Uint8Array(maxPacketBytes)
   readonly #view = new DataView(this.#buffer.buffer)

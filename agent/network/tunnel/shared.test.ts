@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { candidatePlace, candidateWords, clockWord, isAlive, memoryBytes, sinceWord, words } from './shared.ts'
+import { candidateOffset, candidateWords, clockWord, isAlive, memoryBytes, sinceWord, words } from './shared.ts'
 
 const dayMs = 24 * 3_600_000
 
@@ -7,8 +7,8 @@ const dayMs = 24 * 3_600_000
 function memoryWith(answeredMs: number): Int32Array {
   const memory = new Int32Array(memoryBytes / 4)
   memory[words.pingIntervalMs] = 1000
-  memory[candidatePlace(0, 0) + candidateWords.pongs] = 1
-  memory[candidatePlace(0, 0) + candidateWords.lastPong] = clockWord(answeredMs)
+  memory[candidateOffset(0, 0) + candidateWords.pongs] = 1
+  memory[candidateOffset(0, 0) + candidateWords.lastPong] = clockWord(answeredMs)
   return memory
 }
 

@@ -1,5 +1,5 @@
-import { threadsMs } from '../../../mesh/clock/threads-clock.ts'
-import type { SessionSecret } from './seal.ts'
+import { processClockMs } from '../../../mesh/clock/process-clock.ts'
+import type { SessionSecret } from './encryption.ts'
 
 /** Where datagrams go: the address as text, and the UDP port. */
 export interface Endpoint {
@@ -54,7 +54,7 @@ export interface PeerMoved extends Endpoint {
 }
 
 /** What a thread tells: a datagram that looks like the answer of a rendezvous, and where it came from. */
-export interface Reflection extends Endpoint {
+export interface AddressResponse extends Endpoint {
   reflection: Uint8Array
 }
 
@@ -91,21 +91,21 @@ export const candidateWords = {
   /** Where the peer sees us: an IPv4 address, 0 for none or another; and the port. */
   observedAddress: 4,
   observedPort: 5,
-  /** A bit for each of `pathSizes` that was answered since the sending thread looked. */
+  /** A bit for each of `mtuCandidates` that was answered since the sending thread looked. */
   answeredSizes: 6,
   /** The largest IP packet that passes; 0 until it is known. */
   pathBytes: 7,
 }
-export const wordsACandidate = 8
-export const wordsAPeer = wordsACandidate * maxCandidates
+export const wordsPerCandidate = 8
+export const wordsPerPeer = wordsPerCandidate * maxCandidates
 export const maxPeers = 1024
-export const memoryBytes = (words.peers + maxPeers * wordsAPeer) * 4
+export const memoryBytes = (words.peers + maxPeers * wordsPerPeer) * 4
 
-export const candidatePlace = (slot: number, index: number): number =>
-  words.peers + slot * wordsAPeer + index * wordsACandidate
+export const candidateOffset = (slot: number, index: number): number =>
+  words.peers + slot * wordsPerPeer + index * wordsPerCandidate
 
 /** Milliseconds of one clock for all threads of the process. */
-export const nowMs = threadsMs
+export const nowMs = processClockMs
 
 /** The unit of times in a word: it comes round in 8 years. */
 const wordMs = 64
@@ -130,7 +130,7 @@ export const aliveMsOf = (memory: Int32Array): number => aliveRounds * Atomics.l
 
 /** True when the candidate answered lately. */
 export function isAlive(memory: Int32Array, slot: number, index: number, ms: number): boolean {
-  const place = candidatePlace(slot, index)
+  const place = candidateOffset(slot, index)
   if (Atomics.load(memory, place + candidateWords.pongs) === 0) return false
   return sinceWord(Atomics.load(memory, place + candidateWords.lastPong), ms) <= aliveMsOf(memory)
 }

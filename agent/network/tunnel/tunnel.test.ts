@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'bun:test'
 import { Random } from '../../../test/random/random.ts'
+import { Decryptor, Encryptor, type SessionSecret } from './encryption.ts'
 import { ReplayWindow, windowSize } from './replay-window.ts'
-import { Opener, Sealer, type SessionSecret } from './seal.ts'
-import { cutPacket, Joiner, offloadHeaderBytes, writeSegment } from './segment.ts'
+import { offloadHeaderBytes, Reassembler, segmentPacket, writeSegment } from './segment.ts'
 
 function randomNumbers(seed: number): (below: number) => number {
   const random = new Random(seed)
@@ -39,24 +39,24 @@ describe('sealing', () => {
   const secret = new Uint8Array(32).fill(7)
   const initiator: SessionSecret = { secret, isInitiator: true }
   const responder: SessionSecret = { secret, isInitiator: false }
-  const sealed = (sealer: Sealer, text: string): Buffer => {
+  const sealed = (sealer: Encryptor, text: string): Buffer => {
     const target = Buffer.alloc(1500)
     return target.subarray(0, sealer.seal(Buffer.from(text), target))
   }
 
   test('the other side opens it, once; nobody else does', () => {
-    const datagram = sealed(new Sealer(initiator, 0), 'hello')
-    const opener = new Opener(responder)
+    const datagram = sealed(new Encryptor(initiator, 0), 'hello')
+    const opener = new Decryptor(responder)
     expect(datagram.toString('latin1')).not.toContain('hello')
     expect(opener.open(datagram)?.plain.toString()).toBe('hello')
     expect(opener.open(datagram)).toBeUndefined()
-    expect(new Opener(initiator).open(datagram)).toBeUndefined()
-    expect(new Opener({ secret: new Uint8Array(32), isInitiator: false }).open(datagram)).toBeUndefined()
+    expect(new Decryptor(initiator).open(datagram)).toBeUndefined()
+    expect(new Decryptor({ secret: new Uint8Array(32), isInitiator: false }).open(datagram)).toBeUndefined()
   })
 
   test('any changed bit is refused, and costs nothing else', () => {
-    const datagram = sealed(new Sealer(initiator, 0), 'hello')
-    const opener = new Opener(responder)
+    const datagram = sealed(new Encryptor(initiator, 0), 'hello')
+    const opener = new Decryptor(responder)
     for (let bit = 0; bit < datagram.length * 8; bit++) {
       const changed = Buffer.from(datagram)
       changed[bit >> 3]! ^= 1 << (bit & 7)
@@ -67,16 +67,16 @@ describe('sealing', () => {
   })
 
   test('lanes count apart, and never share a nonce', () => {
-    const opener = new Opener(responder)
-    const lanes = [0, 1].map((lane) => new Sealer(initiator, lane))
+    const opener = new Decryptor(responder)
+    const lanes = [0, 1].map((lane) => new Encryptor(initiator, lane))
     const datagrams = lanes.flatMap((lane) => ['x', 'x'].map((text) => sealed(lane, text).toString('hex')))
     expect(new Set(datagrams.map((hex) => hex.slice(32))).size).toBe(4)
     for (const hex of datagrams) expect(opener.open(Buffer.from(hex, 'hex'))?.plain.toString()).toBe('x')
   })
 
   test('rekeying: the epoch before is still read, the one before that no more', () => {
-    const sealer = new Sealer(initiator, 0)
-    const opener = new Opener(responder)
+    const sealer = new Encryptor(initiator, 0)
+    const opener = new Decryptor(responder)
     const open = (datagram: Buffer) => opener.open(datagram)?.plain.toString()
     const old = [sealed(sealer, 'a'), sealed(sealer, 'b')]
     expect(open(old[0]!)).toBe('a')
@@ -85,13 +85,13 @@ describe('sealing', () => {
       const datagram = sealed(sealer, `e${epoch}`)
       if (epoch === 1) expect(open(datagram) + open(old[1]!)!).toBe('e1b')
       else expect(open(datagram)).toBe(`e${epoch}`)
-      if (epoch === 2) expect(open(sealed(new Sealer(initiator, 3), 'late'))).toBeUndefined()
+      if (epoch === 2) expect(open(sealed(new Encryptor(initiator, 3), 'late'))).toBeUndefined()
     }
   })
 
   test('epochs in which nothing arrived are passed over; a forged one changes nothing', () => {
-    const sealer = new Sealer(initiator, 0)
-    const opener = new Opener(responder)
+    const sealer = new Encryptor(initiator, 0)
+    const opener = new Decryptor(responder)
     const first = sealed(sealer, 'first')
     for (const claimed of [1, 30, 200]) {
       const forged = Buffer.from(first)
@@ -171,7 +171,7 @@ function readPacket(packet: Uint8Array): Received {
 
 describe('segments', () => {
   const segmentsOf = (packet: Buffer): Buffer[] => {
-    const cut = cutPacket(packet)!
+    const cut = segmentPacket(packet)!
     const target = Buffer.alloc(70_000)
     const segment = (_: unknown, index: number) =>
       Buffer.from(target.subarray(0, writeSegment(packet, cut, index, target)))
@@ -183,7 +183,7 @@ describe('segments', () => {
     const written: Uint8Array[] = []
     const [segment, ...rest] = segmentsOf(packet)
     expect(rest).toEqual([])
-    expect(new Joiner((whole) => written.push(whole.slice())).push(segment!, 9)).toBe(true)
+    expect(new Reassembler((whole) => written.push(whole.slice())).push(segment!, 9)).toBe(true)
     expect(written).toEqual([packet])
   })
 
@@ -191,7 +191,7 @@ describe('segments', () => {
     const payload = new Uint8Array(50_001).map((_, index) => index * 7)
     const packet = tcpPacket(payload, 1386, version)
     const written: Uint8Array[] = []
-    const joiner = new Joiner((whole) => written.push(whole.slice()))
+    const joiner = new Reassembler((whole) => written.push(whole.slice()))
     for (const [index, segment] of segmentsOf(packet).entries()) joiner.push(segment, 100 + index)
     expect(written).toHaveLength(1)
     expect(readPacket(written[0]!)).toEqual({ sequence: 0xfffffff0, payload, flags: 0x99 })
@@ -207,7 +207,7 @@ describe('segments', () => {
       const arrived = new Uint8Array(stream.length)
       const expected = new Uint8Array(stream.length)
       const base = 0xfffff000
-      const joiner = new Joiner((packet) => {
+      const joiner = new Reassembler((packet) => {
         const { sequence, payload, flags } = readPacket(packet)
         const at = (sequence - base) >>> 0
         expect(Buffer.compare(stream.subarray(at, at + payload.length), payload)).toBe(0)
@@ -245,7 +245,7 @@ describe('segments', () => {
 
   test('damaged segments and packets never break anything', () => {
     const random = randomNumbers(9)
-    const joiner = new Joiner(() => undefined)
+    const joiner = new Reassembler(() => undefined)
     const segments = segmentsOf(tcpPacket(new Uint8Array(20_000), 1000, 4))
     for (let round = 0; round < 20_000; round++) {
       const whole = segments[random(segments.length)]!
@@ -254,7 +254,7 @@ describe('segments', () => {
         bytes[random(Math.max(1, Math.min(80, bytes.length)))] = random(256)
       joiner.push(bytes, random(100))
       const packet = bytes.subarray(4)
-      const cut = cutPacket(packet)
+      const cut = segmentPacket(packet)
       if (cut !== undefined) writeSegment(packet, cut, cut.count - 1, Buffer.alloc(70_000))
     }
     joiner.flush()

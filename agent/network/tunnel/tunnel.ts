@@ -2,18 +2,19 @@ import { createHash } from 'node:crypto'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { startThread } from '../../../mesh/thread/thread.ts'
 import { addressOf, type Family, familyOf, formatAddress, parseCidr } from '../address/address.ts'
-import { tunnelName } from '../device-names.ts'
+import { tunnelName } from '../netlink/device-names.ts'
 import { RouteNetlink } from '../netlink/route.ts'
+import { AddressDiscovery } from './address-discovery.ts'
 import { Candidates, innerIndex } from './candidates.ts'
 import { closeDevice, openTun, openUdp, writeDevice } from './device.ts'
-import { outerHeaderBytes } from './path-size.ts'
+import { encryptionOverheadBytes, type SessionSecret } from './encryption.ts'
+import { outerHeaderBytes } from './path-mtu.ts'
 import { PeerTable } from './peer-table.ts'
-import { Reflectors } from './reflector.ts'
-import { type SessionSecret, sealOverheadBytes } from './seal.ts'
 import { maxPacketBytes, offloadHeaderBytes, segmentOverheadBytes } from './segment.ts'
 import {
+  type AddressResponse,
   aliveMsOf,
-  candidatePlace,
+  candidateOffset,
   candidateWords,
   type Endpoint,
   isAlive,
@@ -22,12 +23,11 @@ import {
   memoryBytes,
   nowMs,
   type PeerMoved,
-  type Reflection,
   sinceWord,
   type TunnelPeer,
   words,
-  wordsACandidate,
-  wordsAPeer,
+  wordsPerCandidate,
+  wordsPerPeer,
 } from './shared.ts'
 
 export interface TunnelOptions {
@@ -58,7 +58,7 @@ export interface TunnelEndpoint extends SessionSecret {
 }
 
 /** One place where a peer may be reached, as its pings tell. */
-export interface PathFigures extends Endpoint {
+export interface PathMetrics extends Endpoint {
   roundTripMs: number
   /** Answered lately. */
   isAlive: boolean
@@ -70,16 +70,16 @@ export interface PathFigures extends Endpoint {
   pongs: number
 }
 
-type Path = PathFigures & { silentMs: number }
+type Path = PathMetrics & { silentMs: number }
 
 /** How a peer is reached. */
-export interface PeerFigures {
+export interface PeerMetrics {
   /** Those that have ever answered, in no order. */
-  paths: PathFigures[]
+  paths: PathMetrics[]
   /** The way that packets to it take, whichever that is. */
-  inner: PathFigures | undefined
+  inner: PathMetrics | undefined
   /** The one that packets take, when it has answered. */
-  current: PathFigures | undefined
+  current: PathMetrics | undefined
   /** Since any of them answered; undefined: none ever did. */
   silentMs: number | undefined
 }
@@ -94,7 +94,7 @@ const [minPingIntervalMs, pingIntervalAPeerMs] = [250, 4]
 
 /** The largest packet that the tunnel carries over a path for IP packets of `pathBytes`. */
 const tunnelMtu = (pathBytes: number, family: Family): number =>
-  pathBytes - outerHeaderBytes[family] - sealOverheadBytes - segmentOverheadBytes
+  pathBytes - outerHeaderBytes[family] - encryptionOverheadBytes - segmentOverheadBytes
 
 /** The device's MTU; where a path carries less, the route has to say so. */
 export const maxTunnelMtu = tunnelMtu(defaultPathBytes, 'IPv4')
@@ -119,7 +119,7 @@ export class Tunnel {
   readonly #toLink: (name: string, packet: Uint8Array) => void
   /** Fingerprints of secrets no longer in use: one for every session that ended. */
   readonly #retired = new Set<string>()
-  readonly #reflectors: Reflectors
+  readonly #reflectors: AddressDiscovery
   #table = new PeerTable<string>([])
   #peers: TunnelPeer[] = []
 
@@ -131,7 +131,7 @@ export class Tunnel {
     const udp = openUdp(port)
     this.#descriptors = [tun, udp.fd]
     this.port = udp.port
-    this.#reflectors = new Reflectors(udp, reflectors)
+    this.#reflectors = new AddressDiscovery(udp, reflectors)
     const netlink = new RouteNetlink()
     const { index } = netlink.links().find(({ name }) => name === tunnelName(instance))!
     const own = addressOf(nodeAddress)
@@ -197,7 +197,7 @@ export class Tunnel {
   }
 
   /** Undefined for who is no peer. */
-  figures(name: string): PeerFigures | undefined {
+  figures(name: string): PeerMetrics | undefined {
     const slot = this.#slots.get(name)
     const candidates = this.#candidates.get(name)
     if (slot === undefined || candidates === undefined) return undefined
@@ -233,7 +233,7 @@ export class Tunnel {
 
   #listen(thread: Worker, role: string): Promise<void> {
     return new Promise((resolve) => {
-      thread.onmessage = ({ data }: MessageEvent<PeerMoved | Reflection | LinkPacket | 'stopped'>) => {
+      thread.onmessage = ({ data }: MessageEvent<PeerMoved | AddressResponse | LinkPacket | 'stopped'>) => {
         if (data === 'stopped') resolve()
         else if ('packet' in data) this.#handOver(data)
         else if ('reflection' in data) this.#reflectors.take(data.reflection, data)
@@ -294,7 +294,7 @@ export class Tunnel {
   }
 
   #path(slot: number, index: number, endpoint: Endpoint, now: number): Path | undefined {
-    const place = candidatePlace(slot, index)
+    const place = candidateOffset(slot, index)
     const value = (word: number) => Atomics.load(this.#memory, place + word)
     const pongs = value(candidateWords.pongs)
     if (pongs === 0) return undefined
@@ -319,8 +319,8 @@ export class Tunnel {
 
   /** What was measured of the candidate that had this index. */
   #forget(slot: number, index: number): void {
-    const place = candidatePlace(slot, index)
-    this.#memory.fill(0, place, place + wordsACandidate)
+    const place = candidateOffset(slot, index)
+    this.#memory.fill(0, place, place + wordsPerCandidate)
   }
 
   #slotOf(name: string): number {
@@ -329,7 +329,7 @@ export class Tunnel {
     const taken = new Set(this.#slots.values())
     let slot = 0
     while (taken.has(slot)) slot++
-    this.#memory.fill(0, words.peers + slot * wordsAPeer, words.peers + (slot + 1) * wordsAPeer)
+    this.#memory.fill(0, words.peers + slot * wordsPerPeer, words.peers + (slot + 1) * wordsPerPeer)
     this.#slots.set(name, slot)
     return slot
   }

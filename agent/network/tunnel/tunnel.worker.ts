@@ -1,5 +1,5 @@
-import { Receiving } from './receiving.ts'
-import { Sending } from './sending.ts'
+import { Receiver } from './receiver.ts'
+import { Sender } from './sender.ts'
 import { nowMs, type ThreadPeers, type ThreadStart, words } from './shared.ts'
 
 declare const self: Worker
@@ -8,21 +8,21 @@ declare const self: Worker
 const turnMs = 20
 
 /** One direction of the tunnel: a loop of calls that hold the thread. */
-let direction: Sending | Receiving | undefined
+let direction: Sender | Receiver | undefined
 
 self.onmessage = ({ data }: MessageEvent<ThreadStart | ThreadPeers>) => {
   if ('role' in data) {
     direction =
       data.role === 'send'
-        ? new Sending(data, (packet) => self.postMessage(packet, [packet.packet.buffer]))
-        : new Receiving(data, (moved) => self.postMessage(moved))
+        ? new Sender(data, (packet) => self.postMessage(packet, [packet.packet.buffer]))
+        : new Receiver(data, (moved) => self.postMessage(moved))
     void run(direction, new Int32Array(data.memory))
   } else {
     direction?.setPeers(data)
   }
 }
 
-async function run(one: Sending | Receiving, memory: Int32Array): Promise<void> {
+async function run(one: Sender | Receiver, memory: Int32Array): Promise<void> {
   while (Atomics.load(memory, words.stop) === 0) {
     const turnEndMs = nowMs() + turnMs
     while (nowMs() < turnEndMs) one.step()

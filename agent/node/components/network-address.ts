@@ -1,12 +1,12 @@
 import { type ComponentSources, networkOptions } from '../../cluster/component-options.ts'
 import type { Started } from '../../framework/feature.ts'
 import { prepareNetwork } from '../../network/network.ts'
-import type { OwnPorts } from '../../network/own-ports.ts'
+import type { AgentPorts } from '../../network/ownership/agent-ports.ts'
 
 /** This node's address in the mesh, and where API and DNS listen there: before the API, which waits for nothing else of the network. */
 export async function start(
   node: ComponentSources,
-): Promise<Started<{ ownPorts: OwnPorts; apiEndpoint: { host: string; port: number } }>> {
+): Promise<Started<{ ownPorts: AgentPorts; apiEndpoint: { host: string; port: number } }>> {
   const ports = await prepareNetwork(networkOptions(node))
   return { gives: { ownPorts: ports, apiEndpoint: { host: node.addresses.node, port: ports.api } } }
 }

@@ -1,7 +1,7 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
-import { NetworkLinks } from '../../network/between/network-links.ts'
+import { NetworkLinks } from '../../network/inter-node/network-links.ts'
 
 /** The pod networks' conversation between nodes; there before the first node is linked. */
 export async function start({

@@ -6,11 +6,11 @@ import { memberRanges } from '../../cluster/place/member-ranges.ts'
 import type { Started } from '../../framework/feature.ts'
 import { counter, gauge } from '../../framework/metrics.ts'
 import { networkAdmin } from '../../network/admin.ts'
-import type { NetworkLinks } from '../../network/between/network-links.ts'
+import type { NetworkLinks } from '../../network/inter-node/network-links.ts'
 import type { Network } from '../../network/network.ts'
 import { startNetwork } from '../../network/network.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
-import type { OwnPorts } from '../../network/own-ports.ts'
+import type { AgentPorts } from '../../network/ownership/agent-ports.ts'
 import { PathProbes } from '../../network/probe/path-probes.ts'
 import { networkFigures } from '../metrics/network-figures.ts'
 
@@ -19,7 +19,7 @@ interface Needs extends ComponentSources {
   cluster: OpenCluster
   localApi: LocalApi
   networkLinks: NetworkLinks
-  ownPorts: OwnPorts
+  ownPorts: AgentPorts
 }
 
 type Gives = Pick<Network, 'podStatus' | 'policiesStand'> & { networkAccess: NetworkAccess }

@@ -1,5 +1,5 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
-import type { Figure } from '../../../api/server/metrics.ts'
+import type { MetricSample } from '../../../api/server/metrics.ts'
 import { type Summary, summary } from '../../framework/metrics.ts'
 
 /** The loop is looked at this often: what holds it up for less may go unseen. */
@@ -31,7 +31,7 @@ export class LoopDelay {
   }
 }
 
-export function loopFigures(delays: Summary): Figure[] {
+export function loopFigures(delays: Summary): MetricSample[] {
   const help = 'For how long the event loop was held up; quantiles since the last scrape.'
   return summary('skein_loop_delay_seconds', help, delays)
 }

@@ -1,4 +1,4 @@
-import type { Figure } from '../../../api/server/metrics.ts'
+import type { MetricSample } from '../../../api/server/metrics.ts'
 import type { ConsensusStatus } from '../../../mesh/consensus/consensus.ts'
 import type { LinkStatus, PeerKey } from '../../../mesh/link/links.ts'
 import type { Durations } from '../../../mesh/log/durations.ts'
@@ -11,7 +11,7 @@ export function storeFigures(
   consensus: ConsensusStatus,
   log: LogDurations,
   store: { commit: Durations; apply: Durations },
-): Figure[] {
+): MetricSample[] {
   return [
     ...durations('skein_log_fsync_seconds', 'How long an fsync of the log took.', log.fsync),
     ...durations('skein_log_append_seconds', 'How long a write to the Raft log took, its fsync included.', log.append),
@@ -21,7 +21,7 @@ export function storeFigures(
   ]
 }
 
-function consensusFigures(self: PeerKey, consensus: ConsensusStatus): Figure[] {
+function consensusFigures(self: PeerKey, consensus: ConsensusStatus): MetricSample[] {
   const { role, term, leader, configuration, elections, commit, applied, skewMs, featureLevel } = consensus
   const { voters, learners } = configuration
   const figures = [
@@ -42,13 +42,16 @@ function consensusFigures(self: PeerKey, consensus: ConsensusStatus): Figure[] {
 }
 
 /** Of the links to the other nodes; by the begin of their keys where they have no name yet. Pure. */
-export function linkFigures(links: readonly LinkStatus[], nameOf: (key: PeerKey) => string | undefined): Figure[] {
+export function linkFigures(
+  links: readonly LinkStatus[],
+  nameOf: (key: PeerKey) => string | undefined,
+): MetricSample[] {
   return links
     .flatMap((link) => figuresOf(nameOf(link.peer) ?? link.peer.slice(0, 16), link))
     .sort((one, other) => (one.name < other.name ? -1 : one.name > other.name ? 1 : 0))
 }
 
-function figuresOf(node: string, link: LinkStatus): Figure[] {
+function figuresOf(node: string, link: LinkStatus): MetricSample[] {
   const { state, way, rttMs, resentBytes, lostPackets } = link
   const labels = { node }
   const figures = [
@@ -69,7 +72,7 @@ function figuresOf(node: string, link: LinkStatus): Figure[] {
   return figures
 }
 
-function durations(name: string, help: string, of: Durations): Figure[] {
+function durations(name: string, help: string, of: Durations): MetricSample[] {
   const [p50Ms, p99Ms, longestMs] = [0.5, 0.99, 1].map((fraction) => of.percentileMs(fraction) ?? Number.NaN)
   return summary(name, `${help} Quantiles are of the newest 512.`, {
     p50Ms: p50Ms!,

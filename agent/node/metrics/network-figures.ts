@@ -1,12 +1,12 @@
-import type { Figure } from '../../../api/server/metrics.ts'
+import type { MetricSample } from '../../../api/server/metrics.ts'
 import { counter, gauge } from '../../framework/metrics.ts'
-import type { WayFigures } from '../../network/between/way-meter.ts'
+import type { TransportMetrics } from '../../network/inter-node/transport-meter.ts'
 import type { NetworkCounters } from '../../network/network.ts'
 
 const rcodeNames = ['NOERROR', 'FORMERR', 'SERVFAIL', 'NXDOMAIN', 'NOTIMP', 'REFUSED']
 
 /** What the network of this node has counted, and how it reaches each other node. Pure. */
-export function networkFigures(counters: NetworkCounters, ways: ReadonlyMap<string, WayFigures>): Figure[] {
+export function networkFigures(counters: NetworkCounters, ways: ReadonlyMap<string, TransportMetrics>): MetricSample[] {
   const { dns, forwarder, services, policies } = counters
   const count = (name: string, help: string, value: number, labels?: Record<string, string>) =>
     counter(`skein_${name}_total`, help, value, labels)
@@ -32,7 +32,7 @@ export function networkFigures(counters: NetworkCounters, ways: ReadonlyMap<stri
   ]
 }
 
-function wayFigures(node: string, { kind, isWorking, roundTripMs, loss }: WayFigures): Figure[] {
+function wayFigures(node: string, { kind, isWorking, roundTripMs, loss }: TransportMetrics): MetricSample[] {
   const isUp = isWorking === false || kind === 'none' ? 0 : 1
   const figures = [
     gauge('skein_network_way', 'How packets get to a node: 1 when it answers.', isUp, { node, way: kind }),

@@ -1,8 +1,8 @@
-import type { Figure } from '../../../api/server/metrics.ts'
+import type { MetricSample } from '../../../api/server/metrics.ts'
 import { counter, gauge } from '../../framework/metrics.ts'
 import type { Worker } from '../../worker/worker-options.ts'
 
-export function storageFigures(worker: Pick<Worker, 'volumeFolders' | 'removedImageCount'>): Figure[] {
+export function storageFigures(worker: Pick<Worker, 'volumeFolders' | 'removedImageCount'>): MetricSample[] {
   const removed = counter('skein_images_removed_total', 'Images removed from this node.', worker.removedImageCount)
   try {
     const folders = worker.volumeFolders()

@@ -1,4 +1,4 @@
-import { skewToTellMs } from '../../../mesh/clock/cluster-clock.ts'
+import { skewWarningMs } from '../../../mesh/clock/cluster-clock.ts'
 import type { ConsensusStatus } from '../../../mesh/consensus/consensus.ts'
 import type { Membership } from '../../../mesh/identity/membership.ts'
 import { describeSinglePoint, singlePoints } from '../../../mesh/link/single-points.ts'
@@ -46,7 +46,7 @@ export function clusterWarningsOf(
   })
   return [
     ...(ofQuorum ? [ofQuorum] : []),
-    ...(skewMs !== undefined && Math.abs(skewMs) > skewToTellMs ? [clockSkew(skewMs)] : []),
+    ...(skewMs !== undefined && Math.abs(skewMs) > skewWarningMs ? [clockSkew(skewMs)] : []),
     ...refused.map(({ id, reason }) => memberRefused(nameOf(members, id), reason)),
     ...singlePoints(findable).map((point) => singlePointOfFailure(point.name, describeSinglePoint(point))),
   ]

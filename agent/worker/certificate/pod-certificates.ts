@@ -13,8 +13,8 @@ import type {
   Pod,
   PodCertificateProjection,
 } from '../../../api/schema/generated/types/core-v1.ts'
+import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
-import { Turns } from '../../../mesh/room/turns.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import type { DriverOptions } from '../volume/driver-options.ts'
 import { localObject } from '../volume/local-object.ts'
@@ -45,7 +45,7 @@ export class PodCertificates {
   readonly #informers: Pick<Informer<never>, 'stop'>[]
   /** Uids of the pods that have a bundle. */
   readonly #trusting = new Set<string>()
-  readonly #turns = new Turns()
+  readonly #turns = new KeyedMutex()
 
   /** @param wake has a pod look at its volumes again */
   constructor(options: DriverOptions, wake: (uid: string) => void) {

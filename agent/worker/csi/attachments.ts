@@ -2,7 +2,7 @@ import { Code } from '@connectrpc/connect'
 import { attachmentName, uniqueVolumeName } from '../../../api/object/attached-volume.ts'
 import { nodes, volumeattachments } from '../../../api/schema/generated/resources.ts'
 import type { CSIDriverSpec, VolumeAttachment } from '../../../api/schema/generated/types/storage-v1.ts'
-import { Turns } from '../../../mesh/room/turns.ts'
+import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
 import type { DriverOptions } from '../volume/driver-options.ts'
 import { localObject } from '../volume/local-object.ts'
 import { SetupError } from '../volume/setup-error.ts'
@@ -16,7 +16,7 @@ import type { Use } from './use.ts'
 export class Attachments {
   readonly #options: DriverOptions
   readonly #records: MountRecords
-  readonly #writes = new Turns()
+  readonly #writes = new KeyedMutex()
 
   constructor(options: DriverOptions, records: MountRecords) {
     this.#options = options

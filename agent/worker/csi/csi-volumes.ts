@@ -4,7 +4,7 @@ import { uniqueVolumeName } from '../../../api/object/attached-volume.ts'
 import { csidrivers } from '../../../api/schema/generated/resources.ts'
 import type { CSIVolumeSource, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { CSIDriverSpec } from '../../../api/schema/generated/types/storage-v1.ts'
-import { Turns } from '../../../mesh/room/turns.ts'
+import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
 import type { DriverOptions } from '../volume/driver-options.ts'
 import { giveToGroup } from '../volume/group-ownership.ts'
 import { localObject } from '../volume/local-object.ts'
@@ -39,7 +39,7 @@ export class CsiVolumes {
   readonly #parts: CsiParts
   readonly #mounter: Mounter
   /** By unique name of the volume: drivers get one call at a time for each. */
-  readonly #turns = new Turns()
+  readonly #turns = new KeyedMutex()
   readonly #mounted = new Map<string, Mounted>()
   /** What a mounted volume needs goes on beside its pod, whose containers wait for no driver. */
   readonly #upkeep: WorkQueue

@@ -3,7 +3,7 @@ import { managedAttachAnnotation } from '../../../api/object/attached-volume.ts'
 import { csinodes, nodes } from '../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
 import type { CSINodeDriver } from '../../../api/schema/generated/types/storage-v1.ts'
-import { Turns } from '../../../mesh/room/turns.ts'
+import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
 import type { Plugin } from '../plugin/plugin-registry.ts'
 import type { NodeInfo } from '../runtime/generated/plugin/csi_pb.ts'
 import { localObject } from '../volume/local-object.ts'
@@ -17,7 +17,7 @@ export class NodeDrivers {
   readonly #nodeName: string
   /** Of one name the last counts. */
   #plugins: Plugin[] = []
-  readonly #writes = new Turns()
+  readonly #writes = new KeyedMutex()
 
   constructor(client: Client, nodeName: string) {
     this.#client = client

@@ -2,7 +2,7 @@ import { deviceKey } from '../../../api/schema/device-claims.ts'
 import { namespaces } from '../../../api/schema/generated/resources.ts'
 import type { Container, Pod, ResourceStatus } from '../../../api/schema/generated/types/core-v1.ts'
 import { serverDevicePrefix, serverDeviceRefusal, serverDevicesOf } from '../../../api/schema/server-devices.ts'
-import type { Room } from '../../../mesh/room/room.ts'
+import type { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import type { Demand } from '../hardware/alignment.ts'
 import { choose, turnsOf } from '../hardware/assignment.ts'
 import type { Equipment, Holding, Holdings } from '../hardware/holdings.ts'
@@ -29,7 +29,7 @@ const isOfServer = (resource: string) => resource.startsWith(serverDevicePrefix)
 export class NodeDevices {
   readonly #parts: DeviceParts
   readonly #holdings: Holdings
-  readonly #turn: Room
+  readonly #turn: Semaphore
   readonly #server: ServerDevices
   readonly #plugins: DevicePlugins
   readonly #drivers: ClaimDrivers
@@ -38,7 +38,7 @@ export class NodeDevices {
   #isStopped = false
 
   /** @param turn is had by whoever chooses among what is free */
-  constructor(parts: DeviceParts, holdings: Holdings, turn: Room) {
+  constructor(parts: DeviceParts, holdings: Holdings, turn: Semaphore) {
     this.#parts = parts
     this.#holdings = holdings
     this.#turn = turn

@@ -2,7 +2,7 @@ import type { Client } from '../../../api/client/client.ts'
 import { deviceClaimName, deviceClaimNames, deviceKey, isReservedFor } from '../../../api/schema/device-claims.ts'
 import { resourceclaims } from '../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import { Turns } from '../../../mesh/room/turns.ts'
+import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
 import type { HeldClaim, Holdings } from '../hardware/holdings.ts'
 import { readText } from '../hardware/kernel-files.ts'
 import type { ClaimDrivers } from './claim-drivers.ts'
@@ -13,7 +13,7 @@ export class PreparedClaims {
   readonly #drivers: ClaimDrivers
   readonly #holdings: Holdings
   /** By claim: a driver that hangs holds up only its own pods. */
-  readonly #turns = new Turns()
+  readonly #turns = new KeyedMutex()
 
   constructor(client: Client, drivers: ClaimDrivers, holdings: Holdings) {
     this.#client = client

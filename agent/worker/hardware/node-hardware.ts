@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { Container, NodeStatus, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { canonicalQuantity, quantityValue } from '../../../api/schema/quantity.ts'
-import { Room } from '../../../mesh/room/room.ts'
+import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import type { DeviceParts } from '../device/device-parts.ts'
 import { NodeDevices } from '../device/node-devices.ts'
 import { serveCalls } from '../device/socket-service.ts'
@@ -36,7 +36,7 @@ export class NodeHardware {
   readonly pinning: Pinning | undefined
   readonly #parts: HardwareParts
   /** One pod at a time chooses. */
-  readonly #turn = new Room(1)
+  readonly #turn = new Semaphore(1)
   #hugePages = readHugePages()
   #endService: (() => void) | undefined
 

@@ -1,6 +1,6 @@
 import type { Container, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { hasOwnResources } from '../../../api/schema/quota/pod-resources.ts'
-import { Room } from '../../../mesh/room/room.ts'
+import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import type { DeviceParts } from '../device/device-parts.ts'
 import { RejectionError } from '../pod/isolation.ts'
 import { milliCpu, wholeUnits } from '../pod/resources.ts'
@@ -23,7 +23,7 @@ const isPinnable = (pod: Pod) => pod.status?.qosClass === 'Guaranteed' && !hasOw
 export class Pinning {
   readonly #settings: HardwareSettings
   readonly #holdings: Holdings
-  readonly #turn = new Room(1)
+  readonly #turn = new Semaphore(1)
   /** What running containers were last given, by their ids. */
   #given = new Map<string, string>()
 

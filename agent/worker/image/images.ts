@@ -1,6 +1,6 @@
 import type { Clock } from '../../../mesh/clock/clock.ts'
+import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { Room } from '../../../mesh/room/room.ts'
 import type { ImageUser } from '../pod/security.ts'
 import { containerdHeaders, type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
 import type { Image } from '../runtime/generated/cri/api_pb.ts'
@@ -39,7 +39,7 @@ export class Images {
   readonly #clock: Clock
   /** Under way, by the registry's host. */
   readonly #imports = new Map<string, Promise<void>>()
-  readonly #room = new Room(parallelPulls)
+  readonly #room = new Semaphore(parallelPulls)
 
   constructor(connection: RuntimeConnection, registry: ImageRegistry | undefined, clock: Clock, log: Logger) {
     this.#connection = connection

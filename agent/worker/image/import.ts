@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { rename, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { Turns } from '../../../mesh/room/turns.ts'
+import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
 import type { WorkerParts } from '../parts.ts'
 import { repositoryOf } from '../pod/pull-access.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
@@ -23,7 +23,7 @@ export class ImageImports {
   readonly #parts: Parts
   readonly #folder: string | undefined
   readonly #file: string
-  readonly #turns = new Turns()
+  readonly #turns = new KeyedMutex()
   /** Undefined at the first start with this release. */
   #outdated: Outdated | undefined
 

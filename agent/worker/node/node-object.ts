@@ -7,7 +7,7 @@ import type {
   NodeStatus,
   NodeSystemInfo,
 } from '../../../api/schema/generated/types/core-v1.ts'
-import { skewToTellMs } from '../../../mesh/clock/cluster-clock.ts'
+import { skewWarningMs } from '../../../mesh/clock/cluster-clock.ts'
 import type { Pressure } from '../eviction/thresholds.ts'
 
 /** What a node has and is; read from the machine. */
@@ -77,7 +77,7 @@ export interface Readiness {
 /** Whether this machine's clock is wrong; undefined while it was compared with no other. Positive: it is ahead. */
 export function clockVerdict(skewMs: number | undefined): { isSkewed: boolean; message: string } {
   if (skewMs === undefined) return { isSkewed: false, message: "the clock was compared with no other node's yet" }
-  if (Math.abs(skewMs) <= skewToTellMs) return { isSkewed: false, message: 'the clock agrees with cluster time' }
+  if (Math.abs(skewMs) <= skewWarningMs) return { isSkewed: false, message: 'the clock agrees with cluster time' }
   const side = skewMs > 0 ? 'ahead of' : 'behind'
   // After a write under a clock that was ahead, cluster time is what is wrong.
   const remedy = skewMs > 0 ? 'set it right' : 'set it right, or, when it is, cluster time: skein time correct'

@@ -6,10 +6,10 @@ import type { Lease } from '../../../api/schema/generated/types/coordination-v1.
 import type { ContainerImage, Node, NodeStatus } from '../../../api/schema/generated/types/core-v1.ts'
 import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
-import { Ending } from '../../../mesh/clock/ending.ts'
-import { msUntilMark } from '../../../mesh/clock/marks.ts'
+import { msUntilNextInterval } from '../../../mesh/clock/interval-boundary.ts'
+import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
+import { StopSignal } from '../../../mesh/concurrency/stop-signal.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { Room } from '../../../mesh/room/room.ts'
 import type { HealthFailure } from '../../framework/health.ts'
 import type { Pressure } from '../eviction/thresholds.ts'
 import { healthCondition } from './health-condition.ts'
@@ -55,9 +55,9 @@ export class NodeRegistration {
   #lastWritten = ''
   #lastWrittenMs = Number.NEGATIVE_INFINITY
   #renewal: { time: string | undefined; seenMs: number } | undefined
-  readonly #stopping = new Ending()
+  readonly #stopping = new StopSignal()
   /** One status at a time, so that an older one is never the last. */
-  readonly #turn = new Room(1)
+  readonly #turn = new Semaphore(1)
   #isRefreshing = false
   #loops: Promise<void>[] = []
 
@@ -113,7 +113,7 @@ export class NodeRegistration {
       }
       let timer: ReturnType<typeof setTimeout> | undefined
       const interval = new Promise<void>((resolve) => {
-        timer = setTimeout(resolve, msUntilMark(this.#options.clock.nowMs(), intervalMs))
+        timer = setTimeout(resolve, msUntilNextInterval(this.#options.clock.nowMs(), intervalMs))
       })
       await this.#stopping.race(interval)
       clearTimeout(timer)

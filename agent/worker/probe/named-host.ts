@@ -4,7 +4,7 @@ import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import type { Container, HTTPGetAction, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { formatAddress, parseAddress } from '../../network/address/address.ts'
-import { Reach } from '../../network/address/reach.ts'
+import { EgressFilter } from '../../network/address/egress-filter.ts'
 import { portNumber } from './http-get.ts'
 
 /**
@@ -19,7 +19,7 @@ export async function checkedHost({ spec, metadata }: Pod, host: string, port: n
   const parsed = parseAddress((found.find(({ family }) => family === 4) ?? found[0])?.address ?? '')
   const hostAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
   const address = parsed ? formatAddress(parsed) : ''
-  if (new Reach([], [], { hostAddresses }).allows(metadata?.namespace ?? '', address)) return address
+  if (new EgressFilter([], [], { hostAddresses }).allows(metadata?.namespace ?? '', address)) return address
   throw new Error(
     `the host ${host.slice(0, 253)} is the node itself or a link-local address: leave host out to reach the pod`,
   )

@@ -1,6 +1,6 @@
 /** `/metrics/cadvisor`: what containers use, under the names and labels of the kubelet's cAdvisor. */
 import { availableParallelism } from 'node:os'
-import { type Figure, headText, labelText } from '../../../api/resource/figure.ts'
+import { formatMetricHeader, formatMetricLabels, type MetricSample } from '../../../api/resource/metrics.ts'
 import type { WorkerParts } from '../parts.ts'
 import type { PodActor } from '../pod/pod-actor.ts'
 import { type CpuAndMemory, cpuAndMemory } from '../pod/resources.ts'
@@ -78,7 +78,7 @@ function countPod(files: CgroupFiles, parent: string, { pod, claim, runtime }: P
     if (!path) continue
     counted.push({
       ...files.counts(path),
-      labels: labelText({ container: name, id: path, image, name: id, ...ofPod }),
+      labels: formatMetricLabels({ container: name, id: path, image, name: id, ...ofPod }),
       limits: cpuAndMemory(specs.find((spec) => spec.name === name)?.resources ?? {}),
       startSeconds: Math.floor(startedAtMs / 1000),
       seenSeconds: Math.floor(nowMs / 1000),
@@ -88,7 +88,7 @@ function countPod(files: CgroupFiles, parent: string, { pod, claim, runtime }: P
   const [sandbox] = runtime.sandboxes
   const path = sandbox?.ready && !pod.spec!.hostNetwork && files.find(parent, sandbox.id)
   if (!path) return counted
-  const labels = labelText({ id: path, image: 'pause', name: sandbox.id, ...ofPod })
+  const labels = formatMetricLabels({ id: path, image: 'pause', name: sandbox.id, ...ofPod })
   return [...counted, { labels, interfaces: files.interfaces(path) }]
 }
 
@@ -108,7 +108,7 @@ function* families(all: readonly Counted[]): Generator<string> {
   for (const way of ['receive', 'transmit'] as const) {
     for (const [column, name] of ofInterfaces.entries()) {
       const lines = all.flatMap(({ labels, interfaces = [] }) =>
-        interfaces.map((one) => `{${labels},${labelText({ interface: one.name })}} ${one[way][column]}`),
+        interfaces.map((one) => `{${labels},${formatMetricLabels({ interface: one.name })}} ${one[way][column]}`),
       )
       yield family(`container_network_${way}_${name}_total`, 'As the network interface counts it.', lines)
     }
@@ -118,6 +118,6 @@ function* families(all: readonly Counted[]): Generator<string> {
 /** @param samples each line without the name that it begins with */
 function family(name: string, help: string, samples: readonly string[]): string {
   if (samples.length === 0) return ''
-  const type: Figure['type'] = name.endsWith('_total') ? 'counter' : 'gauge'
-  return `${headText({ name, help, type })}${name}${samples.join(`\n${name}`)}\n`
+  const type: MetricSample['type'] = name.endsWith('_total') ? 'counter' : 'gauge'
+  return `${formatMetricHeader({ name, help, type })}${name}${samples.join(`\n${name}`)}\n`
 }

@@ -1,5 +1,5 @@
 import type { Informer } from '../../../api/client/informer.ts'
-import { type Figure, figureText, secondsSince } from '../../../api/resource/figure.ts'
+import { formatMetrics, type MetricSample, secondsSince } from '../../../api/resource/metrics.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { usagePage } from '../../../api/server/pod/pod-streams.ts'
 import { signals } from '../eviction/thresholds.ts'
@@ -57,10 +57,10 @@ export class WorkerPages {
         return JSON.stringify(this.#meter.report())
       case 'metrics': {
         const volumes = await volumeFigures(actors.filter(({ claim }) => claim).map(({ pod }) => pod))
-        return figureText([...runningFigures(parts.nodeName, actors), ...workFigures(), ...volumes])
+        return formatMetrics([...runningFigures(parts.nodeName, actors), ...workFigures(), ...volumes])
       }
       case 'metrics/probes':
-        return figureText(probeFigures(actors))
+        return formatMetrics(probeFigures(actors))
       case 'metrics/cadvisor':
         return (await import('./container-page.ts')).containerPage(parts, await node(), actors)
       case 'metrics/resource':
@@ -113,7 +113,7 @@ function timeStarts(pods: Informer<Pod>): void {
   })
 }
 
-function runningFigures(node: string, actors: readonly PodActor[]): Figure[] {
+function runningFigures(node: string, actors: readonly PodActor[]): MetricSample[] {
   const containers = actors.flatMap(({ runtime }) => runtime.containers)
   return [
     { name: 'kubelet_node_name', help: 'The name of this node.', labels: { node }, value: 1 },
@@ -124,7 +124,7 @@ function runningFigures(node: string, actors: readonly PodActor[]): Figure[] {
       labels: { container_state: wanted },
       value: containers.filter(({ state }) => state === wanted).length,
     })),
-  ].map((one) => ({ ...one, type: 'gauge' }) as Figure)
+  ].map((one) => ({ ...one, type: 'gauge' }) as MetricSample)
 }
 
 function resourcesOf({ cgroups }: WorkerParts, { pod, runtime }: PodActor): PodResources {

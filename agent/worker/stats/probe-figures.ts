@@ -1,5 +1,5 @@
 /** How the probes of containers went. Upstream: pkg/kubelet/prober. */
-import { Counter, type Figure } from '../../../api/resource/figure.ts'
+import { Counter, type MetricSample } from '../../../api/resource/metrics.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { PodMemory } from '../pod/state.ts'
 
@@ -20,5 +20,5 @@ export function countProbe({ pod, memory }: Probed, container: string, type: str
   counter.add({ container, namespace, pod: name, pod_uid: uid, probe_type: type, result })
 }
 
-export const probeFigures = (pods: readonly Probed[]): Figure[] =>
+export const probeFigures = (pods: readonly Probed[]): MetricSample[] =>
   pods.flatMap(({ memory }) => counters.get(memory)?.figures() ?? [])

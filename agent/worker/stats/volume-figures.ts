@@ -1,7 +1,7 @@
 /** The volumes of this process's pods: how long they took, how many there are, how full those of claims are. */
 import type { StatsFs } from 'node:fs'
 import { statfs } from 'node:fs/promises'
-import { Counter, type Figure, Histogram, secondsSince } from '../../../api/resource/figure.ts'
+import { Counter, Histogram, type MetricSample, secondsSince } from '../../../api/resource/metrics.ts'
 import type { Pod, Volume } from '../../../api/schema/generated/types/core-v1.ts'
 
 interface Mounted {
@@ -62,7 +62,7 @@ const fillings: [name: string, help: string, read: (fs: StatsFs) => number][] = 
 ]
 
 /** @param pods that have not ended */
-export async function volumeFigures(pods: readonly Pod[]): Promise<Figure[]> {
+export async function volumeFigures(pods: readonly Pod[]): Promise<MetricSample[]> {
   const counts = new Counter('volume_manager_total_volumes', 'Volumes that pods want, and that they have.')
   const claims = new Map<string, { labels: Record<string, string>; fs: StatsFs }>()
   for (const { metadata, spec } of pods) {
@@ -82,7 +82,7 @@ export async function volumeFigures(pods: readonly Pod[]): Promise<Figure[]> {
     return Array.from(claims.values(), ({ labels, fs }) => ({ name, help, labels, value: read(fs) }))
   })
   return [
-    ...[...counts.figures(), ...gauges].map((one): Figure => ({ ...one, type: 'gauge' })),
+    ...[...counts.figures(), ...gauges].map((one): MetricSample => ({ ...one, type: 'gauge' })),
     ...durations.figures(),
     ...errors.figures(),
   ]

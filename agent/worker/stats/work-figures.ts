@@ -1,5 +1,5 @@
 /** What the worker of this process has done, and how long it took. Upstream: pkg/kubelet/metrics. */
-import { Counter, type Figure, Histogram, secondsSince } from '../../../api/resource/figure.ts'
+import { Counter, Histogram, type MetricSample, secondsSince } from '../../../api/resource/metrics.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ContainerState } from '../pod/state.ts'
 
@@ -106,7 +106,7 @@ export function countEnd({ spec }: Pod, { name, exitCode, reason }: ContainerSta
   ends.add({ container_type: type, exit_code: String(exitCode), reason })
 }
 
-export function workFigures(): Figure[] {
+export function workFigures(): MetricSample[] {
   const ofStarts = [starts, failedStarts, mappedStarts, failedMappedStarts]
   // From zero, so that the first is a rise.
   for (const counter of ofStarts) counter.add({}, 0)

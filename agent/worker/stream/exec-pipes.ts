@@ -1,7 +1,7 @@
 import { closeSync, constants, openSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { ExecOptions } from '../../../api/server/pod/pod-streams.ts'
-import { Ending } from '../../../mesh/clock/ending.ts'
+import { StopSignal } from '../../../mesh/concurrency/stop-signal.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { makeFifo } from '../runtime/mount.ts'
 
@@ -24,7 +24,7 @@ export class ExecPipes {
   readonly #stdout: OutputPipe | undefined
   readonly #stderr: OutputPipe | undefined
   readonly #outputs: OutputPipe[]
-  readonly #ended = new Ending()
+  readonly #ended = new StopSignal()
 
   constructor(folder: string, { stdin, stdout, stderr, tty }: ExecOptions) {
     this.#folder = folder

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
 import { type ByteStream, resetByPod } from '../../../api/server/pod/pod-streams.ts'
-import { Ending } from '../../../mesh/clock/ending.ts'
+import { StopSignal } from '../../../mesh/concurrency/stop-signal.ts'
 
 /** What was read and waits to be taken, at most: with more the socket is read no further. */
 const maxUnreadBytes = 64 * 1024
@@ -11,7 +11,7 @@ const maxUnreadBytes = 64 * 1024
  */
 export function socketStream(socket: Socket): ByteStream {
   socket.on('error', () => {})
-  const closing = new Ending()
+  const closing = new StopSignal()
   socket.on('close', () => closing.come())
   const writable = new WritableStream<Uint8Array>({
     async write(chunk) {

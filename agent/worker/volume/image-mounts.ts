@@ -1,6 +1,6 @@
 import { closeSync, constants, mkdirSync, openSync } from 'node:fs'
 import { Code } from '@connectrpc/connect'
-import { Turns } from '../../../mesh/room/turns.ts'
+import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
 import { containerdHeaders, isCode, isNotFound, type RuntimeConnection } from '../runtime/connection.ts'
 import type { Mount } from '../runtime/generated/github.com/containerd/containerd/api/types/mount_pb.ts'
 import { bindTree, mount, mountFlags, oPath } from '../runtime/mount.ts'
@@ -19,7 +19,7 @@ export interface Layer {
 export class ImageMounts {
   readonly #connection: RuntimeConnection
   readonly #snapshotter: string
-  readonly #turns = new Turns()
+  readonly #turns = new KeyedMutex()
 
   /** @param snapshotter in which the runtime unpacks images */
   constructor(connection: RuntimeConnection, snapshotter: string) {

@@ -4,7 +4,7 @@ import { mkdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EventType } from '../../../api/client/event/event-sink.ts'
 import type { PersistentVolume, Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import { Turns } from '../../../mesh/room/turns.ts'
+import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { isBlank } from './device-content.ts'
 import { type BlockDevice, blockDeviceAt, DeviceRecords } from './device-records.ts'
@@ -35,7 +35,7 @@ type Options = Pick<DriverOptions, 'events' | 'nodeName' | 'log'>
 export class LocalDevices {
   readonly #options: Options
   readonly #records: DeviceRecords
-  readonly #turns = new Turns()
+  readonly #turns = new KeyedMutex()
   /** Why a device is not formatted, by mount point. */
   readonly #refusals = new Map<string, { podUid: string; warning: Warning }>()
 

@@ -3,11 +3,11 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { isIPv6 } from 'node:net'
 import { join } from 'node:path'
 import type { NFSVolumeSource } from '../../../api/schema/generated/types/core-v1.ts'
-import { Turns } from '../../../mesh/room/turns.ts'
+import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
 import { isMounted, runWaiting } from './mount-point.ts'
 
 const timeoutMs = 60_000
-const turns = new Turns()
+const turns = new KeyedMutex()
 
 /** Where the kubelet has them: programs for backups look there. */
 export const nfsFolder = (kubelet: string, uid: string): string =>

@@ -1,4 +1,4 @@
-import { Counter, type Figure, Histogram } from '../../resource/figure.ts'
+import { Counter, Histogram, type MetricSample } from '../../resource/metrics.ts'
 
 /** What was done for an expression that did not hold. */
 type Action = 'allow' | 'deny' | 'audit' | 'warn'
@@ -50,7 +50,7 @@ export class PolicyMetrics {
     this.#mutationDurations.observe(labels, seconds)
   }
 
-  figures(): readonly Figure[] {
+  figures(): readonly MetricSample[] {
     return [this.#checks, this.#durations, this.#mutations, this.#mutationDurations].flatMap((one) => one.figures())
   }
 }

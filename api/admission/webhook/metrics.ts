@@ -1,4 +1,4 @@
-import { Counter, type Figure, Histogram } from '../../resource/figure.ts'
+import { Counter, Histogram, type MetricSample } from '../../resource/metrics.ts'
 
 interface Asked extends Record<string, string> {
   name: string
@@ -41,7 +41,7 @@ export class WebhookMetrics {
     if (isIgnored) this.#failedOpen.add({ name: asked.name, type: asked.type })
   }
 
-  figures(): readonly Figure[] {
+  figures(): readonly MetricSample[] {
     return [this.#durations, this.#requests, this.#rejections, this.#failedOpen].flatMap((one) => one.figures())
   }
 }

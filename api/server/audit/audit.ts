@@ -5,7 +5,7 @@ import type { UserInfo } from '../../object/user.ts'
 import type { AdmissionPlugin } from '../../resource/admission.ts'
 import type { Item } from '../../resource/cache/item.ts'
 import { objectKey } from '../../resource/cache/key.ts'
-import { Counter, type Figure } from '../../resource/figure.ts'
+import { Counter, type MetricSample } from '../../resource/metrics.ts'
 import type { Registry } from '../../resource/registry.ts'
 import { configmaps } from '../../schema/generated/resources.ts'
 import type { ConfigMap } from '../../schema/generated/types/core-v1.ts'
@@ -115,7 +115,7 @@ export class Audit {
     )
   }
 
-  figures(): readonly Figure[] {
+  figures(): readonly MetricSample[] {
     return [this.#events, this.#errors, this.#levels].flatMap((counter) => counter.figures())
   }
 }

@@ -1,4 +1,4 @@
-import { Histogram } from '../../resource/figure.ts'
+import { Histogram } from '../../resource/metrics.ts'
 
 /** Upstream's buckets. */
 const boundsSeconds = [0, 0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30]

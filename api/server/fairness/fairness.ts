@@ -1,7 +1,7 @@
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import { tooManyRequests } from '../../object/status.ts'
 import type { UserInfo } from '../../object/user.ts'
-import type { Figure } from '../../resource/figure.ts'
+import type { MetricSample } from '../../resource/metrics.ts'
 import type { Registry } from '../../resource/registry.ts'
 import type { RequestInfo } from '../request/request-info.ts'
 import type { Seat } from '../request/seat.ts'
@@ -52,7 +52,7 @@ export class Fairness {
     return this.configuration.placeFor(user, info)
   }
 
-  figures(): Figure[] {
+  figures(): MetricSample[] {
     this.configuration.refresh(this.#clock.monotonicMs())
     return fairnessFigures(this.configuration)
   }

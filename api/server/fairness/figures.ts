@@ -1,17 +1,23 @@
-import type { Figure } from '../../resource/figure.ts'
+import type { MetricSample } from '../../resource/metrics.ts'
 import type { Configuration } from './configuration.ts'
 import type { Counts } from './counts.ts'
 
 type Labels = Record<string, string>
 
-const figure = (name: string, help: string, type: Figure['type'], labels: Labels, value: number): Figure => {
+const figure = (
+  name: string,
+  help: string,
+  type: MetricSample['type'],
+  labels: Labels,
+  value: number,
+): MetricSample => {
   return { name: `apiserver_flowcontrol_${name}`, help, type, labels, value }
 }
 
 /** Upstream's figures, without those of its own way to lend seats. Source: util/flowcontrol/metrics/metrics.go. */
-export function fairnessFigures({ counts, levels, durations }: Configuration): Figure[] {
+export function fairnessFigures({ counts, levels, durations }: Configuration): MetricSample[] {
   const all = [...counts]
-  const ofSchemas = (name: string, help: string, type: Figure['type'], read: (one: Counts) => number) =>
+  const ofSchemas = (name: string, help: string, type: MetricSample['type'], read: (one: Counts) => number) =>
     all.map((one) => figure(name, help, type, one.labels, read(one)))
   const ofLevels = (name: string, help: string, read: (level: (typeof levels.all)[number]) => number) =>
     levels.all.map((level) => figure(name, help, 'gauge', { priority_level: level.name }, read(level)))

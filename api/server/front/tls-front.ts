@@ -1,7 +1,7 @@
 import { createSecureContext } from 'node:tls'
 import type { Socket, TCPSocketListener } from 'bun'
+import { FairSlots } from '../../../mesh/concurrency/fair-slots.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { FairSlots } from '../../../mesh/room/fair-slots.ts'
 import type { ClientCertificate } from '../../auth/certificate-user.ts'
 import { ClientCertificates } from '../../auth/client-certificate.ts'
 import { type Deadlines, Sweeper } from '../request/deadlines.ts'

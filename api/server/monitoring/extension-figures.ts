@@ -1,4 +1,4 @@
-import { Counter, type Figure } from '../../resource/figure.ts'
+import { Counter, type MetricSample } from '../../resource/metrics.ts'
 import type { Registry } from '../../resource/registry.ts'
 import { apiservices } from '../../schema/generated/resources.ts'
 import type { APIService } from '../../schema/generated/types/apiregistration-v1.ts'
@@ -17,11 +17,11 @@ export class ExtensionFigures {
     this.#registry = registry
   }
 
-  figures(): Figure[] {
+  figures(): MetricSample[] {
     const before = this.#counted
     this.#counted = new Set()
     const all = this.#registry.view().list(apiservices, '') as unknown as APIService[]
-    const gauges = all.map(({ metadata, status }): Figure => {
+    const gauges = all.map(({ metadata, status }): MetricSample => {
       const labels = { name: metadata!.name! }
       const lost = status?.conditions?.find((one) => one.type === 'Available' && one.status !== 'True')
       if (lost) {

@@ -1,4 +1,4 @@
-import { type Figure, figureText, figureTextType } from '../../resource/figure.ts'
+import { formatMetrics, type MetricSample, metricsContentType } from '../../resource/metrics.ts'
 import { textResponse } from '../response/respond.ts'
 
 export interface Check {
@@ -11,10 +11,10 @@ export interface Check {
 /** `/metrics/slis`: each check of health as a figure. They are made for it. */
 export async function healthFiguresResponse(checks: readonly Check[]): Promise<Response> {
   const figures = await Promise.all(checks.map(figuresOf))
-  return textResponse(figureText(figures.flat()), 200, figureTextType)
+  return textResponse(formatMetrics(figures.flat()), 200, metricsContentType)
 }
 
-async function figuresOf({ name, check, live }: Check): Promise<Figure[]> {
+async function figuresOf({ name, check, live }: Check): Promise<MetricSample[]> {
   const value = (await Promise.try(check).catch(String)) === undefined ? 1 : 0
   const help = 'Whether a check of health passes: 1 or 0.'
   return ['healthz', 'readyz', ...(live ? ['livez'] : [])].map((type) => ({

@@ -1,12 +1,12 @@
 import { X509Certificate } from 'node:crypto'
 import type { ClientCertificate } from '../../auth/certificate-user.ts'
-import { type Figure, Histogram } from '../../resource/figure.ts'
+import { Histogram, type MetricSample } from '../../resource/metrics.ts'
 import type { ServingCertificate } from '../front/tls-front.ts'
 import { ExtensionFigures } from './extension-figures.ts'
 import { KubeletPort, type KubeletPortOptions, type SharedWithApi } from './kubelet-port.ts'
 
 interface Api extends SharedWithApi {
-  metrics: { addSource(read: () => Figure[]): void; text(): string }
+  metrics: { addSource(read: () => MetricSample[]): void; text(): string }
 }
 
 type Tls = Pick<KubeletPortOptions, 'serving' | 'clientAuthorities' | 'socketDirectory' | 'deadlines'>

@@ -2,7 +2,7 @@
  * What the API server asks of the node that runs a pod: logs, exec, attach, port-forward. The worker implements it
  * for its own pods; `agent/node/node.ts` routes to the right node (over the mesh for pods of others).
  */
-import { figureTextType } from '../../resource/figure.ts'
+import { metricsContentType } from '../../resource/metrics.ts'
 
 export interface PodRef {
   namespace: string
@@ -59,15 +59,15 @@ export interface ByteStream {
 export const nodePages: Readonly<Record<string, string>> = {
   'stats/summary': 'application/json',
   runningpods: 'application/json',
-  metrics: figureTextType,
-  'metrics/resource': figureTextType,
-  'metrics/cadvisor': figureTextType,
-  'metrics/probes': figureTextType,
+  metrics: metricsContentType,
+  'metrics/resource': metricsContentType,
+  'metrics/cadvisor': metricsContentType,
+  'metrics/probes': metricsContentType,
   // Programs of their own in Kubernetes.
-  'metrics/apiserver': figureTextType,
-  'metrics/scheduler': figureTextType,
-  'metrics/controller-manager': figureTextType,
-  'metrics/proxy': figureTextType,
+  'metrics/apiserver': metricsContentType,
+  'metrics/scheduler': metricsContentType,
+  'metrics/controller-manager': metricsContentType,
+  'metrics/proxy': metricsContentType,
 }
 
 /** The page with what a node measured, a `UsageReport` in JSON: for the API servers of the cluster alone. */

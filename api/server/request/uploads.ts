@@ -1,4 +1,4 @@
-import { Counts } from '../../../mesh/room/counts.ts'
+import { OwnerCounts } from '../../../mesh/concurrency/owner-counts.ts'
 import { ApiError } from '../../object/api-error.ts'
 import { tooManyRequests } from '../../object/status.ts'
 import { Sweeper } from './deadlines.ts'
@@ -46,8 +46,8 @@ export class Uploads {
   readonly #sweeper: Sweeper
   readonly #reading = new Set<Upload>()
   readonly #waiting = new Set<Upload>()
-  readonly #waitingOf = new Counts()
-  readonly #heldBytes = new Counts()
+  readonly #waitingOf = new OwnerCounts()
+  readonly #heldBytes = new OwnerCounts()
   #totalBytes = 0
 
   constructor(deadlineMs: number) {

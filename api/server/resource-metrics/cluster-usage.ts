@@ -1,5 +1,5 @@
 import type { Clock } from '../../../mesh/clock/clock.ts'
-import { Room } from '../../../mesh/room/room.ts'
+import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import { type PodStreams, type PodUsage, type UsageReport, usagePage } from '../pod/pod-streams.ts'
 
 /** A node that does not answer: its last report is told for so long. */
@@ -31,7 +31,7 @@ export class ClusterUsage {
   readonly #podStreams: PodStreams
   readonly #clock: Clock
   readonly #heard = new Map<string, Heard>()
-  readonly #room = new Room(askedAtOnce)
+  readonly #room = new Semaphore(askedAtOnce)
 
   constructor(podStreams: PodStreams, clock: Clock) {
     this.#podStreams = podStreams

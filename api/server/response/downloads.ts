@@ -1,4 +1,4 @@
-import { Counts } from '../../../mesh/room/counts.ts'
+import { OwnerCounts } from '../../../mesh/concurrency/owner-counts.ts'
 import { tooManyRequests } from '../../object/status.ts'
 import { Sweeper } from '../request/deadlines.ts'
 
@@ -17,7 +17,7 @@ interface Download {
  * does not report when it was sent. It does ask a stream for the next piece only after the last one has left.
  */
 export class Downloads {
-  readonly #heldBytes = new Counts()
+  readonly #heldBytes = new OwnerCounts()
   readonly #open = new Set<Download>()
   readonly #sweeper: Sweeper
 

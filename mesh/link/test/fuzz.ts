@@ -1,14 +1,14 @@
 import { seededRandom } from '../../../test/random/random.ts'
 import { type Acknowledgement, encodeFrame, type Frame } from '../frame.ts'
 import { Link } from '../link.ts'
-import type { Way } from '../links.ts'
+import type { PathKind } from '../links.ts'
 import type { Sender } from '../send-lane.ts'
 
 const protocols = [
   { name: 'first', priority: 'control' },
   { name: 'second', priority: 'bulk' },
 ] as const
-const ways: readonly Way[] = ['udp', 'websocket', 'relayed']
+const ways: readonly PathKind[] = ['udp', 'websocket', 'relayed']
 const giveUpMs = 20_000
 /** Faults come until here; after it one way stays and everything has to arrive. */
 const calmAtMs = 60_000
@@ -111,7 +111,7 @@ class World {
 /** A connection: in order both ways; when it dies what is under way is lost, noticed at some time or never. */
 class Pipe {
   isAlive = true
-  #way: Way
+  #way: PathKind
   readonly #world: World
   readonly #ids: readonly [number, number]
   readonly #links: readonly [Link, Link]

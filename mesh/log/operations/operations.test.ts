@@ -2,7 +2,7 @@ import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Bell } from '../../clock/bell.ts'
+import { Signal } from '../../concurrency/signal.ts'
 import { silentLogger } from '../../logger/logger.ts'
 import type { Entry } from '../../raft/entry.ts'
 import { openStorage } from '../storage.ts'
@@ -103,7 +103,7 @@ test('what is appended while a learner connects reaches it, though nothing follo
   const [giver, learner] = [await open(mkdtempSync(join(root, 'giver-'))), await open(mkdtempSync(join(root, 'fed-')))]
   const stream = giver.operations.replicate(true)
   await giver.operations.append(entries(1, 2))
-  const came = new Bell()
+  const came = new Signal()
   await learner.operations.beginFeed(() => came.ring())
   learner.operations.feedFrom(stream)
   while (learner.operations.length < 2) {

@@ -1,6 +1,6 @@
 import type Hypercore from 'hypercore'
 import type { Duplex } from 'streamx'
-import { Gathering } from '../../gathering/gathering.ts'
+import { WriteBatcher } from '../../batching/write-batcher.ts'
 import type { Entry } from '../../raft/entry.ts'
 import { knownFeatureLevel } from '../codec/feature-level.ts'
 import type { CommittedBlock } from '../committed-log.ts'
@@ -34,7 +34,7 @@ export class Operations {
   #durableLength: number
   /** Follow those. */
   readonly #pending: CommittedBlock[] = []
-  readonly #gathering = new Gathering({
+  readonly #gathering = new WriteBatcher({
     largeBytes,
     // Those who replicate would wait too.
     isWanted: () => this.#core.peers.length > 0,

@@ -1,8 +1,8 @@
-import { Bell } from '../../clock/bell.ts'
 import type { Clock } from '../../clock/clock.ts'
+import { Semaphore } from '../../concurrency/semaphore.ts'
+import { Signal } from '../../concurrency/signal.ts'
 import type { NodeId } from '../../raft/entry.ts'
 import { Refusal } from '../../raft/refusal.ts'
-import { Room } from '../../room/room.ts'
 import { StoreError } from '../../store/store.ts'
 import { maxWaitingBytes, maxWaitingProposals } from '../committed-log.ts'
 import type { Fate } from '../driver/raft-driver.ts'
@@ -32,11 +32,11 @@ export class Proposer {
   readonly #options: ProposerOptions
   #leader: NodeId | null = null
   #waiting = 0
-  readonly #room = new Room(maxWaitingBytes)
+  readonly #room = new Semaphore(maxWaitingBytes)
   /** Not from 0: a late answer to this node before it was started again is none to what it asks now. */
   #forwards = Math.floor(Math.random() * 2 ** 48)
   readonly #forwarded = new Map<number, { leader: NodeId; settle: (outcome: Outcome) => void }>()
-  readonly #leaderChanged = new Bell()
+  readonly #leaderChanged = new Signal()
   readonly #outbox: Outbox
 
   constructor(options: ProposerOptions) {

@@ -6,7 +6,7 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { EndpointSubset, Endpoints, Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { EndpointSlice } from '../../../../api/schema/generated/types/discovery-v1.ts'
-import { ownPortsOf } from '../../../network/own-ports.ts'
+import { agentPortsOf } from '../../../network/ownership/agent-ports.ts'
 import type { ControlContext } from '../../loop/context.ts'
 import { type ControllerDefinition, watch } from '../../loop/controller.ts'
 import { isEquivalent } from '../../object/equal.ts'
@@ -22,7 +22,7 @@ const skipMirrorLabel = 'endpointslice.kubernetes.io/skip-mirror'
 export function apiServerSubsets(nodes: readonly Node[]): EndpointSubset[] {
   const byPort = new Map<number, string[]>()
   for (const node of nodes) {
-    const port = ownPortsOf(node)?.api
+    const port = agentPortsOf(node)?.api
     const address = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address
     const isReady = node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
     if (port === undefined || address === undefined || !isReady || isDeleting(node)) continue

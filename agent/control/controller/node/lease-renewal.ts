@@ -1,7 +1,7 @@
 import { isReason } from '../../../../api/object/api-error.ts'
 import { microTimestamp } from '../../../../api/object/time.ts'
 import { leases } from '../../../../api/schema/generated/resources.ts'
-import { msUntilMark } from '../../../../mesh/clock/marks.ts'
+import { msUntilNextInterval } from '../../../../mesh/clock/interval-boundary.ts'
 import type { ControlContext } from '../../loop/context.ts'
 import { type ControllerDefinition, reads } from '../../loop/controller.ts'
 import { nameOf, namespaceOf } from '../../object/meta.ts'
@@ -49,7 +49,7 @@ export function leaseRenewalController(context: ControlContext): ControllerDefin
         if (!isSettled) context.log.debug('a Lease is not renewed', { error: String(result.reason) })
       }
       // On the same marks as the nodes write their status.
-      return msUntilMark(clock.nowMs(), intervalMs)
+      return msUntilNextInterval(clock.nowMs(), intervalMs)
     },
   }
 }

@@ -5,7 +5,7 @@ import { claimFinalizer, isReservedFor, reservedFor } from '../../../../api/sche
 import { pods, resourceclaims } from '../../../../api/schema/generated/resources.ts'
 import type { ContainerExtendedResourceRequest, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { AllocationResult, ResourceClaim } from '../../../../api/schema/generated/types/resource-v1.ts'
-import { Turns } from '../../../../mesh/room/turns.ts'
+import { KeyedMutex } from '../../../../mesh/concurrency/keyed-mutex.ts'
 import type { ControlContext } from '../../loop/context.ts'
 import {
   hasFinalizer,
@@ -37,7 +37,7 @@ export class ClaimWriter {
   readonly #context: ControlContext
   readonly #signal: AbortSignal
   /** Pods that share a claim take turns instead of running into conflicts. */
-  readonly #turns = new Turns()
+  readonly #turns = new KeyedMutex()
 
   constructor(context: ControlContext, signal: AbortSignal) {
     this.#context = context

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
-import { FairSlots } from '../../../../mesh/room/fair-slots.ts'
+import { FairSlots } from '../../../../mesh/concurrency/fair-slots.ts'
 
 export const newSecret = (): string => randomBytes(32).toString('base64url')
 

@@ -9,7 +9,7 @@ import type { Resource } from '../../../../api/schema/resource.ts'
 import { bodyBytes } from '../../../../api/server/request/body.ts'
 import type { Call } from '../../../../api/server/request/call.ts'
 import type { Serving } from '../../../../api/server/request/serving.ts'
-import { SharedRoom } from '../../../../mesh/room/shared-room.ts'
+import { FairSemaphore } from '../../../../mesh/concurrency/fair-semaphore.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { type Inquiry, inquiryOf, type Sources } from '../inquiry.ts'
 import { diff } from '../queries.ts'
@@ -23,11 +23,11 @@ import { gathered, unauditedResponse } from './response.ts'
 import { watchOperations } from './watch.ts'
 
 /** A question may hold tens of megabytes for seconds. Reversals wait for webhooks, and so apart. */
-const [questions, reversals] = [new SharedRoom(4, 2), new SharedRoom(2, 1)]
+const [questions, reversals] = [new FairSemaphore(4, 2), new FairSemaphore(2, 1)]
 /** A tenant's requests that run or wait for one of the two. */
 const maxOfTenant = 64
 
-function inTurn<T>(room: SharedRoom, { user, seat }: Call, task: () => Promise<T>): Promise<T> {
+function inTurn<T>(room: FairSemaphore, { user, seat }: Call, task: () => Promise<T>): Promise<T> {
   const tenant = tenantOf(user)
   const tasks = room.tasksOf(tenant)
   if (tasks >= maxOfTenant) throw tooManyRequests(`${tenant} has ${maxOfTenant} history requests in progress`, 1)

@@ -4,7 +4,7 @@ import { namespaces, nodes, pods, secrets, services } from '../../../../api/sche
 import type { Secret, Service, ServicePort } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { EndpointSlice } from '../../../../api/schema/generated/types/discovery-v1.ts'
 import { serviceAccessRule } from '../../../../api/schema/warning/ingress-access.ts'
-import { Reach } from '../../../network/address/reach.ts'
+import { EgressFilter } from '../../../network/address/egress-filter.ts'
 import { chooseEndpoints } from '../../../network/services/service-frontends.ts'
 import { Budget } from './budget.ts'
 import { certificateIn, type ReadCertificate } from './certificates.ts'
@@ -55,14 +55,16 @@ export class Sources {
   readonly #problems = new Map<KubernetesObject, Map<string, Problem>>()
   /** By the upstream's name. */
   readonly #upstreams = new Map<string, { upstream: Upstream; remarks: Refusal[] }>()
-  readonly #reach: Reach
+  readonly #reach: EgressFilter
 
   constructor(
     readonly objects: Objects,
     readonly facts: PlanFacts,
   ) {
     this.budget = new Budget(objects)
-    this.#reach = new Reach(objects.list(nodes), objects.list(pods), facts, (name) => objects.get(namespaces, name))
+    this.#reach = new EgressFilter(objects.list(nodes), objects.list(pods), facts, (name) =>
+      objects.get(namespaces, name),
+    )
   }
 
   get problems(): Problem[] {

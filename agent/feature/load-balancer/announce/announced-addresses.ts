@@ -1,6 +1,7 @@
 import { createWorkQueue } from '../../../../api/client/work-queue.ts'
 import { configmaps } from '../../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.ts'
+import { watchSystemConfigMap } from '../../../network/cluster-state/system-config-map.ts'
 import { planName, readPlan } from '../../../network/ownership/announcement-plan.ts'
 import {
   type ApiAddress,
@@ -8,7 +9,6 @@ import {
   apiAddressName,
   apiAddressText,
 } from '../../../network/ownership/api-address.ts'
-import { followSystemConfigMap } from '../../../network/system-config-map.ts'
 import type { Announcer, AnnouncerOptions } from './announcer.ts'
 
 export interface AnnouncedAddressesOptions extends AnnouncerOptions {
@@ -33,11 +33,11 @@ export class AnnouncedAddresses {
     const work = (key: string) => (key === 'store' ? this.#storeOwn() : this.#announce())
     this.#queue = createWorkQueue({ work, log: options.log, concurrency: 2, maxDelayMs: 30_000 })
     this.#informers = [
-      followSystemConfigMap(options, planName, (configMap) => {
+      watchSystemConfigMap(options, planName, (configMap) => {
         this.plan = readPlan(configMap)
         this.#queue.add('announce')
       }),
-      followSystemConfigMap(options, apiAddressName, (configMap) => this.#apiChanged(configMap)),
+      watchSystemConfigMap(options, apiAddressName, (configMap) => this.#apiChanged(configMap)),
     ]
   }
 

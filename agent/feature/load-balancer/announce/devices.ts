@@ -1,6 +1,6 @@
 import { addressOf, contains, formatAddress, formatCidr } from '../../../network/address/address.ts'
-import { isForHosts } from '../../../network/address/private.ts'
-import { isSkeinDevice } from '../../../network/device-names.ts'
+import { isAssignable } from '../../../network/address/private.ts'
+import { isSkeinDevice } from '../../../network/netlink/device-names.ts'
 import { type Link, type LinkAddress, type Route, skeinRouteProtocol } from '../../../network/netlink/route.ts'
 import type { Wish } from './election.ts'
 
@@ -29,7 +29,7 @@ function localRoutes({ links, routes }: HostNetwork): Route[] {
     .filter(
       ({ gateway, link, protocol }) => gateway === undefined && usable.has(link!) && protocol !== skeinRouteProtocol,
     )
-    .filter(({ destination: { address, prefixLength } }) => isForHosts(address) && prefixLength < address.length * 8)
+    .filter(({ destination: { address, prefixLength } }) => isAssignable(address) && prefixLength < address.length * 8)
     .sort((one, other) => other.destination.prefixLength - one.destination.prefixLength)
 }
 

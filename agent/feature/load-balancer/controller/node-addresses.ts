@@ -5,7 +5,7 @@ import type { ControllerDefinition } from '../../../control/loop/controller.ts'
 import { isDeleting } from '../../../control/object/meta.ts'
 import { isAddressed } from '../../../network/ownership/announcement-plan.ts'
 import {
-  makesClaims,
+  hasPortClaims,
   mayHaveNodes,
   serviceOwner,
   statusAddresses,
@@ -21,7 +21,7 @@ export const isExcluded = (node: Node): boolean =>
 /** Whether the controller may have to write something to this Service. */
 export const isConcerned = (service: Service): boolean =>
   service.spec?.type === 'LoadBalancer' ||
-  makesClaims(service) ||
+  hasPortClaims(service) ||
   isAddressed(service) ||
   hasRefusal(service) ||
   !!service.metadata?.finalizers ||

@@ -6,7 +6,7 @@ import type { Informers } from '../../../control/loop/informers.ts'
 import { keyOf } from '../../../control/object/meta.ts'
 import { networksAnnotation, planName } from '../../../network/ownership/announcement-plan.ts'
 import { apiAddressesOf, apiAddressName } from '../../../network/ownership/api-address.ts'
-import { nodeFace } from '../../../network/ownership/node-report.ts'
+import { ownershipFieldsOf } from '../../../network/ownership/node-report.ts'
 import { PortOwners } from '../../../network/ownership/port-owners.ts'
 
 export const planKey = `kube-system/${planName}`
@@ -32,7 +32,7 @@ export function portOwners(informers: Informers, isAtNodes: (service: Service) =
 /** Gives these keys whenever something changes that decides which Service has which address and port. */
 export function watchOwnership(keys: () => string[], isConcerned: (service: Service) => boolean): Watch[] {
   const faceOf = (node: Node) =>
-    JSON.stringify([nodeFace(node), isReady(node), node.metadata?.annotations?.[networksAnnotation]])
+    JSON.stringify([ownershipFieldsOf(node), isReady(node), node.metadata?.annotations?.[networksAnnotation]])
   const updated: Watch['updated'] = (a, b) => (faceOf(a as Node) === faceOf(b as Node) ? [] : keys())
   return [
     watch(services, (service) => (isConcerned(service) ? keys() : [])),

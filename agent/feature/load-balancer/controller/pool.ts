@@ -7,7 +7,7 @@ import {
   parseAddress,
   parseCidr,
 } from '../../../network/address/address.ts'
-import { isForHosts } from '../../../network/address/private.ts'
+import { isAssignable } from '../../../network/address/private.ts'
 import { type IPAddressPool, poolNamespaces } from './kinds.ts'
 
 /** Both ends belong to it. */
@@ -37,7 +37,7 @@ export function parseRange(text: string): Range | undefined {
   const [first, last] = [ends[0], ends.at(-1)]
   if (ends.length > 2 || !first || !last || first.length !== last.length) return undefined
   const range = { family: familyOf(first), first: numberOf(first), last: numberOf(last) }
-  return range.first <= range.last && isForHosts(first) && isForHosts(last) ? range : undefined
+  return range.first <= range.last && isAssignable(first) && isAssignable(last) ? range : undefined
 }
 
 function endsOf(text: string): (Address | undefined)[] {

@@ -1,7 +1,7 @@
 import { expect } from 'bun:test'
+import type { Change, Contents } from '../desired-rules.ts'
 import { mapOf } from '../policy-table.ts'
 import { holds, rangeOf } from '../ranges.ts'
-import type { Change, Contents } from '../rule-book.ts'
 import type { Direction } from '../rule-text.ts'
 import type { Packet } from './reference.ts'
 

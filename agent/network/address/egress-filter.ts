@@ -1,0 +1,56 @@
+import type { Namespace, Node, Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { grantsOf } from '../../../api/schema/service/port-grants.ts'
+import { type Cidr, contains, formatAddress, parseAddress, parseCidr } from './address.ts'
+
+/** This host in every spelling, link-local (where clouds keep their machines' credentials), multicast and above. */
+const special = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3', '::/8', 'fe80::/10', 'ff00::/8'].map(
+  parseCidr,
+)
+
+export interface EgressFacts {
+  /** Absent where a connection to a Service does no harm. */
+  serviceCidr?: string
+  /** Every address of this host. */
+  hostAddresses: readonly string[]
+}
+
+/**
+ * Where a node may connect to on behalf of a namespace: for the proxy, published ports, probes and hooks. These connections
+ * start in the node's own network, past the host's firewall, and an EndpointSlice or a probe can name any address.
+ */
+export class EgressFilter {
+  readonly #pods: readonly Pod[]
+  readonly #barred: Cidr[]
+  readonly #ofNodes: Set<string>
+  readonly #namespace: (name: string) => Namespace | undefined
+
+  constructor(
+    nodes: readonly Node[],
+    pods: readonly Pod[],
+    facts: EgressFacts,
+    namespace: (name: string) => Namespace | undefined = () => undefined,
+  ) {
+    this.#pods = pods.filter(({ spec }) => spec?.hostNetwork)
+    this.#barred = facts.serviceCidr ? [...special, parseCidr(facts.serviceCidr)] : special
+    this.#ofNodes = new Set(facts.hostAddresses)
+    this.#namespace = namespace
+    for (const { spec, status } of nodes) {
+      for (const { address } of status?.addresses ?? []) this.#ofNodes.add(address)
+      if (!spec?.podCIDR) continue
+      // The first address of its pods' range is the node's too.
+      const { address } = parseCidr(spec.podCIDR)
+      this.#ofNodes.add(formatAddress(address.with(-1, address.at(-1)! + 1)))
+    }
+  }
+
+  /** A node's address is for a namespace that was granted it, or has a pod in that node's network and so is there already. */
+  allows(namespace: string, text: string): boolean {
+    const address = parseAddress(text)
+    if (!address || formatAddress(address) !== text) return false
+    if (this.#barred.some((cidr) => contains(cidr, address))) return false
+    if (!this.#ofNodes.has(text)) return true
+    if (grantsOf(this.#namespace(namespace)).networks.some((network) => contains(parseCidr(network), address)))
+      return true
+    return this.#pods.some(({ metadata, status }) => metadata?.namespace === namespace && status?.podIP === text)
+  }
+}

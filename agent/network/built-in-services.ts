@@ -1,0 +1,104 @@
+import type { Client } from '../../api/client/client.ts'
+import { nodes } from '../../api/schema/generated/resources.ts'
+import type { Node } from '../../api/schema/generated/types/core-v1.ts'
+import type { Logger } from '../../mesh/logger/logger.ts'
+import { formatAddress, formatCidr } from './address/address.ts'
+import type { ClusterDns } from './dns/cluster-dns.ts'
+import type { AllowRule } from './host-firewall/chain.ts'
+import { peerOf } from './inter-node/peer.ts'
+import type { TransportMetrics } from './inter-node/transport-meter.ts'
+import { type AgentPorts, agentPortsOf, kubeletPort, portAnnotations } from './ownership/agent-ports.ts'
+import { dnsFrontends, type FallbackDns } from './services/dns-fallback.ts'
+import type { ServiceRules } from './services/service-rules.ts'
+
+export interface BuiltInServicesOptions {
+  client: Client
+  nodeName: string
+  nodeAddress: string
+  apiServiceAddress: string
+  dnsAddress: string
+  dns: ClusterDns
+  ports: AgentPorts
+  log: Logger
+}
+
+const apiPort = 443
+
+/** API and DNS, which this node answers itself: where they listen, and how they are reached at their service addresses. */
+export class BuiltInServices {
+  readonly #options: BuiltInServicesOptions
+  #rules: ServiceRules | undefined
+  #canSeeListeners = false
+  #dnsFrontends = ''
+  #isTelling = false
+
+  constructor(options: BuiltInServicesOptions) {
+    this.#options = options
+  }
+
+  /** Opens the DNS, and the way to both once the rules are applied. */
+  async open(rules: ServiceRules): Promise<void> {
+    const { nodeAddress, apiServiceAddress, dns, ports, log } = this.#options
+    this.#rules = rules
+    this.#canSeeListeners = await rules.canSeeListeners()
+    if (!this.#canSeeListeners) log.info('this kernel has no nft_socket: no other node answers for a DNS that is down')
+    await dns.listen(nodeAddress, ports.dns)
+    const endpoints = [{ address: nodeAddress, port: ports.api, isLocal: false }]
+    rules.set('api', [{ address: apiServiceAddress, protocol: 'tcp', port: apiPort, endpoints, scope: 'cluster' }])
+    if (ports.kubelet === undefined) return
+    const pages = [{ address: nodeAddress, port: ports.kubelet, isLocal: false }]
+    rules.set('kubelet', [
+      { address: nodeAddress, protocol: 'tcp', port: kubeletPort, endpoints: pages, scope: 'cluster' },
+    ])
+  }
+
+  /** What has to get to their sockets. */
+  passagesFrom(networks: readonly string[]): AllowRule[] {
+    const { api, dns, kubelet } = this.#options.ports
+    const sockets = [
+      { protocol: 'tcp', port: api },
+      { protocol: 'tcp', port: dns },
+      { protocol: 'udp', port: dns },
+      ...(kubelet === undefined ? [] : [{ protocol: 'tcp', port: kubelet } as const]),
+    ] as const
+    const destination = this.#options.nodeAddress
+    return networks.flatMap((source) => sockets.map((socket) => ({ source, destination, ...socket })))
+  }
+
+  /** True when this node's DNS is reached otherwise than before, or others may stand in for it. */
+  setOthers(all: readonly Node[], ways: ReadonlyMap<string, TransportMetrics>): boolean {
+    const { nodeName, dnsAddress: serviceAddress, nodeAddress: address } = this.#options
+    const others = all.flatMap((node): FallbackDns[] => {
+      const peer = node.metadata?.name === nodeName ? undefined : peerOf(node)
+      if (peer === undefined) return []
+      const isReady = !node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status !== 'True')
+      const kind = ways.get(peer.name)?.kind
+      const isReachedByKernel = kind === 'route' || kind === 'vxlan'
+      const place = { address: formatAddress(peer.nodeAddress), podCidrs: peer.podCidrs.map(formatCidr) }
+      return [{ ...place, port: agentPortsOf(node)?.dns, isReady, isReachedByKernel }]
+    })
+    const own = { address, port: this.#options.ports.dns }
+    const frontends = dnsFrontends({ serviceAddress, own, canSeeListeners: this.#canSeeListeners }, others)
+    const text = JSON.stringify(frontends)
+    if (text === this.#dnsFrontends) return false
+    this.#dnsFrontends = text
+    this.#rules?.set('dns', frontends)
+    return true
+  }
+
+  /** Puts the ports into this node's object, which the worker makes; one that is made anew gets them again. */
+  tell(all: readonly Node[]): void {
+    const { client, nodeName, ports, log } = this.#options
+    const node = all.find(({ metadata }) => metadata?.name === nodeName)
+    const { api, dns } = ports
+    if (node === undefined || Bun.deepEquals(agentPortsOf(node), { api, dns }) || this.#isTelling) return
+    this.#isTelling = true
+    client
+      .resource(nodes)
+      .patch(nodeName, { metadata: { annotations: portAnnotations(ports) } }, { type: 'merge' })
+      .catch((error) => log.debug('others are not told the ports yet', { error: String(error) }))
+      .finally(() => {
+        this.#isTelling = false
+      })
+  }
+}

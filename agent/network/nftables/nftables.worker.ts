@@ -1,0 +1,91 @@
+import { formatAddress } from '../address/address.ts'
+import { ConntrackNetlink, type Flow, ipProtocols } from '../netlink/conntrack.ts'
+import { RouteNetlink } from '../netlink/route.ts'
+import { RulesetWatch } from '../netlink/ruleset.ts'
+import type { Frontend } from '../services/frontend.ts'
+import { staleUdpFlows } from '../services/stale-flows.ts'
+import { NftProgram, type PackedNft } from './nft-program.ts'
+
+export interface NftablesOptions {
+  /** Those of which it is told when others change them. */
+  tables: readonly string[]
+  /** Absent: the host's nft is used. */
+  nft?: PackedNft
+}
+
+/** Calls are answered in order, one after the other. */
+export type NftablesCall = 'open' | 'run' | 'list' | 'changes' | 'forgetStaleFlows' | 'forgetFlowsTo' | 'close'
+
+declare const self: Worker
+
+interface Opened {
+  runner: NftProgram
+  watch: RulesetWatch
+  conntrack: ConntrackNetlink
+  route: RouteNetlink
+}
+
+let opened: Opened | undefined
+let last: Promise<void> = Promise.resolve()
+
+self.onmessage = ({ data }: MessageEvent<{ id: number; call: NftablesCall; args: unknown[] }>) => {
+  last = last.then(async () => {
+    try {
+      self.postMessage({ id: data.id, result: await answer(data.call, data.args) })
+    } catch (error) {
+      self.postMessage({ id: data.id, error: (error as Error).message })
+    }
+  })
+}
+
+async function answer(call: NftablesCall, args: unknown[]): Promise<unknown> {
+  if (call === 'open') return open(args[0] as NftablesOptions)
+  if (opened === undefined) throw new Error('nftables is not open')
+  const { runner, watch, conntrack, route } = opened
+  switch (call) {
+    case 'run':
+      return watch.own(() => runner.run(args[0] as string))
+    case 'list':
+      return runner.list(args[0] as string)
+    case 'changes':
+      return watch.changes()
+    case 'forgetStaleFlows':
+      return forgetStaleFlows(opened, args[0] as Frontend[])
+    case 'forgetFlowsTo':
+      return forgetFlows(opened, ({ replySource }) => formatAddress(replySource) === args[0])
+    case 'close':
+      watch.close()
+      conntrack.close()
+      route.close()
+      opened = undefined
+  }
+}
+
+/** Returns the program that applies the rules. */
+function open(options: NftablesOptions): string {
+  const runner = new NftProgram(options.nft)
+  opened = {
+    runner,
+    watch: new RulesetWatch(options.tables),
+    conntrack: new ConntrackNetlink(),
+    route: new RouteNetlink(),
+  }
+  return runner.program
+}
+
+function forgetStaleFlows(all: Opened, frontends: Frontend[]): number {
+  const ownAddresses = new Set(all.route.addresses().map(({ address }) => formatAddress(address)))
+  return forgetFlows(all, staleUdpFlows(frontends, ownAddresses))
+}
+
+/** How many UDP flows were forgotten. */
+function forgetFlows({ conntrack }: Opened, isStale: (flow: Flow) => boolean): number {
+  let count = 0
+  for (const family of [2, 10])
+    for (const flow of conntrack.flows(family, ipProtocols.udp))
+      if (isStale(flow)) {
+        conntrack.remove(flow)
+        count++
+      }
+  return count
+}

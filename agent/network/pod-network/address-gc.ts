@@ -1,0 +1,91 @@
+import { closeSync, existsSync, openSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
+import { formatAddress, parseAddress } from '../address/address.ts'
+import { tryLockFile } from '../netlink/libc.ts'
+import { RouteNetlink } from '../netlink/route.ts'
+
+/** A pod has the route to its address moments after the address itself. */
+const intervalMs = 60_000
+/** The network's name in the CNI configuration: the plugin `host-local` has a folder of that name. */
+const folderName = 'skein'
+
+/**
+ * Gives back addresses that no pod has, while the runtime goes on. The plugin remembers each in a file until it is told that
+ * the pod is gone; of one that was being made when the runtime was killed nobody tells. What has no route at two looks is
+ * nobody's. After a reboot the worker does it at once, by the runtime's list (`reclaim-addresses.ts`).
+ */
+export class AddressGarbageCollector {
+  readonly #directory: string
+  readonly #log: Logger
+  readonly #timer: ReturnType<typeof setInterval>
+  /** What the last look found without a route: files' contents by address. */
+  #suspects = new Map<string, string>()
+
+  constructor(stateDirectory: string, log: Logger) {
+    this.#directory = join(stateDirectory, folderName)
+    this.#log = log
+    this.look()
+    this.#timer = setInterval(() => this.look(), intervalMs)
+  }
+
+  stop(): void {
+    clearInterval(this.#timer)
+  }
+
+  look(): void {
+    try {
+      if (existsSync(this.#directory)) this.#look()
+    } catch (error) {
+      this.#log.warn('addresses of pods that are gone are not given back', { error: (error as Error).message })
+    }
+  }
+
+  #look(): void {
+    const unused = this.#withoutRoute()
+    const stale = [...unused].filter(([address, owner]) => this.#suspects.get(address) === owner)
+    this.#suspects = unused
+    if (stale.length === 0) return
+    // As the plugin does while it looks for an address.
+    const lock = openSync(join(this.#directory, 'lock'), 'r')
+    try {
+      if (!tryLockFile(lock)) return
+      const directory = new OwnDirectory(this.#directory)
+      for (const [address, owner] of stale)
+        if (this.#ownerOf(address) === owner) directory.removeSync(join(this.#directory, address))
+      this.#log.info('addresses of pods that are gone are free again', {
+        addresses: stale.map(([one]) => one).join(' '),
+      })
+    } finally {
+      closeSync(lock)
+    }
+  }
+
+  #ownerOf(address: string): string | undefined {
+    const file = join(this.#directory, address)
+    return existsSync(file) ? readFileSync(file, 'utf8') : undefined
+  }
+
+  #withoutRoute(): Map<string, string> {
+    const reserved = readdirSync(this.#directory).filter((name) => parseAddress(name) !== undefined)
+    if (reserved.length === 0) return new Map()
+    const netlink = new RouteNetlink()
+    try {
+      const routed = new Set(
+        netlink
+          .routes()
+          .filter(({ destination: { address, prefixLength } }) => prefixLength === address.length * 8)
+          .map(({ destination }) => formatAddress(destination.address)),
+      )
+      return new Map(
+        reserved.flatMap((address) => {
+          const owner = routed.has(address) ? undefined : this.#ownerOf(address)
+          return owner === undefined ? [] : [[address, owner]]
+        }),
+      )
+    } finally {
+      netlink.close()
+    }
+  }
+}

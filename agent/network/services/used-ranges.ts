@@ -1,0 +1,62 @@
+import { formatAddress } from '../address/address.ts'
+import { probeAddresses } from '../address/probe-addresses.ts'
+import { concatenate, decodeAttributes, encodeAttributes, flags, text } from '../netlink/message.ts'
+import { errnos, NetlinkError, type NetlinkSocket } from '../netlink/socket.ts'
+import type { NodeFacts } from './frontend.ts'
+
+const setName = 'used-ranges'
+/** Longer than the pause between two tests of a path, so that a single packet leads to one. */
+const timeoutSeconds = 20
+/** Beyond it the kernel notes no more ranges until some have expired; packets are not affected. */
+const maxRanges = 4096
+
+/** Rules by which the kernel notes the pod ranges of other nodes that packets are sent to, other than those of probes. */
+export function usedRangesDeclarations({ podCidr, clusterCidrs: [clusterCidr] }: NodeFacts): string[] {
+  const { client, target } = probeAddresses(podCidr)
+  const note = `ip daddr ${clusterCidr} ip daddr != ${podCidr} ip saddr != ${client} ip saddr != ${target} update @${setName} { ip daddr & 255.255.255.0 }`
+  return [
+    `set ${setName} { typeof ip saddr; size ${maxRanges}; flags dynamic,timeout; timeout ${timeoutSeconds}s; }`,
+    // After Services are translated, and before routing: a packet without a route counts too.
+    `chain note-used-prerouting { type filter hook prerouting priority dstnat + 2; ${note}; }`,
+    `chain note-used-output { type filter hook output priority -98; ${note}; }`,
+  ]
+}
+
+/** The first addresses of the ranges that were used lately. Empty while the table is missing. */
+export function readUsedRanges(netfilter: NetlinkSocket, table: string): Set<string> {
+  const getSetElements = (10 << 8) | 13
+  const attributes = { table: 1, set: 2, elements: 3, key: 1, value: 1 }
+  const ipv4 = Uint8Array.of(2, 0, 0, 0)
+  const names = encodeAttributes([
+    [attributes.table, text(table)],
+    [attributes.set, text(setName)],
+  ])
+  const used = new Set<string>()
+  try {
+    for (const { body } of netfilter.request(
+      'list used ranges',
+      getSetElements,
+      flags.dump,
+      concatenate(ipv4, names),
+    )) {
+      for (const element of listed(decodeAttributes(body.subarray(4)).get(attributes.elements))) {
+        const key = decodeAttributes(element).get(attributes.key)
+        const address = key && decodeAttributes(key).get(attributes.value)
+        if (address !== undefined) used.add(formatAddress(address))
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof NetlinkError) || error.errno !== errnos.ENOENT) throw error
+  }
+  return used
+}
+
+/** The payloads of a list of attributes that all have one number. */
+function* listed(bytes: Uint8Array = new Uint8Array()): Generator<Uint8Array> {
+  for (let at = 0; at + 4 <= bytes.length; ) {
+    const length = bytes[at]! | (bytes[at + 1]! << 8)
+    if (length < 4) return
+    yield bytes.subarray(at + 4, at + length)
+    at += (length + 3) & ~3
+  }
+}

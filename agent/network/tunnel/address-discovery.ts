@@ -1,0 +1,102 @@
+import { ptr } from 'bun:ffi'
+import { lookup } from 'node:dns/promises'
+import { UdpSender } from '../../../mesh/udx/udp-sender.ts'
+import { addressOf } from '../address/address.ts'
+import { decodeAddressResponse, encodeAddressRequest } from './address-discovery-message.ts'
+import { socketAddress, type UdpSocket } from './device.ts'
+import type { Endpoint } from './shared.ts'
+
+/** Between two questions, which also keep the place in a NAT; and how long an answer is believed. */
+const [askMs, believedMs] = [5000, 16_000]
+const lookupMs = 5 * 60_000
+const maxReflectors = 4
+
+interface Reflector {
+  /** `host:port`. */
+  text: string
+  endpoint: Endpoint | undefined
+  lookedUpMs: number
+  id: number
+  observed: Endpoint | undefined
+  answeredMs: number
+}
+
+/** Looks a name up again from time to time, and soon where nobody answers: its host may be elsewhere by now. */
+export function isLookupDue({ lookedUpMs, answeredMs }: Pick<Reflector, 'lookedUpMs' | 'answeredMs'>, nowMs: number) {
+  const isSilent = nowMs - answeredMs >= believedMs
+  return nowMs - lookedUpMs > (isSilent ? believedMs : lookupMs)
+}
+
+/** Knows where this node's tunnel socket is seen from outside, when no other node can tell: asks rendezvous hosts. */
+export class AddressDiscovery {
+  readonly #sender: UdpSender
+  readonly #isForBoth: boolean
+  readonly #list: Reflector[]
+  readonly #timer: ReturnType<typeof setInterval>
+
+  /** `reflectors` as `host:port`; the answers come to the socket's reader. */
+  constructor({ fd, isForBoth }: UdpSocket, reflectors: readonly string[]) {
+    this.#sender = new UdpSender(fd)
+    this.#isForBoth = isForBoth
+    this.#list = reflectors.slice(0, maxReflectors).map((text) => ({
+      text,
+      endpoint: undefined,
+      lookedUpMs: Number.NEGATIVE_INFINITY,
+      id: 0,
+      observed: undefined,
+      answeredMs: Number.NEGATIVE_INFINITY,
+    }))
+    this.#timer = setInterval(() => this.#askAll(), askMs)
+    this.#askAll()
+  }
+
+  /** Where the socket is seen, as the latest answers say. */
+  get observed(): Endpoint[] {
+    const now = performance.now()
+    return this.#list.flatMap(({ observed, answeredMs }) =>
+      observed !== undefined && now - answeredMs < believedMs ? [observed] : [],
+    )
+  }
+
+  /** A datagram that may be an answer. */
+  take(bytes: Uint8Array, from: Endpoint): void {
+    const answer = decodeAddressResponse(bytes)
+    const asked = this.#list.find(
+      ({ id, endpoint }) => id === answer?.id && endpoint?.address === from.address && endpoint.port === from.port,
+    )
+    if (answer === undefined || asked === undefined) return
+    asked.observed = answer.observed
+    asked.answeredMs = performance.now()
+  }
+
+  stop(): void {
+    clearInterval(this.#timer)
+  }
+
+  #askAll(): void {
+    for (const reflector of this.#list) void this.#ask(reflector)
+  }
+
+  async #ask(reflector: Reflector): Promise<void> {
+    if (isLookupDue(reflector, performance.now())) await lookUp(reflector)
+    const { endpoint } = reflector
+    if (endpoint === undefined) return
+    reflector.id = crypto.getRandomValues(new Uint16Array(1))[0]!
+    const request = encodeAddressRequest(reflector.id, endpoint)
+    this.#sender.buffer.set(request)
+    const target = socketAddress(addressOf(endpoint.address), endpoint.port, this.#isForBoth)
+    this.#sender.send(0, request.length, request.length, { pointer: ptr(target), size: target.length })
+  }
+}
+
+/** A name that is not found now may be later; until then its host is asked where it was. */
+async function lookUp(reflector: Reflector): Promise<void> {
+  const at = reflector.text.lastIndexOf(':')
+  try {
+    const { address } = await lookup(reflector.text.slice(0, at), { family: 4 })
+    reflector.endpoint = { address, port: Number(reflector.text.slice(at + 1)) }
+    reflector.lookedUpMs = performance.now()
+  } catch {
+    // Asked again with the next question.
+  }
+}
