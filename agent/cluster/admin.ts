@@ -9,13 +9,13 @@ import { createToken, revokeToken, type TokenWishes } from '../../mesh/identity/
 import { outsideOnly } from '../../mesh/link/outside.ts'
 import { votersOf } from '../../mesh/raft/configuration.ts'
 import { type AdminHandlers, AdminRefusal } from '../framework/admin-rpc.ts'
-import type { NodeOptions } from '../node/node-options.ts'
 import type { OpenCluster } from './cluster.ts'
+import type { MemberOptions } from './flags.ts'
 import type { Mesh } from './mesh.ts'
 import { hostAddresses, reachableAt } from './own-addresses.ts'
 
 export interface AdminSources {
-  options: NodeOptions
+  options: MemberOptions
   keyring: Keyring
   mesh: Mesh
   cluster: OpenCluster
@@ -119,7 +119,7 @@ export async function createJoinToken(
 }
 
 /** This node first: it is there. A token has no room for all. */
-function waysToJoin({ mesh }: NodeOptions, { membership }: OpenCluster, { links, swarm, isInside }: Mesh): TokenWays {
+function waysToJoin({ mesh }: MemberOptions, { membership }: OpenCluster, { links, swarm, isInside }: Mesh): TokenWays {
   const own = reachableAt(mesh, hostAddresses(isInside)).udp
   const others = membership.members.filter(({ key }) => key !== links.self)
   const members = [...own, ...others.flatMap(({ key }) => outsideOnly(membership.addresses(key), isInside).udp)]

@@ -7,11 +7,11 @@ import { JoinService } from '../../mesh/identity/serve-joins.ts'
 import type { Links, PeerKey } from '../../mesh/link/links.ts'
 import { knownFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
 import { ReplicatedStore } from '../../mesh/store/replicated.ts'
-import { nodeName } from '../node/node-options.ts'
 import { hadLog, recordEntry } from './first-start.ts'
 import { leaveCluster } from './leave.ts'
 import type { Mesh, MeshSources } from './mesh.ts'
 import { PeersKeeper } from './peers-keeper.ts'
+import { nodeName } from './place/flags.ts'
 import type { ClusterSettings } from './place/node-place.ts'
 
 export interface ClusterOptions extends MeshSources {

@@ -3,18 +3,26 @@ import { join } from 'node:path'
 import { type Clock, systemClock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
+import { flagGroup, type ValueOf } from '../framework/flags.ts'
+import { networkFlags } from '../network/flags.ts'
 import type { NetworkOptions } from '../network/network.ts'
-import type { NodeOptions } from '../node/node-options.ts'
 import type { Payload } from '../payload/payload.ts'
+import { workerFlags } from '../worker/flags.ts'
 import type { WorkerOptions } from '../worker/worker.ts'
+import { type MemberOptions, memberFlags } from './flags.ts'
 import { MeshAddresses } from './mesh-addresses.ts'
 import { hostAddresses } from './own-addresses.ts'
 import type { ClusterAddresses } from './place/cluster-addresses.ts'
 import type { NodePlace } from './place/node-place.ts'
 
-/** What the options of parts follow from: the same at start and when a node is removed. */
+/** The flags of the core components. A feature's flags are in its manifest. */
+export const coreFlags = [memberFlags, networkFlags, flagGroup({ worker: workerFlags })]
+
+export type CoreOptions = MemberOptions & ValueOf<typeof networkFlags> & { worker: ValueOf<typeof workerFlags> }
+
+/** What the options of network and worker are computed from, both when a node starts and when it is uninstalled. */
 export interface ComponentSources {
-  options: NodeOptions
+  options: CoreOptions
   place: NodePlace
   directory: DataDirectory
   addresses: ClusterAddresses
@@ -69,10 +77,10 @@ export function workerOptions({
 }: ComponentSources): Omit<WorkerOptions, 'client'> {
   const { has: isInside } = new MeshAddresses(place)
   return {
+    ...options.worker,
     nodeName: place.nodeName,
     dataDirectory: directory.worker,
     payload,
-    runtimeEndpoint: options.runtimeEndpoint,
     cniConfiguration: cniDirectoryOf(directory),
     podAddresses: join(directory.network, 'pod-addresses'),
     clusterDns: { address: addresses.dns, domain: place.clusterDomain },
@@ -80,12 +88,7 @@ export function workerOptions({
     nodeAddress: addresses.node,
     externalAddresses: () => hostAddresses(isInside),
     imageDirectory: directory.images,
-    podManifestPath: options.podManifestPath ?? directory.manifests,
-    cgroupRoot: options.cgroupRoot,
-    hardware: options.hardware,
-    shutdownGrace: options.shutdownGrace,
-    unsafeSysctls: options.unsafeSysctls,
-    evictionThresholds: options.evictionThresholds,
+    podManifestPath: options.worker.podManifestPath ?? directory.manifests,
     clock,
     log: log.child('worker'),
   }

@@ -15,7 +15,7 @@ import { Multicast } from '../../mesh/swarm/multicast.ts'
 import { WebSocketJoinDialler } from '../../mesh/websocket/join-dialler.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { assertRoom } from '../framework/disk-space.ts'
-import type { NodeOptions } from '../node/node-options.ts'
+import type { MemberOptions } from './flags.ts'
 import { removedReason } from './leave.ts'
 import { type ClusterSettings, type NodePlace, readPlace, writePlace } from './place/node-place.ts'
 import { assertAgrees, firstPlace, wishedName } from './place/wished-place.ts'
@@ -23,7 +23,7 @@ import { writeRemembered } from './remembered.ts'
 import { type FoundToken, findToken, namedToken } from './token-source.ts'
 
 export interface EnterOptions {
-  options: NodeOptions
+  options: MemberOptions
   directory: DataDirectory
   nodeKey: NodeKey
   log: Logger

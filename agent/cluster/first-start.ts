@@ -6,7 +6,7 @@ import type { Keyring } from '../../mesh/identity/keyring.ts'
 import { parseToken } from '../../mesh/identity/token.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { type DataDirectory, dataDirectoryAt } from '../framework/data-directory.ts'
-import type { NodeOptions } from '../node/node-options.ts'
+import type { MemberOptions } from './flags.ts'
 import { digestOf, innerRecord, type NodeRecord, outerRecords, outerRecordsOf, recordNode } from './node-record.ts'
 import type { NodePlace } from './place/node-place.ts'
 import { findToken } from './token-source.ts'
@@ -14,7 +14,7 @@ import { findToken } from './token-source.ts'
 /** What a start does about its cluster. */
 export type Entry = 'resumes' | 'joins' | 'creates'
 
-type EntryOptions = Pick<NodeOptions, 'dataDirectory' | 'join' | 'configFile'>
+type EntryOptions = Pick<MemberOptions, 'dataDirectory' | 'join' | 'configFile'>
 
 /** Whether the directory holds the keys of a cluster member. */
 export function isMember({ keyring, place }: DataDirectory): boolean {

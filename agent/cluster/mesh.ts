@@ -32,15 +32,15 @@ import type { Tunnels } from '../../mesh/tunnel/tunnels.ts'
 import { WebSocketTransport } from '../../mesh/websocket/websocket-transport.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { isPodLink } from '../network/netlink/device-names.ts'
-import type { MeshOptions, NodeOptions } from '../node/node-options.ts'
 import type { Entered } from './enter.ts'
+import type { MemberOptions, MeshOptions } from './flags.ts'
 import { LeadershipFeed } from './leadership-feed.ts'
 import { MeshAddresses } from './mesh-addresses.ts'
 import { hostAddresses } from './own-addresses.ts'
 import { mergedAddresses, type Remembered, readRemembered } from './remembered.ts'
 
 export interface MeshSources extends Entered {
-  options: NodeOptions
+  options: MemberOptions
   directory: DataDirectory
   nodeKey: NodeKey
   log: Logger

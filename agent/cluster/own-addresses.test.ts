@@ -1,8 +1,9 @@
 import { expect, test } from 'bun:test'
-import { nodeOptions } from '../node/node-options.ts'
+import { memberFlags } from './flags.ts'
 import { reachableAt } from './own-addresses.ts'
 
-const at = (flags: object, addresses: string[]) => reachableAt(nodeOptions({ name: 'a', ...flags }).mesh, addresses)
+const at = (flags: object, addresses: string[]) =>
+  reachableAt(memberFlags.parse({ name: 'a', ...flags }).mesh, addresses)
 
 test('listening everywhere: every address of the machine, what is advertised first', () => {
   expect(at({ advertise: ['shop.example.com', '51.10.0.9:7000'] }, ['192.168.1.10', '10.0.0.2'])).toEqual({

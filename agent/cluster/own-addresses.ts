@@ -3,7 +3,7 @@ import type { PeerAddresses } from '../../mesh/link/links.ts'
 import type { IsInside } from '../../mesh/link/outside.ts'
 import { textOf } from '../../mesh/swarm/endpoint.ts'
 import { isPodLink } from '../network/netlink/device-names.ts'
-import type { MeshOptions } from '../node/node-options.ts'
+import type { MeshOptions } from './flags.ts'
 
 /** Addresses of this machine that others may reach, as they are now: none of the mesh itself. */
 export function hostAddresses(isInside: IsInside = () => false): string[] {

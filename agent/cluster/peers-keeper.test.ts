@@ -9,7 +9,7 @@ import { Membership } from '../../mesh/identity/membership.ts'
 import type { PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../mesh/store/test/memory.ts'
-import { nodeOptions } from '../node/node-options.ts'
+import { memberFlags } from './flags.ts'
 import { type KeptMesh, PeersKeeper } from './peers-keeper.ts'
 import { readRemembered } from './remembered.ts'
 
@@ -65,7 +65,7 @@ beforeEach(async () => {
   keeper = new PeersKeeper({
     mesh,
     membership,
-    options: nodeOptions({ name: 'first', meshListen: '10.0.0.2:6444' }).mesh,
+    options: memberFlags.parse({ name: 'first', meshListen: '10.0.0.2:6444' }).mesh,
     file: join(directory, 'peers'),
     log: silentLogger,
     removed: () => removals++,

@@ -7,17 +7,20 @@
 import type { MetricSample } from '../../api/server/metrics.ts'
 import type { AdminHandler, AdminHandlers, AdminRegistry } from './admin-rpc.ts'
 import type { CommandEntry } from './command/command.ts'
+import type { Flags } from './flags.ts'
 import type { ComponentName, NodeStatus } from './status.ts'
 import type { WarningModules } from './warning.ts'
 import type { WarningCollector, WarningSource, WarningStatus } from './warning-collector.ts'
 
-export interface Feature<Needs = never, Gives = unknown> {
+export interface Feature<Needs = never, Gives = unknown, Options extends object = object> {
   /** Unique, in lower case with dashes. A feature in `agent/feature` has its folder's name. */
   name: string
   /** The line of `skein status` that shows how its start went. A line is ready when the last feature that names it has started. */
   readiness?: ComponentName
   /** The commands that it adds to `skein`. */
   commands?: readonly CommandEntry[]
+  /** Its flags of `skein start`, which are also keys of the configuration file. `start` finds their values in `options`. */
+  flags?: Flags<Options>
   /** The `warnings.ts` files that define its health warnings. */
   warnings?: WarningModules
   /** Loads the code that runs in a node. */
@@ -54,7 +57,9 @@ export interface RunningNode {
 }
 
 /** Declares a feature. What it needs and provides is inferred from its `start`. */
-export function defineFeature<Needs, Gives>(feature: Feature<Needs, Gives>): Feature<Needs, Gives> {
+export function defineFeature<Needs, Gives, Options extends object = object>(
+  feature: Feature<Needs, Gives, Options>,
+): Feature<Needs, Gives, Options> {
   return feature
 }
 
@@ -70,7 +75,9 @@ export class FeatureList<Initial, Provided> {
     return new FeatureList([])
   }
 
-  with<Gives>(next: Feature<Provided, Gives>): FeatureList<Initial, Provided & Gives> {
+  with<Gives, Options extends object>(
+    next: Feature<Provided & { options: NoInfer<Options> }, Gives, Options>,
+  ): FeatureList<Initial, Provided & Gives> {
     return new FeatureList([...this.features, next])
   }
 }

@@ -1,4 +1,5 @@
 import type { Logger } from '../../mesh/logger/logger.ts'
+import type { CoreOptions } from '../cluster/component-options.ts'
 import { alerts } from '../feature/alerts/feature.ts'
 import { audit } from '../feature/audit/feature.ts'
 import { backup } from '../feature/backup/feature.ts'
@@ -13,7 +14,6 @@ import { siteCertificates } from '../feature/site-certificates/feature.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { FeatureList } from '../framework/feature.ts'
 import * as core from './components/manifests.ts'
-import type { NodeOptions } from './node-options.ts'
 import type { RunningFeatures } from './running-features.ts'
 
 export interface NodeCalls {
@@ -25,7 +25,7 @@ export interface NodeCalls {
 
 /** What exists before the first feature starts. */
 export interface NodeContext extends NodeCalls {
-  options: NodeOptions
+  options: CoreOptions
   directory: DataDirectory
   log: Logger
   /** The features that have started. */

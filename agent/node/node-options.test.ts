@@ -1,23 +1,28 @@
 import { expect, test } from 'bun:test'
+import { readFileSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
+import type { GivenFlags } from '../framework/flags.ts'
 import { hardByDefault, parseThreshold } from '../worker/eviction/thresholds.ts'
-import { type NodeFlags, nodeOptions } from './node-options.ts'
+import { nodeOptions } from './node-options.ts'
 
 test('defaults', () => {
-  expect(nodeOptions({ name: 'node-1' })).toEqual({
+  expect<object>(nodeOptions({ name: 'node-1' })).toEqual({
     dataDirectory: '/var/lib/skein',
     place: { nodeName: 'node-1' },
     listen: [{ host: '127.0.0.1', port: 6443 }],
-    runtimeEndpoint: undefined,
-    cgroupRoot: '',
-    unsafeSysctls: [],
-    hardware: expect.objectContaining({ offersFoundDevices: true, pinsCpus: false, hasLimitedSwap: false }),
-    evictionThresholds: hardByDefault.map((text) => parseThreshold(text)),
+    apiAddresses: [],
+    worker: {
+      cgroupRoot: '',
+      unsafeSysctls: [],
+      hardware: expect.objectContaining({ offersFoundDevices: true, pinsCpus: false, hasLimitedSwap: false }),
+      evictionThresholds: hardByDefault.map((text) => parseThreshold(text)),
+    },
     mesh: { listen: { host: '0.0.0.0', port: 6444 }, advertise: [], rendezvous: [], dht: undefined },
     join: { token: undefined, replace: false },
     recoveryKeyFile: undefined,
     snapshots: { destinations: [] },
     retention: {},
-    auditRoom: { maxBytes: 20e6, maxBackups: 4, maxAgeDays: 0 },
+    auditLimits: { maxBytes: 20e6, maxBackups: 4, maxAgeDays: 0 },
     showsSecrets: false,
   })
 })
@@ -26,7 +31,7 @@ test('an address and port in brackets', () => {
   expect(nodeOptions({ name: 'a', listen: ['[::1]:6443'] }).listen).toEqual([{ host: '::1', port: 6443 }])
 })
 
-const refused: [NodeFlags, string][] = [
+const refused: [GivenFlags, string][] = [
   [{ name: 'Node_1' }, '--name Node_1'],
   [{ name: 'a'.repeat(64) }, '--name'],
   [{ clusterCidr: '10.42.0.0' }, '--cluster-cidr 10.42.0.0: expected an IPv4 range'],
@@ -57,4 +62,21 @@ const refused: [NodeFlags, string][] = [
 
 test.each(refused)('%p is refused with one line', (flags, message) => {
   expect(() => nodeOptions({ name: 'node-1', ...flags })).toThrow(message)
+})
+
+test("the manifests, which every command loads, import no package and none of the core components' flags", () => {
+  const transpiler = new Bun.Transpiler({ loader: 'ts' })
+  const loaded = new Set([join(import.meta.dir, 'features.ts')])
+  const packages = new Set<string>()
+  for (const file of loaded) {
+    for (const { kind, path } of transpiler.scan(readFileSync(file)).imports) {
+      if (kind !== 'import-statement') continue
+      if (path.startsWith('.')) loaded.add(join(dirname(file), path))
+      else packages.add(path)
+    }
+  }
+  const files = [...loaded].map((file) => relative(join(import.meta.dir, '../..'), file))
+  expect(files).toContain('agent/feature/backup/flags.ts')
+  expect([...packages]).toEqual(['node:path'])
+  expect(files.filter((file) => /^(api|mesh|agent\/(cluster|worker))\//.test(file))).toEqual([])
 })

@@ -6,8 +6,8 @@ import { pods, services } from '../../api/schema/generated/resources.ts'
 import type { ContainerImage } from '../../api/schema/generated/types/core-v1.ts'
 import { Semaphore } from '../../mesh/concurrency/semaphore.ts'
 import { reclaimAddresses } from '../network/pod-network/reclaim-addresses.ts'
+import { hardwareFlags } from './hardware/flags.ts'
 import { NodeHardware } from './hardware/node-hardware.ts'
-import { hardwareSettings } from './hardware/settings.ts'
 import { Images } from './image/images.ts'
 import { readMachine } from './node/machine.ts'
 import { nodeImages, ownRuntimeFeatures, type Readiness } from './node/node-object.ts'
@@ -117,7 +117,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     dataDirectory,
     machine,
     facts,
-    settings: options.hardware ?? hardwareSettings({}),
+    settings: options.hardware ?? hardwareFlags.parse({}),
     pods: () => worker.pods,
     changed: () => worker.hardwareChanged(),
   })

@@ -95,7 +95,7 @@ export const importRules: readonly ImportRule[] = [
       // What the API does with a pod that is given to it, the node does with those of its own folder.
       'api/codec/body.ts',
       'api/kind/pod-qos.ts',
-      'agent/framework/health.ts',
+      'agent/framework',
     ],
   },
   {
@@ -107,7 +107,7 @@ export const importRules: readonly ImportRule[] = [
       'mesh/tunnel',
       'mesh/udx/udp-sender.ts',
       'mesh/udx/network-changes.ts',
-      'agent/framework/health.ts',
+      'agent/framework',
       'agent/payload',
     ],
   },

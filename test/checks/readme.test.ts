@@ -36,8 +36,8 @@ function declaredCommands() {
     ...entry,
     async load() {
       const { command } = await entry.load()
-      const run = (flags: Record<string, unknown>) => {
-        if (startsNode.includes(entry.name)) optionsOf(flags)
+      const run = (flags: object) => {
+        if (startsNode.includes(entry.name)) optionsOf({ ...flags })
         return 0
       }
       if (!('subcommands' in command)) return { command: { ...command, run } }

@@ -26,8 +26,8 @@ import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { nearestKey } from '../../framework/nearest-key.ts'
 import { assertSystemdRuns, installUnit } from '../../host/systemd/install.ts'
 import { otherWriters } from '../../host/systemd/other-writers.ts'
-import type { NodeFlags, NodeOptions } from '../../node/node-options.ts'
-import { declareStartFlags } from '../flags/node-flags.ts'
+import type { NodeOptions } from '../../node/node-options.ts'
+import { declareStartFlags, type NodeFlags } from '../flags/node-flags.ts'
 import {
   checkedOptions,
   dataDirectoryOf,

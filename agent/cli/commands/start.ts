@@ -8,8 +8,8 @@ import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { notifySystemd } from '../../host/systemd/notify.ts'
 import { endedForGood } from '../../host/systemd/unit.ts'
 import { type Node, startNode } from '../../node/node.ts'
-import type { NodeFlags, NodeOptions } from '../../node/node-options.ts'
-import { declareStartFlags } from '../flags/node-flags.ts'
+import type { NodeOptions } from '../../node/node-options.ts'
+import { declareStartFlags, type NodeFlags } from '../flags/node-flags.ts'
 import {
   checkedOptions,
   dataDirectoryOf,

@@ -8,9 +8,8 @@ import { CommandError, type CommandModule, usageStatus } from '../../framework/c
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { removeUnit } from '../../host/systemd/install.ts'
 import { uninstall } from '../../host/uninstall/uninstall.ts'
-import type { NodeFlags } from '../../node/node-options.ts'
 import { diskUsage } from '../../worker/volume/disk-usage.ts'
-import { declareNodeFlags } from '../flags/node-flags.ts'
+import { declareUninstallFlags, type NodeFlags } from '../flags/node-flags.ts'
 import {
   type Configuration,
   checkedOptions,
@@ -21,15 +20,10 @@ import {
   unitSettings,
 } from '../flags/node-settings.ts'
 
-/** They say what the node has made, and where. */
-const placeFlags = ['--data-dir', '--cgroup-root', '--container-runtime-endpoint']
-
 export const command: CommandModule<NodeFlags & { state?: boolean; data?: boolean; volumes?: boolean }> = {
   configured: 'itself',
   declare(command) {
-    declareNodeFlags(command)
-    // The others of a start are taken, since scripts pass the same to both, and change nothing here.
-    for (const option of command.options) if (!placeFlags.includes(option.long!)) option.hideHelp()
+    declareUninstallFlags(command)
     command
       .option(
         '--state',

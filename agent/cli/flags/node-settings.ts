@@ -10,7 +10,7 @@ import { flagsOf, isPathFlag, type SettingKeys, type Settings, settingsOf } from
 import { CommandError, usageStatus } from '../../framework/command/command.ts'
 import { defaultDataDirectory } from '../../framework/data-directory.ts'
 import { type InstalledUnit, installedUnit } from '../../host/systemd/installed-unit.ts'
-import type { NodeFlags, NodeOptions } from '../../node/node-options.ts'
+import type { NodeOptions } from '../../node/node-options.ts'
 import { bareProgram } from './bare-program.ts'
 import { declareStartFlags, optionsOf } from './node-flags.ts'
 
@@ -99,7 +99,7 @@ export function isSameDirectory(one: string, other: string): boolean {
 /** The options of a node whose `flags` override its files. A bad value from a file is refused with file and line. */
 export function checkedOptions(entries: readonly ConfigEntry[], flags: Settings, showsSecrets = false): NodeOptions {
   try {
-    return optionsOf(flagsOf(new Map([...mergeEntries(entries), ...flags]), settingKeys) as NodeFlags, showsSecrets)
+    return optionsOf(flagsOf(new Map([...mergeEntries(entries), ...flags]), settingKeys), showsSecrets)
   } catch (error) {
     if (!(error instanceof CommandError)) throw error
     const inEffect = entries.filter(({ key }) => !flags.has(key))

@@ -2,9 +2,12 @@ import { expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { nodeOptions } from '../../node/node-options.ts'
+import type { GivenFlags } from '../../framework/flags.ts'
+import { placeFlags } from './flags.ts'
 import { readPlace, writePlace } from './node-place.ts'
 import { assertAgrees, firstPlace } from './wished-place.ts'
+
+const nodeOptions = (given: GivenFlags) => ({ place: placeFlags.parse(given) })
 
 test('the first node takes the defaults where nothing was asked for', () => {
   expect(firstPlace(nodeOptions({ name: 'node-1', clusterCidr: '10.50.0.0/16' }))).toEqual({

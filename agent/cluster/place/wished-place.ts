@@ -1,14 +1,11 @@
 import { hostname } from 'node:os'
-import { type NodeOptions, nodeName, OptionError } from '../../node/node-options.ts'
+import { OptionError } from '../../framework/flags.ts'
 import { firstNodeNumber } from './cluster-addresses.ts'
+import { defaultClusterSettings, nodeName, type PlaceOptions } from './flags.ts'
 import type { ClusterSettings, NodePlace } from './node-place.ts'
 
-const defaults: ClusterSettings = {
-  clusterName: 'skein',
-  clusterDomain: 'cluster.local',
-  clusterCidr: '10.42.0.0/16',
-  serviceCidr: '10.43.0.0/16',
-  nodeCidr: '10.44.0.0/16',
+interface WithPlace {
+  place: PlaceOptions
 }
 
 const flags: Record<keyof ClusterSettings | 'nodeName', string> = {
@@ -21,15 +18,15 @@ const flags: Record<keyof ClusterSettings | 'nodeName', string> = {
 }
 
 /** How a node calls itself when nobody has named it. Throws OptionError when the host's name cannot serve. */
-export function wishedName(options: NodeOptions): string {
+export function wishedName(options: WithPlace): string {
   return options.place.nodeName ?? nodeName(hostname().toLowerCase())
 }
 
 /** Of the first node of a new cluster. */
-export function firstPlace(options: NodeOptions): NodePlace {
+export function firstPlace(options: WithPlace): NodePlace {
   return {
     format: 1,
-    ...defaults,
+    ...defaultClusterSettings,
     ...options.place,
     nodeName: wishedName(options),
     nodeNumber: firstNodeNumber,
@@ -38,7 +35,7 @@ export function firstPlace(options: NodeOptions): NodePlace {
 }
 
 /** Throws OptionError when a flag was given that says something else than what the node is already. */
-export function assertAgrees(options: NodeOptions, place: NodePlace): void {
+export function assertAgrees(options: WithPlace, place: NodePlace): void {
   for (const [key, flag] of Object.entries(flags) as [keyof typeof flags, string][]) {
     const given = options.place[key]
     if (given === undefined || given === place[key]) continue

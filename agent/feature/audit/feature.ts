@@ -1,8 +1,10 @@
 import { defineFeature } from '../../framework/feature.ts'
+import { auditFlags } from './flags.ts'
 
 /** Writes this node's audit log, and reads the logs of all nodes as one. */
 export const audit = defineFeature({
   name: 'audit',
+  flags: auditFlags,
   commands: [
     {
       name: 'audit',

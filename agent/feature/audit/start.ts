@@ -3,13 +3,14 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
-import type { NodeOptions } from '../../node/node-options.ts'
+import type { ValueOf } from '../../framework/flags.ts'
 import { AuditFiles } from './audit-files.ts'
 import { clusterEvents, serveEvents } from './cluster-events.ts'
 import { parseQuery } from './event-query.ts'
+import type { auditFlags } from './flags.ts'
 
 interface Needs {
-  options: NodeOptions
+  options: ValueOf<typeof auditFlags>
   directory: DataDirectory
   mesh: Mesh
   place: NodePlace
@@ -24,7 +25,7 @@ export async function start({
   place,
   log,
 }: Needs): Promise<Started<{ auditFiles: AuditFiles }>> {
-  const auditFiles = new AuditFiles(directory.audit, options.auditRoom, log.child('audit'))
+  const auditFiles = new AuditFiles(directory.audit, options.auditLimits, log.child('audit'))
   const { tunnels } = mesh
   serveEvents(tunnels, auditFiles)
   const cluster = { tunnels, nodeName: place.nodeName, members: () => mesh.membership?.members ?? [] }

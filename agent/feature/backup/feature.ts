@@ -1,8 +1,10 @@
 import { defineFeature } from '../../framework/feature.ts'
+import { backupFlags } from './flags.ts'
 
 /** Takes scheduled snapshots of the cluster and copies them to other nodes and destinations. */
 export const backup = defineFeature({
   name: 'backup',
+  flags: backupFlags,
   commands: [
     {
       name: 'snapshot',

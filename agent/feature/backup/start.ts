@@ -11,16 +11,17 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
+import type { ValueOf } from '../../framework/flags.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { Rounds } from '../../framework/reconciler.ts'
-import type { NodeOptions } from '../../node/node-options.ts'
+import type { backupFlags } from './flags.ts'
 import type { Keeper } from './scheduled/keeper.ts'
 import { servePeerCalls } from './scheduled/peer-rpc.ts'
 import type { SnapshotStatus } from './scheduled/report.ts'
 import { parseSchedule, scheduleByDefault, scheduleObject } from './scheduled/schedule.ts'
 
 interface Needs {
-  options: NodeOptions
+  options: ValueOf<typeof backupFlags>
   directory: DataDirectory
   place: NodePlace
   keyring: Keyring

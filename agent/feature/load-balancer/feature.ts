@@ -1,8 +1,10 @@
 import { defineFeature } from '../../framework/feature.ts'
+import { loadBalancerFlags } from './flags.ts'
 
 /** Allocates addresses to LoadBalancer Services and announces them on the local network. */
 export const loadBalancer = defineFeature({
   name: 'load-balancer',
+  flags: loadBalancerFlags,
   commands: [
     {
       name: 'pool',

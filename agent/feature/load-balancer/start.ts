@@ -5,11 +5,14 @@ import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
+import type { ValueOf } from '../../framework/flags.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import { type ApiAddress, apiAddressText } from '../../network/ownership/api-address.ts'
 import { AnnouncedAddresses } from './announce/announced-addresses.ts'
+import type { loadBalancerFlags } from './flags.ts'
 
 interface Needs extends ComponentSources {
+  options: ComponentSources['options'] & ValueOf<typeof loadBalancerFlags>
   keyring: Keyring
   mesh: Mesh
   localApi: LocalApi
@@ -30,7 +33,7 @@ export async function start(node: Needs): Promise<Started> {
     access: node.networkAccess,
     nodeName: node.place.nodeName,
     apiEndpoint: node.apiEndpoint,
-    ownApiAddresses: node.options.apiAddresses ?? [],
+    ownApiAddresses: node.options.apiAddresses,
     certify: node.certifyApi,
     key: createHmac('sha256', node.keyring.clusterSeed).update('skein address bids').digest(),
   })

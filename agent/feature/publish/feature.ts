@@ -1,8 +1,10 @@
 import { defineFeature } from '../../framework/feature.ts'
+import { publishFlags } from './flags.ts'
 
 /** Exposes applications behind NAT through a public host, by reverse tunnels. */
 export const publish = defineFeature({
   name: 'publish',
+  flags: publishFlags,
   commands: [
     {
       name: 'publish',

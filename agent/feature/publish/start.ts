@@ -8,13 +8,16 @@ import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
+import type { ValueOf } from '../../framework/flags.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import type { FollowedOwners } from '../ingress/followed-owners.ts'
 import { isOfPublishing } from './annotations.ts'
+import type { publishFlags } from './flags.ts'
 import type { Published } from './publication.ts'
 import type { Publisher } from './publisher.ts'
 
 interface Needs extends ComponentSources {
+  options: ComponentSources['options'] & ValueOf<typeof publishFlags>
   keyring: Keyring
   mesh: Mesh
   localApi: LocalApi

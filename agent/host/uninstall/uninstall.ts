@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { CoreOptions } from '../../cluster/component-options.ts'
 import { networkOptions, workerOptions } from '../../cluster/component-options.ts'
 import { forgetNode, releaseConfiguration } from '../../cluster/node-record.ts'
 import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
@@ -13,7 +14,6 @@ import { nameInUse } from '../../framework/data-directory-path.ts'
 import { assertNoneRuns } from '../../framework/status.ts'
 import { removeNetwork } from '../../network/network.ts'
 import { DiskReserve } from '../../node/disk-reserve.ts'
-import type { NodeOptions } from '../../node/node-options.ts'
 import { openPayload, type Payload } from '../../payload/payload.ts'
 import { removeWorker } from '../../worker/remove.ts'
 import { hasNode, localVolumes, removeData, removeState, wasReset } from './data-removal.ts'
@@ -33,7 +33,7 @@ export interface UninstallWishes {
  * Removes from this machine what a node that has stopped left for its pods: containers, mounts, links, nftables table,
  * cgroups; where it is wished its data too. Safe to repeat. Gives a sentence for each thing of the data that stays.
  */
-export async function uninstall(options: NodeOptions, wishes: UninstallWishes, log: Logger): Promise<string[]> {
+export async function uninstall(options: CoreOptions, wishes: UninstallWishes, log: Logger): Promise<string[]> {
   const directory = dataDirectoryAt(nameInUse(options.dataDirectory))
   const removesState = wishes.state || wishes.data
   const volumes = localVolumes(directory)
@@ -60,7 +60,7 @@ export async function uninstall(options: NodeOptions, wishes: UninstallWishes, l
   return wishes.data ? removeData(directory, wishes.volumes ? volumes : []) : removeState(directory)
 }
 
-async function removeParts(options: NodeOptions, directory: DataDirectory, log: Logger): Promise<void> {
+async function removeParts(options: CoreOptions, directory: DataDirectory, log: Logger): Promise<void> {
   // The runtime needs some space even to remove pods.
   for (const reserve of await DiskReserve.of(directory, log)) await reserve.releaseForStart()
   const payload: Payload | undefined = await openPayload({ directory: directory.payload, log }).catch(

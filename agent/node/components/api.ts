@@ -8,6 +8,7 @@ import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { CertificateRenewal } from '../../cluster/certificate/renewal.ts'
 import { apiServingNames, openServingCertificate } from '../../cluster/certificate/serving.ts'
+import type { MemberOptions } from '../../cluster/flags.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { ClusterAddresses } from '../../cluster/place/cluster-addresses.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
@@ -17,11 +18,10 @@ import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { refusedAddress } from '../../framework/refused-address.ts'
 import { release } from '../../framework/release.ts'
-import type { NodeOptions } from '../node-options.ts'
 import { auditPolicyInvalid } from '../status/warnings.ts'
 
 interface Needs {
-  options: NodeOptions
+  options: MemberOptions
   directory: DataDirectory
   place: NodePlace
   keyring: Keyring

@@ -8,6 +8,7 @@ import { answeringVoters } from '../../cluster/answering.ts'
 import type { ClusterMade } from '../../cluster/enter.ts'
 import { enterCluster } from '../../cluster/enter.ts'
 import { recordEntry } from '../../cluster/first-start.ts'
+import type { MemberOptions } from '../../cluster/flags.ts'
 import { logIdentity } from '../../cluster/mesh.ts'
 import type { ClusterAddresses } from '../../cluster/place/cluster-addresses.ts'
 import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
@@ -16,10 +17,9 @@ import { takeNextState } from '../../cluster/recovery/next-state.ts'
 import { recoverIfAsked } from '../../cluster/recovery/recover.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
-import type { NodeOptions } from '../node-options.ts'
 
 interface Needs {
-  options: NodeOptions
+  options: MemberOptions
   directory: DataDirectory
   log: Logger
   signal: AbortSignal

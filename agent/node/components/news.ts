@@ -2,9 +2,9 @@ import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import { createJoinToken } from '../../cluster/admin.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { ClusterMade } from '../../cluster/enter.ts'
+import type { MemberOptions } from '../../cluster/flags.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
-import type { NodeOptions } from '../node-options.ts'
 
 /** What a person is to be shown, when this start made the cluster and someone looks on. Secrets. */
 export interface News extends ClusterMade {
@@ -12,7 +12,7 @@ export interface News extends ClusterMade {
 }
 
 interface Needs {
-  options: NodeOptions
+  options: MemberOptions
   keyring: Keyring
   made?: ClusterMade
   mesh: Mesh

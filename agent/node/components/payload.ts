@@ -1,12 +1,12 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { CoreOptions } from '../../cluster/component-options.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import { assertPayloadFits, type Payload } from '../../payload/payload.ts'
 import { openPayloadBeside } from '../../payload/payload-thread.ts'
-import type { NodeOptions } from '../node-options.ts'
 
 interface Needs {
-  options: NodeOptions
+  options: CoreOptions
   directory: DataDirectory
   signal: AbortSignal
   log: Logger
@@ -14,7 +14,7 @@ interface Needs {
 
 /** A disk that has no room for the container runtime is told before a cluster is made. */
 export async function checkSpace({ options, directory }: Pick<Needs, 'options' | 'directory'>): Promise<Started> {
-  if (options.runtimeEndpoint === undefined) assertPayloadFits(directory.payload)
+  if (options.worker.runtimeEndpoint === undefined) assertPayloadFits(directory.payload)
   return {}
 }
 
@@ -35,7 +35,7 @@ export async function startUnpacking({
 
 /** The container runtime, and the libraries that the network needs too. */
 export async function start(node: {
-  options: NodeOptions
+  options: CoreOptions
   unpacked: Promise<Payload>
 }): Promise<Started<{ payload: Payload | undefined }>> {
   return {
@@ -43,12 +43,12 @@ export async function start(node: {
   }
 }
 
-async function opened({ options, unpacked }: { options: NodeOptions; unpacked: Promise<Payload> }) {
+async function opened({ options, unpacked }: { options: CoreOptions; unpacked: Promise<Payload> }) {
   try {
     return await unpacked
   } catch (error) {
     // Where another runtime is used its libraries still serve the network, when they can be had.
-    if (options.runtimeEndpoint === undefined) throw error
+    if (options.worker.runtimeEndpoint === undefined) throw error
     return undefined
   }
 }

@@ -2,7 +2,8 @@ import { afterAll, expect, test } from 'bun:test'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { type HardwareFlags, hardwareSettings } from '../hardware/settings.ts'
+import type { GivenFlags } from '../../framework/flags.ts'
+import { hardwareFlags } from '../hardware/flags.ts'
 import { discover } from './discovery.ts'
 import { offersOf } from './offers.ts'
 
@@ -46,8 +47,8 @@ plug(9, 'Just plugged in', { ff: {} }, { 'power/connected_duration': '40' })
 plug(10, 'Receipts', { '07': file('usb/lp0') })
 write('class/tty', { 'ttyS0/type': '4', 'ttyS1/type': '4', 'ttyS2/type': '0', 'console/active': 'ttyUSB2 ttyS0' })
 
-function offered(flags: HardwareFlags): Record<string, string> {
-  const offers = offersOf(discover(sys), hardwareSettings(flags), (path) =>
+function offered(flags: GivenFlags): Record<string, string> {
+  const offers = offersOf(discover(sys), hardwareFlags.parse(flags), (path) =>
     path.replace('serial/by-id/scale', 'ttyUSB0'),
   )
   return Object.fromEntries(

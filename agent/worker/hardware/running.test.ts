@@ -18,12 +18,13 @@ import { mount } from '../runtime/mount.ts'
 import { testOnNode } from '../test/namespace.ts'
 import { forever, inPhase, isReady, shell, statusOf } from '../test/pod.ts'
 import { serveSocket } from '../test/socket-server.ts'
-import { hardwareSettings, parseNumberList } from './settings.ts'
+import { hardwareFlags } from './flags.ts'
+import { parseNumberList } from './settings.ts'
 
 /** In a tmpfs of the test's own mount namespace. */
 const plug = '/dev/shm/by-id/scale'
 const pinsCpus = availableParallelism() > 1
-const hardware = hardwareSettings({
+const hardware = hardwareFlags.parse({
   device: [`scale=${plug}`],
   offerDevices: 'named',
   cpuManagerPolicy: pinsCpus ? 'static' : 'none',

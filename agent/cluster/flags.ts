@@ -1,0 +1,126 @@
+import { parseDht } from '../../mesh/swarm/dht-choice.ts'
+import { type Endpoint, parseEndpoint, textOf } from '../../mesh/swarm/endpoint.ts'
+import { defaultDataDirectory } from '../framework/data-directory.ts'
+import { durationMs } from '../framework/duration.ts'
+import {
+  anyText,
+  each,
+  flag,
+  flagGroup,
+  listFlag,
+  refuse,
+  resolvedPath,
+  switchFlag,
+  type ValueOf,
+  wholeNumber,
+} from '../framework/flags.ts'
+import { placeFlags } from './place/flags.ts'
+
+const dayMs = 86_400_000
+
+/** How this node reaches other nodes, and how they reach it. */
+const meshFlags = flagGroup(
+  {
+    listen: flag('--mesh-listen <address:port>', {
+      help: 'TCP and UDP address on which this node listens for other nodes',
+      default: '0.0.0.0:6444',
+      uninstall: 'accepts',
+      parse: endpoint,
+    }),
+    advertise: listFlag('--advertise <address...>', {
+      help: 'additional addresses at which other nodes reach this node, such as a forwarded port of its router',
+      default: [],
+      uninstall: 'accepts',
+      parse: each(anyText),
+    }),
+    rendezvous: listFlag('--rendezvous <host:port...>', {
+      help: 'hosts that run skein rendezvous, for NAT traversal',
+      default: [],
+      uninstall: 'accepts',
+      parse: each((text, flag) => textOf(endpoint(text, flag))),
+    }),
+    dht: flag('--dht <which>', {
+      help: 'DHT for finding other nodes: public, none or HOST:PORT of a bootstrap node',
+      defaultHelp: 'public, unless a member has a public address',
+      uninstall: 'accepts',
+      parse: parseDht,
+    }),
+  },
+  (mesh) => ({
+    ...mesh,
+    /** `host:port` each. */
+    advertise: mesh.advertise.map((text) => textOf(endpoint(text, '--advertise', mesh.listen.port))),
+  }),
+)
+
+export type MeshOptions = ValueOf<typeof meshFlags>
+
+/** The flags of a node as a member of its cluster. */
+export const memberFlags = flagGroup({
+  place: placeFlags,
+  dataDirectory: flag('--data-dir <directory>', {
+    help: 'directory in which the node stores its data',
+    default: defaultDataDirectory,
+    uninstall: 'uses',
+    parse: resolvedPath,
+  }),
+  join: flagGroup({
+    token: flag('--join <token>', {
+      help: 'join the cluster that issued this token; also takes a file that contains the token',
+      defaultHelp: 'SKEIN_TOKEN, or skein.token beside the executable',
+      parse: anyText,
+    }),
+    replace: switchFlag('--replace', { help: 'when joining, replace a lost member that has the same name' }),
+  }),
+  recoveryKeyFile: flag('--recovery-key-file <file>', {
+    help: 'file to which the recovery key of a new cluster is written',
+    defaultHelp: 'the key is shown on the terminal',
+    parse: resolvedPath,
+  }),
+  listen: listFlag('--listen <address:port...>', {
+    help: 'addresses on which the Kubernetes API listens',
+    default: ['127.0.0.1:6443'],
+    uninstall: 'accepts',
+    parse: each(endpoint),
+  }),
+  certificateLifetimeMs: flag('--certificate-lifetime <duration>', {
+    help: "validity period of the API's serving certificate",
+    defaultHelp: '365d',
+    parse(text, flag) {
+      const lifetimeMs = durationMs(text) ?? 0
+      return lifetimeMs >= 10_000 && lifetimeMs <= 3650 * dayMs
+        ? lifetimeMs
+        : refuse(flag, text, 'from 10s to 3650d, such as 90d')
+    },
+  }),
+  mesh: meshFlags,
+  retention: flagGroup({
+    durableMs: flag('--history-maxage <days>', {
+      help: "how long this node keeps the cluster's change history",
+      defaultHelp: '30',
+      parse: wholeNumber(1, dayMs),
+    }),
+    durableBytes: flag('--history-maxsize <megabytes>', {
+      help: 'size of the change history at which the oldest changes are deleted',
+      defaultHelp: '2000',
+      parse: wholeNumber(100, 1e6),
+    }),
+  }),
+})
+
+/** The values of `memberFlags`, and what the command knows about how it was run. */
+export interface MemberOptions extends ValueOf<typeof memberFlags> {
+  /** The configuration file that names this data directory. Undefined if only `--data-dir` does. */
+  configFile?: string
+  /** Output goes to a terminal and not to a log, so a new cluster's recovery key and a join token may be shown. */
+  showsSecrets: boolean
+}
+
+function endpoint(text: string, flag: string, defaultPort?: number): Endpoint {
+  try {
+    return parseEndpoint(text, defaultPort)
+  } catch {
+    const expected = defaultPort === undefined ? 'ADDRESS:PORT such as 0.0.0.0:6443' : 'ADDRESS or ADDRESS:PORT'
+    return refuse(flag, text, `${expected}; IPv6 in brackets`)
+  }
+}

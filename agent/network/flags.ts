@@ -1,0 +1,17 @@
+import { eachOrCommas, flagGroup, listFlag, refuse } from '../framework/flags.ts'
+import { formatAddress, parseAddress } from './address/address.ts'
+import { isAssignable } from './address/private.ts'
+
+export const networkFlags = flagGroup({
+  /** In canonical form. */
+  nodeIps: listFlag('--node-ip <address...>', {
+    help: 'addresses of this server at which LoadBalancer Services and Ingresses are served',
+    defaultHelp: 'detected',
+    parse: eachOrCommas((text, flag) => {
+      const address = parseAddress(text.trim())
+      return address !== undefined && isAssignable(address)
+        ? formatAddress(address)
+        : refuse(flag, text, 'an address of this server such as 192.168.1.20, without a port')
+    }),
+  }),
+})
