@@ -16,7 +16,7 @@ import type { PodStreams } from '../../api/server/pod/pod-streams.ts'
 import type { Clock } from '../../mesh/clock/clock.ts'
 import { type KeyedCertificate, validAuthority } from '../../mesh/identity/certificate.ts'
 import { requestedSubject, signRequest } from '../../mesh/identity/certificate-request.ts'
-import type { ClusterAuthority } from '../control/cluster-authority.ts'
+import type { ClusterAuthority } from '../control/controller-runtime/cluster-authority.ts'
 
 /** What the leader's loops need the cluster's keys for. */
 export function clusterAuthority(

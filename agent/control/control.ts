@@ -4,13 +4,13 @@ import { namespaces } from '../../api/schema/generated/resources.ts'
 import type { Clock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { LoadBalancers } from '../feature/load-balancer/controller/load-balancers.ts'
-import type { ClusterAuthority } from './cluster-authority.ts'
 import { controllerDefinitions } from './controller/controllers.ts'
-import { GarbageCollector } from './controller/garbage/collector.ts'
+import { GarbageCollector } from './controller/garbage-collector/collector.ts'
 import { QuotaUsage } from './controller/quota/quota-usage.ts'
-import type { ControlContext, Loop } from './loop/context.ts'
-import { Controller } from './loop/controller.ts'
-import { Informers } from './loop/informers.ts'
+import type { ClusterAuthority } from './controller-runtime/cluster-authority.ts'
+import type { ControlContext, Runnable } from './controller-runtime/context.ts'
+import { Controller } from './controller-runtime/controller.ts'
+import { Informers } from './controller-runtime/informers.ts'
 import { Scheduler } from './scheduler/scheduler.ts'
 
 export interface ControlOptions {
@@ -77,9 +77,14 @@ async function startLoops(options: ControlOptions, log: Logger, signal: AbortSig
   const controllers = controllerDefinitions(context, { clusterCaPem, authority, autoscalerSyncMs }).map(
     (d) => new Controller(context, d),
   )
-  const loops: Loop[] = [new Scheduler(context), new GarbageCollector(context), new QuotaUsage(context), ...controllers]
+  const loops: Runnable[] = [
+    new Scheduler(context),
+    new GarbageCollector(context),
+    new QuotaUsage(context),
+    ...controllers,
+  ]
   loops.push(new LoadBalancers(context))
-  const start = async (loop: Loop) => {
+  const start = async (loop: Runnable) => {
     try {
       await loop.start()
     } catch (error) {

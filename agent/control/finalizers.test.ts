@@ -3,7 +3,7 @@ import { configmaps, jobs, namespaces, pods, replicasets } from '../../api/schem
 import type { Job } from '../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import { SimulatedCluster } from './test/cluster.ts'
-import type { Fate } from './test/pretend-worker.ts'
+import type { Fate } from './test/fake-worker.ts'
 
 // What the loops hold by a finalizer they let go, however it loses its owner.
 

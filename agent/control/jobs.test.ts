@@ -3,7 +3,7 @@ import { jobs, pods } from '../../api/schema/generated/resources.ts'
 import type { Job } from '../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import { SimulatedCluster } from './test/cluster.ts'
-import type { Fate } from './test/pretend-worker.ts'
+import type { Fate } from './test/fake-worker.ts'
 
 let cluster: SimulatedCluster
 let fate: (index: string) => Fate

@@ -17,7 +17,7 @@ import type { StatefulSet } from '../../api/schema/generated/types/apps-v1.ts'
 import type { Job } from '../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import { SimulatedCluster } from './test/cluster.ts'
-import { addNodes, type Fate, pretendNode } from './test/pretend-worker.ts'
+import { addNodes, type Fate, pretendNode } from './test/fake-worker.ts'
 
 let cluster: SimulatedCluster
 let fate: (pod: Pod) => Fate

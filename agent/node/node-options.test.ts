@@ -2,7 +2,7 @@ import { expect, test } from 'bun:test'
 import { readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import type { GivenFlags } from '../framework/flags.ts'
-import { hardByDefault, parseThreshold } from '../worker/eviction/thresholds.ts'
+import { defaultHardThresholds, parseThreshold } from '../worker/model/eviction-thresholds.ts'
 import { nodeOptions } from './node-options.ts'
 
 test('defaults', () => {
@@ -15,7 +15,7 @@ test('defaults', () => {
       cgroupRoot: '',
       unsafeSysctls: [],
       hardware: expect.objectContaining({ offersFoundDevices: true, pinsCpus: false, hasLimitedSwap: false }),
-      evictionThresholds: hardByDefault.map((text) => parseThreshold(text)),
+      evictionThresholds: defaultHardThresholds.map((text) => parseThreshold(text)),
     },
     mesh: { listen: { host: '0.0.0.0', port: 6444 }, advertise: [], rendezvous: [], dht: undefined },
     join: { token: undefined, replace: false },

@@ -1,9 +1,9 @@
 import { isAbsolute } from 'node:path'
 import { type AdminHandlers, AdminRefusal } from '../framework/admin-rpc.ts'
-import { ArchiveError } from './image/archive.ts'
-import { ImageRefusal } from './image/listing.ts'
+import { ImageRemovalError } from './image/listing.ts'
+import { ArchiveError } from './oci/archive.ts'
 import { runtimeMessage } from './runtime/connection.ts'
-import { manifestFor } from './volume/folder-manifest.ts'
+import { manifestFor } from './volume/local-path/folder-manifest.ts'
 import type { Worker } from './worker.ts'
 
 /** Answers `skein images` and `skein volumes`. */
@@ -28,7 +28,7 @@ export function workerAdmin(worker: Worker, nodeName: string): AdminHandlers {
       try {
         return { images: await worker.removeImages(names, untagged) }
       } catch (error) {
-        if (error instanceof ImageRefusal) throw new AdminRefusal(`${error.message}; nothing was removed`)
+        if (error instanceof ImageRemovalError) throw new AdminRefusal(`${error.message}; nothing was removed`)
         throw new AdminRefusal(`an image cannot be removed: ${runtimeMessage(error)}`)
       }
     },

@@ -9,7 +9,7 @@ import { openPayload } from '../payload/payload.ts'
 import { Images } from './image/images.ts'
 import { readHostFacts } from './runtime/host.ts'
 import { loadPauseImage, type OpenRuntime, openRuntime } from './runtime/open-runtime.ts'
-import { shimsOf } from './runtime/stray-shims.ts'
+import { shimsOf } from './runtime/orphaned-shims.ts'
 import { testInNamespace } from './test/namespace.ts'
 import {
   makeNodeDirectory,

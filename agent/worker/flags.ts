@@ -10,16 +10,16 @@ import {
   OptionError,
   refuse,
 } from '../framework/flags.ts'
-import { hardByDefault, parseThreshold, type Threshold } from './eviction/thresholds.ts'
 import { hardwareFlags } from './hardware/flags.ts'
-import { sysctlNamespace } from './pod/sysctls.ts'
+import { defaultHardThresholds, parseThreshold, type Threshold } from './model/eviction-thresholds.ts'
+import { sysctlNamespace } from './pod/admission/sysctls.ts'
 import type { ShutdownGrace } from './worker-options.ts'
 
 const evictionFlags = flagGroup(
   {
     hard: listFlag('--eviction-hard <threshold...>', {
       help: 'evict pods when less than this is available on the server; none turns it off',
-      default: hardByDefault,
+      default: defaultHardThresholds,
       parse: thresholds(false),
     }),
     soft: listFlag('--eviction-soft <threshold...>', {

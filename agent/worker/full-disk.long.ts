@@ -6,7 +6,7 @@ import { systemClock } from '../../mesh/clock/clock.ts'
 import { makeImages } from '../../test/fixtures/images/make.ts'
 import { fetchRegistry, pullSecret, TestRegistry } from '../../test/fixtures/registry/registry.ts'
 import { until } from '../../test/lab/until.ts'
-import { ImageCollector } from './image/image-collector.ts'
+import { ImageGarbageCollector } from './image/gc/garbage-collector.ts'
 import { connectRuntime } from './runtime/connection.ts'
 import { testInNamespace } from './test/namespace.ts'
 import { makeNodeDirectory, stateDirectoryOf, TestNode } from './test/node.ts'
@@ -110,7 +110,7 @@ testInNamespace(
     test('images that no container uses go when it is nearly full, and no other does', async () => {
       const clock = { ...systemClock, aheadMs: 0, nowMs: () => Date.now() + clock.aheadMs }
       const connection = connectRuntime(join(stateDirectoryOf(directory), 'containerd.sock'))
-      const collector = new ImageCollector({
+      const collector = new ImageGarbageCollector({
         connection,
         dataDirectory: disk,
         clock,

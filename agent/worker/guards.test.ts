@@ -5,7 +5,7 @@ import { persistentvolumeclaims, persistentvolumes, pods } from '../../api/schem
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import { writeImageArchive } from '../../test/fixtures/images/archive.ts'
 import { until, untilEqual } from '../../test/lab/until.ts'
-import { seccompDirectory } from './pod/seccomp.ts'
+import { seccompDirectory } from './container-config/seccomp.ts'
 import { testOnNode } from './test/namespace.ts'
 import { forever, inPhase, shell, statusOf } from './test/pod.ts'
 

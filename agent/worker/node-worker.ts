@@ -3,34 +3,34 @@ import type { Informer } from '../../api/client/informer.ts'
 import type { Pod, Service } from '../../api/schema/generated/types/core-v1.ts'
 import type { PodStreams } from '../../api/server/pod/pod-streams.ts'
 import type { Warning } from '../framework/warning.ts'
-import { NodePressure } from './eviction/node-pressure.ts'
-import { hardByDefault, parseThreshold } from './eviction/thresholds.ts'
-import { wakeConcerned } from './hardware/wake.ts'
-import { ImageCollector } from './image/image-collector.ts'
+import { EvictionManager } from './eviction/eviction-manager.ts'
+import { StorageLimits } from './eviction/storage-limits.ts'
+import { ImageGarbageCollector } from './image/gc/garbage-collector.ts'
+import { ImageMounts } from './image/image-mounts.ts'
 import type { PullStatus } from './image/images.ts'
 import { ImageImports } from './image/import.ts'
-import { imageFilePage } from './image/integrity/image-integrity.ts'
+import { imageFilePath } from './image/integrity/image-integrity.ts'
 import type { ListedImage } from './image/listing.ts'
+import { LogRotation } from './log/log-rotation.ts'
+import { defaultHardThresholds, parseThreshold } from './model/eviction-thresholds.ts'
+import { cpuAndMemory } from './model/resources.ts'
 import type { NodeRegistration } from './node/registration.ts'
-import type { GracefulShutdown } from './node/shutdown.ts'
-import type { WorkerParts } from './parts.ts'
-import type { PodActor } from './pod/pod-actor.ts'
-import { PodSet } from './pod/pod-set.ts'
-import { cpuAndMemory } from './pod/resources.ts'
+import type { WorkerContext } from './pod/context/worker-context.ts'
+import { wakeAffectedPods } from './pod/hardware-change.ts'
+import type { PodWorker } from './pod/pod-worker.ts'
+import { PodWorkers } from './pod/pod-workers.ts'
 import { runtimeMessage } from './runtime/connection.ts'
 import { RuntimeEvents } from './runtime/event-stream.ts'
 import { loadPauseImage, type OpenRuntime } from './runtime/open-runtime.ts'
-import { StrayShims } from './runtime/stray-shims.ts'
+import { OrphanedShims } from './runtime/orphaned-shims.ts'
+import type { GracefulShutdown } from './shutdown/graceful-shutdown.ts'
 import { StaticPods } from './static/static-pods.ts'
-import { WorkerPages } from './stats/pages.ts'
-import { endLeftCommands } from './stream/exec.ts'
-import { LogRotation } from './stream/log-rotation.ts'
+import { StatsEndpoints } from './stats/endpoints.ts'
+import { killOrphanedExecs } from './stream/exec.ts'
 import { localPodStreams } from './stream/pod-streams.ts'
-import type { VolumeFolder } from './volume/folder-report.ts'
-import { ImageMounts } from './volume/image-mounts.ts'
-import { LocalPathProvisioner } from './volume/local-path.ts'
-import { SourceWatch, usesObject, type VolumeSourceHandler } from './volume/source-watch.ts'
-import { StorageLimits } from './volume/storage-limits.ts'
+import type { VolumeFolder } from './volume/local-path/folder-report.ts'
+import { LocalPathProvisioner } from './volume/local-path/provisioner.ts'
+import { SourceWatch, usesObject, type VolumeSourceHandler } from './volume/projected/source-watch.ts'
 import type { Worker, WorkerOptions, WorkerStatus } from './worker-options.ts'
 
 const registrationPatienceMs = 10_000
@@ -43,9 +43,9 @@ interface Companion {
   stop(): Promise<void>
 }
 
-export interface NodeWorkerParts {
+export interface NodeWorkerDependencies {
   options: WorkerOptions
-  parts: WorkerParts
+  parts: WorkerContext
   runtime: OpenRuntime
   registration: NodeRegistration
   podInformer: Informer<Pod>
@@ -56,9 +56,9 @@ export interface NodeWorkerParts {
 /** The worker once its runtime answers. */
 export class NodeWorker implements Worker {
   readonly podStreams: PodStreams
-  readonly #given: NodeWorkerParts
-  readonly #podSet: PodSet
-  readonly #images: ImageCollector
+  readonly #given: NodeWorkerDependencies
+  readonly #podSet: PodWorkers
+  readonly #images: ImageGarbageCollector
   readonly #imports: ImageImports
   readonly #localPath: LocalPathProvisioner
   readonly #companions: Companion[]
@@ -66,12 +66,12 @@ export class NodeWorker implements Worker {
   #shutdown: GracefulShutdown | undefined
   readonly #stopping = new AbortController()
 
-  constructor(given: NodeWorkerParts) {
+  constructor(given: NodeWorkerDependencies) {
     this.#given = given
     const { options, parts, runtime, podInformer, stateDirectory } = given
-    this.#podSet = new PodSet(parts, podInformer)
+    this.#podSet = new PodWorkers(parts, podInformer)
     const { dataDirectory, podManifestPath } = options
-    const pages = new WorkerPages(parts, this.#podSet, podInformer, dataDirectory)
+    const pages = new StatsEndpoints(parts, this.#podSet, podInformer, dataDirectory)
     this.#images = imageCollector(given, this.#podSet)
     this.#imports = new ImageImports(parts, options.imageDirectory, join(dataDirectory, 'image-archives.json'))
     const storage = join(resolve(dataDirectory), 'storage')
@@ -80,7 +80,7 @@ export class NodeWorker implements Worker {
     this.#staticPods = podManifestPath ? new StaticPods(parts, this.#podSet, podInformer, podManifestPath) : undefined
     this.podStreams = {
       ...localPodStreams(runtime.connection, this.#podSet, { stateDirectory, clock: options.clock }),
-      nodePage: (_, path) => (path.startsWith(imageFilePage) && this.#images.integrity?.file(path)) || pages.page(path),
+      nodePage: (_, path) => (path.startsWith(imageFilePath) && this.#images.integrity?.file(path)) || pages.page(path),
     }
   }
 
@@ -92,7 +92,7 @@ export class NodeWorker implements Worker {
     const pauseLoaded = loadPauseImage(runtime)
     pauseLoaded.catch(() => {})
     if (options.shutdownGrace) {
-      const { GracefulShutdown } = await import('./node/shutdown.ts')
+      const { GracefulShutdown } = await import('./shutdown/graceful-shutdown.ts')
       this.#shutdown = new GracefulShutdown(parts, this.#podSet, options.shutdownGrace, () => registration.refresh())
       this.#companions.push(this.#shutdown)
     }
@@ -109,13 +109,13 @@ export class NodeWorker implements Worker {
     signal.throwIfAborted()
   }
 
-  get pods(): PodActor[] {
+  get pods(): PodWorker[] {
     return this.#podSet.all()
   }
 
   hardwareChanged(): void {
     this.#given.registration.refresh()
-    wakeConcerned(this.pods, this.#given.parts.hardware.holdings)
+    wakeAffectedPods(this.pods, this.#given.parts.hardware.holdings)
   }
 
   async importImages(file: string): Promise<string[]> {
@@ -186,7 +186,7 @@ export class NodeWorker implements Worker {
 }
 
 /** The classes' shares follow the pods that there are. */
-function keepWeighed({ cgroups, allocatable, log }: WorkerParts, podSet: PodSet): void {
+function keepWeighed({ cgroups, allocatable, log }: WorkerContext, podSet: PodWorkers): void {
   const { cpu, memory } = allocatable()
   const all = cpuAndMemory({ requests: { cpu: cpu! }, limits: { memory: memory! } })
   let done = Promise.resolve()
@@ -204,16 +204,19 @@ function keepWeighed({ cgroups, allocatable, log }: WorkerParts, podSet: PodSet)
   weigh()
 }
 
-function volumeDrivers({ volumes: { drivers }, plugins }: WorkerParts, podSet: PodSet): Companion {
+function volumeDrivers({ volumes: { drivers }, plugins }: WorkerContext, podSet: PodWorkers): Companion {
   drivers.wake = (uid) => podSet.get(uid)?.refreshVolumes()
   plugins.handle('CSIPlugin', async (plugin) => (await drivers.csi()).register(plugin))
   return { start() {}, stop: () => drivers.stop() }
 }
 
-function imageCollector({ options, parts, runtime }: NodeWorkerParts, podSet: PodSet): ImageCollector {
+function imageCollector(
+  { options, parts, runtime }: NodeWorkerDependencies,
+  podSet: PodWorkers,
+): ImageGarbageCollector {
   const { dataDirectory, pageOfNode } = options
   const hasLayers = runtime.containerd !== undefined && runtime.snapshotter === 'overlayfs'
-  return new ImageCollector({
+  return new ImageGarbageCollector({
     ...parts,
     dataDirectory,
     pageOfNode,
@@ -225,9 +228,9 @@ function imageCollector({ options, parts, runtime }: NodeWorkerParts, podSet: Po
 }
 
 function companions(
-  { options, parts, runtime, stateDirectory }: NodeWorkerParts,
-  podSet: PodSet,
-  images: ImageCollector,
+  { options, parts, runtime, stateDirectory }: NodeWorkerDependencies,
+  podSet: PodWorkers,
+  images: ImageGarbageCollector,
 ): Companion[] {
   const { client, dataDirectory, log } = options
   const { connection } = runtime
@@ -241,13 +244,13 @@ function companions(
   })
   const leftCommands = {
     start() {
-      void endLeftCommands(connection, stateDirectory).catch((error: unknown) => {
+      void killOrphanedExecs(connection, stateDirectory).catch((error: unknown) => {
         log.warn('left commands not ended', { error: runtimeMessage(error) })
       })
     },
     async stop() {},
   }
-  const thresholds = options.evictionThresholds ?? hardByDefault.map((text) => parseThreshold(text))
+  const thresholds = options.evictionThresholds ?? defaultHardThresholds.map((text) => parseThreshold(text))
   return [
     leftCommands,
     events,
@@ -258,8 +261,8 @@ function companions(
     new LogRotation(connection, podSet, log),
     new StorageLimits(connection, podSet, parts.volumes, log),
     images,
-    new NodePressure({ parts, podSet, dataDirectory, thresholds, images }),
-    ...(runtime.containerd ? [new StrayShims(connection, log)] : []),
+    new EvictionManager({ parts, podSet, dataDirectory, thresholds, images }),
+    ...(runtime.containerd ? [new OrphanedShims(connection, log)] : []),
     { start() {}, stop: async () => parts.prober.stopAll() },
   ]
 }

@@ -1,16 +1,16 @@
 import { existsSync, readdirSync, realpathSync, rmdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { OwnDirectory } from '../../mesh/removal/own-directory.ts'
-import { leaveKubeletDirectory } from './plugin/kubelet-directory.ts'
-import { hostLogDirectory, PodLogs } from './pod/pod-logs.ts'
+import { unmountBelow } from './host/mount.ts'
+import { hostLogDirectory, PodLogs } from './log/pod-logs.ts'
+import { cleanKubeletDirectory } from './plugin/kubelet-directory.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
 import type { RuntimeConnection } from './runtime/connection.ts'
 import { runtimeMessage } from './runtime/connection.ts'
 import { readHostFacts } from './runtime/host.ts'
-import { removeWithTask } from './runtime/left-task.ts'
-import { unmountBelow } from './runtime/mount.ts'
 import { openRuntime, type RuntimeOptions, runtimeSocketOf } from './runtime/open-runtime.ts'
-import { ownProcesses } from './runtime/own-process.ts'
+import { removeWithTask } from './runtime/orphaned-task.ts'
+import { runtimeProcesses } from './runtime/runtime-processes.ts'
 import { stateDirectoryOf } from './runtime/state-directory.ts'
 
 export interface RemoveWorkerOptions extends RuntimeOptions {
@@ -51,7 +51,7 @@ export async function removeWorker(options: RemoveWorkerOptions): Promise<void> 
   // Of what else is mounted in the data directory, such as a disk for volumes, nothing is ours.
   const mounting = [join(dataDirectory, 'pods'), join(dataDirectory, 'containerd', 'tmpmounts'), stateDirectory]
   unmountBelow(mounting.filter(existsSync).map((path) => realpathSync(path)))
-  leaveKubeletDirectory(dataDirectory)
+  cleanKubeletDirectory(dataDirectory)
   for (const uid of uids) await cgroups.remove(uid)
   await cgroups.removeRoot()
   await new PodLogs(join(dataDirectory, 'logs'), options.hostLogDirectory ?? hostLogDirectory, log).takeBack()
@@ -76,7 +76,7 @@ async function removeSandboxes(connection: RuntimeConnection): Promise<void> {
 
 /** containerd and shims that outlived their pods: they name our directories in their command lines. */
 function killRuntime(directories: string[]): void {
-  const processes = [...ownProcesses('containerd'), ...ownProcesses('containerd-shim-runc-v2')]
+  const processes = [...runtimeProcesses('containerd'), ...runtimeProcesses('containerd-shim-runc-v2')]
   for (const [pid, words] of processes) {
     if (!words.some((word) => directories.some((directory) => word.startsWith(`${directory}/`)))) continue
     try {

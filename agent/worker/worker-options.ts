@@ -6,12 +6,12 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 import type { HealthFailure } from '../framework/health.ts'
 import type { Warning } from '../framework/warning.ts'
 import type { Payload } from '../payload/payload.ts'
-import type { Threshold } from './eviction/thresholds.ts'
-import type { HardwareSettings } from './hardware/settings.ts'
+import type { ClusterDns } from './container-config/dns.ts'
+import type { HardwareSettings } from './hardware/allocation/settings.ts'
 import type { PullStatus } from './image/images.ts'
 import type { ListedImage } from './image/listing.ts'
-import type { ClusterDns } from './pod/dns.ts'
-import type { VolumeFolder } from './volume/folder-report.ts'
+import type { Threshold } from './model/eviction-thresholds.ts'
+import type { VolumeFolder } from './volume/local-path/folder-report.ts'
 
 /** How long pods have to end before their server does, and how much of that is kept for the critical ones. */
 export interface ShutdownGrace {

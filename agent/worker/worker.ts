@@ -6,20 +6,21 @@ import { pods, services } from '../../api/schema/generated/resources.ts'
 import type { ContainerImage } from '../../api/schema/generated/types/core-v1.ts'
 import { Semaphore } from '../../mesh/concurrency/semaphore.ts'
 import { reclaimAddresses } from '../network/pod-network/reclaim-addresses.ts'
+import { parseResolvConf } from './container-config/dns.ts'
 import { hardwareFlags } from './hardware/flags.ts'
-import { NodeHardware } from './hardware/node-hardware.ts'
+import { HardwareManager } from './hardware/hardware-manager.ts'
+import { ImageMounts } from './image/image-mounts.ts'
 import { Images } from './image/images.ts'
+import { PullRecords } from './image/pull-records.ts'
+import { hostLogDirectory, PodLogs } from './log/pod-logs.ts'
 import { readMachine } from './node/machine.ts'
-import { nodeImages, ownRuntimeFeatures, type Readiness } from './node/node-object.ts'
+import { embeddedRuntimeFeatures, nodeImages, type Readiness } from './node/node-object.ts'
 import { NodeRegistration } from './node/registration.ts'
 import { NodeWorker } from './node-worker.ts'
-import type { WorkerParts } from './parts.ts'
 import { KubeletDirectory, kubeletPath } from './plugin/kubelet-directory.ts'
 import { PluginRegistry } from './plugin/plugin-registry.ts'
-import { parseResolvConf } from './pod/dns.ts'
-import { HostPorts } from './pod/host-ports.ts'
-import { hostLogDirectory, PodLogs } from './pod/pod-logs.ts'
-import { PullRecords } from './pod/pull-records.ts'
+import { HostPorts } from './pod/admission/host-ports.ts'
+import type { WorkerContext } from './pod/context/worker-context.ts'
 import { Prober } from './probe/prober.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
 import { runtimeMessage } from './runtime/connection.ts'
@@ -27,10 +28,9 @@ import type { VersionResponse } from './runtime/generated/cri/api_pb.ts'
 import { readHostFacts } from './runtime/host.ts'
 import { type OpenRuntime, openRuntime, runtimeSocketOf } from './runtime/open-runtime.ts'
 import { stateDirectoryOf } from './runtime/state-directory.ts'
-import { ImageMounts } from './volume/image-mounts.ts'
-import { offerLocalPath } from './volume/local-path.ts'
+import { ServiceAccountTokens } from './volume/driver/service-account-token.ts'
+import { ensureLocalPathClass } from './volume/local-path/provisioner.ts'
 import { PodVolumes } from './volume/pod-volumes.ts'
-import { ServiceAccountTokens } from './volume/service-account-token.ts'
 import type { Worker, WorkerOptions } from './worker-options.ts'
 
 export type { Worker, WorkerOptions, WorkerStatus } from './worker-options.ts'
@@ -50,7 +50,7 @@ export async function startWorker(options: WorkerOptions): Promise<Worker> {
   let worker: NodeWorker | undefined
   try {
     const asked = runtime.connection.runtime.version({}, { timeoutMs: 15_000 })
-    const offered = offerLocalPath(options.client, options.log)
+    const offered = ensureLocalPathClass(options.client, options.log)
     const reclaimed = reclaimAfterCut(runtime, options)
     const [version] = await Promise.race([Promise.all([asked, offered, reclaimed]), aborted])
     worker = nodeWorker({ options, runtime, dataDirectory, stateDirectory, version })
@@ -107,7 +107,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
   const kubelet = new KubeletDirectory(dataDirectory, options.cgroupRoot ? undefined : kubeletPath)
   const plugins = new PluginRegistry(kubelet, log)
   const events = new EventRecorder(client, clock, log)
-  const hardware = new NodeHardware({
+  const hardware = new HardwareManager({
     client,
     connection,
     clock,
@@ -121,7 +121,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     pods: () => worker.pods,
     changed: () => worker.hardwareChanged(),
   })
-  const parts: WorkerParts = {
+  const parts: WorkerContext = {
     client,
     connection,
     clock,
@@ -177,7 +177,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     live: options.live,
     failures: options.failures,
     readiness: () => readiness(parts),
-    offer: (told) => ({ ...hardware.status(told), ...(parts.hasOwnRuntime && ownRuntimeFeatures(machine)) }),
+    offer: (told) => ({ ...hardware.status(told), ...(parts.hasOwnRuntime && embeddedRuntimeFeatures(machine)) }),
     pressure: () => parts.pressure.conditions,
     images: () => listImages(images),
   })
@@ -193,7 +193,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
   return worker
 }
 
-async function readiness({ connection: { runtime }, isShuttingDown }: WorkerParts): Promise<Readiness> {
+async function readiness({ connection: { runtime }, isShuttingDown }: WorkerContext): Promise<Readiness> {
   if (isShuttingDown) return { ready: false, message: 'node is shutting down' }
   try {
     const { status } = await runtime.status({}, { timeoutMs: 10_000 })

@@ -3,7 +3,7 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'bun:test'
 import { join as joinPath } from 'node:path'
 import { type Control, startControl } from '../../agent/control/control.ts'
-import { addNodes, pretendNode } from '../../agent/control/test/pretend-worker.ts'
+import { addNodes, pretendNode } from '../../agent/control/test/fake-worker.ts'
 import { type Network, type NetworkOptions, startNetwork } from '../../agent/network/network.ts'
 import { type Echo, echo, source } from '../../agent/network/test/echo.ts'
 import { join, Namespace } from '../../agent/network/test/namespace.ts'

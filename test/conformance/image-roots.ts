@@ -1,6 +1,6 @@
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { readImageArchive } from '../../agent/worker/image/archive.ts'
+import { readImageArchive } from '../../agent/worker/oci/archive.ts'
 import { machineMirrors } from '../../scripts/debian/suite.ts'
 import { type ImageDescription, writeImageArchive } from '../fixtures/images/archive.ts'
 import { run } from '../fixtures/images/packages.ts'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { addNodes, type Fate, PretendWorkers, pretendNode } from '../../agent/control/test/pretend-worker.ts'
+import { addNodes, type Fate, PretendWorkers, pretendNode } from '../../agent/control/test/fake-worker.ts'
 import type { Client } from '../../api/client/client.ts'
 import { namespaces } from '../../api/schema/generated/resources.ts'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'

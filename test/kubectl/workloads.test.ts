@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { type Control, startControl } from '../../agent/control/control.ts'
-import { addNodes, PretendWorkers, pretendNode } from '../../agent/control/test/pretend-worker.ts'
+import { addNodes, PretendWorkers, pretendNode } from '../../agent/control/test/fake-worker.ts'
 import { pods } from '../../api/schema/generated/resources.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'

@@ -8,7 +8,7 @@ import { CommandError, type CommandModule, usageStatus } from '../../framework/c
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { removeUnit } from '../../host/systemd/install.ts'
 import { uninstall } from '../../host/uninstall/uninstall.ts'
-import { diskUsage } from '../../worker/volume/disk-usage.ts'
+import { diskUsage } from '../../worker/volume/filesystem/disk-usage.ts'
 import { declareUninstallFlags, type NodeFlags } from '../flags/node-flags.ts'
 import {
   type Configuration,

@@ -3,7 +3,7 @@ import { choice } from '../../framework/command/choice.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
-import type { VolumeFolder } from '../../worker/volume/folder-report.ts'
+import type { VolumeFolder } from '../../worker/volume/local-path/folder-report.ts'
 
 interface VolumesFlags extends RunningNodeFlags {
   pvc?: string

@@ -1,7 +1,7 @@
 import { closeSync, constants, openSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { ApiError } from '../../../api/object/api-error.ts'
-import { openBelow, pathOf } from '../../worker/volume/below.ts'
+import { openBeneath, pathOf } from '../../worker/volume/filesystem/open-beneath.ts'
 
 const notThere = (path: string) => new ApiError(404, 'NotFound', `there is no log ${JSON.stringify(path)} on this node`)
 
@@ -16,7 +16,7 @@ export function readHostLog(path: string, root = '/var/log'): ReadableStream<Uin
     const top = realpathSync(root)
     const real = realpathSync(join(top, ...path.split('/').filter((name) => name !== '..')))
     if (real !== top && !real.startsWith(`${top}/`)) throw notThere(path)
-    fd = openBelow(top, real.slice(top.length).split('/').filter(Boolean))
+    fd = openBeneath(top, real.slice(top.length).split('/').filter(Boolean))
   } catch {
     throw notThere(path)
   }

@@ -1,16 +1,15 @@
-import type { ClusterAuthority } from '../cluster-authority.ts'
-import type { ControlContext } from '../loop/context.ts'
-import type { ControllerDefinition } from '../loop/controller.ts'
-import { accountTokenController } from './account-token.ts'
+import type { ClusterAuthority } from '../controller-runtime/cluster-authority.ts'
+import type { ControlContext } from '../controller-runtime/context.ts'
+import type { ControllerDefinition } from '../controller-runtime/controller.ts'
 import { extensionAuthenticationController } from './apiservice/authentication.ts'
 import { apiServiceAvailabilityController } from './apiservice/availability.ts'
 import { apiServiceRegistrationController } from './apiservice/registration.ts'
 import { autoscalingController } from './autoscaling/controller.ts'
 import { certificateController } from './certificate/controller.ts'
 import { clusterRoleAggregationController } from './cluster-role-aggregation.ts'
+import { customResourceDefinitionController } from './crd/controller.ts'
 import { cronJobController } from './cronjob/controller.ts'
 import { daemonSetController } from './daemonset/controller.ts'
-import { customResourceDefinitionController } from './definition/controller.ts'
 import { deploymentController } from './deployment/controller.ts'
 import { podDeviceClaimsController } from './device/pod-claims.ts'
 import { deviceReleaseController } from './device/release.ts'
@@ -25,7 +24,7 @@ import { flowControlController } from './flow-control.ts'
 import { jobController } from './job/controller.ts'
 import { ttlAfterFinishedController } from './job/ttl.ts'
 import { namespaceController } from './namespace/controller.ts'
-import { nodeLifeController } from './node/controller.ts'
+import { nodeLifecycleController } from './node/controller.ts'
 import { leaseRenewalController } from './node/lease-renewal.ts'
 import { taintEvictionController } from './node/taint-eviction.ts'
 import { podGcController } from './pod-gc.ts'
@@ -33,7 +32,8 @@ import { policyStatusController } from './policy-status.ts'
 import { replicaSetController, replicationController } from './replicaset/controller.ts'
 import { rootCaController } from './root-ca.ts'
 import { serviceAccountController } from './service-account.ts'
-import { serviceRangeController } from './service-range.ts'
+import { serviceAccountTokenController } from './service-account-token.ts'
+import { serviceCidrController } from './service-cidr.ts'
 import { statefulSetController } from './statefulset/controller.ts'
 import { StorageMigrationController } from './storage-migration.ts'
 import { AttachController } from './volume/attach-controller.ts'
@@ -64,10 +64,10 @@ export function controllerDefinitions(context: ControlContext, settings: Control
     apiServersController(context),
     namespaceController(context, settings.authority),
     serviceAccountController(context),
-    accountTokenController(context, settings.clusterCaPem),
+    serviceAccountTokenController(context, settings.clusterCaPem),
     rootCaController(context, settings.clusterCaPem),
     podGcController(context),
-    nodeLifeController(context),
+    nodeLifecycleController(context),
     leaseRenewalController(context),
     taintEvictionController(context),
     podDeviceClaimsController(context),
@@ -88,7 +88,7 @@ export function controllerDefinitions(context: ControlContext, settings: Control
     attributesClassProtectionController(context),
     clusterRoleAggregationController(context),
     flowControlController(context),
-    serviceRangeController(context),
+    serviceCidrController(context),
     customResourceDefinitionController(context),
     new StorageMigrationController(context),
     apiServiceRegistrationController(context),

@@ -3,7 +3,7 @@ import { defaultLevels, defaultSchemas } from '../../../api/schema/flowcontrol/d
 import { flowschemas, prioritylevelconfigurations } from '../../../api/schema/generated/resources.ts'
 import type { PriorityLevelConfiguration } from '../../../api/schema/generated/types/flowcontrol-v1.ts'
 import { SimulatedCluster } from '../test/cluster.ts'
-import { upkeep } from './flow-control.ts'
+import { planDefaultObject } from './flow-control.ts'
 
 let cluster: SimulatedCluster | undefined
 afterEach(() => cluster?.stop())
@@ -31,7 +31,7 @@ test.each<[string, PriorityLevelConfiguration | undefined, string, number | stri
   ['what is no answer is none', level('suggested', 20, 'perhaps', 2), 'suggested', 20, 'false'],
   ['a mandatory one is changed back whatever it says', level('catch-all', 20, 'false', 2), 'catch-all', 10, 'true'],
 ])('%s', (_, current, name, wanted, said = '') => {
-  const next = upkeep(current, level(name, 10, 'true'))
+  const next = planDefaultObject(current, level(name, 10, 'true'))
   if (typeof next === 'string') expect<string>(next).toBe(String(wanted))
   else {
     expect(next.spec?.limited?.nominalConcurrencyShares).toBe(Number(wanted))
@@ -40,9 +40,9 @@ test.each<[string, PriorityLevelConfiguration | undefined, string, number | stri
 })
 
 test('of objects that are no defaults only those go that say they are', () => {
-  expect(upkeep(level('own', 1), undefined)).toBe('none')
-  expect(upkeep(level('own', 1, 'false'), undefined)).toBe('none')
-  expect(upkeep(level('old', 1, 'true'), undefined)).toBe('delete')
+  expect(planDefaultObject(level('own', 1), undefined)).toBe('none')
+  expect(planDefaultObject(level('own', 1, 'false'), undefined)).toBe('none')
+  expect(planDefaultObject(level('old', 1, 'true'), undefined)).toBe('delete')
 })
 
 test('a cluster has the default objects, and each schema tells whether its level is there', async () => {

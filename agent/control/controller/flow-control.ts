@@ -9,15 +9,15 @@ import {
 } from '../../../api/schema/flowcontrol/default-objects.ts'
 import { flowschemas, prioritylevelconfigurations } from '../../../api/schema/generated/resources.ts'
 import type { FlowSchema, PriorityLevelConfiguration } from '../../../api/schema/generated/types/flowcontrol-v1.ts'
-import type { ControlContext } from '../loop/context.ts'
-import { type ControllerDefinition, watch } from '../loop/controller.ts'
-import type { Writer } from '../loop/writer.ts'
+import type { ControlContext } from '../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../controller-runtime/controller.ts'
+import type { Writer } from '../controller-runtime/writer.ts'
 import { nameOf } from '../object/meta.ts'
 
 type Kept = KubernetesObject & { metadata?: { generation?: number }; spec?: object }
 
 /** What to do so that an object is as this release has it. Upstream: pkg/registry/flowcontrol/ensurer/strategy.go. */
-export function upkeep<T extends Kept>(
+export function planDefaultObject<T extends Kept>(
   current: T | undefined,
   wanted: T | undefined,
 ): 'none' | 'create' | 'delete' | T {
@@ -65,7 +65,7 @@ export function flowControlController({ informers, clock }: ControlContext): Con
     wanted: T | undefined,
     to: Writer,
   ) => {
-    const next = upkeep(current, wanted)
+    const next = planDefaultObject(current, wanted)
     if (next === 'create') await to.create(ref, wanted!)
     else if (next === 'delete') await to.delete(ref, current!)
     else if (next !== 'none') await to.update(ref, next)

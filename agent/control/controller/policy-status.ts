@@ -9,8 +9,8 @@ import { schemaFor } from '../../../api/schema/schema.ts'
 import { kindType } from '../../../api/schema/validation/admissionregistration/kind-type.ts'
 import { type TypedKind, typeWarnings } from '../../../api/schema/validation/admissionregistration/type-check.ts'
 import { celTypeOf } from '../../../api/schema/validation/structural/cel-type.ts'
-import type { ControlContext } from '../loop/context.ts'
-import { type ControllerDefinition, reads, watch } from '../loop/controller.ts'
+import type { ControlContext } from '../controller-runtime/context.ts'
+import { type ControllerDefinition, reads, watch } from '../controller-runtime/controller.ts'
 import { nameOf } from '../object/meta.ts'
 
 /**

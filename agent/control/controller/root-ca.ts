@@ -2,9 +2,9 @@ import { isReason } from '../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../api/object/json-value.ts'
 import { configmaps, namespaces as namespacesRef } from '../../../api/schema/generated/resources.ts'
 import type { ConfigMap, Namespace } from '../../../api/schema/generated/types/core-v1.ts'
-import type { ControlContext } from '../loop/context.ts'
-import { type ControllerDefinition, watch } from '../loop/controller.ts'
-import { isNamespaceGoing } from '../loop/writer.ts'
+import type { ControlContext } from '../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../controller-runtime/controller.ts'
+import { isNamespaceTerminating } from '../controller-runtime/writer.ts'
 import { isDeleting, keyFor, nameOf, namespaceOf } from '../object/meta.ts'
 
 const mapName = 'kube-root-ca.crt'
@@ -46,7 +46,7 @@ export function rootCaController({ informers }: ControlContext, clusterCaPem: st
         if (current) await writer.update(configmaps, map)
         else await writer.create(configmaps, map)
       } catch (error) {
-        if (!isReason(error, 'AlreadyExists') && !isNamespaceGoing(error)) throw error
+        if (!isReason(error, 'AlreadyExists') && !isNamespaceTerminating(error)) throw error
       }
       return undefined
     },

@@ -1,9 +1,9 @@
 import { isReason } from '../../../api/object/api-error.ts'
 import { namespaces as namespacesRef, serviceaccounts } from '../../../api/schema/generated/resources.ts'
 import type { Namespace, ServiceAccount } from '../../../api/schema/generated/types/core-v1.ts'
-import type { ControlContext } from '../loop/context.ts'
-import { type ControllerDefinition, watch } from '../loop/controller.ts'
-import { isNamespaceGoing } from '../loop/writer.ts'
+import type { ControlContext } from '../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../controller-runtime/controller.ts'
+import { isNamespaceTerminating } from '../controller-runtime/writer.ts'
 import { isDeleting, keyFor, nameOf, namespaceOf } from '../object/meta.ts'
 
 const accountName = 'default'
@@ -26,7 +26,7 @@ export function serviceAccountController({ informers }: ControlContext): Control
       try {
         await writer.create(serviceaccounts, { metadata: { name: accountName, namespace: key } })
       } catch (error) {
-        if (!isReason(error, 'AlreadyExists') && !isNamespaceGoing(error)) throw error
+        if (!isReason(error, 'AlreadyExists') && !isNamespaceTerminating(error)) throw error
       }
       return undefined
     },

@@ -5,14 +5,14 @@ import type { CustomResourceDefinition } from '../../../api/schema/generated/typ
 import type { StorageVersionMigration } from '../../../api/schema/generated/types/storagemigration-v1.ts'
 import { resourcesServed } from '../../../api/schema/resource.ts'
 import { isMigration } from '../../../api/schema/validation/storagemigration/migration.ts'
-import type { ControlContext } from '../loop/context.ts'
-import { type ControllerDefinition, type Watch, watch } from '../loop/controller.ts'
-import type { Writer } from '../loop/writer.ts'
+import type { ControlContext } from '../controller-runtime/context.ts'
+import { type ControllerDefinition, type Watch, watch } from '../controller-runtime/controller.ts'
+import type { Writer } from '../controller-runtime/writer.ts'
 import { putCondition } from '../object/condition.ts'
 import { nameOf, uidOf } from '../object/meta.ts'
 import { customResource } from '../object/resources.ts'
 import type { ResourceRef } from '../object/types.ts'
-import { isTrue, withCondition } from './definition/status.ts'
+import { isTrue, withCondition } from './crd/status.ts'
 
 /** Written at once, and in one look: a leader that steps down waits for no more. */
 const pageSize = 50

@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { matchesNodeTerm } from '../scheduler/node-selector.ts'
+import { matchesNodeTerm } from './node-selector.ts'
 import { labelPredicate } from './selector.ts'
 
 test.each([

@@ -1,8 +1,8 @@
 import { defaultFilters } from './filter/default-filters.ts'
 import type { Filter, NodeFilter, Rejection } from './filter/filter.ts'
-import type { NodeInfo, PodInfo } from './node-info.ts'
+import { type Snapshot, withNode } from './framework/snapshot.ts'
+import type { NodeInfo, PodInfo } from './model/node-info.ts'
 import { defaultScores } from './score/default-scores.ts'
-import { type Snapshot, withNode } from './snapshot.ts'
 
 export type Decision =
   /** `looked`: at how many nodes. */
@@ -48,7 +48,7 @@ export function prepareFilters(pod: PodInfo, snapshot: Snapshot, only?: (filter:
 }
 
 /** The first filter's objection to the node. */
-export function objection(
+export function firstRejection(
   filters: readonly PreparedFilter[],
   node: NodeInfo,
 ): { plugin: string; rejection: Rejection } | undefined {
@@ -75,7 +75,7 @@ export function decide(pod: PodInfo, snapshot: Snapshot, start = 0): Decision {
     return { kind: 'none', rejections, refusal: refusal.reason, plugins }
   }
   const check = (node: NodeInfo): boolean => {
-    const found = objection(filters, node) ?? objectionWithNominated(pod, node, snapshot)
+    const found = firstRejection(filters, node) ?? objectionWithNominated(pod, node, snapshot)
     if (!found) return true
     rejections.set(node.name, found.rejection)
     plugins.add(found.plugin)
@@ -101,7 +101,7 @@ function objectionWithNominated(pod: PodInfo, node: NodeInfo, snapshot: Snapshot
   if (others.length === 0) return undefined
   const fuller = node.copy()
   for (const other of others) fuller.addPod(other)
-  return objection(prepareFilters(pod, withNode(snapshot, fuller)).filters, fuller)
+  return firstRejection(prepareFilters(pod, withNode(snapshot, fuller)).filters, fuller)
 }
 
 /** The node with the highest weighted score; the first of them when several have it. */

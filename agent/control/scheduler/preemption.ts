@@ -3,11 +3,11 @@ import type { PodDisruptionBudget } from '../../../api/schema/generated/types/po
 import { isDeleting, nameOf, namespaceOf } from '../object/meta.ts'
 import { podCondition } from '../object/pod.ts'
 import { labelPredicate } from '../object/selector.ts'
-import { objection, type PreparedFilter, prepareFilters } from './decision.ts'
-import { explainPreemption } from './explanation.ts'
+import { firstRejection, type PreparedFilter, prepareFilters } from './decision.ts'
 import type { Rejection } from './filter/filter.ts'
-import type { NodeInfo, PodInfo } from './node-info.ts'
-import { type Snapshot, withNode } from './snapshot.ts'
+import { explainPreemption } from './fit-error.ts'
+import { type Snapshot, withNode } from './framework/snapshot.ts'
+import type { NodeInfo, PodInfo } from './model/node-info.ts'
 
 export type Preemption =
   | { kind: 'victims'; node: string; victims: PodInfo[] }
@@ -91,9 +91,9 @@ function candidateOn(
   for (const victim of lower) trial.removePod(victim.uid)
   const standing = filters.filter(({ filter }) => !filter.looksAround)
   const fits = () => {
-    if (objection(standing, trial)) return false
+    if (firstRejection(standing, trial)) return false
     const around = prepareFilters(pod, withNode(snapshot, trial), (filter) => filter.looksAround === true)
-    return !around.refusal && !objection(around.filters, trial)
+    return !around.refusal && !firstRejection(around.filters, trial)
   }
   if (!fits()) return undefined
   lower.sort(byImportance)

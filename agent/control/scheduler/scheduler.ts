@@ -9,19 +9,19 @@ import {
   pods as podsRef,
 } from '../../../api/schema/generated/resources.ts'
 import type { Node, Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import type { ControlContext, Loop } from '../loop/context.ts'
+import type { ControlContext, Runnable } from '../controller-runtime/context.ts'
 import { isDeleting, keyOf, nameOf, namespaceOf, uidOf } from '../object/meta.ts'
 import { isFinished, podCondition, withPodCondition } from '../object/pod.ts'
-import { Cluster } from './cluster.ts'
+import { SchedulerCache } from './cache.ts'
 import { type Decision, decide } from './decision.ts'
 import { DeviceClaims } from './device/device-claims.ts'
-import { explainNoFit } from './explanation.ts'
-import { attemptEnded, timedDecision } from './figures.ts'
 import { chooseVolumes, type VolumeChoice, waitingClaims } from './filter/volume.ts'
-import { type PodInfo, podInfo } from './node-info.ts'
+import { explainNoFit } from './fit-error.ts'
+import { recordAttempt, timedDecision } from './metrics.ts'
+import { type PodInfo, podInfo } from './model/node-info.ts'
+import { requestsLess } from './model/resources.ts'
 import { preempt, preemptedReason } from './preemption.ts'
 import { type ClusterEvent, SchedulingQueue } from './queue.ts'
-import { asksLess } from './resources.ts'
 import { storageResources, storageView } from './storage-view.ts'
 import { bindVolumes } from './volume-binder.ts'
 
@@ -34,11 +34,11 @@ const sliceMs = 5
 const forgottenCheckMs = 30_000
 
 /** The loop around the scheduler's core: events in, decisions out, one binding each. */
-export class Scheduler implements Loop {
+export class Scheduler implements Runnable {
   readonly name = component
   readonly #context: ControlContext
   readonly #pods: Informer<Pod>
-  readonly #cluster: Cluster
+  readonly #cluster: SchedulerCache
   readonly #devices: DeviceClaims
   readonly #queue = new SchedulingQueue()
   #bindings = new Set<Promise<void>>()
@@ -59,7 +59,7 @@ export class Scheduler implements Loop {
     const namespaceInformer = informers.of(namespaces)
     const budgets = informers.of(poddisruptionbudgets)
     this.#devices = new DeviceClaims(this.#context, this.#stop.signal, () => this.#happened('devices changed'))
-    this.#cluster = new Cluster({
+    this.#cluster = new SchedulerCache({
       deviceNeeds: (pod) => this.#devices.needsOf(pod),
       labelsOfNamespace: (name) => namespaceInformer.get(name)?.metadata?.labels ?? {},
       budgets: (namespace) => budgets.list(namespace),
@@ -136,7 +136,7 @@ export class Scheduler implements Loop {
         this.#happened('pod updated')
       }
       // It makes room as one that goes.
-      if (wasThere && asksLess(podInfo(previous).request, podInfo(pod).request)) this.#happened('pod deleted')
+      if (wasThere && requestsLess(podInfo(previous).request, podInfo(pod).request)) this.#happened('pod deleted')
       return
     }
     if ((pod.spec?.schedulerName ?? schedulerName) !== schedulerName) return
@@ -230,7 +230,7 @@ export class Scheduler implements Loop {
       const binding = { metadata: { name, namespace, uid }, target: { kind: 'Node', name: nodeName } }
       await client.resource(podsRef, namespace).createSubresource(name, 'binding', binding, { cause })
     } catch (error) {
-      attemptEnded(pod, 'error')
+      recordAttempt(pod, 'error')
       this.#cluster.forget(uid)
       if (isReason(error, 'NotFound') || isReason(error, 'Conflict')) {
         // Gone, or bound by somebody else: the informer tells which.
@@ -245,7 +245,7 @@ export class Scheduler implements Loop {
       throw error
     }
     this.#queue.delete(uid)
-    attemptEnded(pod, 'scheduled')
+    recordAttempt(pod, 'scheduled')
     const message = `Successfully assigned ${keyOf(pod)} to ${nodeName}`
     events.record({ object: pod, type: 'Normal', reason: 'Scheduled', message, component })
   }

@@ -6,9 +6,9 @@ import {
   persistentvolumes,
   storageclasses,
 } from '../../../api/schema/generated/resources.ts'
-import type { Informers } from '../loop/informers.ts'
+import type { Informers } from '../controller-runtime/informers.ts'
 import { keyFor } from '../object/meta.ts'
-import type { StorageView } from './snapshot.ts'
+import type { StorageView } from './framework/snapshot.ts'
 
 /** What the view is made of. */
 export const storageResources = [

@@ -1,8 +1,8 @@
 import { nodes, persistentvolumeclaims, persistentvolumes, pods } from '../../../api/schema/generated/resources.ts'
 import type { PersistentVolumeClaim, Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import { boundByControllerAnnotation, isOnNode, selectedNodeAnnotation } from '../controller/volume/match.ts'
-import type { ControlContext } from '../loop/context.ts'
+import type { ControlContext } from '../controller-runtime/context.ts'
 import { keyOf, nameOf, namespaceOf, uidOf, withMetadata } from '../object/meta.ts'
+import { boundByControllerAnnotation, isOnNode, selectedNodeAnnotation } from '../object/volume-match.ts'
 import type { VolumeChoice } from './filter/volume.ts'
 
 /** How long a pod waits for its volumes. Source: pkg/scheduler/apis/config, BindTimeoutSeconds. */

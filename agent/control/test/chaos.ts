@@ -18,7 +18,7 @@ import { controllerOf, nameOf, namespaceOf } from '../object/meta.ts'
 import { isFinished, isReady } from '../object/pod.ts'
 import type { ResourceRef } from '../object/types.ts'
 import { SimulatedCluster } from './cluster.ts'
-import { addNodes, type Fate, type PretendWorkers, pretendNode } from './pretend-worker.ts'
+import { addNodes, type Fate, type PretendWorkers, pretendNode } from './fake-worker.ts'
 import { VirtualTime } from './virtual-time.ts'
 
 /** The longest back-off, a quarter of an hour, has to fit in, and what slow machines need. */

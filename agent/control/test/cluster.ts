@@ -5,9 +5,9 @@ import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { type Clock, systemClock } from '../../../mesh/clock/clock.ts'
 import { type Logger, silentLogger } from '../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../mesh/store/test/memory.ts'
-import type { ClusterAuthority } from '../cluster-authority.ts'
 import { type Control, startControl } from '../control.ts'
-import { addNodes, type Fate, PretendWorkers, pretendNode } from './pretend-worker.ts'
+import type { ClusterAuthority } from '../controller-runtime/cluster-authority.ts'
+import { addNodes, type Fate, PretendWorkers, pretendNode } from './fake-worker.ts'
 
 export interface SimulationOptions {
   nodes?: number

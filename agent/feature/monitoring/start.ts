@@ -6,8 +6,8 @@ import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
-import { queueFigures } from '../../control/loop/queue-figures.ts'
-import { schedulerFigures } from '../../control/scheduler/figures.ts'
+import { queueMetrics } from '../../control/controller-runtime/queue-metrics.ts'
+import { schedulerMetrics } from '../../control/scheduler/metrics.ts'
 import type { AdminHandlers } from '../../framework/admin-rpc.ts'
 import { clientFigures } from '../../framework/client-metrics.ts'
 import type { Started } from '../../framework/feature.ts'
@@ -33,8 +33,8 @@ export async function start(node: Needs): Promise<Started> {
   podStreams.offer({
     metrics: async (ofWorker) => (await ofWorker()) + text(clientFigures('kubelet')),
     'metrics/apiserver': () => apiMonitoring.text(),
-    'metrics/scheduler': () => text(schedulerFigures(), clientFigures('scheduler')),
-    'metrics/controller-manager': () => text(queueFigures(), clientFigures('controller-manager')),
+    'metrics/scheduler': () => text(schedulerMetrics(), clientFigures('scheduler')),
+    'metrics/controller-manager': () => text(queueMetrics(), clientFigures('controller-manager')),
     'metrics/proxy': () => text(proxyMetrics()),
   })
   const figures = () => [...nodeFigures(node), ...clientFigures('apiserver'), ...processFigures()]

@@ -4,8 +4,8 @@ import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { Started } from '../../framework/feature.ts'
+import { maxLogBytes, maxLogFiles } from '../../worker/log/rotated-files.ts'
 import { maxPods } from '../../worker/node/node-object.ts'
-import { maxLogBytes, maxLogFiles } from '../../worker/stream/rotated-files.ts'
 
 interface Needs {
   mesh: Mesh

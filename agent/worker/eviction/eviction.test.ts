@@ -2,22 +2,27 @@ import { expect, test } from 'bun:test'
 import type { PodSpec } from '../../../api/schema/generated/types/core-v1.ts'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
-import type { WorkerParts } from '../parts.ts'
-import type { PodSet } from '../pod/pod-set.ts'
+import {
+  defaultHardThresholds,
+  type EvictionSignal,
+  type PressureCondition,
+  parseThreshold,
+} from '../model/eviction-thresholds.ts'
+import { pressureRejection } from '../pod/admission/node-pressure.ts'
+import type { WorkerContext } from '../pod/context/worker-context.ts'
+import type { PodWorkers } from '../pod/pod-workers.ts'
 import { PodModel, testPod } from '../pod/test/model.ts'
-import { pressureFault } from './admission.ts'
-import { NodePressure } from './node-pressure.ts'
+import { EvictionManager } from './eviction-manager.ts'
 import { memoryIn } from './observe.ts'
-import { judge, nothingWatched, type Observation } from './pressure.ts'
-import { evictionMessage, inOrderOfEviction, type Use } from './rank.ts'
-import { hardByDefault, type Pressure, parseThreshold, type Signal } from './thresholds.ts'
+import { emptyThresholdHistory, evaluatePressure, type Observation } from './pressure.ts'
+import { evictionMessage, type PodResourceUsage, rankForEviction } from './rank.ts'
 
 const mebi = 1024 * 1024
-const hard = hardByDefault.map((text) => parseThreshold(text))
-const seen = (signal: Signal, available: number, capacity: number) =>
-  new Map<Signal, Observation>([[signal, { available, capacity }]])
+const hard = defaultHardThresholds.map((text) => parseThreshold(text))
+const seen = (signal: EvictionSignal, available: number, capacity: number) =>
+  new Map<EvictionSignal, Observation>([[signal, { available, capacity }]])
 
-test.each<[string, Signal, number, number, string | undefined]>([
+test.each<[string, EvictionSignal, number, number, string | undefined]>([
   ['enough memory', 'memory.available', 101 * mebi, 1000 * mebi, undefined],
   ['too little memory', 'memory.available', 99 * mebi, 1000 * mebi, 'MemoryPressure'],
   ['a twentieth of the disk', 'nodefs.available', 5, 100, undefined],
@@ -28,8 +33,8 @@ test.each<[string, Signal, number, number, string | undefined]>([
   ['more available than there is', 'memory.available', -1, 1000, undefined],
   ['no number', 'memory.available', Number.NaN, 1000, undefined],
 ])('%s', (_, signal, available, capacity, condition) => {
-  const { conditions, starved } = judge(hard, seen(signal, available, capacity), nothingWatched, 0)
-  expect(conditions).toEqual(condition === undefined ? [] : [condition as Pressure])
+  const { conditions, starved } = evaluatePressure(hard, seen(signal, available, capacity), emptyThresholdHistory, 0)
+  expect(conditions).toEqual(condition === undefined ? [] : [condition as PressureCondition])
   expect(starved?.threshold.signal).toBe(condition === undefined ? undefined : signal)
 })
 
@@ -64,9 +69,9 @@ test('a pod is ended though on a full disk nothing can be removed, and an ended 
     events: { record() {} },
     connection: { runtime },
   }
-  const pressure = new NodePressure({
-    parts: parts as unknown as WorkerParts,
-    podSet: { all: () => [actor], get: () => actor } as unknown as PodSet,
+  const pressure = new EvictionManager({
+    parts: parts as unknown as WorkerContext,
+    podSet: { all: () => [actor], get: () => actor } as unknown as PodWorkers,
     dataDirectory: '/none',
     thresholds: hard,
     images: { collect: () => Promise.reject(new Error('no space left on device')) },
@@ -92,9 +97,9 @@ test('no other pod is ended while the files of an evicted one are being deleted'
     events: { record() {} },
     connection: { runtime: { listContainerStats: async () => ({ stats: [] }) } },
   }
-  const pressure = new NodePressure({
-    parts: parts as unknown as WorkerParts,
-    podSet: { all: () => [running, evicted], get: () => running } as unknown as PodSet,
+  const pressure = new EvictionManager({
+    parts: parts as unknown as WorkerContext,
+    podSet: { all: () => [running, evicted], get: () => running } as unknown as PodWorkers,
     dataDirectory: '/none',
     thresholds: hard,
     images: { async collect() {} },
@@ -109,9 +114,9 @@ test('no other pod is ended while the files of an evicted one are being deleted'
 test('a soft threshold is borne for its time, and a break begins it anew; the condition lasts five minutes more', () => {
   const soft = [parseThreshold('memory.available<500Mi=90s', true)]
   const [low, high] = [400, 600].map((size) => seen('memory.available', size * mebi, 1000 * mebi))
-  let watched = nothingWatched
+  let watched = emptyThresholdHistory
   const at = (seconds: number, observations = low!) => {
-    const judged = judge(soft, observations, watched, seconds * 1000)
+    const judged = evaluatePressure(soft, observations, watched, seconds * 1000)
     watched = judged.watched
     return [judged.conditions.length, judged.starved !== undefined]
   }
@@ -126,10 +131,12 @@ test('a soft threshold is borne for its time, and a break begins it anew; the co
 
 test('memory comes before disks', () => {
   const both = new Map([...seen('nodefs.available', 1, 100), ...seen('memory.available', 1, mebi)])
-  expect(judge(hard.toReversed(), both, nothingWatched, 0).starved?.threshold.signal).toBe('memory.available')
+  expect(evaluatePressure(hard.toReversed(), both, emptyThresholdHistory, 0).starved?.threshold.signal).toBe(
+    'memory.available',
+  )
 })
 
-const use = (name: string, total: number, asked: string, rest: Partial<PodSpec> = {}): Use => {
+const use = (name: string, total: number, asked: string, rest: Partial<PodSpec> = {}): PodResourceUsage => {
   const resources = { requests: { memory: asked } }
   const pod = testPod({ containers: [{ name: 'a', image: 'i', resources }], ...rest }, { metadata: { name } })
   return { pod, total: total * mebi, containers: new Map([['a', total * mebi]]) }
@@ -143,7 +150,7 @@ test('above what was asked for, then priority, then how far above; what the node
     use('above-and-important', 900, '100Mi', { priority: 10 }),
     use('critical', 900, '100Mi', { priority: 2_000_001_000 }),
   ]
-  const order = inOrderOfEviction(uses, 'memory').map(({ pod }) => pod.metadata!.name!)
+  const order = rankForEviction(uses, 'memory').map(({ pod }) => pod.metadata!.name!)
   expect(order).toEqual(['far-above', 'above', 'above-and-important', 'within'])
   expect(evictionMessage('memory', uses[1]!, 100 * mebi, 50 * mebi)).toBe(
     'The node was low on resource: memory. Threshold quantity: 102400Ki, available: 51200Ki. ' +
@@ -151,7 +158,7 @@ test('above what was asked for, then priority, then how far above; what the node
   )
 })
 
-test.each<[string, Partial<PodSpec>, string, Pressure[], boolean]>([
+test.each<[string, Partial<PodSpec>, string, PressureCondition[], boolean]>([
   ['no pressure', {}, 'BestEffort', [], true],
   ['little memory, and it asks for none', {}, 'BestEffort', ['MemoryPressure'], false],
   ['little memory, and it says what it needs', {}, 'Burstable', ['MemoryPressure'], true],
@@ -165,7 +172,7 @@ test.each<[string, Partial<PodSpec>, string, Pressure[], boolean]>([
   ['little disk', {}, 'Guaranteed', ['DiskPressure'], false],
   ['little disk, and the node needs it', { priority: 2_000_000_000 }, 'Burstable', ['DiskPressure'], true],
 ])('a pod that is to begin: %s', (_, spec, qosClass, conditions, isTaken) => {
-  const fault = pressureFault(testPod(spec, { status: { qosClass } }), conditions)
+  const fault = pressureRejection(testPod(spec, { status: { qosClass } }), conditions)
   expect(fault).toBe(isTaken ? undefined : `The node had condition: [${conditions}]. `)
 })
 

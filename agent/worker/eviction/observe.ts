@@ -1,18 +1,18 @@
 import { readFile, statfs } from 'node:fs/promises'
+import type { EvictionSignal } from '../model/eviction-thresholds.ts'
 import type { RuntimeConnection } from '../runtime/connection.ts'
 import type { Observation, Observations } from './pressure.ts'
-import type { Signal } from './thresholds.ts'
 
-export interface Seen {
+export interface NodeObservations {
   observations: Observations
   /** Images and containers' own files lie on another file system than volumes and logs. */
   hasImageFs: boolean
 }
 
-type Part = [Signal, Observation][]
+type Part = [EvictionSignal, Observation][]
 
 /** What the machine has left. What cannot be read is not there, and nobody is ended for it. */
-export async function observe(dataDirectory: string, connection: RuntimeConnection): Promise<Seen> {
+export async function observe(dataDirectory: string, connection: RuntimeConnection): Promise<NodeObservations> {
   const images = await imageDirectory(connection).catch(() => undefined)
   const none = (): Part => []
   const parts = await Promise.all([

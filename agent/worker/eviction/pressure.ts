@@ -1,28 +1,34 @@
-import { leastOf, type Pressure, type Signal, signals, type Threshold } from './thresholds.ts'
+import {
+  type EvictionSignal,
+  type PressureCondition,
+  signals,
+  type Threshold,
+  thresholdQuantity,
+} from '../model/eviction-thresholds.ts'
 
 export interface Observation {
   available: number
   capacity: number
 }
 
-export type Observations = ReadonlyMap<Signal, Observation>
+export type Observations = ReadonlyMap<EvictionSignal, Observation>
 
 /** What has to be known of earlier looks. */
-export interface Watched {
+export interface ThresholdHistory {
   /** Since when a threshold has been met without a break, by its text. */
   metSinceMs: ReadonlyMap<string, number>
   /** When each condition was last true by what was seen. */
-  seenMs: ReadonlyMap<Pressure, number>
+  seenMs: ReadonlyMap<PressureCondition, number>
 }
 
-export const nothingWatched: Watched = { metSinceMs: new Map(), seenMs: new Map() }
+export const emptyThresholdHistory: ThresholdHistory = { metSinceMs: new Map(), seenMs: new Map() }
 
 /** Upstream's evictionPressureTransitionPeriod: a condition stays this long after it was last true. */
 const transitionMs = 5 * 60_000
 
-export interface Judgement {
-  watched: Watched
-  conditions: Pressure[]
+export interface PressureEvaluation {
+  watched: ThresholdHistory
+  conditions: PressureCondition[]
   /** What is to be reclaimed now: the most urgent alone. */
   starved?: { threshold: Threshold; least: number; available: number }
 }
@@ -33,19 +39,19 @@ function isSound({ available, capacity }: Observation): boolean {
 }
 
 /** Upstream: the manager's synchronize, up to where it acts. */
-export function judge(
+export function evaluatePressure(
   thresholds: readonly Threshold[],
   observations: Observations,
-  before: Watched,
+  before: ThresholdHistory,
   nowMs: number,
-): Judgement {
+): PressureEvaluation {
   const metSinceMs = new Map<string, number>()
   const seenMs = new Map(before.seenMs)
-  const due: NonNullable<Judgement['starved']>[] = []
+  const due: NonNullable<PressureEvaluation['starved']>[] = []
   for (const threshold of thresholds) {
     const observed = observations.get(threshold.signal)
     if (!observed || !isSound(observed)) continue
-    const least = leastOf(threshold, observed.capacity)
+    const least = thresholdQuantity(threshold, observed.capacity)
     if (observed.available >= least) continue
     const key = JSON.stringify(threshold)
     const sinceMs = before.metSinceMs.get(key) ?? nowMs

@@ -1,11 +1,11 @@
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { podRequests } from '../../../api/schema/quota/pod-resources.ts'
-import { wholeUnits } from '../pod/resources.ts'
-import { isStatic } from '../static/static-pod.ts'
-import type { Starved } from './thresholds.ts'
+import type { StarvedResource } from '../model/eviction-thresholds.ts'
+import { wholeUnits } from '../model/resources.ts'
+import { isStatic } from '../model/static-pod.ts'
 
 /** What a pod takes of what is short, in bytes or pieces. */
-export interface Use {
+export interface PodResourceUsage {
   pod: Pod
   total: number
   /** By container, where it is known. */
@@ -20,7 +20,7 @@ const criticalPriority = 2_000_000_000
  */
 export const isCritical = (pod: Pod): boolean => isStatic(pod) || (pod.spec?.priority ?? 0) >= criticalPriority
 
-function requested({ spec }: Pod, resource: Starved): number {
+function requested({ spec }: Pod, resource: StarvedResource): number {
   return Number((podRequests({ spec }, false).get(resource)?.nanos ?? 0n) / 1_000_000_000n)
 }
 
@@ -28,7 +28,7 @@ function requested({ spec }: Pod, resource: Starved): number {
  * Who is ended first: who takes more than it asked for, then by priority, then who is furthest above. A pod of which nothing was
  * measured is not among them, nor one that the node cannot do without. Upstream: rankMemoryPressure and its neighbours.
  */
-export function inOrderOfEviction(uses: readonly Use[], resource: Starved): Use[] {
+export function rankForEviction(uses: readonly PodResourceUsage[], resource: StarvedResource): PodResourceUsage[] {
   return uses
     .filter(({ pod }) => !isCritical(pod))
     .map((use) => {
@@ -42,7 +42,12 @@ export function inOrderOfEviction(uses: readonly Use[], resource: Starved): Use[
 }
 
 /** As the pod's status says it. Upstream: evictionMessage. */
-export function evictionMessage(resource: Starved, { pod, containers }: Use, least: number, available: number): string {
+export function evictionMessage(
+  resource: StarvedResource,
+  { pod, containers }: PodResourceUsage,
+  least: number,
+  available: number,
+): string {
   const isBytes = resource === 'memory' || resource === 'ephemeral-storage'
   const text = (amount: number) => (isBytes ? `${Math.ceil(amount / 1024)}Ki` : String(Math.ceil(amount)))
   const { initContainers = [], containers: main } = pod.spec!

@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { nodes } from '../../../api/schema/generated/resources.ts'
 import { makeImages } from '../../../test/fixtures/images/make.ts'
 import { until } from '../../../test/lab/until.ts'
-import { mount } from '../runtime/mount.ts'
+import { mount } from '../host/mount.ts'
+import { parseThreshold } from '../model/eviction-thresholds.ts'
 import { testInNamespace } from '../test/namespace.ts'
 import { makeNodeDirectory, TestNode } from '../test/node.ts'
 import { forever, inPhase, isReady, shell, statusOf } from '../test/pod.ts'
-import { parseThreshold } from './thresholds.ts'
 
 testInNamespace('a disk that gets short', import.meta.path, { fetch: () => makeImages(['busybox']) }, () => {
   const directory = makeNodeDirectory()

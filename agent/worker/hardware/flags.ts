@@ -1,5 +1,11 @@
 import { anyText, each, flag, flagGroup, listFlag, OptionError, oneOf, refuse } from '../../framework/flags.ts'
-import { cpuOptions, type DeviceRule, type HardwareSettings, parseNumberList, topologyPolicies } from './settings.ts'
+import {
+  cpuOptions,
+  type DeviceRule,
+  type HardwareSettings,
+  parseNumberList,
+  topologyPolicies,
+} from './allocation/settings.ts'
 
 const cpuFlags = flagGroup(
   {

@@ -1,18 +1,18 @@
 import type { Container, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { hasOwnResources } from '../../../api/schema/quota/pod-resources.ts'
 import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
-import type { DeviceParts } from '../device/device-parts.ts'
-import { RejectionError } from '../pod/isolation.ts'
-import { milliCpu, wholeUnits } from '../pod/resources.ts'
+import { hugePagesIn } from '../host/huge-pages.ts'
+import { milliCpu, wholeUnits } from '../model/resources.ts'
+import { RejectionError } from '../pod/admission/isolation.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import { ContainerState } from '../runtime/generated/cri/api_pb.ts'
 import { podLabels } from '../runtime/pod-state.ts'
-import { type Demand, maxNumaNodes } from './alignment.ts'
-import type { Holdings } from './holdings.ts'
-import { hugePagesIn } from './huge-pages.ts'
-import type { HardwareSettings } from './settings.ts'
-import { type Supply, takenOf } from './supply.ts'
-import { type Cpu, packCpus, type Topology } from './topology.ts'
+import { maxNumaNodes, type ResourceDemand } from './allocation/alignment.ts'
+import type { AllocationCheckpoint } from './allocation/checkpoint.ts'
+import { allocatedIds, type ResourcePool } from './allocation/resource-pool.ts'
+import type { HardwareSettings } from './allocation/settings.ts'
+import { type Cpu, packCpus, type Topology } from './allocation/topology.ts'
+import type { DeviceContext } from './device/device-context.ts'
 
 const call = { timeoutMs: 15_000 }
 
@@ -22,7 +22,7 @@ const isPinnable = (pod: Pod) => pod.status?.qosClass === 'Guaranteed' && !hasOw
 /** Kubernetes' static policies: processors that a container has for itself, and memory of certain NUMA nodes. */
 export class Pinning {
   readonly #settings: HardwareSettings
-  readonly #holdings: Holdings
+  readonly #holdings: AllocationCheckpoint
   readonly #turn = new Semaphore(1)
   /** What running containers were last given, by their ids. */
   #given = new Map<string, string>()
@@ -31,7 +31,7 @@ export class Pinning {
   constructor(
     settings: HardwareSettings,
     readonly topology: () => Topology,
-    holdings: Holdings,
+    holdings: AllocationCheckpoint,
   ) {
     this.#settings = settings
     this.#holdings = holdings
@@ -51,7 +51,7 @@ export class Pinning {
   }
 
   /** The processors that containers can have for themselves. */
-  get supply(): Supply {
+  get supply(): ResourcePool {
     const { reservedCpus, cpuOptions, pinsCpus } = this.#settings
     const partsOf = ({ id, siblings }: Cpu) => (cpuOptions.includes('full-pcpus-only') ? siblings : [id])
     const cpus = this.topology().cpus.filter((cpu) => pinsCpus && !partsOf(cpu).some((id) => reservedCpus.includes(id)))
@@ -65,7 +65,7 @@ export class Pinning {
   }
 
   /** Throws RejectionError for a part of a core where only whole ones are given. */
-  demandOf(pod: Pod, { resources: { limits = {} } = {} }: Container): Demand {
+  demandOf(pod: Pod, { resources: { limits = {} } = {} }: Container): ResourceDemand {
     if (!isPinnable(pod)) return { pieces: [] }
     const { pinsCpus, pinsMemory, cpuOptions } = this.#settings
     const bytes = pinsMemory ? { memory: wholeUnits(limits.memory) ?? 0, ...hugePagesIn(limits) } : undefined
@@ -94,8 +94,8 @@ export class Pinning {
   /** Its own processors, or all that are nobody's own. Empty: any. */
   setsOf(uid: string, container: string, { cpus } = this.topology()): { cpusetCpus: string; cpusetMems: string } {
     const { pinsCpus, pinsMemory, cpuOptions, reservedCpus } = this.#settings
-    const own = (name: string) => [...takenOf(name, this.#holdings.ofContainer(uid, container))].join()
-    const taken = takenOf('cpu', this.#holdings.together().holdings)
+    const own = (name: string) => [...allocatedIds(name, this.#holdings.ofContainer(uid, container))].join()
+    const taken = allocatedIds('cpu', this.#holdings.together().holdings)
     const shared = cpus.map(({ id }) => id).filter((id) => !taken.has(String(id)))
     const isKept = (id: number) => cpuOptions.includes('strict-cpu-reservation') && reservedCpus.includes(id)
     // With no processor left the reserved ones have to do: an empty set would mean all.
@@ -104,7 +104,7 @@ export class Pinning {
   }
 
   /** Moves running containers off processors that have become somebody's own, and back onto those that are free again. */
-  async enforce({ connection: { runtime }, log }: Pick<DeviceParts, 'connection' | 'log'>): Promise<void> {
+  async enforce({ connection: { runtime }, log }: Pick<DeviceContext, 'connection' | 'log'>): Promise<void> {
     if (!this.#settings.pinsCpus) return
     const warn = (error: unknown) => log.warn('processors of a container not set', { error: runtimeMessage(error) })
     const move = async () => {

@@ -1,30 +1,30 @@
 /** The kubelet's PodResources service, by which exporters of GPUs and plugins of networks learn who has which device. */
 import type { Container, Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import { claimsOfContainer } from '../device/container-claims.ts'
-import type { DeviceParts } from '../device/device-parts.ts'
-import type { NodeDevices } from '../device/node-devices.ts'
-import { answering, type Call } from '../device/socket-service.ts'
-import { isSidecar } from '../pod/state.ts'
+import type { BytesByResource } from '../host/huge-pages.ts'
+import { isSidecar } from '../model/state.ts'
 import { PodResourcesLister } from '../runtime/generated/plugin/pod_resources_pb.ts'
-import type { Holdings } from './holdings.ts'
-import type { Bytes } from './huge-pages.ts'
+import type { AllocationCheckpoint } from './allocation/checkpoint.ts'
+import { allocatedIds } from './allocation/resource-pool.ts'
+import { claimsOfContainer } from './device/container-claims.ts'
+import type { DeviceContext } from './device/device-context.ts'
+import type { DeviceManager } from './device/device-manager.ts'
+import { type GrpcHandler, grpcHandler } from './device/grpc-server.ts'
 import type { Pinning } from './pinning.ts'
-import { takenOf } from './supply.ts'
 
 const topologyOf = (ids: readonly (number | string)[] = []) =>
   ids.length > 0 ? { nodes: ids.map((id) => ({ id: BigInt(id) })) } : undefined
 
-const memoryOf = (bytes: Bytes, nodes: (number | string)[]) =>
+const memoryOf = (bytes: BytesByResource, nodes: (number | string)[]) =>
   Object.entries(bytes).map(([resource, amount]) => ({
     resource,
     bytes: BigInt(Math.ceil(amount)),
     topology: topologyOf(nodes),
   }))
 
-export function podResourceCalls(
-  { holdings, devices, pinning }: { holdings: Holdings; devices: NodeDevices; pinning?: Pinning },
-  { pods, settings }: DeviceParts,
-): Call[] {
+export function podResourcesHandlers(
+  { holdings, devices, pinning }: { holdings: AllocationCheckpoint; devices: DeviceManager; pinning?: Pinning },
+  { pods, settings }: DeviceContext,
+): GrpcHandler[] {
   const devicesOf = (resource: string, ids?: string[]) => {
     const units = devices.supplyOf(resource)?.units
     if (!units) return []
@@ -40,7 +40,7 @@ export function podResourceCalls(
     return {
       name: container.name,
       devices: own.flatMap(({ resource, ids }) => devicesOf(resource, ids)),
-      cpus: [...takenOf('cpu', own)].map(BigInt),
+      cpus: [...allocatedIds('cpu', own)].map(BigInt),
       memory: own.flatMap(({ bytes = {}, ids }) => memoryOf(bytes, ids)),
       claims: claimsOfContainer(pod, container, holdings).map(({ claim: { name, namespace }, devices: claimed }) => ({
         name,
@@ -57,13 +57,13 @@ export function podResourceCalls(
   const active = () => pods().flatMap(({ claim, pod }) => (claim ? [pod] : []))
   const { list, get, getAllocatableResources } = PodResourcesLister.method
   return [
-    answering(list, () => ({ pods: active().map(ofPod) })),
-    answering(get, ({ name, namespace }) => {
+    grpcHandler(list, () => ({ pods: active().map(ofPod) })),
+    grpcHandler(get, ({ name, namespace }) => {
       const pod = active().find(({ metadata }) => metadata!.name === name && metadata!.namespace === namespace)
       if (!pod) throw new Error(`pod ${name} in namespace ${namespace} not found`)
       return { pod: ofPod(pod) }
     }),
-    answering(getAllocatableResources, () => ({
+    grpcHandler(getAllocatableResources, () => ({
       devices: devices.resources.flatMap((resource) => devicesOf(resource)),
       cpus: pinning?.supply.units.map(({ id }) => BigInt(id)),
       memory: settings.pinsMemory

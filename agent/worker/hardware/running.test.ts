@@ -7,19 +7,19 @@ import { nodes, pods, resourceclaims } from '../../../api/schema/generated/resou
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { failureOf } from '../../../test/lab/failure.ts'
 import { until } from '../../../test/lab/until.ts'
-import { endPods } from '../node/shutdown.ts'
+import { mount } from '../host/mount.ts'
 import type { NodeWorker } from '../node-worker.ts'
 import { socketClient } from '../plugin/socket-client.ts'
 import { DRAPlugin } from '../runtime/generated/plugin/claim_driver_pb.ts'
 import { DevicePlugin, Registration } from '../runtime/generated/plugin/device_plugin_pb.ts'
 import { PodResourcesLister } from '../runtime/generated/plugin/pod_resources_pb.ts'
 import { Registration as Introduction } from '../runtime/generated/plugin/registration_pb.ts'
-import { mount } from '../runtime/mount.ts'
+import { terminatePods } from '../shutdown/graceful-shutdown.ts'
 import { testOnNode } from '../test/namespace.ts'
 import { forever, inPhase, isReady, shell, statusOf } from '../test/pod.ts'
 import { serveSocket } from '../test/socket-server.ts'
+import { parseNumberList } from './allocation/settings.ts'
 import { hardwareFlags } from './flags.ts'
-import { parseNumberList } from './settings.ts'
 
 /** In a tmpfs of the test's own mount namespace. */
 const plug = '/dev/shm/by-id/scale'
@@ -183,7 +183,11 @@ testOnNode('hardware of a node', import.meta.path, { images: ['busybox'], hardwa
     expect(statusOf(slow)!.volumeMounts).toMatchObject([{ recursiveReadOnly: 'Enabled' }])
     await node.inside(slow, 'until [ -e /up ]; do sleep 0.1; done')
     await running('critical', { ...having({}), priority: 2_000_001_000, priorityClassName: 'system-node-critical' })
-    const ended = endPods((node.worker as NodeWorker).pods, { totalMs: 300_000, criticalMs: 100_000 }, systemClock)
+    const ended = terminatePods(
+      (node.worker as NodeWorker).pods,
+      { totalMs: 300_000, criticalMs: 100_000 },
+      systemClock,
+    )
     await node.podWhen('second', inPhase('Failed'))
     expect((await node.podWhen('slow', (pod) => !isReady(pod))).status!.phase).toBe('Running')
     await node.podWhen('critical', isReady)

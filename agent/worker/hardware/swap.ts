@@ -1,6 +1,6 @@
 import type { Container, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { isCritical } from '../eviction/rank.ts'
-import { wholeUnits } from '../pod/resources.ts'
+import { wholeUnits } from '../model/resources.ts'
 
 /** Kubernetes' LimitedSwap: a container that may grow beyond its request has the same part of the swap as of the memory. */
 export function swapBytesOf(

@@ -14,9 +14,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { writeImageArchive } from '../../../test/fixtures/images/archive.ts'
 import { makeImages } from '../../../test/fixtures/images/make.ts'
+import { readImageArchive } from '../oci/archive.ts'
 import { testInNamespace } from '../test/namespace.ts'
 import { TestNode } from '../test/node.ts'
-import { readImageArchive } from './archive.ts'
 
 /** A copy whose largest part, a layer, has another byte in its middle. */
 async function damage(archive: string, copy: string): Promise<void> {

@@ -1,5 +1,5 @@
 import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
-import { parseReference } from './reference.ts'
+import { parseReference } from '../oci/reference.ts'
 
 export interface Credentials {
   username?: string
@@ -9,7 +9,7 @@ export interface Credentials {
 }
 
 /** Credentials, and the pull secret that holds them. */
-export interface HeldCredentials {
+export interface SecretCredentials {
   credentials: Credentials
   secret: Secret
 }
@@ -30,11 +30,11 @@ interface DockerEntry {
  * What the pull secrets (kubernetes.io/dockerconfigjson, dockercfg) offer for an image, the most specific entry first.
  * Upstream: credentialprovider.BasicDockerKeyring.
  */
-export function pullCredentials(image: string, secrets: readonly Secret[]): HeldCredentials[] {
+export function pullCredentials(image: string, secrets: readonly Secret[]): SecretCredentials[] {
   const reference = parseReference(image)
   if (!reference) return []
   const place = `${reference.host}/${reference.repository}`
-  const found: (HeldCredentials & { specificity: number })[] = []
+  const found: (SecretCredentials & { specificity: number })[] = []
   for (const secret of secrets) {
     for (const [key, entry] of Object.entries(entriesOf(secret))) {
       const pattern = normalize(key)

@@ -1,14 +1,14 @@
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import type { ImageUser } from '../pod/security.ts'
+import type { ImageUser } from '../container-config/security-context.ts'
+import { readImageArchive } from '../oci/archive.ts'
+import { formatReference, parseReference } from '../oci/reference.ts'
+import type { ImageRegistry, ServedImage } from '../oci/registry.ts'
 import { containerdHeaders, type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
 import type { Image } from '../runtime/generated/cri/api_pb.ts'
-import { readImageArchive } from './archive.ts'
 import type { Credentials } from './credentials.ts'
 import { type PullProgress, readPullProgress } from './pull-progress.ts'
-import { formatReference, parseReference } from './reference.ts'
-import type { ImageRegistry, ServedImage } from './registry.ts'
 
 const parallelPulls = 4
 /** A pull that is not done by then is ended; containerd itself gives up on a stalled one after 5 minutes. */

@@ -5,9 +5,9 @@ import { writeImageArchive } from '../../../test/fixtures/images/archive.ts'
 import { output } from '../../../test/lab/command.ts'
 import { messageOf } from '../../../test/lab/failure.ts'
 import { SmallDisk } from '../../../test/lab/small-disk.ts'
+import { readImageArchive } from '../oci/archive.ts'
 import { testInNamespace } from '../test/namespace.ts'
 import { makeNodeDirectory, TestNode } from '../test/node.ts'
-import { readImageArchive } from './archive.ts'
 import { shortId } from './listing.ts'
 
 testInNamespace('imports of one name, again and again', import.meta.path, {}, () => {

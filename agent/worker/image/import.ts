@@ -2,12 +2,12 @@ import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { rename, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
-import type { WorkerParts } from '../parts.ts'
-import { repositoryOf } from '../pod/pull-access.ts'
+import type { ServedImage } from '../oci/registry.ts'
+import type { WorkerContext } from '../pod/context/worker-context.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
-import type { ServedImage } from './registry.ts'
+import { repositoryOf } from './pull-access.ts'
 
-type Parts = Pick<WorkerParts, 'images' | 'pullRecords' | 'log'>
+type Parts = Pick<WorkerContext, 'images' | 'pullRecords' | 'log'>
 
 /**
  * By image name, what may not take that name from another image: the manifest digests that were loaded from the folder already,

@@ -1,6 +1,6 @@
 /** What `skein images list` shows, and which images `skein images remove` may remove. Pure. */
 
-import { formatReference, parseReference } from './reference.ts'
+import { formatReference, parseReference } from '../oci/reference.ts'
 
 export interface ListedImage {
   id: string
@@ -16,7 +16,7 @@ export interface ListedImage {
 }
 
 /** Says why an image is not removed, and what to do. */
-export class ImageRefusal extends Error {
+export class ImageRemovalError extends Error {
   override readonly name = 'ImageRefusal'
 }
 
@@ -26,7 +26,7 @@ export const shortId = (id: string): string => id.replace(/^sha256:/, '').slice(
  * The images that `names` mean: by tag, by digest, or by at least 12 digits of the ID. Throws ImageRefusal unless all may go.
  * @param untagged also all unused images without a tag
  */
-export function chosenImages(
+export function selectImages(
   images: readonly ListedImage[],
   names: readonly string[],
   untagged = false,
@@ -36,13 +36,13 @@ export function chosenImages(
     const digits = /^(?:sha256:)?([0-9a-f]{12,64})$/.exec(name)?.[1]
     const byId = images.find(({ id }) => digits !== undefined && id.replace(/^sha256:/, '').startsWith(digits))
     const image = byId ?? images.find(({ tags, digests }) => [...tags, ...digests].includes(fullNames[index]!))
-    if (image === undefined) throw new ImageRefusal(`${name}: this node has no such image; see skein images list`)
-    if (image.source === 'system') throw new ImageRefusal(`${name} is needed by the container runtime`)
-    if (image.inUse) throw new ImageRefusal(`${name} is in use: delete its pods on this node first`)
+    if (image === undefined) throw new ImageRemovalError(`${name}: this node has no such image; see skein images list`)
+    if (image.source === 'system') throw new ImageRemovalError(`${name} is needed by the container runtime`)
+    if (image.inUse) throw new ImageRemovalError(`${name} is in use: delete its pods on this node first`)
     // The runtime removes an image with all its tags.
     const others = byId ? [] : image.tags.filter((tag) => !fullNames.includes(tag))
     if (others.length === 0) return image
-    throw new ImageRefusal(
+    throw new ImageRemovalError(
       `${name} is also tagged ${others.join(', ')}: to remove the image with all its tags, name them all or its ID ${shortId(image.id)}`,
     )
   })

@@ -1,9 +1,9 @@
+import { parseReference } from '../oci/reference.ts'
 import { containerdHeaders, type RuntimeConnection } from '../runtime/connection.ts'
 import type {
   Info,
   Status,
 } from '../runtime/generated/github.com/containerd/containerd/api/services/content/v1/content_pb.ts'
-import { parseReference } from './reference.ts'
 
 /** Of an image's layers, compressed as the registry has them. */
 export interface PullProgress {

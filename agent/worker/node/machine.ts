@@ -2,8 +2,8 @@ import { statfsSync } from 'node:fs'
 import { arch, cpus, hostname, release, totalmem } from 'node:os'
 import { addressOf } from '../../network/address/address.ts'
 import { isPrivate } from '../../network/address/private.ts'
-import { readText } from '../hardware/kernel-files.ts'
-import type { NodeFacts } from './node-object.ts'
+import { readText } from '../host/kernel-files.ts'
+import type { MachineInfo } from './node-object.ts'
 
 /** The Kubernetes release whose behaviour the worker follows. */
 const kubeletVersion = 'v1.37.0'
@@ -21,7 +21,7 @@ export interface MachineOptions {
   runtimeVersion: string
 }
 
-export function readMachine(options: MachineOptions): NodeFacts {
+export function readMachine(options: MachineOptions): MachineInfo {
   const { bsize, blocks } = statfsSync(options.dataDirectory)
   const architecture = arch() === 'x64' ? 'amd64' : arch()
   const machineID = readText('/etc/machine-id')

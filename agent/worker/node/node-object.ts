@@ -8,10 +8,10 @@ import type {
   NodeSystemInfo,
 } from '../../../api/schema/generated/types/core-v1.ts'
 import { skewWarningMs } from '../../../mesh/clock/cluster-clock.ts'
-import type { Pressure } from '../eviction/thresholds.ts'
+import type { PressureCondition } from '../model/eviction-thresholds.ts'
 
 /** What a node has and is; read from the machine. */
-export interface NodeFacts {
+export interface MachineInfo {
   info: NodeSystemInfo
   cpus: number
   memoryBytes: number
@@ -25,7 +25,7 @@ export const maxPods = 110
 const reservedMemoryBytes = 256 * 1024 * 1024
 const reservedMilliCpu = 100
 
-export function capacityOf(facts: NodeFacts): Record<string, string> {
+export function capacityOf(facts: MachineInfo): Record<string, string> {
   return {
     cpu: String(facts.cpus),
     memory: `${Math.floor(facts.memoryBytes / 1024)}Ki`,
@@ -34,7 +34,7 @@ export function capacityOf(facts: NodeFacts): Record<string, string> {
   }
 }
 
-export function allocatableOf(facts: NodeFacts): Record<string, string> {
+export function allocatableOf(facts: MachineInfo): Record<string, string> {
   const reserved = Math.min(reservedMemoryBytes, Math.floor(facts.memoryBytes / 4))
   return {
     ...capacityOf(facts),
@@ -46,7 +46,7 @@ export function allocatableOf(facts: NodeFacts): Record<string, string> {
 }
 
 /** What the runtime inside the executable can do with the worker's help; 6.3 is the first Linux that maps the owners of a tmpfs. */
-export function ownRuntimeFeatures({ info }: NodeFacts): NodeStatus {
+export function embeddedRuntimeFeatures({ info }: MachineInfo): NodeStatus {
   const [major = 0, minor = 0] = info.kernelVersion.split('.').map((part) => Number.parseInt(part, 10))
   const isAtLeast = (first: number, second: number) => (major - first || minor - second) >= 0
   const features = { recursiveReadOnlyMounts: isAtLeast(5, 12), userNamespaces: isAtLeast(6, 3) }
@@ -57,7 +57,7 @@ export function ownRuntimeFeatures({ info }: NodeFacts): NodeStatus {
 }
 
 /** Labels that the node puts on itself. */
-export function nodeLabels(facts: NodeFacts): Record<string, string> {
+export function nodeLabels(facts: MachineInfo): Record<string, string> {
   const { architecture, operatingSystem } = facts.info
   return {
     'kubernetes.io/hostname': facts.hostname,
@@ -75,7 +75,7 @@ export interface Readiness {
 }
 
 /** Whether this machine's clock is wrong; undefined while it was compared with no other. Positive: it is ahead. */
-export function clockVerdict(skewMs: number | undefined): { isSkewed: boolean; message: string } {
+export function clockCondition(skewMs: number | undefined): { isSkewed: boolean; message: string } {
   if (skewMs === undefined) return { isSkewed: false, message: "the clock was compared with no other node's yet" }
   if (Math.abs(skewMs) <= skewWarningMs) return { isSkewed: false, message: 'the clock agrees with cluster time' }
   const side = skewMs > 0 ? 'ahead of' : 'behind'
@@ -87,9 +87,9 @@ export function clockVerdict(skewMs: number | undefined): { isSkewed: boolean; m
   }
 }
 
-function pressureVerdicts(pressure: readonly Pressure[]): [string, boolean, string, string][] {
-  const isShort = (condition: Pressure) => pressure.includes(condition)
-  const some = (condition: Pressure) => (isShort(condition) ? 'Insufficient' : 'Sufficient')
+function pressureVerdicts(pressure: readonly PressureCondition[]): [string, boolean, string, string][] {
+  const isShort = (condition: PressureCondition) => pressure.includes(condition)
+  const some = (condition: PressureCondition) => (isShort(condition) ? 'Insufficient' : 'Sufficient')
   const disk = isShort('DiskPressure') ? ['Has', 'has'] : ['HasNo', 'has no']
   return (['MemoryPressure', 'DiskPressure', 'PIDPressure'] as const).map((condition) => {
     if (condition === 'DiskPressure') {
@@ -107,9 +107,9 @@ export function nodeConditions(
   readiness: Readiness,
   nowMs: number,
   skewMs: number | undefined,
-  pressure: readonly Pressure[] = [],
+  pressure: readonly PressureCondition[] = [],
 ): NodeCondition[] {
-  const clock = clockVerdict(skewMs)
+  const clock = clockCondition(skewMs)
   const verdicts: [string, boolean, string, string][] = [
     ...pressureVerdicts(pressure),
     ['ClockSkew', clock.isSkewed, clock.isSkewed ? 'ClockIsWrong' : 'ClockIsRight', clock.message],
@@ -139,7 +139,7 @@ export function nodeImages(
 }
 
 /** A new node's object; `podCIDR` is what its pods get their addresses from. */
-export function newNode(name: string, facts: NodeFacts, podCidr: string | undefined): Node {
+export function newNode(name: string, facts: MachineInfo, podCidr: string | undefined): Node {
   return {
     apiVersion: 'v1',
     kind: 'Node',

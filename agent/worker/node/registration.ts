@@ -11,14 +11,14 @@ import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import { StopSignal } from '../../../mesh/concurrency/stop-signal.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { HealthFailure } from '../../framework/health.ts'
-import type { Pressure } from '../eviction/thresholds.ts'
+import type { PressureCondition } from '../model/eviction-thresholds.ts'
 import { healthCondition } from './health-condition.ts'
-import { clockVerdict, type NodeFacts, newNode, nodeConditions, nodeLabels, type Readiness } from './node-object.ts'
+import { clockCondition, type MachineInfo, newNode, nodeConditions, nodeLabels, type Readiness } from './node-object.ts'
 
 export interface RegistrationOptions {
   client: Client
   nodeName: string
-  facts: NodeFacts
+  facts: MachineInfo
   podCidr: string
   kubeletPort?: number
   clock: Clock
@@ -33,7 +33,7 @@ export interface RegistrationOptions {
   failures?(): readonly HealthFailure[]
   images(): Promise<ContainerImage[]>
   /** What the node is short of. */
-  pressure(): readonly Pressure[]
+  pressure(): readonly PressureCondition[]
   /** What it has and can do, as a patch of the status that it has told so far. */
   offer(told: NodeStatus | undefined): object
 }
@@ -166,7 +166,7 @@ export class NodeRegistration {
       images,
       facts,
       node.metadata?.uid,
-      clockVerdict(skewMs).isSkewed,
+      clockCondition(skewMs).isSkewed,
     ])
     const nowMs = clock.nowMs()
     const isDue = Math.floor(nowMs / reportIntervalMs) !== Math.floor(this.#lastWrittenMs / reportIntervalMs)

@@ -2,7 +2,7 @@ import { existsSync, lstatSync, mkdirSync, readdirSync, realpathSync, rmdirSync,
 import { basename, join, normalize } from 'node:path'
 import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
-import { mountsBelow, shareMounts, unmount, unmountBelow } from '../runtime/mount.ts'
+import { mountsBelow, shareMounts, unmount, unmountBelow } from '../host/mount.ts'
 
 /** As the manifests of drivers name it. */
 export const kubeletPath = '/var/lib/kubelet'
@@ -70,7 +70,7 @@ function take(directory: string): boolean {
 }
 
 /** Once all pods have ended: unmounts what drivers have mounted, and removes the folders that hold no data. */
-export function leaveKubeletDirectory(dataDirectory: string): void {
+export function cleanKubeletDirectory(dataDirectory: string): void {
   const entry = join(dataDirectory, 'kubelet')
   if (!existsSync(entry)) return
   const path = realpathSync(entry)

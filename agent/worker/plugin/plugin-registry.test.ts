@@ -6,7 +6,7 @@ import { until } from '../../../test/lab/until.ts'
 import { Registration } from '../runtime/generated/plugin/registration_pb.ts'
 import { testLogger } from '../test/node.ts'
 import { serveSocket } from '../test/socket-server.ts'
-import { KubeletDirectory, leaveKubeletDirectory } from './kubelet-directory.ts'
+import { cleanKubeletDirectory, KubeletDirectory } from './kubelet-directory.ts'
 import { PluginRegistry } from './plugin-registry.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'skein-plugins-'))
@@ -47,12 +47,12 @@ test('a plugin is found, refused with the reason, asked again, and given up when
 test("the machine's folder is taken unless it is a kubelet's, and what drivers keep in it stays", () => {
   const [data, host] = [fresh(), join(fresh(), 'kubelet')]
   expect(new KubeletDirectory(data, host).onHost('/var/lib/kubelet/')).toBe(host)
-  leaveKubeletDirectory(data)
+  cleanKubeletDirectory(data)
   expect(existsSync(host)).toBe(false)
   const kept = new KubeletDirectory(data, host).onHost('/var/lib/kubelet/plugins/disk.img')
   writeFileSync(kept, 'data')
   mkdirSync(`${kept}.locks`)
-  leaveKubeletDirectory(data)
+  cleanKubeletDirectory(data)
   expect([existsSync(kept), existsSync(`${kept}.locks`)]).toEqual([true, true])
 
   writeFileSync(join(host, 'cpu_manager_state'), '{}')

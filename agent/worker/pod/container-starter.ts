@@ -5,20 +5,20 @@ import type { KubernetesObject } from '../../../api/object/object.ts'
 import type { ResourceRef } from '../../../api/object/resource-ref.ts'
 import { configmaps, runtimeclasses, secrets } from '../../../api/schema/generated/resources.ts'
 import type { Container, EphemeralContainer, Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import type { WorkerParts } from '../parts.ts'
+import { containerConfig, type SandboxConfig, sandboxConfig } from '../container-config/configuration.ts'
+import { podDns, podHostname } from '../container-config/dns.ts'
+import { containerEnvironment, environmentReferences } from '../container-config/environment.ts'
+import { dropImageGroups } from '../container-config/process-user.ts'
+import { type UserRange, userRangeOf } from '../container-config/user-namespace.ts'
+import type { FieldContext } from '../model/downward-api.ts'
+import { type ContainerState, latest, type SandboxState } from '../model/state.ts'
 import { isCode, runtimeMessage } from '../runtime/connection.ts'
-import { mapMounts } from '../volume/mapped-mounts.ts'
+import { readInVolume } from '../volume/filesystem/sub-path.ts'
+import { mapMounts } from '../volume/id-mapped-mounts.ts'
 import { containerDevices, containerMounts, subPathsOf } from '../volume/mounts.ts'
 import type { VolumePaths } from '../volume/pod-volumes.ts'
-import { readInVolume } from '../volume/sub-path.ts'
-import { containerConfig, type SandboxConfig, sandboxConfig } from './configuration.ts'
-import { podDns, podHostname } from './dns.ts'
-import { containerEnvironment, environmentReferences } from './environment.ts'
-import type { FieldContext } from './fields.ts'
-import { dropImageGroups } from './process-user.ts'
-import { lastEndOfAll } from './restart.ts'
-import { type ContainerState, latest, type SandboxState } from './state.ts'
-import { type UserRange, userRangeOf } from './user-range.ts'
+import type { WorkerContext } from './context/worker-context.ts'
+import { lastRestartAllMs } from './plan/restart.ts'
 
 /** Why a container could not be started; `reason` is what its status shows. */
 export class StartError extends Error {
@@ -31,12 +31,12 @@ export class StartError extends Error {
   }
 }
 
-export function fieldContext(parts: WorkerParts, pod: Pod, sandbox: SandboxState | undefined): FieldContext {
+export function fieldContext(parts: WorkerContext, pod: Pod, sandbox: SandboxState | undefined): FieldContext {
   const podIPs = pod.spec!.hostNetwork ? parts.hostIPs : (sandbox?.ips ?? [])
   return { hostIPs: parts.hostIPs, podIPs, allocatable: parts.allocatable() }
 }
 
-export function makeSandboxConfig(parts: WorkerParts, pod: Pod, attempt: number): SandboxConfig {
+export function generateSandboxConfig(parts: WorkerContext, pod: Pod, attempt: number): SandboxConfig {
   return sandboxConfig(pod, {
     attempt,
     hostname: podHostname(pod, parts.dns.domain).hostname,
@@ -48,7 +48,7 @@ export function makeSandboxConfig(parts: WorkerParts, pod: Pod, attempt: number)
 }
 
 /** Undefined for pods that have the host's. */
-function usersOf({ volumes }: WorkerParts, pod: Pod): UserRange | undefined {
+function usersOf({ volumes }: WorkerContext, pod: Pod): UserRange | undefined {
   return pod.spec!.hostUsers === false ? userRangeOf(volumes.directory, pod.metadata!.uid!) : undefined
 }
 
@@ -65,7 +65,7 @@ export interface StartSettings {
 
 /** Makes and starts a container; resolves to its id. Throws StartError. */
 export async function startContainer(
-  parts: WorkerParts,
+  parts: WorkerContext,
   pod: Pod,
   container: Container,
   settings: StartSettings,
@@ -73,7 +73,7 @@ export async function startContainer(
   const { attempt, sandbox } = settings
   const { runtime } = parts.connection
   const config = await prepare(parts, pod, container, settings)
-  const sandboxConfiguration = makeSandboxConfig(parts, pod, sandbox.attempt)
+  const sandboxConfiguration = generateSandboxConfig(parts, pod, sandbox.attempt)
   let containerId: string
   try {
     await parts.policiesStand(pod)
@@ -97,7 +97,7 @@ export async function startContainer(
   return containerId
 }
 
-async function prepare(parts: WorkerParts, pod: Pod, container: Container, settings: StartSettings) {
+async function prepare(parts: WorkerContext, pod: Pod, container: Container, settings: StartSettings) {
   const { attempt, sandbox, imageRef, volumes } = settings
   try {
     const image = await parts.images.find(imageRef)
@@ -119,7 +119,7 @@ async function prepare(parts: WorkerParts, pod: Pod, container: Container, setti
       imageRef,
       imageUser: image?.user ?? {},
       targetId: targetOf(container, settings.containers),
-      afterMs: lastEndOfAll(pod, settings.containers),
+      afterMs: lastRestartAllMs(pod, settings.containers),
       environment,
       mounts: users === undefined ? mounts : await mapMounts(parts.connection, mounts, mapped),
       users,
@@ -147,7 +147,7 @@ function targetOf(container: Container, containers: readonly ContainerState[]): 
 const maxFileBytes = 1_000_000
 
 async function readEnvironment(
-  parts: WorkerParts,
+  parts: WorkerContext,
   pod: Pod,
   container: Container,
   { fields, volumes }: { fields: FieldContext; volumes: VolumePaths },

@@ -4,24 +4,36 @@ import { isReason } from '../../../api/object/api-error.ts'
 import { pods } from '../../../api/schema/generated/resources.ts'
 import type { Container } from '../../../api/schema/generated/types/core-v1.ts'
 import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
-import { pressureFault } from '../eviction/admission.ts'
-import type { PodResizer } from '../resize/pod-resizer.ts'
+import { countFailedStart, countPodStart } from '../metrics/kubelet-metrics.ts'
+import { allContainers, imageVolumePrefix, imageVolumes, latest } from '../model/state.ts'
+import { isStatic } from '../model/static-pod.ts'
 import { callTimeoutMs, isNotFound, runtimeMessage } from '../runtime/connection.ts'
-import { removeWithTask } from '../runtime/left-task.ts'
-import { isStatic } from '../static/static-pod.ts'
-import { countFailedStart, countPodStart } from '../stats/work-figures.ts'
+import { removeWithTask } from '../runtime/orphaned-task.ts'
+import { SetupError } from '../volume/driver/setup-error.ts'
 import type { VolumePaths } from '../volume/pod-volumes.ts'
-import { SetupError } from '../volume/setup-error.ts'
-import { withUsedVolumes } from '../volume/used.ts'
-import type { Action } from './action.ts'
-import { fieldContext, makeSandboxConfig, runtimeHandlerOf, StartError, startContainer } from './container-starter.ts'
-import { removeTraces } from './container-traces.ts'
-import { runHook } from './hook.ts'
+import { withUsedVolumes } from '../volume/used-volumes.ts'
+import {
+  checkIsolation,
+  failsWhenRejected,
+  HardwareUnavailableError,
+  RejectionError,
+  requestsSelinux,
+} from './admission/isolation.ts'
+import { pressureRejection } from './admission/node-pressure.ts'
+import { removeContainerFiles } from './container-cleanup.ts'
+import {
+  fieldContext,
+  generateSandboxConfig,
+  runtimeHandlerOf,
+  StartError,
+  startContainer,
+} from './container-starter.ts'
+import type { PodContext } from './context/pod-context.ts'
 import { ImagePuller } from './image-puller.ts'
-import { asksForSelinux, checkIsolation, failsWhenRejected, RejectionError, WaitError } from './isolation.ts'
-import type { PodContext } from './pod-context.ts'
-import { backOffOf, raiseBackOff } from './restart.ts'
-import { allContainers, imageVolumePrefix, imageVolumes, latest } from './state.ts'
+import { runHook } from './lifecycle-hook.ts'
+import type { Action } from './plan/action.ts'
+import { backOffOf, raiseBackOff } from './plan/restart.ts'
+import type { PodResizer } from './resize/pod-resizer.ts'
 
 const stopMarginMs = 120_000
 const firstRetryMs = 1000
@@ -127,7 +139,7 @@ export class PodExecutor {
       checkIsolation(pod, { supplementalGroupsPolicy, userNamespaces, sysctls })
       if (parts.isShuttingDown) throw new RejectionError('NodeShutdown', 'the node is shutting down')
       const isNew = attempt === 0 && this.#context.runtime.containers.length === 0
-      const fault = isNew ? pressureFault(pod, parts.pressure.conditions) : undefined
+      const fault = isNew ? pressureRejection(pod, parts.pressure.conditions) : undefined
       if (fault !== undefined) throw new RejectionError('Evicted', fault)
       if (isNew) this.#resizer.checkFit()
       if (!parts.hostPorts.take(pod)) {
@@ -139,11 +151,11 @@ export class PodExecutor {
       if (pod.spec!.hostUsers === false) chmodSync(dirname(parts.connection.socketPath), 0o711)
       await parts.hardware.admit(pod)
       await parts.cgroups.apply(pod)
-      const config = makeSandboxConfig(parts, pod, attempt)
+      const config = generateSandboxConfig(parts, pod, attempt)
       countPodStart(pod)
       await parts.creation.run(() => runtime.runPodSandbox({ config, runtimeHandler }, { timeoutMs: 240_000 }))
       parts.cgroups.limitHugePages(pod)
-      if (parts.lacksSelinux && asksForSelinux(pod)) {
+      if (parts.lacksSelinux && requestsSelinux(pod)) {
         const message = 'seLinuxOptions are not applied: the container runtime of Skein does without SELinux'
         this.#context.event('Warning', 'SELinuxOptionsIgnored', message)
       }
@@ -157,8 +169,8 @@ export class PodExecutor {
         return
       }
       const delayMs = nextBackoffMs({ firstMs: firstRetryMs, maxMs: maxRetryMs }, memory.sandboxFailure?.delayMs)
-      if (!(error instanceof RejectionError || error instanceof WaitError)) countFailedStart(pod)
-      const isForHardware = error instanceof WaitError
+      if (!(error instanceof RejectionError || error instanceof HardwareUnavailableError)) countFailedStart(pod)
+      const isForHardware = error instanceof HardwareUnavailableError
       memory.sandboxFailure = { message, delayMs, retryAtMs: parts.clock.nowMs() + delayMs, isForHardware }
       if (isForHardware) return this.#context.event('Warning', error.reason, message)
       const reason = error instanceof RejectionError ? error.reason : 'FailedCreatePodSandBox'
@@ -293,7 +305,7 @@ export class PodExecutor {
     const { connection } = parts
     // Before it: what remains of a removal that was cut short is still known by the container.
     const container = runtime.containers.find(({ id }) => id === containerId)
-    if (container) await removeTraces(parts, pod, container)
+    if (container) await removeContainerFiles(parts, pod, container)
     this.#stopping.delete(containerId)
     await removeWithTask(connection, () =>
       connection.runtime.removeContainer({ containerId }, { timeoutMs: stopMarginMs }),

@@ -2,12 +2,12 @@ import { secrets } from '../../../api/schema/generated/resources.ts'
 import type { Container, Pod, Secret } from '../../../api/schema/generated/types/core-v1.ts'
 import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import { progressText } from '../image/pull-progress.ts'
-import { defaultPullPolicy, parseReference } from '../image/reference.ts'
+import type { PullCandidate } from '../image/pull-records.ts'
+import type { ImageState } from '../model/state.ts'
+import { defaultPullPolicy, parseReference } from '../oci/reference.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import { readAll } from './container-starter.ts'
-import type { PodContext } from './pod-context.ts'
-import type { Offer } from './pull-records.ts'
-import type { ImageState } from './state.ts'
+import type { PodContext } from './context/pod-context.ts'
 
 const firstPullNewsMs = 10_000
 const maxPullSilenceMs = 300_000
@@ -88,7 +88,7 @@ export class ImagePuller {
   }
 
   /** By one offer after the other, so that it is known which has opened the registry. */
-  async #pull(image: string, offers: readonly Offer[]): Promise<string> {
+  async #pull(image: string, offers: readonly PullCandidate[]): Promise<string> {
     const { images, pullRecords } = this.#context.parts
     let failure: unknown
     for (const offer of offers.length > 0 ? offers : [undefined]) {

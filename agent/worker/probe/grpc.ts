@@ -1,6 +1,6 @@
 import { connect } from 'node:http2'
 import { startLongTimer } from '../../../mesh/clock/long-timer.ts'
-import type { Outcome } from './outcome.ts'
+import type { ProbeOutcome } from './result.ts'
 
 /** grpc.health.v1.HealthCheckResponse.ServingStatus */
 const statusNames = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN']
@@ -10,7 +10,7 @@ const maxAnswerBytes = 4096
  * Calls grpc.health.v1.Health/Check. The two messages have one field each, so they are written and read here by hand:
  * HealthCheckRequest { string service = 1 }, HealthCheckResponse { ServingStatus status = 1 }.
  */
-export function checkGrpcHealth(host: string, port: number, service: string, timeoutMs: number): Promise<Outcome> {
+export function checkGrpcHealth(host: string, port: number, service: string, timeoutMs: number): Promise<ProbeOutcome> {
   const name = Buffer.from(service)
   const message = name.length === 0 ? Buffer.alloc(0) : Buffer.concat([Buffer.from([0x0a, name.length]), name])
   const frame = Buffer.alloc(5)
@@ -20,7 +20,7 @@ export function checkGrpcHealth(host: string, port: number, service: string, tim
     const chunks: Buffer[] = []
     let size = 0
     let grpcStatus: string | undefined
-    const finish = (outcome: Outcome) => {
+    const finish = (outcome: ProbeOutcome) => {
       cancel()
       session.destroy()
       resolve(outcome)

@@ -3,9 +3,9 @@ import type { Container, Pod, Probe } from '../../../api/schema/generated/types/
 import { startLongTimer } from '../../../mesh/clock/long-timer.ts'
 import { callTimeoutMs, isCode, type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
 import { checkGrpcHealth } from './grpc.ts'
-import { type HttpAnswer, httpGet, portNumber } from './http-get.ts'
-import { checkedAction, checkedHost } from './named-host.ts'
-import type { Outcome } from './outcome.ts'
+import { checkedAction, checkedHost } from './host-check.ts'
+import { type HttpGetResponse, httpGet, portNumber } from './http-get.ts'
+import type { ProbeOutcome } from './result.ts'
 
 export interface ProbeTarget {
   pod: Pod
@@ -22,7 +22,7 @@ export async function runProbe(
   probe: Probe,
   target: ProbeTarget,
   timeoutMs: number,
-): Promise<Outcome> {
+): Promise<ProbeOutcome> {
   const { pod, container, containerId, podIP } = target
   try {
     if (probe.exec) return await execProbe(connection, containerId, probe.exec.command ?? [], timeoutMs)
@@ -48,7 +48,7 @@ async function execProbe(
   containerId: string,
   cmd: string[],
   timeoutMs: number,
-): Promise<Outcome> {
+): Promise<ProbeOutcome> {
   try {
     const timeout = BigInt(Math.ceil(timeoutMs / 1000))
     // The runtime ends the command by its own timeout; the call's is for a runtime that does not answer.
@@ -66,19 +66,19 @@ async function execProbe(
   }
 }
 
-function httpOutcome({ status, isRedirect, body = '' }: HttpAnswer): Outcome {
+function httpOutcome({ status, isRedirect, body = '' }: HttpGetResponse): ProbeOutcome {
   if (isRedirect)
     return { succeeded: true, isWarning: true, message: `Probe terminated redirects, Response body: ${body}` }
   const succeeded = status >= 200 && status < 400
   return { succeeded, message: succeeded ? '' : `HTTP probe failed with statuscode: ${status}` }
 }
 
-async function tcpProbe(hostname: string, port: number, timeoutMs: number): Promise<Outcome> {
+async function tcpProbe(hostname: string, port: number, timeoutMs: number): Promise<ProbeOutcome> {
   return new Promise((resolve) => {
     const cancel = startLongTimer(timeoutMs, () => {
       resolve({ succeeded: false, message: `dial tcp ${hostname}:${port}: i/o timeout` })
     })
-    const done = (outcome: Outcome) => {
+    const done = (outcome: ProbeOutcome) => {
       cancel()
       resolve(outcome)
     }

@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, test } from 'bun:test'
 import type { Container, HTTPGetAction, Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import { runHook } from '../pod/hook.ts'
+import { runHook } from '../pod/lifecycle-hook.ts'
 import { httpGet } from './http-get.ts'
 
 const container: Container = { name: 'main', ports: [] }

@@ -14,7 +14,7 @@ export function portNumber(container: Container, port: number | string | undefin
   return number
 }
 
-export interface Asking {
+export interface HttpGetOptions {
   /** Where it names no host. */
   podIP: string
   /** As the server sees it in the User-Agent. */
@@ -23,7 +23,7 @@ export interface Asking {
 }
 
 /** What a server answered in the end. */
-export interface HttpAnswer {
+export interface HttpGetResponse {
   status: number
   /** It sends elsewhere than to the host that was asked, where nobody goes. */
   isRedirect: boolean
@@ -47,7 +47,11 @@ export class HttpGetError extends Error {
  * Does an httpGet of a probe or hook. Straight to the server: by node:http, since Bun's fetch obeys HTTP_PROXY. Redirects
  * are followed while they stay on the host that was asked first. Upstream: pkg/probe/http.
  */
-export async function httpGet(action: HTTPGetAction, container: Container, asking: Asking): Promise<HttpAnswer> {
+export async function httpGet(
+  action: HTTPGetAction,
+  container: Container,
+  asking: HttpGetOptions,
+): Promise<HttpGetResponse> {
   const first = urlOf(action, container, asking.podIP)
   const signal = AbortSignal.timeout(Math.max(1, asking.timeoutMs))
   let headers = headersOf(action, asking.purpose)
@@ -77,7 +81,7 @@ function urlOf({ host, port, path = '/', scheme = 'HTTP' }: HTTPGetAction, conta
   return new URL(`${scheme.toLowerCase()}://${place}${path.startsWith('/') ? '' : '/'}${path}`)
 }
 
-function headersOf({ httpHeaders = [] }: HTTPGetAction, purpose: Asking['purpose']): [string, string][] {
+function headersOf({ httpHeaders = [] }: HTTPGetAction, purpose: HttpGetOptions['purpose']): [string, string][] {
   const given = httpHeaders.map(({ name, value }): [string, string] => [name, value])
   const has = (wanted: string) => given.some(([name]) => name.toLowerCase() === wanted)
   return [

@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import type { Container } from '../../../api/schema/generated/types/core-v1.ts'
 import { until } from '../../../test/lab/until.ts'
-import { type ContainerState, newPodMemory } from '../pod/state.ts'
+import { type ContainerState, newPodWorkerState } from '../model/state.ts'
 import type { RuntimeConnection } from '../runtime/connection.ts'
 import { type ProbedPod, Prober } from './prober.ts'
 
@@ -26,7 +26,14 @@ test('a probe that runs once in a month runs once', async () => {
   const quiet = { changed() {}, tell() {} }
   const prober = new Prober({} as RuntimeConnection)
   prober.sync(
-    { pod, memory: newPodMemory(), podIP: '127.0.0.1', running, isEnding: () => false, ...quiet } satisfies ProbedPod,
+    {
+      pod,
+      memory: newPodWorkerState(),
+      podIP: '127.0.0.1',
+      running,
+      isEnding: () => false,
+      ...quiet,
+    } satisfies ProbedPod,
     [container],
   )
   await until('the other probe has run twice', () => asked.readiness >= 2)

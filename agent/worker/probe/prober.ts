@@ -1,8 +1,8 @@
 import type { Container, Pod, Probe } from '../../../api/schema/generated/types/core-v1.ts'
 import { startLongTimer } from '../../../mesh/clock/long-timer.ts'
-import type { ContainerState, PodMemory, ProbeResults } from '../pod/state.ts'
+import { countProbe } from '../metrics/probe-metrics.ts'
+import type { ContainerState, PodWorkerState, ProbeResults } from '../model/state.ts'
 import type { RuntimeConnection } from '../runtime/connection.ts'
-import { countProbe } from '../stats/probe-figures.ts'
 import { runProbe } from './handler.ts'
 import { newThreshold, nextThreshold, probeTimes, type Threshold } from './threshold.ts'
 
@@ -16,7 +16,7 @@ const kinds: [Kind, 'startupProbe' | 'readinessProbe' | 'livenessProbe', string]
 
 export interface ProbedPod {
   pod: Pod
-  memory: PodMemory
+  memory: PodWorkerState
   podIP: string
   /** The containers that run now. */
   running: readonly ContainerState[]

@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { containerResources } from '../pod/configuration.ts'
+import { containerResources } from '../container-config/configuration.ts'
 import {
   type ControllerFacts,
   missingControllers,

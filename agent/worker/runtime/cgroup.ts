@@ -11,13 +11,20 @@ import {
 import { basename, join } from 'node:path'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { cgroupPageSize, hugePagesOf } from '../hardware/huge-pages.ts'
-import { type CpuAndMemory, cpuWeight, minShares, periodMicros, podCpuAndMemory, wider } from '../pod/resources.ts'
-import { timedCgroup } from '../stats/work-figures.ts'
-import { type CgroupUse, readContainerUse } from './cgroup-use.ts'
+import { cgroupPageSize, hugePagesOf } from '../host/huge-pages.ts'
+import { listDirectory } from '../host/list-directory.ts'
+import { timedCgroup } from '../metrics/kubelet-metrics.ts'
+import {
+  type CpuAndMemory,
+  cpuWeight,
+  maxResources,
+  minShares,
+  periodMicros,
+  podCpuAndMemory,
+} from '../model/resources.ts'
+import { type CgroupUsage, readContainerUsage } from './cgroup-usage.ts'
 import type { HostFacts } from './host.ts'
-import { namesIn } from './names-in.ts'
-import { ownCommandLine } from './own-process.ts'
+import { runtimeCommandLine } from './runtime-processes.ts'
 import { setSlice, stopSlice } from './systemd-slice.ts'
 
 const hierarchy = '/sys/fs/cgroup'
@@ -69,7 +76,7 @@ export class PodCgroups {
   /** Makes the pod's cgroup with its limits; while it is resized, with the larger of these and of those before. */
   apply(pod: Pod, before = pod): Promise<void> {
     const unbound = this.#hasOwnCpus?.(pod) && { cpuQuotaMicros: undefined }
-    const limits = { ...wider(podCpuAndMemory(pod), podCpuAndMemory(before)), ...unbound }
+    const limits = { ...maxResources(podCpuAndMemory(pod), podCpuAndMemory(before)), ...unbound }
     return timedCgroup('update', () => this.#give(cgroupNames(pod), limits))
   }
 
@@ -98,11 +105,11 @@ export class PodCgroups {
   }
 
   /** Undefined where the container is gone, or the kernel does not count what it uses. */
-  useOf(pod: Pod, containerId: string): CgroupUse | undefined {
+  useOf(pod: Pod, containerId: string): CgroupUsage | undefined {
     const path = this.#path(cgroupNames(pod))
     const { cgroupVersion } = this.#facts
     const of = (controller: string) => join(hierarchy, cgroupVersion === 2 ? '' : controller, path)
-    return readContainerUse({ cpu: of('cpuacct'), memory: of('memory') }, containerId, cgroupVersion)
+    return readContainerUsage({ cpu: of('cpuacct'), memory: of('memory') }, containerId, cgroupVersion)
   }
 
   /**
@@ -217,7 +224,7 @@ export class PodCgroups {
    */
   isOthers(uid: string): boolean {
     return [...this.#processesOf(uid)].some((pid) => {
-      const shim = ownCommandLine(parentOf(pid), 'containerd-shim-runc-v2')
+      const shim = runtimeCommandLine(parentOf(pid), 'containerd-shim-runc-v2')
       return shim.length > 0 && resolved(shim[shim.indexOf('-address') + 1]!) !== resolved(this.#socketPath)
     })
   }
@@ -248,7 +255,7 @@ export class PodCgroups {
     const uids = new Set<string>()
     for (const names of possibleNames('')) {
       for (const directory of this.#directories(this.#path(names.slice(0, -1)))) {
-        for (const name of namesIn(directory)) {
+        for (const name of listDirectory(directory)) {
           const uid = /^(?:kubepods-.*)?pod([0-9a-f][-_0-9a-f]{31,35})(?:\.slice)?$/.exec(name)?.[1]
           if (uid) uids.add(uid.replaceAll('_', '-'))
         }

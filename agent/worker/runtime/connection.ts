@@ -1,6 +1,6 @@
 import { type Client, Code, ConnectError, createClient, type Interceptor } from '@connectrpc/connect'
 import { createGrpcTransport } from '@connectrpc/connect-node'
-import { timedRuntimeCall } from '../stats/work-figures.ts'
+import { timedRuntimeCall } from '../metrics/kubelet-metrics.ts'
 import { ImageService, RuntimeService } from './generated/cri/api_pb.ts'
 import { Containers } from './generated/github.com/containerd/containerd/api/services/containers/v1/containers_pb.ts'
 import { Content } from './generated/github.com/containerd/containerd/api/services/content/v1/content_pb.ts'

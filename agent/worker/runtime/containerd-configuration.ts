@@ -1,4 +1,4 @@
-import type { RegistryDirectories } from '../image/registry.ts'
+import type { RegistryDirectories } from '../oci/registry.ts'
 import type { HostFacts } from './host.ts'
 
 export interface ContainerdPaths {

@@ -7,7 +7,7 @@ import { embeddedPayload } from '../../payload/embedded.ts'
 import { openPayload, type Payload } from '../../payload/payload.ts'
 import { Containerd } from './containerd.ts'
 import { readHostFacts } from './host.ts'
-import { shimsOf } from './stray-shims.ts'
+import { shimsOf } from './orphaned-shims.ts'
 
 /** Waits for its input to end, whatever else its command line says. */
 const waits = ['-c', 'echo started; read line']

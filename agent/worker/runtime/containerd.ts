@@ -17,11 +17,11 @@ import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { withUsualPriority } from '../../../mesh/thread/priority.ts'
 import type { Payload } from '../../payload/payload.ts'
-import type { RegistryDirectories } from '../image/registry.ts'
+import type { RegistryDirectories } from '../oci/registry.ts'
 import { connectRuntime, type RuntimeConnection, runtimeMessage } from './connection.ts'
 import { containerdConfiguration } from './containerd-configuration.ts'
 import type { HostFacts } from './host.ts'
-import { ownCommandLine, ownProcesses } from './own-process.ts'
+import { runtimeCommandLine, runtimeProcesses } from './runtime-processes.ts'
 
 export interface ContainerdOptions {
   payload: Payload
@@ -156,7 +156,7 @@ export class Containerd {
   /** By its command line, which names our directory: no pid file that could be missing or stale. */
   #find(): { pid: number; current: boolean } | undefined {
     const prefix = join(this.#options.dataDirectory, 'containerd-')
-    for (const [pid, words] of ownProcesses('containerd')) {
+    for (const [pid, words] of runtimeProcesses('containerd')) {
       const config = words[words.indexOf('--config') + 1] ?? ''
       if (config.startsWith(prefix)) return { pid, current: config === this.#configFile }
     }
@@ -164,7 +164,7 @@ export class Containerd {
   }
 
   #alive(): boolean {
-    return ownCommandLine(this.#pid, 'containerd').includes(this.#configFile)
+    return runtimeCommandLine(this.#pid, 'containerd').includes(this.#configFile)
   }
 
   async #launch(signal?: AbortSignal): Promise<void> {
@@ -224,7 +224,7 @@ export class Containerd {
   }
 
   async #end(pid: number): Promise<void> {
-    const gone = () => ownCommandLine(pid, 'containerd').length === 0
+    const gone = () => runtimeCommandLine(pid, 'containerd').length === 0
     for (const [signal, tries] of [
       ['SIGTERM', 100],
       ['SIGKILL', 500],

@@ -1,5 +1,5 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { timedRelist } from '../stats/work-figures.ts'
+import { timedRelist } from '../metrics/kubelet-metrics.ts'
 import { type RuntimeConnection, runtimeMessage } from './connection.ts'
 import { listPodFingerprints, podLabels } from './pod-state.ts'
 

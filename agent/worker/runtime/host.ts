@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
+import { mount, unmount } from '../host/mount.ts'
 import { readControllerFacts } from './cgroup-controllers.ts'
-import { mount, unmount } from './mount.ts'
 
 /** What containers can be given on this machine, found out by looking. */
 export interface HostFacts {

@@ -1,5 +1,5 @@
-import type { ContainerState, PodRuntimeState, SandboxState } from '../pod/state.ts'
-import type { ContainerSize } from '../resize/size.ts'
+import type { ContainerSize } from '../model/pod-size.ts'
+import type { ContainerState, PodRuntimeState, SandboxState } from '../model/state.ts'
 import { isNotFound, type RuntimeConnection } from './connection.ts'
 import {
   type Container,

@@ -1,5 +1,5 @@
-import type { CpuAndMemory } from '../pod/resources.ts'
-import { cpuWeight } from '../pod/resources.ts'
+import type { CpuAndMemory } from '../model/resources.ts'
+import { cpuWeight } from '../model/resources.ts'
 
 const manager = ['org.freedesktop.systemd1', '/org/freedesktop/systemd1', 'org.freedesktop.systemd1.Manager']
 /** systemd's infinity. */

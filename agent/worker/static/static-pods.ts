@@ -1,20 +1,20 @@
 import type { Informer } from '../../../api/client/informer.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Warning } from '../../framework/warning.ts'
-import type { WorkerParts } from '../parts.ts'
-import type { PodSet } from '../pod/pod-set.ts'
-import { type FolderContent, ManifestFolder } from './manifest-folder.ts'
-import { Mirrors } from './mirrors.ts'
+import { type FolderContent, ManifestFolder } from '../manifest/manifest-folder.ts'
+import type { WorkerContext } from '../pod/context/worker-context.ts'
+import type { PodWorkers } from '../pod/pod-workers.ts'
+import { MirrorPods } from './mirror-pods.ts'
 
 /** Runs the pods of a folder of this node, whether the cluster answers or not, and shows them there. */
 export class StaticPods {
   readonly #folder: ManifestFolder
-  readonly #mirrors: Mirrors
+  readonly #mirrors: MirrorPods
   #isWhole = false
 
-  constructor(parts: WorkerParts, podSet: PodSet, informer: Informer<Pod>, path: string) {
+  constructor(parts: WorkerContext, podSet: PodWorkers, informer: Informer<Pod>, path: string) {
     const { nodeName, clock, log } = parts
-    this.#mirrors = new Mirrors(parts, podSet, informer, () => this.#isWhole)
+    this.#mirrors = new MirrorPods(parts, podSet, informer, () => this.#isWhole)
     const changed = (content: FolderContent) => {
       this.#isWhole = content.isWhole
       podSet.setStatic(content)

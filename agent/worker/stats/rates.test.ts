@@ -1,15 +1,15 @@
 import { expect, test } from 'bun:test'
-import { type ContainerCounted, type Look, usageBetween } from './rates.ts'
+import { type ContainerSample, type NodeSample, usageBetween } from './rates.ts'
 
 const second = 1000
-const look = (atMs: number, pods: Record<string, ContainerCounted[]>, nodeSeconds?: number): Look => ({
+const look = (atMs: number, pods: Record<string, ContainerSample[]>, nodeSeconds?: number): NodeSample => ({
   atMs,
   nowMs: 1_000_000 + atMs,
   ...(nodeSeconds !== undefined && { node: { atMs, cpuNanos: nodeSeconds * 1e9, memoryBytes: 7 } }),
   pods: new Map(Object.entries(pods)),
 })
 /** `cpu` in milliseconds of processor time. */
-const container = (id: string, atMs: number, cpu: number, more: Partial<ContainerCounted> = {}): ContainerCounted => ({
+const container = (id: string, atMs: number, cpu: number, more: Partial<ContainerSample> = {}): ContainerSample => ({
   id,
   name: id.replace(/\d/, ''),
   atMs,

@@ -2,14 +2,14 @@
 import type { PodUsage, Usage, UsageReport, Window } from '../../../api/server/pod/pod-streams.ts'
 
 /** Counters as they were at a moment; `atMs` is monotonic. */
-export interface Counted {
+export interface CounterSample {
   atMs: number
   /** Since its start. */
   cpuNanos: number
   memoryBytes: number
 }
 
-export interface ContainerCounted extends Counted {
+export interface ContainerSample extends CounterSample {
   id: string
   name: string
   /** Since it began, by the machine's clock, which may be wrong. */
@@ -17,21 +17,21 @@ export interface ContainerCounted extends Counted {
 }
 
 /** What one look found. */
-export interface Look {
+export interface NodeSample {
   atMs: number
   /** Cluster time of `atMs`. */
   nowMs: number
-  node?: Counted
+  node?: CounterSample
   /** By uid: the containers that run, and were all counted. */
-  pods: ReadonlyMap<string, readonly ContainerCounted[]>
+  pods: ReadonlyMap<string, readonly ContainerSample[]>
 }
 
 /** Of less time a rate says little. Upstream: metrics-server tells of containers once they run for 10 s. */
 const shortestMs = 4000
 
 /** What was used between the two. Left out is what has no counter of its own before: nobody knows its rate. */
-export function usageBetween(before: Look, last: Look): Omit<UsageReport, 'nextMs'> {
-  const endOf = (counted: Counted) => Math.round(last.nowMs + counted.atMs - last.atMs)
+export function usageBetween(before: NodeSample, last: NodeSample): Omit<UsageReport, 'nextMs'> {
+  const endOf = (counted: CounterSample) => Math.round(last.nowMs + counted.atMs - last.atMs)
   const node = last.node && before.node && usage(before.node, last.node)
   const known = new Map([...before.pods.values()].flat().map((container) => [container.id, container]))
   const pods: PodUsage[] = []
@@ -50,13 +50,13 @@ export function usageBetween(before: Look, last: Look): Omit<UsageReport, 'nextM
 }
 
 /** It had used nothing when it began, which was after the look before. */
-function startOf(container: ContainerCounted, before: Look): Counted | undefined {
+function startOf(container: ContainerSample, before: NodeSample): CounterSample | undefined {
   const { atMs, ageMs } = container
   return ageMs > 0 && ageMs <= atMs - before.atMs ? { atMs: atMs - ageMs, cpuNanos: 0, memoryBytes: 0 } : undefined
 }
 
 /** Undefined when the time is too short, or the counter began anew. */
-function usage(before: Counted | undefined, last: Counted): (Usage & Pick<Window, 'windowMs'>) | undefined {
+function usage(before: CounterSample | undefined, last: CounterSample): (Usage & Pick<Window, 'windowMs'>) | undefined {
   if (!before || last.cpuNanos < before.cpuNanos) return undefined
   const windowMs = last.atMs - before.atMs
   if (windowMs < shortestMs) return undefined

@@ -1,11 +1,11 @@
 import type { UsageReport } from '../../../api/server/pod/pod-streams.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import type { PodActor } from '../pod/pod-actor.ts'
-import type { PodSet } from '../pod/pod-set.ts'
+import type { PodWorker } from '../pod/pod-worker.ts'
+import type { PodWorkers } from '../pod/pod-workers.ts'
 import type { PodCgroups } from '../runtime/cgroup.ts'
-import { type ContainerCounted, type Look, usageBetween } from './rates.ts'
-import { inTurns } from './turns.ts'
+import { mapYielding } from './map-yielding.ts'
+import { type ContainerSample, type NodeSample, usageBetween } from './rates.ts'
 import { readNodeUsage } from './usage.ts'
 
 const intervalMs = 10_000
@@ -13,7 +13,7 @@ const intervalMs = 10_000
 const [firstLooks, firstIntervalMs] = [2, 5000]
 
 interface Needs {
-  podSet: PodSet
+  podSet: PodWorkers
   cgroups: PodCgroups
   dataDirectory: string
   clock: Clock
@@ -23,7 +23,7 @@ interface Needs {
 /** Looks at the counters of this node and its containers again and again: they are files of the kernel, and cost little. */
 export class UsageMeter {
   readonly #needs: Needs
-  #last: Look | undefined
+  #last: NodeSample | undefined
   #looks = 0
   #usage: Omit<UsageReport, 'nextMs'> = { pods: [] }
   #nextAtMs = 0
@@ -65,13 +65,13 @@ export class UsageMeter {
     this.#timer = setTimeout(() => this.start(), Math.max(0, nextAtMs - clock.monotonicMs()))
   }
 
-  async #count(): Promise<Look> {
+  async #count(): Promise<NodeSample> {
     const { podSet, dataDirectory, clock } = this.#needs
     const [atMs, nowMs] = [clock.monotonicMs(), clock.nowMs()]
     const { cpuNanos, memoryTotalBytes, memoryAvailableBytes } = await readNodeUsage(dataDirectory, nowMs)
     const node = { atMs: clock.monotonicMs(), cpuNanos, memoryBytes: memoryTotalBytes - memoryAvailableBytes }
-    const pods = new Map<string, ContainerCounted[]>()
-    await inTurns(podSet.all(), (actor) => {
+    const pods = new Map<string, ContainerSample[]>()
+    await mapYielding(podSet.all(), (actor) => {
       const counted = this.#countPod(actor)
       if (counted) pods.set(actor.clusterUid, counted)
     })
@@ -79,9 +79,9 @@ export class UsageMeter {
   }
 
   /** Undefined when one of its containers could not be counted. */
-  #countPod({ pod, runtime }: PodActor): ContainerCounted[] | undefined {
+  #countPod({ pod, runtime }: PodWorker): ContainerSample[] | undefined {
     const { cgroups, clock } = this.#needs
-    const counted: ContainerCounted[] = []
+    const counted: ContainerSample[] = []
     for (const { id, name, state, startedAtMs } of runtime.containers) {
       if (state !== 'running') continue
       const use = cgroups.useOf(pod, id)

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import type { ExecOptions } from '../../../api/server/pod/pod-streams.ts'
 import { StopSignal } from '../../../mesh/concurrency/stop-signal.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
-import { makeFifo } from '../runtime/mount.ts'
+import { makeFifo } from '../host/mount.ts'
 
 /** Output that background children of the command hold open is not waited for longer than this. */
 const drainMs = 5000

@@ -152,7 +152,7 @@ async function waitForEnd(connection: RuntimeConnection, ids: { containerId: str
  * Ends what an agent that was killed left running. A shim that waits for the reader of a FIFO that nobody will open
  * cannot even report that its container has ended, so the FIFOs are opened until the commands are gone.
  */
-export async function endLeftCommands(connection: RuntimeConnection, stateDirectory: string): Promise<void> {
+export async function killOrphanedExecs(connection: RuntimeConnection, stateDirectory: string): Promise<void> {
   const root = join(stateDirectory, 'exec')
   if (!existsSync(root)) return
   const own = new OwnDirectory(root)

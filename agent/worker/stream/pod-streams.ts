@@ -2,14 +2,14 @@ import { existsSync } from 'node:fs'
 import { ApiError } from '../../../api/object/api-error.ts'
 import type { PodRef, PodStreams } from '../../../api/server/pod/pod-streams.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
-import type { PodActor } from '../pod/pod-actor.ts'
-import type { PodSet } from '../pod/pod-set.ts'
-import { allContainers, type ContainerState } from '../pod/state.ts'
+import { readLog } from '../log/log-reader.ts'
+import { allContainers, type ContainerState } from '../model/state.ts'
+import type { PodWorker } from '../pod/pod-worker.ts'
+import type { PodWorkers } from '../pod/pod-workers.ts'
 import type { RuntimeConnection } from '../runtime/connection.ts'
 import { readPodState } from '../runtime/pod-state.ts'
 import { attachToContainer } from './attach.ts'
 import { execInContainer } from './exec.ts'
-import { readLog } from './log-reader.ts'
 import { connectTo, forwardPort } from './port-forward.ts'
 
 const badRequest = (message: string) => new ApiError(400, 'BadRequest', message)
@@ -17,10 +17,10 @@ const badRequest = (message: string) => new ApiError(400, 'BadRequest', message)
 /** Logs, exec, attach and port-forward for the pods of this node. */
 export function localPodStreams(
   connection: RuntimeConnection,
-  podSet: PodSet,
+  podSet: PodWorkers,
   options: { stateDirectory: string; clock: Clock },
 ): Omit<PodStreams, 'nodePage'> {
-  const actorOf = (pod: PodRef): PodActor => {
+  const actorOf = (pod: PodRef): PodWorker => {
     const actor = podSet.get(pod.uid)
     if (!actor) throw new ApiError(404, 'NotFound', `pods "${pod.name}" not found on node ${pod.nodeName}`)
     return actor
@@ -95,7 +95,7 @@ function sinceOf(nowMs: number, seconds: number | undefined, time: string | unde
   return ms
 }
 
-function waitingReason(actor: PodActor, name: string): string {
+function waitingReason(actor: PodWorker, name: string): string {
   const { containerStatuses = [], initContainerStatuses = [] } = actor.pod.status ?? {}
   const status = [...containerStatuses, ...initContainerStatuses].find((candidate) => candidate.name === name)
   return status?.state?.waiting?.reason ?? 'ContainerCreating'

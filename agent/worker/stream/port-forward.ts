@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net'
 import { ApiError } from '../../../api/object/api-error.ts'
 import type { ByteStream } from '../../../api/server/pod/pod-streams.ts'
 import { containerdHeaders, type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
-import { connectInside } from './inner-socket.ts'
+import { connectInNamespace } from './namespace-socket.ts'
 import { socketStream } from './socket-stream.ts'
 
 const connectTimeoutMs = 5000
@@ -21,7 +21,7 @@ export async function forwardPort(
   try {
     const { process } = await tasks.get({ containerId: sandboxId }, { headers: containerdHeaders, timeoutMs: 15_000 })
     if (!process?.pid) throw new Error('its sandbox has no process')
-    socket = (await connectInside(process.pid, port, 4)) ?? (await connectInside(process.pid, port, 6))
+    socket = (await connectInNamespace(process.pid, port, 4)) ?? (await connectInNamespace(process.pid, port, 6))
   } catch (error) {
     throw new ApiError(500, 'InternalError', `port ${port} cannot be forwarded: ${runtimeMessage(error)}`)
   }

@@ -6,9 +6,9 @@ import type {
   Pod,
   Volume,
 } from '../../../api/schema/generated/types/core-v1.ts'
-import { allContainers } from '../pod/state.ts'
-import { localObject } from './local-object.ts'
-import { SetupError } from './setup-error.ts'
+import { allContainers } from '../model/state.ts'
+import { localObject } from './driver/local-object.ts'
+import { SetupError } from './driver/setup-error.ts'
 
 export interface BoundVolume {
   claim: PersistentVolumeClaim

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { PodCertificates } from '../certificate/pod-certificates.ts'
-import type { Csi } from '../csi/csi.ts'
-import { csiRecordsFile, type DriverOptions } from './driver-options.ts'
-import { localDeviceFolder } from './local-device.ts'
-import { unmountAllIn } from './mount-point.ts'
+import type { PodCertificates } from './certificate/pod-certificates.ts'
+import type { Csi } from './csi/csi.ts'
+import { csiRecordsFile, type DriverOptions } from './driver/driver-options.ts'
+import { unmountAllIn } from './filesystem/mount-point.ts'
+import { localDeviceFolder } from './local-device/local-device.ts'
 import { nfsFolder } from './nfs.ts'
 
 /** What brings volumes from elsewhere. Each is loaded and started when it is first needed: most nodes need none. */
@@ -22,13 +22,13 @@ export class VolumeDrivers {
 
   csi(): Promise<Csi> {
     if (this.#isStopped) throw new Error('the worker was stopped')
-    this.#csi ??= import('../csi/csi.ts').then(({ startCsi }) => startCsi(this.#options, (uid) => this.wake(uid)))
+    this.#csi ??= import('./csi/csi.ts').then(({ startCsi }) => startCsi(this.#options, (uid) => this.wake(uid)))
     return this.#csi
   }
 
   certificates(): Promise<PodCertificates> {
     if (this.#isStopped) throw new Error('the worker was stopped')
-    this.#certificates ??= import('../certificate/pod-certificates.ts').then(
+    this.#certificates ??= import('./certificate/pod-certificates.ts').then(
       ({ PodCertificates }) => new PodCertificates(this.#options, (uid) => this.wake(uid)),
     )
     return this.#certificates

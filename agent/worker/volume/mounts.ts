@@ -2,15 +2,15 @@ import { existsSync, readdirSync, statSync } from 'node:fs'
 import { chmod, copyFile, mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Container, Pod, VolumeMount } from '../../../api/schema/generated/types/core-v1.ts'
-import type { Device, Mount } from '../pod/configuration.ts'
-import { hostAliases, hostsFile } from '../pod/dns.ts'
-import { expandWhole } from '../pod/expansion.ts'
-import { SecurityError } from '../pod/security-error.ts'
+import type { Device, Mount } from '../container-config/configuration.ts'
+import { hostAliases, hostsFile } from '../container-config/dns.ts'
+import { SecurityError } from '../container-config/security-error.ts'
+import { bindTree } from '../host/mount.ts'
+import { expandStrict } from '../model/variable-expansion.ts'
 import { MountPropagation } from '../runtime/generated/cri/api_pb.ts'
-import { bindTree } from '../runtime/mount.ts'
-import { requireAnswer } from './mount-point.ts'
+import { requireResponsive } from './filesystem/mount-point.ts'
+import { bindSubPath, createMountPoint, releaseSubPath } from './filesystem/sub-path.ts'
 import type { VolumePaths } from './pod-volumes.ts'
-import { bindSubPath, makeMountPoint, releaseSubPath } from './sub-path.ts'
 
 export interface MountSettings {
   attempt: number
@@ -66,10 +66,10 @@ export async function containerMounts(pod: Pod, container: Container, settings: 
     if (!volume) throw new Error(`container ${container.name} mounts volume "${name}", which the pod does not have`)
     if (volume.isBlock) throw new Error(`volume ${name} has volumeMode Block, but is specified in volumeMounts`)
     const propagation = propagationOf(container, volumeMount)
-    const below = subPathExpr ? expandWhole(subPathExpr, environment) : subPath
+    const below = subPathExpr ? expandStrict(subPathExpr, environment) : subPath
     const target = join(subPathsOf(directory, name, container.name), `${attempt}-${index}`)
     if (volume.isRemote && (below || volumeMount.recursiveReadOnly || pod.spec!.hostUsers === false))
-      await requireAnswer(volume.path)
+      await requireResponsive(volume.path)
     const path = below ? bindSubPath(volume.path, below, target) : volume.path
     const hostPath = bindReadOnly(
       path,
@@ -91,7 +91,7 @@ export async function containerMounts(pod: Pod, container: Container, settings: 
 /** The runtime itself makes a mount read-only at its top alone. Where it may be without, so it stays when it cannot be. */
 function bindReadOnly(path: string, { readOnly, recursiveReadOnly }: VolumeMount, target: string): string {
   if (!readOnly || !recursiveReadOnly || recursiveReadOnly === 'Disabled') return path
-  makeMountPoint(target, statSync(path).isDirectory())
+  createMountPoint(target, statSync(path).isDirectory())
   try {
     bindTree(path, target, { isReadOnly: true })
     return target

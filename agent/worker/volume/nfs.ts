@@ -4,7 +4,7 @@ import { isIPv6 } from 'node:net'
 import { join } from 'node:path'
 import type { NFSVolumeSource } from '../../../api/schema/generated/types/core-v1.ts'
 import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
-import { isMounted, runWaiting } from './mount-point.ts'
+import { isMounted, runHostCommand } from './filesystem/mount-point.ts'
 
 const timeoutMs = 60_000
 const turns = new KeyedMutex()
@@ -30,7 +30,7 @@ async function mountShare(
   mkdirSync(target, { recursive: true, mode: 0o750 })
   const share = `${isIPv6(host) ? `[${host}]` : host}:${path}`
   const mount = (...own: string[]) =>
-    runWaiting(['mount', '-t', 'nfs', '-o', [...own, ...options].join(), share, target], timeoutMs)
+    runHostCommand(['mount', '-t', 'nfs', '-o', [...own, ...options].join(), share, target], timeoutMs)
   // The pod tries again, and says why meanwhile.
   if (existsSync('/sbin/mount.nfs')) return mount('retry=0')
   const address = `addr=${(await lookup(host, { order: 'ipv4first' })).address}`

@@ -30,11 +30,11 @@ import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../mesh/store/test/memory.ts'
 import { serveTokens } from '../../../test/fixtures/service-account-tokens.ts'
 import { KubeletDirectory } from '../plugin/kubelet-directory.ts'
-import { writeAtomically } from './atomic-directory.ts'
+import { ServiceAccountTokens } from './driver/service-account-token.ts'
+import { writeAtomically } from './filesystem/atomic-writer.ts'
+import { bindSubPath, releaseSubPath } from './filesystem/sub-path.ts'
 import { containerMounts } from './mounts.ts'
 import { PodVolumes } from './pod-volumes.ts'
-import { ServiceAccountTokens } from './service-account-token.ts'
-import { bindSubPath, releaseSubPath } from './sub-path.ts'
 
 if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
   test('volumes of pods, in a mount namespace of its own', async () => {

@@ -10,24 +10,24 @@ import type {
 } from '../../../api/schema/generated/types/core-v1.ts'
 import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
-import type { FieldContext } from '../pod/fields.ts'
-import { mountsBelow, unmountBelow } from '../runtime/mount.ts'
-import { forgetMounts, timedMount } from '../stats/volume-figures.ts'
-import { type VolumeFile, writeAtomically } from './atomic-directory.ts'
+import { mountsBelow, unmountBelow } from '../host/mount.ts'
+import type { ImageMounts } from '../image/image-mounts.ts'
+import { forgetMounts, timedMount } from '../metrics/volume-metrics.ts'
+import type { FieldContext } from '../model/downward-api.ts'
 import { boundVolume } from './bound-volume.ts'
-import { dataFiles, downwardFiles, VolumeContentError } from './content.ts'
-import { checkContentSize, VolumeSources } from './content-size.ts'
-import type { DriverOptions } from './driver-options.ts'
+import type { DriverOptions } from './driver/driver-options.ts'
+import { SetupError } from './driver/setup-error.ts'
+import type { VolumePath } from './driver/volume-path.ts'
 import { VolumeDrivers } from './drivers.ts'
-import { makeEmptyDirectory } from './empty-directory.ts'
-import { giveToGroup } from './group-ownership.ts'
+import { createEmptyDir } from './empty-dir.ts'
+import { type VolumeFile, writeAtomically } from './filesystem/atomic-writer.ts'
+import { applyFsGroup } from './filesystem/fs-group.ts'
+import { openTmpfsDirectory } from './filesystem/tmpfs.ts'
 import { prepareHostPath } from './host-path.ts'
-import type { ImageMounts } from './image-mounts.ts'
-import { LocalDevices, localDeviceFolder } from './local-device.ts'
-import { openMemoryFolder } from './memory-folder.ts'
+import { LocalDevices, localDeviceFolder } from './local-device/local-device.ts'
 import { mountNfs, nfsFolder } from './nfs.ts'
-import { SetupError } from './setup-error.ts'
-import type { VolumePath } from './volume-path.ts'
+import { dataFiles, downwardFiles, VolumeContentError } from './projected/content.ts'
+import { checkContentSize, VolumeSources } from './projected/content-size.ts'
 import { missingFolderAdvice } from './warnings.ts'
 
 export interface PodVolumesOptions extends DriverOptions {
@@ -134,7 +134,7 @@ export class PodVolumes {
     if (volume.csi) return (await this.drivers.csi()).volumes.mountInline(pod, volume.name, volume.csi)
     if (volume.nfs) return this.#mountNfs(pod, volume.name, volume.nfs)
     if (volume.emptyDir) {
-      await makeEmptyDirectory(directory, pod, volume.emptyDir.medium, volume.emptyDir.sizeLimit)
+      await createEmptyDir(directory, pod, volume.emptyDir.medium, volume.emptyDir.sizeLimit)
       return { path: directory, readOnly: false }
     }
     const files = await this.#files(pod, volume, fields, sources)
@@ -143,7 +143,7 @@ export class PodVolumes {
       throw new Error(`volumes of type ${kind} are not mounted by nodes themselves: use their CSI driver`)
     }
     // As upstream, only what everybody may read lies on the disk.
-    if (!volume.configMap) await openMemoryFolder(this.#own, relative(this.#own.path, directory))
+    if (!volume.configMap) await openTmpfsDirectory(this.#own, relative(this.#own.path, directory))
     const gid = pod.spec!.securityContext?.fsGroup
     const readable = gid === undefined ? files : files.map((file) => ({ ...file, mode: file.mode | 0o440 }))
     await writeAtomically(directory, readable, gid)
@@ -278,7 +278,7 @@ export class PodVolumes {
     const own = markerOf(pod.metadata!.uid!)
     if (fsGroup === undefined || existsSync(own)) return
     const isUsed = (await this.podUids()).some((uid) => existsSync(markerOf(uid)))
-    if (!isUsed) await giveToGroup(path, fsGroup, fsGroupChangePolicy)
+    if (!isUsed) await applyFsGroup(path, fsGroup, fsGroupChangePolicy)
     await mkdir(own, { recursive: true, mode: 0o750 })
   }
 

@@ -2,9 +2,9 @@ import { X509Certificate } from 'node:crypto'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
 import { configmaps } from '../../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { ClusterAuthority } from '../../cluster-authority.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
+import type { ClusterAuthority } from '../../controller-runtime/cluster-authority.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { keyFor, keyOf } from '../../object/meta.ts'
 
 const [namespace, name] = ['kube-system', 'extension-apiserver-authentication']

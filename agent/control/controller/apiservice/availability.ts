@@ -6,9 +6,9 @@ import type {
   ServiceReference,
 } from '../../../../api/schema/generated/types/apiregistration-v1.ts'
 import type { EndpointSlice } from '../../../../api/schema/generated/types/discovery-v1.ts'
-import type { ClusterAuthority } from '../../cluster-authority.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
+import type { ClusterAuthority } from '../../controller-runtime/cluster-authority.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { keyFor, keyOf, nameOf, namespaceOf } from '../../object/meta.ts'
 
 type Finding = Pick<APIServiceCondition, 'status' | 'reason' | 'message'>

@@ -3,8 +3,8 @@ import { apiservices, customresourcedefinitions } from '../../../../api/schema/g
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import type { APIService } from '../../../../api/schema/generated/types/apiregistration-v1.ts'
 import { resourcesServed } from '../../../../api/schema/resource.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { nameOf } from '../../object/meta.ts'
 
 /** `group version groupPriority versionPriority`. Source: cmd/kube-apiserver/app/aggregator.go, pkg/controlplane/apiserver. */

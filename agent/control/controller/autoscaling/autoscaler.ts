@@ -8,14 +8,14 @@ import type {
   HorizontalPodAutoscalerStatus,
 } from '../../../../api/schema/generated/types/autoscaling-v2.ts'
 import { quantityValue } from '../../../../api/schema/quantity.ts'
-import type { ClusterAuthority } from '../../cluster-authority.ts'
-import { messageOf } from '../../loop/writer.ts'
+import type { ClusterAuthority } from '../../controller-runtime/cluster-authority.ts'
+import { messageOf } from '../../controller-runtime/writer.ts'
 import { keyOf, namespaceOf } from '../../object/meta.ts'
 import type { ObjectKey, ResourceRef } from '../../object/types.ts'
 import { type Combined, combine } from './combine.ts'
 import { ScalingHistory } from './history.ts'
 import type { KindReference } from './kinds.ts'
-import { askMetric, type MetricAnswer, MetricFailure } from './metric.ts'
+import { MetricFailure, type MetricResult, queryMetric } from './metric.ts'
 import { MetricSources } from './metric-sources.ts'
 import { type Condition, normalize } from './normalize.ts'
 import type { Tolerances } from './replica-count.ts'
@@ -28,7 +28,7 @@ export interface AutoscalerOptions {
   readMetrics?: ClusterAuthority['readMetrics']
 }
 
-export type Tell = (type: EventType, reason: string, message: string) => void
+export type RecordEvent = (type: EventType, reason: string, message: string) => void
 
 interface Target {
   key: ObjectKey
@@ -77,7 +77,7 @@ export class Autoscaler {
   }
 
   /** Scales if need be, and returns the new status. */
-  async look(hpa: HorizontalPodAutoscaler, tell: Tell, nowMs: number): Promise<HorizontalPodAutoscalerStatus> {
+  async look(hpa: HorizontalPodAutoscaler, tell: RecordEvent, nowMs: number): Promise<HorizontalPodAutoscalerStatus> {
     const draft = new StatusDraft(hpa, nowMs)
     const target = await this.#target(hpa, draft, tell)
     if (!target) return draft.status
@@ -97,7 +97,7 @@ export class Autoscaler {
     return draft.status
   }
 
-  async #target(hpa: HorizontalPodAutoscaler, draft: StatusDraft, tell: Tell): Promise<Target | undefined> {
+  async #target(hpa: HorizontalPodAutoscaler, draft: StatusDraft, tell: RecordEvent): Promise<Target | undefined> {
     const { client, resourceOf } = this.#options
     const { scaleTargetRef: reference } = hpa.spec!
     const able = { type: 'AbleToScale', status: 'True', reason: 'SucceededGetScale' }
@@ -118,7 +118,7 @@ export class Autoscaler {
     { spec }: HorizontalPodAutoscaler,
     target: Target,
     draft: StatusDraft,
-    tell: Tell,
+    tell: RecordEvent,
     nowMs: number,
   ): Promise<Plan> {
     const { key, current } = target
@@ -142,7 +142,7 @@ export class Autoscaler {
     { metrics = [], behavior }: HorizontalPodAutoscalerSpec,
     { key, scale, current }: Target,
     draft: StatusDraft,
-    tell: Tell,
+    tell: RecordEvent,
     nowMs: number,
   ): Promise<Combined | undefined> {
     const selector = scale.status?.selector ?? ''
@@ -152,8 +152,8 @@ export class Autoscaler {
       const sources = new MetricSources({ ...this.#options, namespace: scale.metadata?.namespace ?? '', selector })
       const presentReplicas = scale.status?.replicas ?? 0
       const workload = { pods, replicas: current, presentReplicas, tolerances: tolerancesOf(behavior), nowMs }
-      const ask = (spec: (typeof metrics)[0]): Promise<MetricAnswer | MetricFailure> =>
-        askMetric(spec, sources, workload).catch((error: unknown) => {
+      const ask = (spec: (typeof metrics)[0]): Promise<MetricResult | MetricFailure> =>
+        queryMetric(spec, sources, workload).catch((error: unknown) => {
           if (error instanceof MetricFailure) return error
           throw error
         })
@@ -178,7 +178,7 @@ export class Autoscaler {
     replicas: number,
     reason: string,
     draft: StatusDraft,
-    tell: Tell,
+    tell: RecordEvent,
   ): Promise<boolean> {
     const { name, namespace } = scale.metadata ?? {}
     const told = `New size: ${replicas}; reason: ${reason}`

@@ -1,5 +1,5 @@
 import type { MetricStatus } from '../../../../api/schema/generated/types/autoscaling-v2.ts'
-import { type MetricAnswer, MetricFailure } from './metric.ts'
+import { MetricFailure, type MetricResult } from './metric.ts'
 import type { Condition } from './normalize.ts'
 
 export interface Combined {
@@ -17,12 +17,12 @@ export interface Combined {
  * The metric that asks for the most replicas decides. While some say nothing, the others may add replicas and not take any away.
  * Source: pkg/controller/podautoscaler/horizontal.go, computeReplicasForMetrics.
  */
-export function combine(answers: readonly (MetricAnswer | MetricFailure)[], current: number): Combined {
+export function combine(answers: readonly (MetricResult | MetricFailure)[], current: number): Combined {
   const failures = answers.filter((one) => one instanceof MetricFailure)
-  const found = answers.filter((one): one is MetricAnswer => !(one instanceof MetricFailure))
+  const found = answers.filter((one): one is MetricResult => !(one instanceof MetricFailure))
   // Upstream leaves the place of a metric that failed empty.
   const statuses = answers.map((one) => (one instanceof MetricFailure ? { type: '' } : one.status))
-  let most: MetricAnswer | undefined
+  let most: MetricResult | undefined
   for (const one of found) if (!most || most.replicas === 0 || one.replicas > most.replicas) most = one
   const [first] = failures
   const failure =

@@ -4,10 +4,10 @@ import type {
   HorizontalPodAutoscaler,
   HorizontalPodAutoscalerStatus,
 } from '../../../../api/schema/generated/types/autoscaling-v2.ts'
-import type { ClusterAuthority } from '../../cluster-authority.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, reads } from '../../loop/controller.ts'
-import type { Writer } from '../../loop/writer.ts'
+import type { ClusterAuthority } from '../../controller-runtime/cluster-authority.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, reads } from '../../controller-runtime/controller.ts'
+import type { Writer } from '../../controller-runtime/writer.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { keyOf, nameOf, namespaceOf } from '../../object/meta.ts'
 import { Autoscaler } from './autoscaler.ts'

@@ -4,16 +4,16 @@ const keptMs = 3600_000
 const maxKept = 1000
 
 /** Replicas, or by how many they changed, and when. */
-export interface Past {
+export interface ScaleEvent {
   replicas: number
   atMs: number
 }
 
 /** What was wanted for a workload lately, and what was done. In memory alone: a new leader begins with what there is. */
 export class ScalingHistory {
-  readonly recommendations: Past[] = []
-  readonly ups: Past[] = []
-  readonly downs: Past[] = []
+  readonly recommendations: ScaleEvent[] = []
+  readonly ups: ScaleEvent[] = []
+  readonly downs: ScaleEvent[] = []
 
   recommend(replicas: number, nowMs: number): void {
     add(this.recommendations, { replicas, atMs: nowMs })
@@ -24,7 +24,7 @@ export class ScalingHistory {
   }
 }
 
-function add(list: Past[], one: Past): void {
+function add(list: ScaleEvent[], one: ScaleEvent): void {
   const keptFrom = list.findIndex(({ atMs }) => atMs > one.atMs - keptMs)
   list.splice(0, keptFrom < 0 ? list.length : keptFrom)
   list.push(one)

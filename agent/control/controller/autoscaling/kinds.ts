@@ -1,6 +1,6 @@
 import { customresourcedefinitions } from '../../../../api/schema/generated/resources.ts'
 import { parseApiVersion, resourcesServed } from '../../../../api/schema/resource.ts'
-import type { Informers } from '../../loop/informers.ts'
+import type { Informers } from '../../controller-runtime/informers.ts'
 import { customResource } from '../../object/resources.ts'
 import type { ResourceRef } from '../../object/types.ts'
 

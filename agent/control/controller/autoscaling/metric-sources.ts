@@ -7,8 +7,8 @@ import type {
   MetricIdentifier,
 } from '../../../../api/schema/generated/types/autoscaling-v2.ts'
 import { podmetrics } from '../../../../api/schema/measured.ts'
-import type { ClusterAuthority } from '../../cluster-authority.ts'
-import { messageOf } from '../../loop/writer.ts'
+import type { ClusterAuthority } from '../../controller-runtime/cluster-authority.ts'
+import { messageOf } from '../../controller-runtime/writer.ts'
 import type { ResourceRef } from '../../object/types.ts'
 import { exactMillis, type Measurements, type PodMetrics } from './measurement.ts'
 

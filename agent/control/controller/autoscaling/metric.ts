@@ -11,17 +11,25 @@ import type {
   ObjectMetricSource,
 } from '../../../../api/schema/generated/types/autoscaling-v2.ts'
 import { formatQuantity } from '../../../../api/schema/quantity.ts'
-import { messageOf } from '../../loop/writer.ts'
+import { messageOf } from '../../controller-runtime/writer.ts'
 import { exactMillis, usageOf } from './measurement.ts'
 import type { MetricSources } from './metric-sources.ts'
-import { byAverage, byShare, byUtilization, byValue, type Proposal, totalOf, type Workload } from './replica-count.ts'
+import {
+  byAverage,
+  byAverageValue,
+  byUtilization,
+  byValue,
+  type Proposal,
+  totalOf,
+  type Workload,
+} from './replica-count.ts'
 
 export interface MeasuredWorkload extends Workload {
   /** Those that there are; `replicas` are wanted. */
   presentReplicas: number
 }
 
-export interface MetricAnswer {
+export interface MetricResult {
   replicas: number
   /** As the reason of a change names it. */
   name: string
@@ -40,11 +48,11 @@ export class MetricFailure extends Error {
 }
 
 /** Rejects with MetricFailure. */
-export async function askMetric(
+export async function queryMetric(
   spec: MetricSpec,
   sources: MetricSources,
   workload: MeasuredWorkload,
-): Promise<MetricAnswer> {
+): Promise<MetricResult> {
   const { type, resource, containerResource, pods, object, external } = spec
   if (type === 'Resource' && resource) {
     const of = { resource: resource.name, target: resource.target }
@@ -83,7 +91,7 @@ export async function askMetric(
   throw new MetricFailure('InvalidMetricSourceType', unknown, unknown)
 }
 
-async function answered(reason: string, around: string, ask: () => Promise<MetricAnswer>): Promise<MetricAnswer> {
+async function answered(reason: string, around: string, ask: () => Promise<MetricResult>): Promise<MetricResult> {
   try {
     return await ask()
   } catch (error) {
@@ -138,7 +146,7 @@ async function askObject(
   { metric, describedObject, target }: ObjectMetricSource,
   sources: MetricSources,
   workload: MeasuredWorkload,
-): Promise<MetricAnswer> {
+): Promise<MetricResult> {
   const { kind, name } = describedObject
   const ask = () => {
     const of = ` on ${kind} ${sources.namespace}/${name}`
@@ -150,7 +158,7 @@ async function askObject(
     return { replicas, name: `${kind} metric ${metric.name}`, status: status({ value: amount(usage) }) }
   }
   if (target.type === 'AverageValue' && target.averageValue !== undefined) {
-    const { replicas, usage } = byShare(present(workload), await ask(), exactMillis(target.averageValue))
+    const { replicas, usage } = byAverageValue(present(workload), await ask(), exactMillis(target.averageValue))
     return { replicas, name: externalName(metric), status: status({ averageValue: amount(usage) }) }
   }
   throw new Error(untargeted('object', 'a value'))
@@ -160,14 +168,14 @@ async function askExternal(
   { metric, target }: ExternalMetricSource,
   sources: MetricSources,
   workload: MeasuredWorkload,
-): Promise<MetricAnswer> {
+): Promise<MetricResult> {
   const ask = async () => {
     const called = `${sources.namespace}/${metric.name}/${goText(metric.selector)}`
     return totalOf(await read(`unable to get external metric ${called}`, sources.external(metric)))
   }
   const status = (current: object): MetricStatus => ({ type: 'External', external: { metric, current } })
   if (target.averageValue !== undefined) {
-    const { replicas, usage } = byShare(present(workload), await ask(), exactMillis(target.averageValue))
+    const { replicas, usage } = byAverageValue(present(workload), await ask(), exactMillis(target.averageValue))
     return { replicas, name: externalName(metric), status: status({ averageValue: amount(usage) }) }
   }
   if (target.value !== undefined) {

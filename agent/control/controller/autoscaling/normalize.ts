@@ -8,11 +8,11 @@ import type {
   HorizontalPodAutoscalerCondition,
   HPAScalingRules,
 } from '../../../../api/schema/generated/types/autoscaling-v2.ts'
-import type { Past, ScalingHistory } from './history.ts'
+import type { ScaleEvent, ScalingHistory } from './history.ts'
 
 export type Condition = Required<Omit<HorizontalPodAutoscalerCondition, 'lastTransitionTime' | 'observedGeneration'>>
 
-export interface Wish {
+export interface NormalizationInput {
   current: number
   /** By the metrics. */
   desired: number
@@ -29,7 +29,7 @@ export interface Decision {
 const downscaleWindowSeconds = 300
 
 /** Reads what was wanted before, and writes down what is wanted now. */
-export function normalize(wish: Wish, history: ScalingHistory, nowMs: number): Decision {
+export function normalize(wish: NormalizationInput, history: ScalingHistory, nowMs: number): Decision {
   const stable = wish.behavior ? stableByRules(wish, history, nowMs) : stableByDefault(wish, history, nowMs)
   history.recommend(wish.desired, nowMs)
   const isStabilized = stable !== wish.desired
@@ -61,14 +61,18 @@ function stabilized(isUp: boolean): [reason: string, message: string] {
       ]
 }
 
-const since = (past: readonly Past[], seconds: number, nowMs: number) =>
+const since = (past: readonly ScaleEvent[], seconds: number, nowMs: number) =>
   past.filter(({ atMs }) => atMs > nowMs - seconds * 1000).map(({ replicas }) => replicas)
 
-function stableByDefault({ desired }: Wish, { recommendations }: ScalingHistory, nowMs: number): number {
+function stableByDefault({ desired }: NormalizationInput, { recommendations }: ScalingHistory, nowMs: number): number {
   return Math.max(desired, ...since(recommendations, downscaleWindowSeconds, nowMs))
 }
 
-function stableByRules({ current, desired, behavior }: Wish, history: ScalingHistory, nowMs: number): number {
+function stableByRules(
+  { current, desired, behavior }: NormalizationInput,
+  history: ScalingHistory,
+  nowMs: number,
+): number {
   const upSeconds = behavior?.scaleUp?.stabilizationWindowSeconds ?? 0
   const downSeconds = behavior?.scaleDown?.stabilizationWindowSeconds ?? downscaleWindowSeconds
   const lowest = Math.min(desired, ...since(history.recommendations, upSeconds, nowMs))
@@ -102,7 +106,7 @@ const tooFastDown = {
 }
 
 /** Twice as many as there are, and four at least, whatever a wrong figure says. */
-function limitedByDefault({ current, desired, min, max }: Wish): Limited {
+function limitedByDefault({ current, desired, min, max }: NormalizationInput): Limited {
   const limit = Math.max(2 * current, 4)
   if (desired < min) return { replicas: min, ...tooFew }
   if (desired <= Math.min(max, limit)) return within(desired)
@@ -110,7 +114,7 @@ function limitedByDefault({ current, desired, min, max }: Wish): Limited {
 }
 
 function limitedByRules(
-  { current, desired, min, max }: Wish,
+  { current, desired, min, max }: NormalizationInput,
   { scaleUp, scaleDown }: HorizontalPodAutoscalerBehavior,
   history: ScalingHistory,
   nowMs: number,
@@ -137,7 +141,7 @@ function limitOf(
   nowMs: number,
 ): number {
   if (selectPolicy === 'Disabled') return current
-  const sum = (past: readonly Past[], seconds: number) => since(past, seconds, nowMs).reduce((a, b) => a + b, 0)
+  const sum = (past: readonly ScaleEvent[], seconds: number) => since(past, seconds, nowMs).reduce((a, b) => a + b, 0)
   const limits = policies.map(({ type, value, periodSeconds }) => {
     const atStart = current - sum(ups, periodSeconds) + sum(downs, periodSeconds)
     if (type === 'Pods') return atStart + direction * value

@@ -124,7 +124,7 @@ export function byValue({ pods, replicas, tolerances }: Workload, usage: bigint,
 }
 
 /** By one value of which each replica has its share. `replicas` are those that there are. */
-export function byShare(
+export function byAverageValue(
   { replicas, tolerances }: Pick<Workload, 'replicas' | 'tolerances'>,
   usage: bigint,
   target: bigint,

@@ -3,7 +3,7 @@ import { type NormalizeCase, type ReplicaCase, readCases } from '../../../../tes
 import { ScalingHistory } from './history.ts'
 import { usageOf } from './measurement.ts'
 import { normalize } from './normalize.ts'
-import { byAverage, byShare, byUtilization, byValue, type Proposal, totalOf } from './replica-count.ts'
+import { byAverage, byAverageValue, byUtilization, byValue, type Proposal, totalOf } from './replica-count.ts'
 
 const nowMs = Date.UTC(2026, 0, 1)
 const cases = await readCases()
@@ -16,7 +16,9 @@ function proposalOf(one: ReplicaCase): Proposal {
   if (kind === 'utilization') return byUtilization(workload, measured, { resource, container, percent: target })
   if (kind === 'average') return byAverage(workload, measured, { resource, target: BigInt(target) })
   if (kind === 'pods') return byAverage(workload, measured, { target: BigInt(target) })
-  return kind.endsWith('Average') ? byShare(workload, total, BigInt(target)) : byValue(workload, total, BigInt(target))
+  return kind.endsWith('Average')
+    ? byAverageValue(workload, total, BigInt(target))
+    : byValue(workload, total, BigInt(target))
 }
 
 function told(one: ReplicaCase): ReplicaCase['answer'] {

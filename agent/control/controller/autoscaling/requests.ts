@@ -1,6 +1,6 @@
 import type { Container, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { nameOf } from '../../object/meta.ts'
-import { podRequest } from '../../scheduler/resources.ts'
+import { podRequest } from '../../scheduler/model/resources.ts'
 import { exactMillis } from './measurement.ts'
 
 /**

@@ -1,7 +1,7 @@
 import type { Client } from '../../../../api/client/client.ts'
 import { pods as podsRef } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { messageOf } from '../../loop/writer.ts'
+import { messageOf } from '../../controller-runtime/writer.ts'
 import { nameOf, splitKey } from '../../object/meta.ts'
 import type { ObjectKey } from '../../object/types.ts'
 

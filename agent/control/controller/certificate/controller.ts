@@ -5,10 +5,10 @@ import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition,
 } from '../../../../api/schema/generated/types/certificates-v1.ts'
-import type { ClusterAuthority, RequestedSubject } from '../../cluster-authority.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
-import type { Writer } from '../../loop/writer.ts'
+import type { ClusterAuthority, RequestedSubject } from '../../controller-runtime/cluster-authority.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
+import type { Writer } from '../../controller-runtime/writer.ts'
 import { nameOf } from '../../object/meta.ts'
 import { builtInSigners, kubeletClientSigner } from './signers.ts'
 

@@ -1,5 +1,5 @@
 import { isEqualJson } from '../../../../api/object/json-value.ts'
-import type { RequestedSubject } from '../../cluster-authority.ts'
+import type { RequestedSubject } from '../../controller-runtime/cluster-authority.ts'
 
 /** What is wrong with a request for this signer; undefined: it may have its certificate. */
 type Rule = (subject: RequestedSubject, usages: readonly string[]) => string | undefined

@@ -1,9 +1,9 @@
 import { isReason } from '../../../../api/object/api-error.ts'
 import { cronjobs as cronsRef, jobs as jobsRef } from '../../../../api/schema/generated/resources.ts'
 import type { CronJob, Job } from '../../../../api/schema/generated/types/batch-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
-import { isNamespaceGoing } from '../../loop/writer.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
+import { isNamespaceTerminating } from '../../controller-runtime/writer.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { controllerOf, isControlledBy, keyFor, keyOf, nameOf, namespaceOf } from '../../object/meta.ts'
 import { planCronJob, referenceTo } from './cronjob.ts'
@@ -36,7 +36,7 @@ export function cronJobController({ informers, clock }: ControlContext): Control
           plan.status.active = [...(plan.status.active ?? []), referenceTo(made)]
           writer.event(cron, 'Normal', 'SuccessfulCreate', `Created job ${nameOf(made)}`)
         } catch (error) {
-          if (isNamespaceGoing(error)) return undefined
+          if (isNamespaceTerminating(error)) return undefined
           // The name has the time in it: an earlier sync made it.
           if (!isReason(error, 'AlreadyExists')) {
             writer.event(cron, 'Warning', 'FailedCreate', `Error creating job: ${error}`)

@@ -9,12 +9,12 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { ControllerRevision, DaemonSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Node, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { adoptAndRelease } from '../../loop/adoption.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, reads, watch } from '../../loop/controller.ts'
-import { OwnedPods } from '../../loop/owned-pods.ts'
-import { isNamespaceGoing, messageOf, slowStart, type Writer } from '../../loop/writer.ts'
-import { claim } from '../../object/claim.ts'
+import { adoptAndRelease } from '../../controller-runtime/adoption.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, reads, watch } from '../../controller-runtime/controller.ts'
+import { OwnedPods } from '../../controller-runtime/owned-pods.ts'
+import { isNamespaceTerminating, messageOf, slowStart, type Writer } from '../../controller-runtime/writer.ts'
+import { claimObjects } from '../../object/controller-ref.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { controllerOf, isDeleting, keyFor, keyOf, nameOf, namespaceOf, uidOf, withMetadata } from '../../object/meta.ts'
 import { phaseOf } from '../../object/pod.ts'
@@ -88,9 +88,9 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   }
   const namespace = namespaceOf(set)
   const matches = labelPredicate(set.spec?.selector)
-  const found = claim(set, matches, scope.pods.claimable(set))
+  const found = claimObjects(set, matches, scope.pods.claimable(set))
   if (await adoptAndRelease(context, writer, daemonsets, set, podsRef, found)) return 1
-  const history = claim(set, matches, scope.revisions.list(namespace)).owned
+  const history = claimObjects(set, matches, scope.revisions.list(namespace)).owned
   const updateHash = await syncRevision(scope, set, history, writer)
   if (updateHash === undefined) return 1
   const failures = scope.failures.get(uidOf(set)) ?? new Map<string, Failure>()
@@ -127,7 +127,7 @@ async function syncRevision(
   try {
     await writer.create(controllerrevisions, made.revision)
   } catch (error) {
-    if (isNamespaceGoing(error)) return hashOf(made.revision)
+    if (isNamespaceTerminating(error)) return hashOf(made.revision)
     if (!isReason(error, 'AlreadyExists')) throw error
     const taken = await context.client.resource(controllerrevisions, namespaceOf(set)).get(nameOf(made.revision))
     if (isEqualJson(taken.data, made.revision.data)) return hashOf(made.revision)
@@ -166,7 +166,7 @@ async function carryOut(set: DaemonSet, plan: DaemonSetPlan, hash: string, write
     const made = await writer.create(podsRef, podOf(set, hash, plan.create[i]!))
     writer.event(set, 'Normal', 'SuccessfulCreate', `Created pod: ${nameOf(made)}`)
   })
-  const isGoing = created.error !== undefined && isNamespaceGoing(created.error)
+  const isGoing = created.error !== undefined && isNamespaceTerminating(created.error)
   if (created.error !== undefined && !isGoing) {
     writer.event(set, 'Warning', 'FailedCreate', `Error creating: ${messageOf(created.error)}`)
   }

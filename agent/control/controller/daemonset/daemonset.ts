@@ -5,7 +5,7 @@ import { byCreation, isDeleting, nameOf, uidOf } from '../../object/meta.ts'
 import { isAvailable, isReady, phaseOf, untilAvailableMs } from '../../object/pod.ts'
 import { revisionHashLabel } from '../../object/revision.ts'
 import { placementOn, targetNodeOf } from './placement.ts'
-import { allowsSurge, roll, surplusOn } from './rolling.ts'
+import { allowsSurge, planRollingUpdate, surplusPods } from './rolling-update.ts'
 
 /** Failed daemons are replaced after a back-off that doubles. Source: daemon_controller.go, failedPodsBackoff. */
 const failedPodsBackoff = { firstMs: 1000, maxMs: 15 * 60_000 }
@@ -101,7 +101,7 @@ function placeOn(node: Node, pods: Pod[], input: DaemonSetInput, plan: DaemonSet
       plan.ended.add(uidOf(pod))
     } else running.push(pod)
   }
-  plan.remove.push(...surplusOn(running, input))
+  plan.remove.push(...surplusPods(running, input))
 }
 
 function removeFromMissingNodes(nodes: readonly Node[], byNode: Map<string, Pod[]>, plan: DaemonSetPlan): void {
@@ -118,7 +118,7 @@ function update(input: DaemonSetInput, byNode: Map<string, Pod[]>, plan: DaemonS
   if (allowsSurge(input.set) && isUnsettled) return
   const removed = new Set(plan.remove)
   const staying = new Map([...byNode].map(([name, pods]) => [name, pods.filter((pod) => !removed.has(pod))]))
-  const { remove, create } = roll({ ...input, byNode: staying })
+  const { remove, create } = planRollingUpdate({ ...input, byNode: staying })
   plan.remove.push(...remove)
   plan.create.push(...create)
 }

@@ -1,8 +1,8 @@
 import type { DaemonSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Node, NodeSelector, Pod, PodSpec, Toleration } from '../../../../api/schema/generated/types/core-v1.ts'
 import { nameOf } from '../../object/meta.ts'
-import { matchesNodeAffinity } from '../../scheduler/node-selector.ts'
-import { isTolerated, untoleratedTaint } from '../../scheduler/taint.ts'
+import { matchesNodeAffinity } from '../../object/node-selector.ts'
+import { isTolerated, untoleratedTaint } from '../../object/taint.ts'
 
 /** Source: pkg/controller/daemon/util/daemonset_util.go, AddOrUpdateDaemonPodTolerations. */
 const always: Toleration[] = [

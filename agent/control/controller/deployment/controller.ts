@@ -3,12 +3,12 @@ import { isReason } from '../../../../api/object/api-error.ts'
 import { deployments, pods as podsRef, replicasets } from '../../../../api/schema/generated/resources.ts'
 import type { Deployment, ReplicaSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { adoptAndRelease } from '../../loop/adoption.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
-import { OwnedPods } from '../../loop/owned-pods.ts'
-import { isNamespaceGoing, messageOf, type Writer } from '../../loop/writer.ts'
-import { claim } from '../../object/claim.ts'
+import { adoptAndRelease } from '../../controller-runtime/adoption.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
+import { OwnedPods } from '../../controller-runtime/owned-pods.ts'
+import { isNamespaceTerminating, messageOf, type Writer } from '../../controller-runtime/writer.ts'
+import { claimObjects } from '../../object/controller-ref.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { controllerOf, isControlledBy, keyFor, keyOf, nameOf, namespaceOf, withMetadata } from '../../object/meta.ts'
 import { labelPredicate, selectsEverything } from '../../object/selector.ts'
@@ -74,7 +74,7 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
     await writeStatus(writer, deployment, { ...deployment.status, observedGeneration: deployment.metadata?.generation })
     return undefined
   }
-  const found = claim(deployment, labelPredicate(deployment.spec?.selector), scope.sets.list(namespace))
+  const found = claimObjects(deployment, labelPredicate(deployment.spec?.selector), scope.sets.list(namespace))
   if (await adoptAndRelease(context, writer, deployments, deployment, replicasets, found)) return 1
   const podsOf = (rs: ReplicaSet) => scope.pods.of(rs)
   const plan = planDeployment(deployment, found.owned, podsOf, context.clock.nowMs())
@@ -105,7 +105,7 @@ async function createReplicaSet(
     await writer.create(replicasets, plan.create)
     return true
   } catch (error) {
-    if (isNamespaceGoing(error)) return false
+    if (isNamespaceTerminating(error)) return false
     if (!isReason(error, 'AlreadyExists')) {
       const [reason, name] = ['ReplicaSetCreateError', nameOf(plan.create)]
       const message = `Failed to create new replica set "${name}": ${messageOf(error)}`

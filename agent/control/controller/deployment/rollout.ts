@@ -33,7 +33,7 @@ import {
   rolloutStatus,
   untilDeadlineMs,
   withCondition,
-  withPauseNoted,
+  withPausedCondition,
 } from './status.ts'
 
 /** What a sync of a Deployment writes, in this order. */
@@ -82,7 +82,7 @@ class Sync {
     podsOf: (rs: ReplicaSet) => readonly Pod[],
     nowMs: number,
   ) {
-    this.#deployment = isDeleting(deployment) ? deployment : withPauseNoted(deployment, nowMs)
+    this.#deployment = isDeleting(deployment) ? deployment : withPausedCondition(deployment, nowMs)
     this.#sets = [...sets].sort(byCreation)
     this.#podsOf = podsOf
     this.#nowMs = nowMs

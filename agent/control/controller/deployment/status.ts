@@ -193,7 +193,7 @@ export function withFailure(deployment: Deployment, reason: string, message: str
  * The Deployment with what a pause or its end says in the Progressing condition: the clock of the deadline stops.
  * Source: sync.go, checkPausedConditions.
  */
-export function withPauseNoted(deployment: Deployment, nowMs: number): Deployment {
+export function withPausedCondition(deployment: Deployment, nowMs: number): Deployment {
   const { status = {} } = deployment
   const current = conditionOf(status.conditions, 'Progressing')
   if (!hasDeadline(deployment) || current?.reason === 'ProgressDeadlineExceeded') return deployment

@@ -8,9 +8,9 @@ import {
 import { pods as podsRef, resourceclaims, resourceclaimtemplates } from '../../../../api/schema/generated/resources.ts'
 import type { Pod, PodResourceClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ResourceClaim } from '../../../../api/schema/generated/types/resource-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
-import { isNamespaceGoing, messageOf, type Writer } from '../../loop/writer.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
+import { isNamespaceTerminating, messageOf, type Writer } from '../../controller-runtime/writer.ts'
 import {
   controllerReference,
   isControlledBy,
@@ -72,7 +72,7 @@ export function podDeviceClaimsController({ informers }: ControlContext): Contro
       try {
         statuses.set(entry.name, { name: entry.name, resourceClaimName: nameOf(await claimFor(pod, entry, writer)) })
       } catch (error) {
-        if (isNamespaceGoing(error)) return
+        if (isNamespaceTerminating(error)) return
         writer.event(
           pod,
           'Warning',

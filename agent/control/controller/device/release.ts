@@ -3,8 +3,8 @@ import { claimFinalizer } from '../../../../api/schema/device-claims.ts'
 import { pods as podsRef, resourceclaims } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ResourceClaim } from '../../../../api/schema/generated/types/resource-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import {
   controllerOf,
   hasFinalizer,

@@ -14,8 +14,8 @@ import type {
   ResourceClaim,
   ResourceSlice,
 } from '../../../../api/schema/generated/types/resource-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { selectsDevice, taintsByRules } from '../../object/device-taints.ts'
 import { isDeleting, keyFor, keyOf, namespaceOf, uidOf } from '../../object/meta.ts'
 import { isFinished } from '../../object/pod.ts'
@@ -27,7 +27,7 @@ export type EvictedByRules = Map<string, number>
 
 export const resultsOf = (claim: ResourceClaim) => claim.status?.allocation?.devices?.results ?? []
 
-export const usersOf = (claim: ResourceClaim) =>
+export const consumersOf = (claim: ResourceClaim) =>
   (claim.status?.reservedFor ?? []).map(({ name }) => keyFor(namespaceOf(claim), name))
 
 function taintedIn({ spec: { driver, pool, devices = [] } }: ResourceSlice): string[] {
@@ -35,7 +35,7 @@ function taintedIn({ spec: { driver, pool, devices = [] } }: ResourceSlice): str
 }
 
 /** When the pod has to go because of the taints of its devices; undefined: never, or it is going already. */
-export function leavesAtMs(
+export function deviceEvictionTimeMs(
   pod: Pod,
   claims: Pick<Informer<ResourceClaim>, 'get'>,
   taintsOf: (result: DeviceRequestAllocationResult) => DeviceTaint[],
@@ -71,15 +71,16 @@ export function deviceTaintEvictionController(
     claims
       .list()
       .filter((claim) => resultsOf(claim).some((result) => selectsDevice(rule, result)))
-      .flatMap(usersOf),
+      .flatMap(consumersOf),
   )
   const isFor = (pod: Pod, rule: DeviceTaintRule, nowMs: number) =>
-    (leavesAtMs(pod, claims, (result) => taintsByRules([rule], result), nowMs) ?? Number.POSITIVE_INFINITY) <= nowMs
+    (deviceEvictionTimeMs(pod, claims, (result) => taintsByRules([rule], result), nowMs) ?? Number.POSITIVE_INFINITY) <=
+    nowMs
   return {
     name: 'device-taint-eviction-controller',
     watches: [
       watch(resourceslices, (slice) =>
-        taintedIn(slice).flatMap((key) => claims.byIndex('device', key).flatMap(usersOf)),
+        taintedIn(slice).flatMap((key) => claims.byIndex('device', key).flatMap(consumersOf)),
       ),
       {
         ...ofRule,
@@ -88,13 +89,13 @@ export function deviceTaintEvictionController(
           return []
         },
       },
-      watch(resourceclaims, usersOf),
+      watch(resourceclaims, consumersOf),
       watch(podsRef, (pod: Pod) => (claimKeysOf(pod).length > 0 ? [keyOf(pod)] : [])),
     ],
     async reconcile(key, writer) {
       const pod = pods.get(key)
       const nowMs = clock.nowMs()
-      const dueMs = pod && leavesAtMs(pod, claims, taintsOf, nowMs)
+      const dueMs = pod && deviceEvictionTimeMs(pod, claims, taintsOf, nowMs)
       if (!pod || dueMs === undefined) return undefined
       if (dueMs > nowMs) return dueMs - nowMs
       // Before the pod's end is seen, at which the rules tell their counts.

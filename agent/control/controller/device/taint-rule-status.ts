@@ -7,15 +7,15 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { DeviceTaintRule } from '../../../../api/schema/generated/types/resource-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, reads, watch } from '../../loop/controller.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, reads, watch } from '../../controller-runtime/controller.ts'
 import { putCondition } from '../../object/condition.ts'
 import { selectsDevice } from '../../object/device-taints.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { keyOf, namespaceOf, uidOf } from '../../object/meta.ts'
 import { poolsOf } from '../../scheduler/device/pools.ts'
 import { claimKeysOf } from './pod-claims.ts'
-import { type EvictedByRules, leavesAtMs, resultsOf, usersOf } from './taint-eviction.ts'
+import { consumersOf, deviceEvictionTimeMs, type EvictedByRules, resultsOf } from './taint-eviction.ts'
 
 const type = 'EvictionInProgress'
 const counted = (count: number, one: string, many = `${one}s`) => `${count} ${count === 1 ? one : many}`
@@ -38,9 +38,10 @@ export function taintRuleStatusController(
       .map(keyOf)
   const hitBy = (rule: DeviceTaintRule) => {
     const taint = { ...rule.spec.taint!, effect: 'NoExecute' }
-    const users = [...new Set(claims.list().flatMap(usersOf))].flatMap((key) => pods.get(key) ?? [])
+    const users = [...new Set(claims.list().flatMap(consumersOf))].flatMap((key) => pods.get(key) ?? [])
     return users.filter(
-      (pod) => leavesAtMs(pod, claims, (result) => (selectsDevice(rule, result) ? [taint] : []), 0) !== undefined,
+      (pod) =>
+        deviceEvictionTimeMs(pod, claims, (result) => (selectsDevice(rule, result) ? [taint] : []), 0) !== undefined,
     )
   }
   const forecast = (rule: DeviceTaintRule) => {

@@ -4,9 +4,9 @@ import {
   services as servicesRef,
 } from '../../../../api/schema/generated/resources.ts'
 import type { Endpoints, Pod, Service } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
-import { isNamespaceGoing } from '../../loop/writer.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
+import { isNamespaceTerminating } from '../../controller-runtime/writer.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { isDeleting, keyOf, namespaceOf } from '../../object/meta.ts'
 import { hasEndpoints, selects, servicesOf } from '../endpointslice/service-pods.ts'
@@ -49,7 +49,7 @@ export function endpointsController({ informers }: ControlContext): ControllerDe
         if (current) await writer.update(endpointsRef, timed)
         else await writer.create(endpointsRef, timed)
       } catch (error) {
-        if (!isNamespaceGoing(error)) throw error
+        if (!isNamespaceTerminating(error)) throw error
       }
       return undefined
     },

@@ -11,8 +11,8 @@ import type {
   Service,
 } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Endpoint, EndpointSlice } from '../../../../api/schema/generated/types/discovery-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { canonicalJson, isEquivalent } from '../../object/equal.ts'
 import { controllerReference, isDeleting, keyOf, nameOf, namespaceOf } from '../../object/meta.ts'
 import { hasEndpoints } from './service-pods.ts'

@@ -1,6 +1,6 @@
 import { endpointslices } from '../../../../api/schema/generated/resources.ts'
 import type { EndpointSlice } from '../../../../api/schema/generated/types/discovery-v1.ts'
-import { isNamespaceGoing, type Writer } from '../../loop/writer.ts'
+import { isNamespaceTerminating, type Writer } from '../../controller-runtime/writer.ts'
 import { keyFor, namespaceOf } from '../../object/meta.ts'
 import type { ObjectKey } from '../../object/types.ts'
 
@@ -27,7 +27,7 @@ export async function writeSlices(plan: SlicePlan, writer: Writer): Promise<void
   try {
     for (const slice of plan.create) await writer.create(endpointslices, slice)
   } catch (error) {
-    if (!isNamespaceGoing(error)) throw error
+    if (!isNamespaceTerminating(error)) throw error
   }
   for (const slice of plan.update) await writer.update(endpointslices, slice)
   for (const slice of plan.remove) await writer.delete(endpointslices, slice)

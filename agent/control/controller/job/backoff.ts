@@ -22,13 +22,17 @@ export function finishTimeMs(pod: Pod): number {
 }
 
 /** Failures in a row since the last success, and when the newest was. Kept by the shell from sync to sync. */
-export interface FailureRow {
+export interface BackoffRecord {
   count: number
   lastMs: number
 }
 
 /** The row after these newly finished pods. */
-export function extendRow(row: FailureRow | undefined, succeeded: readonly Pod[], failed: readonly Pod[]): FailureRow {
+export function updateBackoffRecord(
+  row: BackoffRecord | undefined,
+  succeeded: readonly Pod[],
+  failed: readonly Pod[],
+): BackoffRecord {
   const lastSuccessMs = Math.max(Number.NEGATIVE_INFINITY, ...succeeded.map(finishTimeMs))
   const times = failed.map(finishTimeMs).filter((time) => time > lastSuccessMs)
   const before = succeeded.length > 0 && lastSuccessMs >= (row?.lastMs ?? 0) ? undefined : row
@@ -37,7 +41,7 @@ export function extendRow(row: FailureRow | undefined, succeeded: readonly Pod[]
 }
 
 /** Milliseconds until new pods may be made. */
-export function remainingBackoffMs(row: FailureRow | undefined, nowMs: number): number {
+export function remainingBackoffMs(row: BackoffRecord | undefined, nowMs: number): number {
   if (!row || row.count === 0) return 0
   return Math.max(0, row.lastMs + backoffMs(podFailureBackoff, row.count) - nowMs)
 }

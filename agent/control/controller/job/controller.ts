@@ -3,12 +3,12 @@ import { isReason } from '../../../../api/object/api-error.ts'
 import { jobs as jobsRef, pods as podsRef } from '../../../../api/schema/generated/resources.ts'
 import type { Job } from '../../../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { adoptAndRelease } from '../../loop/adoption.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
-import { OwnedPods } from '../../loop/owned-pods.ts'
-import { isNamespaceGoing, messageOf, slowStart, type Writer } from '../../loop/writer.ts'
-import { claim } from '../../object/claim.ts'
+import { adoptAndRelease } from '../../controller-runtime/adoption.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
+import { OwnedPods } from '../../controller-runtime/owned-pods.ts'
+import { isNamespaceTerminating, messageOf, slowStart, type Writer } from '../../controller-runtime/writer.ts'
+import { claimObjects } from '../../object/controller-ref.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import {
   controllerOf,
@@ -23,10 +23,10 @@ import {
 } from '../../object/meta.ts'
 import { podFromTemplate } from '../../object/pod-template.ts'
 import { labelPredicate } from '../../object/selector.ts'
-import type { FailureRow } from './backoff.ts'
+import type { BackoffRecord } from './backoff.ts'
 import { indexAnnotation } from './indexes.ts'
 import { isJobFinished, type JobPlan, type NewPod, planJob } from './job.ts'
-import { trackingFinalizer } from './tally.ts'
+import { trackingFinalizer } from './pod-counter.ts'
 
 /** Pods that wait to be counted, by their job's key. */
 const trackedIndex = 'tracked'
@@ -53,7 +53,7 @@ interface Scope {
   jobs: Informer<Job>
   pods: OwnedPods
   /** By key, so that the row of a Job that is deleted before its end is found. */
-  rows: Map<string, { uid: string; row: FailureRow }>
+  rows: Map<string, { uid: string; row: BackoffRecord }>
 }
 
 /** Source: k8s.io/kubernetes/pkg/controller/job/job_controller.go. */
@@ -88,7 +88,7 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   await releaseOrphans(scope, key, job, writer)
   if (!job) return undefined
   if (job.spec?.managedBy !== undefined && job.spec.managedBy !== 'kubernetes.io/job-controller') return undefined
-  const found = claim(job, labelPredicate(job.spec?.selector), scope.pods.claimable(job))
+  const found = claimObjects(job, labelPredicate(job.spec?.selector), scope.pods.claimable(job))
   if (await adoptAndRelease(context, writer, jobsRef, job, podsRef, found, trackingFinalizer)) return 1
   const plan = planJob(job, found.owned, rows.get(key)?.row, context.clock.nowMs())
   for (const pod of plan.withdraw) {
@@ -138,7 +138,7 @@ async function createPods(job: Job, plan: JobPlan, writer: Writer): Promise<unkn
     writer.event(job, 'Normal', 'SuccessfulCreate', `Created pod: ${nameOf(pod)}`)
   })
   plan.status.active = (plan.status.active ?? 0) + succeeded
-  if (error === undefined || isNamespaceGoing(error)) return undefined
+  if (error === undefined || isNamespaceTerminating(error)) return undefined
   writer.event(job, 'Warning', 'FailedCreate', `Error creating: ${messageOf(error)}`)
   return error
 }

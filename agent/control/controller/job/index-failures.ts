@@ -1,7 +1,7 @@
 import type { Job } from '../../../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { finishTimeMs, remainingBackoffMs } from './backoff.ts'
-import { judgeFailure } from './pod-failure-policy.ts'
+import { matchPodFailurePolicy } from './pod-failure-policy.ts'
 
 /** Where each index may fail so often: every pod knows how often those before it did. Source: indexed_job_utils.go. */
 
@@ -15,7 +15,7 @@ function countIn(pod: Pod, annotation: string): number {
 
 /** The failed pod was the last that its index may have. */
 export function isLastOfIndex({ spec }: Job, pod: Pod): boolean {
-  const { isCounted, failsIndex } = judgeFailure(spec?.podFailurePolicy, pod)
+  const { isCounted, failsIndex } = matchPodFailurePolicy(spec?.podFailurePolicy, pod)
   return failsIndex || (isCounted && countIn(pod, failuresAnnotation) >= spec!.backoffLimitPerIndex!)
 }
 
@@ -29,7 +29,7 @@ export function laterOf(a: Pod | undefined, b: Pod): Pod {
 /** What the successor of a failed pod is annotated with; without one it is the first. */
 export function failureAnnotations({ spec }: Job, before: Pod | undefined): Record<string, string> {
   if (!before) return { [failuresAnnotation]: '0' }
-  const { isCounted } = judgeFailure(spec?.podFailurePolicy, before)
+  const { isCounted } = matchPodFailurePolicy(spec?.podFailurePolicy, before)
   const failures = countIn(before, failuresAnnotation) + (isCounted ? 1 : 0)
   const ignored = countIn(before, ignoredAnnotation) + (isCounted ? 0 : 1)
   return { [failuresAnnotation]: String(failures), ...(ignored > 0 ? { [ignoredAnnotation]: String(ignored) } : {}) }

@@ -3,10 +3,10 @@ import type { Job } from '../../../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { seededRandom } from '../../../../test/random/random.ts'
 import { nameOf, uidOf } from '../../object/meta.ts'
-import { extendRow, remainingBackoffMs } from './backoff.ts'
+import { remainingBackoffMs, updateBackoffRecord } from './backoff.ts'
 import { formatIndexes, indexAnnotation, missingIndexes, parseIndexes } from './indexes.ts'
 import { isJobFinished, type JobPlan, planJob } from './job.ts'
-import { trackingFinalizer } from './tally.ts'
+import { trackingFinalizer } from './pod-counter.ts'
 import { expiryMs } from './ttl.ts'
 
 // Expectations from pkg/controller/job/{job_controller,indexed_job_utils,backoff_utils}_test.go and the page "Jobs".
@@ -161,12 +161,12 @@ test.each<[string, Job, Pod[], string[]]>([
 
 test('failures in a row are waited after: 10 s, 20 s ... at most 10 minutes', () => {
   const failed = (at: string) => pod('a', 'Failed', { at })
-  const first = extendRow(undefined, [], [failed('2026-01-01T01:00:00Z')])
+  const first = updateBackoffRecord(undefined, [], [failed('2026-01-01T01:00:00Z')])
   expect(remainingBackoffMs(first, nowMs)).toBe(10_000)
-  const second = extendRow(first, [], [failed('2026-01-01T01:00:00Z')])
+  const second = updateBackoffRecord(first, [], [failed('2026-01-01T01:00:00Z')])
   expect(remainingBackoffMs(second, nowMs)).toBe(20_000)
   expect(remainingBackoffMs({ count: 30, lastMs: nowMs }, nowMs)).toBe(600_000)
-  const after = extendRow(second, [pod('s', 'Succeeded', { at: '2026-01-01T01:00:01Z' })], [])
+  const after = updateBackoffRecord(second, [pod('s', 'Succeeded', { at: '2026-01-01T01:00:01Z' })], [])
   expect(remainingBackoffMs(after, nowMs)).toBe(0)
   const plan = planJob(job(), [], second, nowMs)
   expect([plan.create, plan.checkAfterMs]).toEqual([[], 20_000])

@@ -3,12 +3,12 @@ import type { Job, JobCondition, JobStatus } from '../../../../api/schema/genera
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { hasFinalizer, isDeleting } from '../../object/meta.ts'
 import { isActive, isFinished, isReady } from '../../object/pod.ts'
-import { extendRow, type FailureRow, remainingBackoffMs } from './backoff.ts'
+import { type BackoffRecord, remainingBackoffMs, updateBackoffRecord } from './backoff.ts'
 import { failureAnnotations, indexBackoffMs } from './index-failures.ts'
 import { indexOf, missingIndexes } from './indexes.ts'
-import { judgeFailure, replacesOnlyFailed } from './pod-failure-policy.ts'
+import { isTrue, outcomeOf, PodCounter, trackingFinalizer } from './pod-counter.ts'
+import { matchPodFailurePolicy, replacesOnlyFailed } from './pod-failure-policy.ts'
 import { matchedRule } from './success-policy.ts'
-import { isTrue, outcomeOf, Tally, trackingFinalizer } from './tally.ts'
 
 /** Most pods made at once. */
 const maxCreated = 500
@@ -30,7 +30,7 @@ export interface JobPlan {
   /** Counted once the status is written: their finalizer may go. */
   release: Pod[]
   events: { type: 'Normal' | 'Warning'; reason: string; message: string }[]
-  row: FailureRow
+  row: BackoffRecord
   checkAfterMs?: number
 }
 
@@ -46,7 +46,7 @@ function isFinal(type: string): boolean {
  * One sync: what has ended is counted, then the job ends, rests, or gets the pods that it lacks.
  * Source: k8s.io/kubernetes/pkg/controller/job/job_controller.go, syncJob.
  */
-export function planJob(job: Job, pods: readonly Pod[], row: FailureRow | undefined, nowMs: number): JobPlan {
+export function planJob(job: Job, pods: readonly Pod[], row: BackoffRecord | undefined, nowMs: number): JobPlan {
   return new Sync(job, pods, row, nowMs).plan()
 }
 
@@ -55,21 +55,21 @@ class Sync {
   readonly #pods: readonly Pod[]
   readonly #nowMs: number
   readonly #isIndexed: boolean
-  readonly #tally: Tally
+  readonly #tally: PodCounter
   readonly #plan: JobPlan
   readonly #active: Pod[]
   readonly #conditions: JobCondition[]
 
-  constructor(job: Job, pods: readonly Pod[], row: FailureRow | undefined, nowMs: number) {
+  constructor(job: Job, pods: readonly Pod[], row: BackoffRecord | undefined, nowMs: number) {
     this.#job = job
     this.#pods = pods
     this.#nowMs = nowMs
     this.#isIndexed = job.spec?.completionMode === 'Indexed'
-    this.#tally = new Tally(job, pods)
+    this.#tally = new PodCounter(job, pods)
     this.#active = pods.filter(isActive)
     this.#conditions = [...(job.status?.conditions ?? [])]
     const { release, fresh } = this.#tally
-    const renewed = extendRow(row, fresh.succeeded, fresh.failed)
+    const renewed = updateBackoffRecord(row, fresh.succeeded, fresh.failed)
     const lists = { create: [], withdraw: [], remove: [], events: [] }
     this.#plan = { status: { ...job.status }, ...lists, release, row: renewed }
   }
@@ -123,7 +123,7 @@ class Sync {
     } = this.#job.spec ?? {}
     const { failed, failedIndexes, done } = this.#tally
     for (const pod of podFailurePolicy ? this.#pods : []) {
-      const { failsJob } = judgeFailure(podFailurePolicy, pod)
+      const { failsJob } = matchPodFailurePolicy(podFailurePolicy, pod)
       if (failsJob !== undefined && outcomeOf(pod, this.#job) === 'failed') return ['PodFailurePolicy', failsJob]
     }
     if (failed > backoffLimit || this.#restartsExceed(backoffLimit)) {

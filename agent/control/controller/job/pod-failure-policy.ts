@@ -7,7 +7,7 @@ import type { ContainerStatus, Pod } from '../../../../api/schema/generated/type
 import { keyOf } from '../../object/meta.ts'
 
 /** What a Job makes of a failed pod. */
-export interface FailureVerdict {
+export interface PodFailureAction {
   /** Against the limits of the job. */
   isCounted: boolean
   failsIndex: boolean
@@ -15,10 +15,10 @@ export interface FailureVerdict {
   failsJob?: string
 }
 
-const ordinary: FailureVerdict = { isCounted: true, failsIndex: false }
+const ordinary: PodFailureAction = { isCounted: true, failsIndex: false }
 
 /** By the first rule that matches. Source: k8s.io/kubernetes/pkg/controller/job/pod_failure_policy.go. */
-export function judgeFailure(policy: PodFailurePolicy | undefined, pod: Pod): FailureVerdict {
+export function matchPodFailurePolicy(policy: PodFailurePolicy | undefined, pod: Pod): PodFailureAction {
   for (const [i, { action, onExitCodes, onPodConditions }] of (policy?.rules ?? []).entries()) {
     const why = onExitCodes ? exitCodeMatch(pod, onExitCodes) : conditionMatch(pod, onPodConditions ?? [])
     if (why === undefined) continue

@@ -4,9 +4,9 @@ import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { nameOf } from '../../object/meta.ts'
 import { indexAnnotation } from './indexes.ts'
 import { type JobPlan, planJob } from './job.ts'
-import { judgeFailure } from './pod-failure-policy.ts'
+import { trackingFinalizer } from './pod-counter.ts'
+import { matchPodFailurePolicy } from './pod-failure-policy.ts'
 import { matchedRule } from './success-policy.ts'
-import { trackingFinalizer } from './tally.ts'
 
 // Expectations from pkg/controller/job/{pod_failure_policy,success_policy,job_controller,indexed_job_utils}_test.go.
 
@@ -93,7 +93,7 @@ test.each<[string, PodFailurePolicyRule, Pod, object]>([
     { failsJob: 'Pod default/p has condition DisruptionTarget matching FailJob rule at index 0' },
   ],
 ])('a failed pod: %s', (_, rule, of, verdict) => {
-  expect(judgeFailure({ rules: [rule] }, of)).toMatchObject(verdict)
+  expect(matchPodFailurePolicy({ rules: [rule] }, of)).toMatchObject(verdict)
 })
 
 test('which indexes are enough', () => {

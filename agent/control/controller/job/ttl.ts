@@ -1,8 +1,8 @@
 import { millisOf } from '../../../../api/object/time.ts'
 import { jobs as jobsRef } from '../../../../api/schema/generated/resources.ts'
 import type { Job } from '../../../../api/schema/generated/types/batch-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { isDeleting, keyOf } from '../../object/meta.ts'
 
 /**

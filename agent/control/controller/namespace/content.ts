@@ -4,16 +4,16 @@ import { type ApiObject, isDeleting } from '../../object/meta.ts'
 import type { ResourceRef } from '../../object/types.ts'
 
 /** What is left in a namespace, by resource. */
-export type Content = { ref: ResourceRef; objects: readonly ApiObject[] }[]
+export type NamespaceContent = { ref: ResourceRef; objects: readonly ApiObject[] }[]
 
 /** Objects that nobody has asked to go yet. */
-export function undeleted(content: Content): { ref: ResourceRef; object: ApiObject }[] {
+export function undeleted(content: NamespaceContent): { ref: ResourceRef; object: ApiObject }[] {
   return content.flatMap(({ ref, objects }) =>
     objects.filter((object) => !isDeleting(object)).map((object) => ({ ref, object })),
   )
 }
 
-export function isEmpty(content: Content): boolean {
+export function isEmpty(content: NamespaceContent): boolean {
   return content.every(({ objects }) => objects.length === 0)
 }
 
@@ -23,7 +23,7 @@ export function isEmpty(content: Content): boolean {
  */
 export function namespaceConditions(
   namespace: Namespace,
-  content: Content,
+  content: NamespaceContent,
   failure: string | undefined,
   nowMs: number,
   unknown: readonly string[] = [],
@@ -87,7 +87,7 @@ function nameWithGroup({ resource, group }: ResourceRef): string {
   return group === '' ? `${resource}.` : `${resource}.${group}`
 }
 
-function countFinalizers(content: Content): string {
+function countFinalizers(content: NamespaceContent): string {
   const counts = new Map<string, number>()
   for (const { objects } of content) {
     for (const { metadata } of objects) {

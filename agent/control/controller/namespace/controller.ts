@@ -6,15 +6,15 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { Namespace } from '../../../../api/schema/generated/types/core-v1.ts'
 import { nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
-import type { ClusterAuthority } from '../../cluster-authority.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, reads, watch } from '../../loop/controller.ts'
-import { messageOf, type Writer } from '../../loop/writer.ts'
+import type { ClusterAuthority } from '../../controller-runtime/cluster-authority.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, reads, watch } from '../../controller-runtime/controller.ts'
+import { messageOf, type Writer } from '../../controller-runtime/writer.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { type ApiObject, isDeleting, nameOf, namespaceOf, uidOf } from '../../object/meta.ts'
 import { customResource, deletableResources } from '../../object/resources.ts'
 import type { ResourceRef } from '../../object/types.ts'
-import { type Content, isEmpty, namespaceConditions, undeleted } from './content.ts'
+import { isEmpty, type NamespaceContent, namespaceConditions, undeleted } from './content.ts'
 
 const contentFinalizer = 'kubernetes'
 /** How often a namespace that is not empty yet is looked at. */
@@ -94,7 +94,7 @@ async function empty(
   refs: readonly ResourceRef[],
   namespace: Namespace,
   writer: Writer,
-): Promise<{ failure: string | undefined; left: Content } | undefined> {
+): Promise<{ failure: string | undefined; left: NamespaceContent } | undefined> {
   const content = await contentOf(context, refs, nameOf(namespace))
   // Checked after the listing: the content may belong to a new namespace of the same name, as after a restore.
   if (!(await isPresent(context, namespace))) return undefined
@@ -116,7 +116,7 @@ async function contentOf(
   { client }: ControlContext,
   refs: readonly ResourceRef[],
   namespace: string,
-): Promise<Content> {
+): Promise<NamespaceContent> {
   return await Promise.all(
     refs.map(async (ref) => {
       try {
@@ -132,7 +132,7 @@ async function contentOf(
 }
 
 /** What went wrong, with the first failure of each kind. Source: status_condition_utils.go, makeDeleteContentCondition. */
-async function deleteAll(content: Content, writer: Writer): Promise<string | undefined> {
+async function deleteAll(content: NamespaceContent, writer: Writer): Promise<string | undefined> {
   const todo = undeleted(content)
   const failures = new Map<ResourceRef, string>()
   const work = async () => {

@@ -4,24 +4,24 @@ import { timestamp } from '../../../../api/object/time.ts'
 import { leases, nodes as nodesRef, pods as podsRef } from '../../../../api/schema/generated/resources.ts'
 import type { Lease } from '../../../../api/schema/generated/types/coordination-v1.ts'
 import type { Node, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, reads } from '../../loop/controller.ts'
-import type { Writer } from '../../loop/writer.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, reads } from '../../controller-runtime/controller.ts'
+import type { Writer } from '../../controller-runtime/writer.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { nameOf, namespaceOf } from '../../object/meta.ts'
 import { isReady, podCondition, withPodCondition } from '../../object/pod.ts'
 import type { KubernetesObject } from '../../object/types.ts'
 import { leaseNamespace } from './lease-renewal.ts'
 import {
+  conditionTaints,
   gracePeriodMs,
-  lifeTaints,
   needsEviction,
   readiness,
   startupGracePeriodMs,
   unknownConditions,
+  zoneEvictionRates,
   zoneOf,
-  zonePaces,
-} from './node-life.ts'
+} from './lifecycle.ts'
 
 const name = 'node-controller'
 
@@ -35,7 +35,7 @@ export function podNodeNames(pod: Pod): string[] {
  * Watches over the nodes' signs of life. Liveness goes by this clock's time since a change was seen, never by a time
  * in an object. Source: pkg/controller/nodelifecycle/node_lifecycle_controller.go.
  */
-export function nodeLifeController(context: ControlContext): ControllerDefinition {
+export function nodeLifecycleController(context: ControlContext): ControllerDefinition {
   const { informers, clock } = context
   const nodes = informers.of(nodesRef)
   const pods = informers.indexed(podsRef, nodeNameIndex, podNodeNames)
@@ -113,14 +113,14 @@ export function nodeLifeController(context: ControlContext): ControllerDefinitio
 
   /** Milliseconds after which to try again when the node has to wait for its turn. */
   async function taint(name: string, node: Node, writer: Writer): Promise<number | undefined> {
-    const { paces, isAllGone } = zonePaces(nodes.list())
+    const { paces, isAllGone } = zoneEvictionRates(nodes.list())
     const zone = zoneOf(node)
     const pace = paces.get(zone) ?? 0
     const waitMs = pace === 0 ? Number.POSITIVE_INFINITY : 1000 / pace
     const readyMs = (lastEviction.get(zone) ?? Number.NEGATIVE_INFINITY) + waitMs
     const isWanted = needsEviction(node) && !isAllGone
     const isTurn = pace > 0 && clock.monotonicMs() >= readyMs
-    const taints = lifeTaints(node, isTurn, isAllGone, clock.nowMs())
+    const taints = conditionTaints(node, isTurn, isAllGone, clock.nowMs())
     if (!isEquivalent(taints, node.spec?.taints ?? [])) {
       await writer.update(nodesRef, { ...node, spec: { ...node.spec, taints: taints.length > 0 ? taints : undefined } })
       if (isWanted && isTurn) lastEviction.set(zone, clock.monotonicMs())

@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import type { Node, Pod, Taint } from '../../../../api/schema/generated/types/core-v1.ts'
 import { garbagePods } from '../pod-gc.ts'
-import { lifeTaints, needsEviction, unknownConditions, zonePaces } from './node-life.ts'
+import { conditionTaints, needsEviction, unknownConditions, zoneEvictionRates } from './lifecycle.ts'
 import { evictionTimeMs } from './taint-eviction.ts'
 
 const nowMs = Date.parse('2026-01-01T00:10:00Z')
@@ -60,20 +60,20 @@ test.each<[string, Node, string[]]>([
     ['mine:NoExecute'],
   ],
 ])('taints of a node that is %s', (_, of, expected) => {
-  expect(keys(lifeTaints(of, true, false, nowMs))).toEqual(expected)
+  expect(keys(conditionTaints(of, true, false, nowMs))).toEqual(expected)
 })
 
 test('a node that has to wait for its turn gets no taint that evicts; one that has it keeps it and its time', () => {
-  expect(keys(lifeTaints(node('Unknown'), false, false, nowMs))).toEqual(['unreachable:NoSchedule'])
+  expect(keys(conditionTaints(node('Unknown'), false, false, nowMs))).toEqual(['unreachable:NoSchedule'])
   expect(needsEviction(node('Unknown'))).toBe(true)
   const taints = [{ key: 'node.kubernetes.io/unreachable', effect: 'NoExecute', timeAdded: '2026-01-01T00:00:00Z' }]
   const tainted = node('Unknown', { taints })
-  expect(lifeTaints(tainted, false, false, nowMs)).toContainEqual(taints[0]!)
+  expect(conditionTaints(tainted, false, false, nowMs)).toContainEqual(taints[0]!)
   expect(needsEviction(tainted)).toBe(false)
   // Not ready instead of unknown: another taint, from now on.
-  const changed = lifeTaints(node('False', { taints }), false, false, nowMs)
+  const changed = conditionTaints(node('False', { taints }), false, false, nowMs)
   expect(changed).toContainEqual({ key: 'node.kubernetes.io/not-ready', effect: 'NoExecute', timeAdded: now })
-  expect(keys(lifeTaints(tainted, true, true, nowMs))).toEqual(['unreachable:NoSchedule'])
+  expect(keys(conditionTaints(tainted, true, true, nowMs))).toEqual(['unreachable:NoSchedule'])
 })
 
 // Source: node_lifecycle_controller.go, ComputeZoneState and the controller manager's rates.
@@ -105,7 +105,7 @@ test.each<[string, [ready: number, lost: number][], number[], boolean]>([
     ...Array.from({ length: ready }, () => node('True', { zone: String(zone) })),
     ...Array.from({ length: lost }, () => node('Unknown', { zone: String(zone) })),
   ])
-  const result = zonePaces(nodes)
+  const result = zoneEvictionRates(nodes)
   expect([...result.paces.values()]).toEqual(expected)
   expect(result.isAllGone).toBe(isAllGone)
 })

@@ -2,7 +2,7 @@ import { afterEach, expect, test } from 'bun:test'
 import { nodes, pods } from '../../../../api/schema/generated/resources.ts'
 import { isReady } from '../../object/pod.ts'
 import { SimulatedCluster } from '../../test/cluster.ts'
-import { readyCondition } from '../../test/pretend-worker.ts'
+import { readyCondition } from '../../test/fake-worker.ts'
 
 let cluster: SimulatedCluster
 afterEach(() => cluster.stop())

@@ -12,7 +12,7 @@ import type { ResourceQuota } from '../../../../api/schema/generated/types/core-
 import { type Amounts, addTo, amountsOf, count, type Sum, textsOf } from '../../../../api/schema/quota/amounts.ts'
 import type { Measure } from '../../../../api/schema/quota/measure.ts'
 import { isCountedBy, measureOf } from '../../../../api/schema/quota/measures.ts'
-import type { ControlContext, Loop } from '../../loop/context.ts'
+import type { ControlContext, Runnable } from '../../controller-runtime/context.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { keyOf, namespaceOf } from '../../object/meta.ts'
 import { customResource, deletableResources } from '../../object/resources.ts'
@@ -32,7 +32,7 @@ const resyncMs = 60_000
  * is counted at the quota's revision or later, and written only if the quota is as it was: what admission charges
  * meanwhile is never lost. Source: k8s.io/kubernetes/pkg/controller/resourcequota/resource_quota_controller.go.
  */
-export class QuotaUsage implements Loop {
+export class QuotaUsage implements Runnable {
   readonly name = 'resourcequota-controller'
   readonly #context: ControlContext
   readonly #counted = new Map<string, { ref: ResourceRef; measure: Measure }>()

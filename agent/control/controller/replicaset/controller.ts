@@ -2,12 +2,12 @@ import type { Informer } from '../../../../api/client/informer.ts'
 import { pods as podsRef, replicasets, replicationcontrollers } from '../../../../api/schema/generated/resources.ts'
 import type { ReplicaSetStatus } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { adoptAndRelease } from '../../loop/adoption.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
-import { OwnedPods } from '../../loop/owned-pods.ts'
-import { isNamespaceGoing, messageOf, slowStart, type Writer } from '../../loop/writer.ts'
-import { claim } from '../../object/claim.ts'
+import { adoptAndRelease } from '../../controller-runtime/adoption.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
+import { OwnedPods } from '../../controller-runtime/owned-pods.ts'
+import { isNamespaceTerminating, messageOf, slowStart, type Writer } from '../../controller-runtime/writer.ts'
+import { claimObjects } from '../../object/controller-ref.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { controllerOf, isDeleting, keyFor, keyOf, nameOf, namespaceOf } from '../../object/meta.ts'
 import { podFromTemplate } from '../../object/pod-template.ts'
@@ -92,7 +92,7 @@ async function reconcile<T extends ReplicaOwner>(
   const rs = sets.get(key)
   if (!rs) return undefined
   const nowMs = context.clock.nowMs()
-  const found = claim(rs, labelPredicate(kind.selectorOf(rs)), pods.claimable(rs))
+  const found = claimObjects(rs, labelPredicate(kind.selectorOf(rs)), pods.claimable(rs))
   if (await adoptAndRelease(context, writer, kind.ref, rs, podsRef, found)) return 1
   const plan = planReplicas(rs, found.owned, relatedPods(sets, rs, pods), nowMs)
   const failure =
@@ -124,7 +124,7 @@ async function createPods(
     const pod = await writer.create(podsRef, podFromTemplate(template, ref, rs))
     writer.event(rs, 'Normal', 'SuccessfulCreate', `Created pod: ${nameOf(pod)}`)
   })
-  if (error === undefined || isNamespaceGoing(error)) return undefined
+  if (error === undefined || isNamespaceTerminating(error)) return undefined
   const message = messageOf(error)
   writer.event(rs, 'Warning', 'FailedCreate', `Error creating: ${message}`)
   return { reason: 'FailedCreate', message }

@@ -1,8 +1,8 @@
 import { expect, test } from 'bun:test'
 import type { ReplicaSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { slowStart } from '../../loop/writer.ts'
-import { claim } from '../../object/claim.ts'
+import { slowStart } from '../../controller-runtime/writer.ts'
+import { claimObjects } from '../../object/controller-ref.ts'
 import { nameOf } from '../../object/meta.ts'
 import { labelPredicate } from '../../object/selector.ts'
 import { byDeletionRank } from './deletion-rank.ts'
@@ -126,11 +126,11 @@ test('claims go by uid: own pods, orphans that match, never those of others', ()
     stranger,
   ]
   const matches = labelPredicate({ matchLabels: { app: 'x' } })
-  const found = claim(set(1), matches, all)
+  const found = claimObjects(set(1), matches, all)
   expect(found.owned.map(nameOf)).toEqual(['mine', 'orphan'])
   expect(found.adopt.map(nameOf)).toEqual(['orphan'])
   expect(found.release.map(nameOf)).toEqual(['lost'])
-  const leaving = claim({ ...set(1), metadata: { uid: 'rs', deletionTimestamp: 't' } }, matches, all)
+  const leaving = claimObjects({ ...set(1), metadata: { uid: 'rs', deletionTimestamp: 't' } }, matches, all)
   expect([leaving.adopt, leaving.release]).toEqual([[], []])
 })
 

@@ -9,12 +9,12 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { ControllerRevision, StatefulSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { PersistentVolumeClaim, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { adoptAndRelease } from '../../loop/adoption.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, reads, watch } from '../../loop/controller.ts'
-import { OwnedPods } from '../../loop/owned-pods.ts'
-import { isNamespaceGoing, messageOf, type Writer } from '../../loop/writer.ts'
-import { claim } from '../../object/claim.ts'
+import { adoptAndRelease } from '../../controller-runtime/adoption.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, reads, watch } from '../../controller-runtime/controller.ts'
+import { OwnedPods } from '../../controller-runtime/owned-pods.ts'
+import { isNamespaceTerminating, messageOf, type Writer } from '../../controller-runtime/writer.ts'
+import { claimObjects } from '../../object/controller-ref.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { controllerOf, isDeleting, keyFor, keyOf, nameOf, namespaceOf } from '../../object/meta.ts'
 import { revisionFor, surplusRevisions } from '../../object/revision.ts'
@@ -47,12 +47,12 @@ export function statefulSetController(context: ControlContext): ControllerDefini
     return matching.map(keyOf)
   }
   /** The sets that may wait for the end of a claim, to make another of its name. */
-  const keysOfClaim = (claim: PersistentVolumeClaim) => {
+  const keysOfClaim = (claimObjects: PersistentVolumeClaim) => {
     const isOf = (set: StatefulSet) =>
       set.spec?.volumeClaimTemplates?.some((template) =>
-        nameOf(claim).startsWith(`${nameOf(template)}-${nameOf(set)}-`),
+        nameOf(claimObjects).startsWith(`${nameOf(template)}-${nameOf(set)}-`),
       )
-    return scope.sets.list(namespaceOf(claim)).filter(isOf).map(keyOf)
+    return scope.sets.list(namespaceOf(claimObjects)).filter(isOf).map(keyOf)
   }
   return {
     name: 'statefulset-controller',
@@ -77,9 +77,9 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   const namespace = namespaceOf(set)
   const matches = labelPredicate(set.spec?.selector)
   const named = scope.pods.claimable(set).filter((pod) => ordinalOf(set, pod) >= 0 || controllerOf(pod))
-  const found = claim(set, matches, named)
+  const found = claimObjects(set, matches, named)
   if (await adoptAndRelease(context, writer, statefulsets, set, podsRef, found)) return 1
-  const history = claim(set, matches, scope.revisions.list(namespace)).owned
+  const history = claimObjects(set, matches, scope.revisions.list(namespace)).owned
   const revisions = await syncRevisions(scope, set, history, writer)
   if (!revisions) return 1
   const { currentRevision, updateRevision } = revisions
@@ -119,7 +119,7 @@ async function syncRevisions(
       try {
         updateRevision = await writer.create(controllerrevisions, made.revision)
       } catch (error) {
-        if (isNamespaceGoing(error)) return { currentRevision: updateRevision, updateRevision }
+        if (isNamespaceTerminating(error)) return { currentRevision: updateRevision, updateRevision }
         if (!isReason(error, 'AlreadyExists')) throw error
         const taken = await context.client.resource(controllerrevisions, namespaceOf(set)).get(nameOf(made.revision))
         if (!isEqualJson(taken.data, made.revision.data)) {
@@ -143,7 +143,7 @@ async function take(set: StatefulSet, step: Step, writer: Writer): Promise<void>
       await write
       writer.event(set, 'Normal', `Successful${verb}`, `${verb} Pod ${podName} in ${where} successful`)
     } catch (error) {
-      if (isNamespaceGoing(error)) return
+      if (isNamespaceTerminating(error)) return
       writer.event(
         set,
         'Warning',
@@ -161,7 +161,7 @@ async function take(set: StatefulSet, step: Step, writer: Writer): Promise<void>
         const message = `Create Claim ${name} Pod ${step.podName} in ${where} success`
         writer.event(set, 'Normal', 'SuccessfulCreate', message)
       } catch (error) {
-        if (isReason(error, 'AlreadyExists') || isNamespaceGoing(error)) return
+        if (isReason(error, 'AlreadyExists') || isNamespaceTerminating(error)) return
         const message = `Create Claim ${name} for Pod ${step.podName} in ${where} failed error: ${messageOf(error)}`
         writer.event(set, 'Warning', 'FailedCreate', message)
         throw error

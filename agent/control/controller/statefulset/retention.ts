@@ -10,7 +10,7 @@ import { controllerReference, nameOf, uidOf, withMetadata } from '../../object/m
  *
  * @param isCondemned the pod goes because the set is scaled down
  */
-export function retained(
+export function withRetentionOwners(
   set: StatefulSet,
   pod: Pod,
   claim: PersistentVolumeClaim,
@@ -43,6 +43,6 @@ function ownerOf(set: StatefulSet, pod: Pod, goesWithPod: boolean, goesWithSet: 
  *
  * @param pod not made yet
  */
-export function isLeftBy(claim: PersistentVolumeClaim, pod: Pod): boolean {
+export function hasStaleOwner(claim: PersistentVolumeClaim, pod: Pod): boolean {
   return claim.metadata?.ownerReferences?.some(({ kind, name }) => kind === 'Pod' && name === nameOf(pod)) ?? false
 }

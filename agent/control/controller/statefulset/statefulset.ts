@@ -17,7 +17,7 @@ import {
   revisionNameOf,
   withIdentity,
 } from './identity.ts'
-import { isLeftBy, retained } from './retention.ts'
+import { hasStaleOwner, withRetentionOwners } from './retention.ts'
 
 /** One step towards the specification. */
 export type Step =
@@ -128,7 +128,7 @@ class Sync {
         if (phaseOf(pod) === 'Pending') this.#createClaim(claim, pod)
         continue
       }
-      const changed = retained(set, pod, existing, false)
+      const changed = withRetentionOwners(set, pod, existing, false)
       if (changed) this.#steps.push({ kind: 'update claim', claim: changed, podName: nameOf(pod) })
     }
     if (!hasIdentity(pod)) {
@@ -139,7 +139,7 @@ class Sync {
 
   /** At once with its owner, which upstream adds by a second write. */
   #createClaim(claim: PersistentVolumeClaim, pod: Pod): void {
-    const owned = retained(this.#in.set, pod, claim, false) ?? claim
+    const owned = withRetentionOwners(this.#in.set, pod, claim, false) ?? claim
     this.#steps.push({ kind: 'create claim', claim: owned, podName: nameOf(pod) })
   }
 
@@ -151,7 +151,7 @@ class Sync {
       const existing = claimOf(nameOf(claim))
       if (!existing) this.#createClaim(claim, pod)
       // A claim that goes would take the new pod's data along: wait until it is gone.
-      else if (isDeleting(existing) || isLeftBy(existing, pod)) return
+      else if (isDeleting(existing) || hasStaleOwner(existing, pod)) return
     }
     this.#steps.push({ kind: 'create pod', pod })
   }
@@ -182,7 +182,7 @@ class Sync {
       if (this.#isOrdered && !mayGo) return false
       for (const claim of claimsFor(set, ordinalOf(set, pod))) {
         const existing = claimOf(nameOf(claim))
-        const changed = existing && retained(set, pod, existing, true)
+        const changed = existing && withRetentionOwners(set, pod, existing, true)
         if (changed) this.#steps.push({ kind: 'update claim', claim: changed })
       }
       this.#steps.push({ kind: 'delete pod', pod })

@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
 import { managedAttachAnnotation } from '../../../../api/object/attached-volume.ts'
-import { mountPatienceMs, planAttachments, unmountPatienceMs } from './attachment.ts'
+import { maxWaitForMountMs, maxWaitForUnmountMs, planAttachments } from './attachment.ts'
 
 const usual = {
   pods: 'b',
@@ -46,12 +46,12 @@ test.each<[Partial<typeof usual>, string]>([
   [{ pods: 'a', isMounted: false }, ''],
   [{ isMounted: false }, 'detach a, b waits'],
   [{ isMounted: false, isDetaching: true }, 'b waits'],
-  [{ idleMs: 10 * unmountPatienceMs }, 'b waits'],
-  [{ ready: 'Unknown', idleMs: unmountPatienceMs - 1 }, 'b waits'],
-  [{ ready: 'Unknown', idleMs: unmountPatienceMs }, 'detach a, b waits'],
+  [{ idleMs: 10 * maxWaitForUnmountMs }, 'b waits'],
+  [{ ready: 'Unknown', idleMs: maxWaitForUnmountMs - 1 }, 'b waits'],
+  [{ ready: 'Unknown', idleMs: maxWaitForUnmountMs }, 'detach a, b waits'],
   [{ ready: 'Unknown', taint: 'node.kubernetes.io/out-of-service' }, 'detach a, b waits'],
   [{ pods: '', isAttaching: false, isMounted: false }, ''],
-  [{ pods: '', isAttaching: false, idleMs: mountPatienceMs }, 'detach a'],
+  [{ pods: '', isAttaching: false, idleMs: maxWaitForMountMs }, 'detach a'],
 ])('%j: %s', (given, expected) => {
   expect(plan(given)).toBe(expected)
 })

@@ -5,9 +5,9 @@ import type { VolumeAttachment } from '../../../../api/schema/generated/types/st
 import { isDeleting } from '../../object/meta.ts'
 
 /** How long a node that is not ready may keep a volume which none of its pods needs. */
-export const unmountPatienceMs = 6 * 60_000
+export const maxWaitForUnmountMs = 6 * 60_000
 /** How long one stays whose driver has just said that it attaches nothing: a mount may be under way that counts on it. */
-export const mountPatienceMs = 60_000
+export const maxWaitForMountMs = 60_000
 
 export interface VolumeUse {
   pod: Pod
@@ -60,9 +60,9 @@ export const isNeeded = ({ spec }: VolumeAttachment, uses: readonly VolumeUse[])
 /** A node that is well keeps a volume for as long as it says that it has it mounted. */
 function isGivenUp(attachment: VolumeAttachment, view: AttachmentView): boolean {
   const { spec, status } = view.node(attachment.spec.nodeName) ?? {}
-  if (!view.isAttaching(attachment)) return view.idleMs(attachment) >= mountPatienceMs
+  if (!view.isAttaching(attachment)) return view.idleMs(attachment) >= maxWaitForMountMs
   if (!status?.volumesInUse?.includes(view.name)) return true
   if (spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service')) return true
   const isReady = status.conditions?.some((one) => one.type === 'Ready' && one.status === 'True')
-  return !isReady && view.idleMs(attachment) >= unmountPatienceMs
+  return !isReady && view.idleMs(attachment) >= maxWaitForUnmountMs
 }

@@ -1,8 +1,8 @@
 import { expect, test } from 'bun:test'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import { nameOf } from '../../object/meta.ts'
+import { findVolume } from '../../object/volume-match.ts'
 import { neverBound, planClaim, statusIn, unbound, type VolumeView, volumePhase } from './binding.ts'
-import { findVolume } from './match.ts'
 
 // Expectations from pkg/controller/volume/persistentvolume/{binder,index}_test.go.
 

@@ -16,16 +16,16 @@ import {
   findVolume,
   isBoundTo,
   isLocalPath,
-  isMeantFor,
+  isReservedForClaim,
   mismatch,
   noProvisioner,
   oldProvisionerAnnotation,
   provisionedByAnnotation,
   provisionerAnnotation,
+  requestedSize,
   selectedNodeAnnotation,
-  sizeAskedBy,
   waitsForConsumer,
-} from './match.ts'
+} from '../../object/volume-match.ts'
 
 /** What a look at a claim or volume writes: at most one change of each, then it is looked at again. */
 export interface BindingPlan {
@@ -67,7 +67,7 @@ function planUnbound(claim: PersistentVolumeClaim, view: VolumeView): BindingPla
       const message = `Cannot bind to requested volume "${name}": ${why}`
       return { ...pending(claim), event: { type: 'Warning', reason: 'VolumeMismatch', message } }
     }
-    if (isMeantFor(volume, claim)) return bind(volume, claim)
+    if (isReservedForClaim(volume, claim)) return bind(volume, claim)
     const message = `volume "${name}" already bound to a different claim.`
     return { ...pending(claim), event: { type: 'Warning', reason: 'FailedBinding', message } }
   }
@@ -75,7 +75,9 @@ function planUnbound(claim: PersistentVolumeClaim, view: VolumeView): BindingPla
   if (chosen) return classed(nameOf(chosen))
   const storageClass = view.classes.find((other) => nameOf(other) === classOf(claim))
   const isWaiting = waitsForConsumer(storageClass) && !claim.metadata?.annotations?.[selectedNodeAnnotation]
-  const setAside = view.volumes.find((volume) => isMeantFor(volume, claim) && mismatch(volume, claim) === undefined)
+  const setAside = view.volumes.find(
+    (volume) => isReservedForClaim(volume, claim) && mismatch(volume, claim) === undefined,
+  )
   const volume = setAside ?? (waitsForConsumer(storageClass) ? undefined : findVolume(claim, view.volumes))
   if (volume) return bind(volume, claim)
   if (isWaiting) {
@@ -137,7 +139,7 @@ function bind(volume: PersistentVolume, claim: PersistentVolumeClaim): BindingPl
 
 /** A bound claim may ask for more where its class allows it. Folders have no size of their own: it need only be said. */
 function grow(volume: PersistentVolume, claim: PersistentVolumeClaim): BindingPlan {
-  const storage = sizeAskedBy(claim)
+  const storage = requestedSize(claim)
   const isLarger = compareQuantities(storage, capacityOf(volume)) > 0
   if (!isLocalPath(volume)) {
     if (!isLarger) return {}
@@ -167,7 +169,7 @@ function planBound(claim: PersistentVolumeClaim, view: VolumeView): BindingPlan 
   if (!volume) {
     return lost('ClaimLost', 'Bound claim has lost its PersistentVolume. Data on the volume is lost!')
   }
-  if (volume.spec?.claimRef === undefined || isMeantFor(volume, claim)) return bind(volume, claim)
+  if (volume.spec?.claimRef === undefined || isReservedForClaim(volume, claim)) return bind(volume, claim)
   return lost('ClaimMisbound', 'Two claims are bound to the same volume, this one is bound incorrectly')
 }
 

@@ -5,8 +5,8 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { VolumeAttributesClass } from '../../../../api/schema/generated/types/storage-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { hasFinalizer, isDeleting, keyOf, withFinalizer, withoutFinalizer } from '../../object/meta.ts'
 
 const finalizer = 'kubernetes.io/vac-protection'

@@ -6,8 +6,8 @@ import {
   storageclasses,
 } from '../../../../api/schema/generated/resources.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { isDeleting, keyFor, keyOf, nameOf } from '../../object/meta.ts'
 import { planClaim, statusIn, unbound, volumePhase } from './binding.ts'
 

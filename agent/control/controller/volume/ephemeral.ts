@@ -1,12 +1,12 @@
 import { isReason } from '../../../../api/object/api-error.ts'
 import { persistentvolumeclaims, pods as podsRef } from '../../../../api/schema/generated/resources.ts'
 import type { PersistentVolumeClaim, Pod, Volume } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
-import { isNamespaceGoing } from '../../loop/writer.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
+import { isNamespaceTerminating } from '../../controller-runtime/writer.ts'
 import { controllerOf, controllerReference, isDeleting, keyFor, keyOf, namespaceOf } from '../../object/meta.ts'
 import { isFinished } from '../../object/pod.ts'
-import { claimNameOf, strangerTo } from '../../object/pod-claims.ts'
+import { claimNameOf, ephemeralOwnerError } from '../../object/pod-pvcs.ts'
 
 /** The claim for an ephemeral volume: it lives as long as its pod, which is its owner. */
 function ephemeralClaim(pod: Pod, volume: Volume): PersistentVolumeClaim | undefined {
@@ -50,12 +50,12 @@ export function ephemeralVolumeController({ informers }: ControlContext): Contro
         const wanted = ephemeralClaim(pod, volume)
         if (!wanted) continue
         const present = claims.get(keyOf(wanted))
-        const why = present && strangerTo(pod, present)
+        const why = present && ephemeralOwnerError(pod, present)
         try {
           if (why !== undefined) throw new Error(why)
           if (!present) await writer.create(persistentvolumeclaims, wanted)
         } catch (error) {
-          if (isReason(error, 'AlreadyExists') || isNamespaceGoing(error)) continue
+          if (isReason(error, 'AlreadyExists') || isNamespaceTerminating(error)) continue
           const message = `ephemeral volume ${volume.name}: ${error instanceof Error ? error.message : error}`
           writer.event(pod, 'Warning', 'FailedBinding', message)
           throw error

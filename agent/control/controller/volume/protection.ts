@@ -5,8 +5,8 @@ import {
   pods as podsRef,
 } from '../../../../api/schema/generated/resources.ts'
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
-import { type ControllerDefinition, watch } from '../../loop/controller.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { putCondition } from '../../object/condition.ts'
 import {
   hasFinalizer,
@@ -18,8 +18,8 @@ import {
   withoutFinalizer,
 } from '../../object/meta.ts'
 import { isFinished } from '../../object/pod.ts'
-import { claimNamesOf } from '../../object/pod-claims.ts'
-import { isLocalPath, isOnNode } from './match.ts'
+import { claimNamesOf } from '../../object/pod-pvcs.ts'
+import { isLocalPath, isOnNode } from '../../object/volume-match.ts'
 
 const claimFinalizer = 'kubernetes.io/pvc-protection'
 const volumeFinalizer = 'kubernetes.io/pv-protection'

@@ -4,13 +4,13 @@ import type {
   DeviceAllocationConfiguration,
   ResourceClaim,
 } from '../../../../api/schema/generated/types/resource-v1.ts'
-import type { Grant } from './search.ts'
-import { isAbout } from './wish.ts'
+import type { DeviceAllocation } from './allocator.ts'
+import { appliesToRequest } from './request.ts'
 
 /** What the status of a claim says of those grants that are its own. */
 export function allocationOf(
   claim: ResourceClaim,
-  all: Grant[],
+  all: DeviceAllocation[],
   nodeName: string,
   newId: () => string,
 ): AllocationResult {
@@ -36,19 +36,19 @@ export function allocationOf(
 const unlessEmpty = <T>(list: T[]) => (list.length > 0 ? list : undefined)
 
 /** Those of the classes first: drivers let the later ones win. */
-function configurationsOf(claim: ResourceClaim, grants: Grant[]): DeviceAllocationConfiguration[] {
+function configurationsOf(claim: ResourceClaim, grants: DeviceAllocation[]): DeviceAllocationConfiguration[] {
   const wishes = [...new Set(grants.map(({ wish }) => wish))]
   const ofClasses = [...Map.groupBy(wishes, ({ deviceClass }) => deviceClass)].flatMap(([{ spec }, users]) =>
     (spec.config ?? []).map(({ opaque }) => ({ source: 'FromClass', requests: users.map(({ name }) => name), opaque })),
   )
   const own = (claim.spec.devices?.config ?? []).filter(
-    ({ requests }) => !requests?.length || wishes.some((wish) => isAbout(requests, wish)),
+    ({ requests }) => !requests?.length || wishes.some((wish) => appliesToRequest(requests, wish)),
   )
   return [...ofClasses, ...own.map((config) => ({ source: 'FromClaim', ...config }))]
 }
 
 /** Undefined: every node. A slice's selector has one term. */
-function commonReach(grants: Grant[], nodeName: string): NodeSelector | undefined {
+function commonReach(grants: DeviceAllocation[], nodeName: string): NodeSelector | undefined {
   if (grants.some(({ offer }) => offer.reach.nodeName || offer.device.bindsToNode)) {
     return { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [nodeName] }] }] }
   }

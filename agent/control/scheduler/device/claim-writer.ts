@@ -6,7 +6,7 @@ import { pods, resourceclaims } from '../../../../api/schema/generated/resources
 import type { ContainerExtendedResourceRequest, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { AllocationResult, ResourceClaim } from '../../../../api/schema/generated/types/resource-v1.ts'
 import { KeyedMutex } from '../../../../mesh/concurrency/keyed-mutex.ts'
-import type { ControlContext } from '../../loop/context.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
 import {
   hasFinalizer,
   isDeleting,

@@ -14,16 +14,16 @@ import type {
   ResourceClaim,
   ResourceSlice,
 } from '../../../../api/schema/generated/types/resource-v1.ts'
-import type { ControlContext } from '../../loop/context.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
 import { isControlledBy, namespaceOf, uidOf } from '../../object/meta.ts'
-import type { NodeInfo, PodInfo } from '../node-info.ts'
+import type { NodeInfo, PodInfo } from '../model/node-info.ts'
+import { AllocatedState } from './allocated-state.ts'
 import { allocationOf } from './allocation.ts'
+import type { DeviceInventory } from './allocator.ts'
 import { ClaimWriter, type Reservation } from './claim-writer.ts'
 import { classOfResource } from './extended-claim.ts'
-import { Ledger } from './ledger.ts'
-import { type DeviceChoice, PodNeeds } from './pod-needs.ts'
+import { type DeviceChoice, PodClaims } from './pod-claims.ts'
 import { type Pool, poolsOf } from './pools.ts'
-import type { Stock } from './search.ts'
 
 /** Of the search for one pod, shared among the nodes: some tens of milliseconds. */
 const maxSteps = 50_000
@@ -41,9 +41,9 @@ export class DeviceClaims {
   /** Chosen, and perhaps not shown by the informer yet. */
   readonly #promised = new Set<Reservation>()
   #pools: Pool[] | undefined
-  #stock: Stock | undefined
+  #stock: DeviceInventory | undefined
   /** Of the pod that is being placed: filter, score and preemption all ask. */
-  #needs: PodNeeds | undefined
+  #needs: PodClaims | undefined
 
   /** @param changed called when pods that wait for devices may have better luck */
   constructor(context: ControlContext, signal: AbortSignal, changed: () => void) {
@@ -81,7 +81,7 @@ export class DeviceClaims {
     }
     this.#needs = undefined
     if (classNames.size === 0 && !pod.spec?.resourceClaims?.length) return
-    this.#needs = new PodNeeds(pod, classNames, {
+    this.#needs = new PodClaims(pod, classNames, {
       claim: (key) => this.#claims.get(key),
       isPromised: (claim) => [...this.#promised].some((one) => uidOf(one.claim) === uidOf(claim)),
       classOf: (name) => this.#classes.get(name),
@@ -91,17 +91,17 @@ export class DeviceClaims {
     })
   }
 
-  needsOf({ pod }: PodInfo): PodNeeds | undefined {
+  needsOf({ pod }: PodInfo): PodClaims | undefined {
     return this.#needs?.pod === pod ? this.#needs : undefined
   }
 
-  #takeStock(): Stock {
+  #takeStock(): DeviceInventory {
     if (this.#stock) return this.#stock
     this.#pools ??= poolsOf(this.#slices.list(), this.#rules.list())
     const shown = new Map(this.#claims.list().map((claim) => [uidOf(claim), claim.status?.allocation]))
     const unseen = [...this.#promised].filter(({ claim }) => !shown.get(uidOf(claim)))
     const allocations = [...shown.values(), ...unseen.map(({ allocation }) => allocation)]
-    const ledger = new Ledger(
+    const ledger = new AllocatedState(
       this.#pools,
       allocations.flatMap((allocation) => allocation?.devices?.results ?? []),
     )

@@ -3,32 +3,32 @@ import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Device, DeviceTaintRule, ResourceSlice } from '../../../../api/schema/generated/types/resource-v1.ts'
 import { taintsByRules } from '../../object/device-taints.ts'
 import { nameOf } from '../../object/meta.ts'
-import { matchesNodeSelector } from '../node-selector.ts'
-import { nanosOf } from './share.ts'
+import { matchesNodeSelector } from '../../object/node-selector.ts'
+import { nanosOf } from './consumed-capacity.ts'
 
 /** From which nodes something can be used. */
-export type Reach = Pick<Device, 'nodeName' | 'nodeSelector' | 'allNodes'>
+export type NodeSelection = Pick<Device, 'nodeName' | 'nodeSelector' | 'allNodes'>
 
 /** A device, with what its slice says of it. */
-export interface Offer {
+export interface PoolDevice {
   key: string
   driver: string
   pool: string
   device: Device
-  reach: Reach
+  reach: NodeSelection
   /** What it takes of its pool's counters while anybody has it. */
   draws: { counter: string; amount: bigint; limit: bigint | undefined }[]
 }
 
 export interface Pool {
   name: string
-  reaches: Reach[]
-  offers: Offer[]
+  reaches: NodeSelection[]
+  offers: PoolDevice[]
   /** Why none of its devices is handed out. */
   fault?: 'being updated' | 'invalid'
 }
 
-export function isInReach({ nodeName, nodeSelector, allNodes = false }: Reach, node: Node): boolean {
+export function isAvailableOnNode({ nodeName, nodeSelector, allNodes = false }: NodeSelection, node: Node): boolean {
   if (nodeName) return nodeName === nameOf(node)
   return nodeSelector ? matchesNodeSelector(nodeSelector, node) : allNodes
 }
@@ -65,7 +65,7 @@ function poolOf(name: string, slices: ResourceSlice[], rules: readonly DeviceTai
       }),
     )
   const offers = specs.flatMap((spec) =>
-    (spec.devices ?? []).map((told): Offer => {
+    (spec.devices ?? []).map((told): PoolDevice => {
       const place = { driver: spec.driver, pool: spec.pool.name }
       const ruled = taintsByRules(rules, { ...place, device: told.name })
       const device = ruled.length === 0 ? told : { ...told, taints: [...(told.taints ?? []), ...ruled] }

@@ -1,4 +1,4 @@
-import { claimedDevices } from '../device/plugin.ts'
+import { dynamicResources } from './dynamic-resources.ts'
 import type { Filter } from './filter.ts'
 import { interPodAffinity } from './inter-pod-affinity.ts'
 import { nodeAffinity, nodeName, nodeUnschedulable, taintToleration } from './node.ts'
@@ -22,5 +22,5 @@ export const defaultFilters: readonly Filter[] = [
   volumeZone,
   podTopologySpread,
   interPodAffinity,
-  claimedDevices,
+  dynamicResources,
 ]

@@ -1,5 +1,5 @@
-import type { NodeInfo, PodInfo } from '../node-info.ts'
-import type { Snapshot } from '../snapshot.ts'
+import type { Snapshot } from '../framework/snapshot.ts'
+import type { NodeInfo, PodInfo } from '../model/node-info.ts'
 
 /** Why a node is not for a pod. */
 export interface Rejection {

@@ -1,6 +1,6 @@
-import { type AffinityTerm, termMatches } from '../affinity-term.ts'
-import type { NodeInfo, PodInfo } from '../node-info.ts'
-import type { Snapshot } from '../snapshot.ts'
+import type { Snapshot } from '../framework/snapshot.ts'
+import { type AffinityTerm, termMatches } from '../model/affinity-term.ts'
+import type { NodeInfo, PodInfo } from '../model/node-info.ts'
 import { type Filter, type NodeFilter, resolvable, unresolvable } from './filter.ts'
 
 /** Number of pods by topology key and value. */

@@ -1,4 +1,4 @@
-import { isPortConflict } from '../node-info.ts'
+import { isPortConflict } from '../model/node-info.ts'
 import { type Filter, resolvable } from './filter.ts'
 
 /** Source: pkg/scheduler/framework/plugins/nodeports. */

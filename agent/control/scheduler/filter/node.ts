@@ -1,5 +1,5 @@
-import { matchesNodeAffinity } from '../node-selector.ts'
-import { isTolerated, untoleratedTaint } from '../taint.ts'
+import { matchesNodeAffinity } from '../../object/node-selector.ts'
+import { isTolerated, untoleratedTaint } from '../../object/taint.ts'
 import { type Filter, unresolvable } from './filter.ts'
 
 const cordon = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }

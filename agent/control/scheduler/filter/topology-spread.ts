@@ -1,5 +1,5 @@
 import { namespaceOf } from '../../object/meta.ts'
-import { countMatching, spreadsOf } from '../topology-spread.ts'
+import { countMatching, spreadsOf } from '../framework/topology-spread.ts'
 import { type Filter, resolvable, unresolvable } from './filter.ts'
 
 const missingLabel = "node(s) didn't match pod topology spread constraints (missing required label)"

@@ -1,8 +1,8 @@
-import { classOf } from '../../controller/volume/match.ts'
 import { nameOf, namespaceOf } from '../../object/meta.ts'
-import { claimNamesOf } from '../../object/pod-claims.ts'
-import type { PodInfo } from '../node-info.ts'
-import type { StorageView } from '../snapshot.ts'
+import { claimNamesOf } from '../../object/pod-pvcs.ts'
+import { classOf } from '../../object/volume-match.ts'
+import type { StorageView } from '../framework/snapshot.ts'
+import type { PodInfo } from '../model/node-info.ts'
 import { type Filter, resolvable } from './filter.ts'
 
 /** Volumes that a driver has to attach to a pod's node, by a name that is the same for all pods that share one: its driver. */

@@ -1,21 +1,21 @@
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../api/schema/generated/types/storage-v1.ts'
 import { compareQuantities } from '../../../../api/schema/quantity.ts'
+import { isDeleting, nameOf, namespaceOf } from '../../object/meta.ts'
+import { claimNameOf, claimNamesOf, ephemeralOwnerError } from '../../object/pod-pvcs.ts'
+import { labelPredicate } from '../../object/selector.ts'
 import {
   classOf,
   findVolume,
   isOnNode,
+  localPathProvisioner,
   noProvisioner,
-  ownProvisioner,
+  requestedSize,
   selectedNodeAnnotation,
-  sizeAskedBy,
   waitsForConsumer,
-} from '../../controller/volume/match.ts'
-import { isDeleting, nameOf, namespaceOf } from '../../object/meta.ts'
-import { claimNameOf, claimNamesOf, strangerTo } from '../../object/pod-claims.ts'
-import { labelPredicate } from '../../object/selector.ts'
-import type { PodInfo } from '../node-info.ts'
-import type { Snapshot, StorageView } from '../snapshot.ts'
+} from '../../object/volume-match.ts'
+import type { Snapshot, StorageView } from '../framework/snapshot.ts'
+import type { PodInfo } from '../model/node-info.ts'
 import { type Filter, type PodRejection, resolvable, unresolvable } from './filter.ts'
 
 /** Source: k8s.io/kubernetes/pkg/scheduler/framework/plugins/volumebinding. */
@@ -38,7 +38,7 @@ function claimsOf({ pod }: PodInfo, storage: StorageView): PodClaims | PodReject
       return { reason: `waiting for ephemeral volume controller to create the persistentvolumeclaim "${name}"` }
     }
     if (!claim) return { reason: `persistentvolumeclaim "${name}" not found` }
-    const stranger = isEphemeral ? strangerTo(pod, claim) : undefined
+    const stranger = isEphemeral ? ephemeralOwnerError(pod, claim) : undefined
     if (stranger !== undefined) return { reason: stranger }
     if (isDeleting(claim)) return { reason: `persistentvolumeclaim "${name}" is being deleted` }
     if (claim.status?.phase === 'Lost') {
@@ -85,7 +85,7 @@ export function chooseVolumes(
 ): VolumeChoice | undefined {
   const choice: VolumeChoice = new Map()
   const taken = new Set<string>()
-  const bySize = [...waiting].sort((a, b) => compareQuantities(sizeAskedBy(a), sizeAskedBy(b)))
+  const bySize = [...waiting].sort((a, b) => compareQuantities(requestedSize(a), requestedSize(b)))
   for (const claim of bySize) {
     const volume = findVolume(claim, storage.volumes(), node, taken)
     if (volume) {
@@ -102,7 +102,7 @@ function hasRoom(claim: PersistentVolumeClaim, node: Node, storage: StorageView)
   if (capacities === undefined) return true
   return capacities.some(({ nodeTopology, capacity = '0', maximumVolumeSize = capacity }) => {
     const isReached = nodeTopology !== undefined && labelPredicate(nodeTopology)(node.metadata?.labels)
-    return isReached && compareQuantities(maximumVolumeSize, sizeAskedBy(claim)) >= 0
+    return isReached && compareQuantities(maximumVolumeSize, requestedSize(claim)) >= 0
   })
 }
 
@@ -110,7 +110,7 @@ function canProvision(claim: PersistentVolumeClaim, storageClass: StorageClass |
   if (!storageClass?.provisioner || storageClass.provisioner === noProvisioner) return false
   // A driver that is at work for one node takes that back itself. A node that is gone cannot, for its own folders.
   const selected = claim.metadata?.annotations?.[selectedNodeAnnotation] ?? nameOf(node)
-  if (selected !== nameOf(node) && storageClass.provisioner !== ownProvisioner) return false
+  if (selected !== nameOf(node) && storageClass.provisioner !== localPathProvisioner) return false
   const { allowedTopologies = [] } = storageClass
   if (allowedTopologies.length === 0) return true
   return allowedTopologies.some(({ matchLabelExpressions = [] }) =>

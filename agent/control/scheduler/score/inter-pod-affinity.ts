@@ -1,6 +1,6 @@
-import { type AffinityTerm, termMatches, type WeightedTerm } from '../affinity-term.ts'
-import type { NodeInfo, PodInfo } from '../node-info.ts'
-import type { Snapshot } from '../snapshot.ts'
+import type { Snapshot } from '../framework/snapshot.ts'
+import { type AffinityTerm, termMatches, type WeightedTerm } from '../model/affinity-term.ts'
+import type { NodeInfo, PodInfo } from '../model/node-info.ts'
 import { maxScore, type Score } from './score.ts'
 
 /** What a pod's required affinity counts for, seen from the pods it wants to be with. */

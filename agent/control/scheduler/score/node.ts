@@ -1,5 +1,5 @@
-import { matchesNodeTerm } from '../node-selector.ts'
-import { isTolerated } from '../taint.ts'
+import { matchesNodeTerm } from '../../object/node-selector.ts'
+import { isTolerated } from '../../object/taint.ts'
 import { normalized, type Score } from './score.ts'
 
 /** Few soft taints that the pod does not tolerate. Source: plugins/tainttoleration. */

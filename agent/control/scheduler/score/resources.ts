@@ -1,4 +1,4 @@
-import type { NodeInfo } from '../node-info.ts'
+import type { NodeInfo } from '../model/node-info.ts'
 import { maxScore, type Score } from './score.ts'
 
 /** Nodes with much left come first. Source: plugins/noderesources/least_allocated.go. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import type { Node, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { Cluster } from '../cluster.ts'
-import { podInfo } from '../node-info.ts'
+import { SchedulerCache } from '../cache.ts'
+import { podInfo } from '../model/node-info.ts'
 import { imageLocality } from './image-locality.ts'
 import { balancedAllocation, leastAllocated } from './resources.ts'
 import type { Score } from './score.ts'
@@ -23,7 +23,7 @@ function podOf(requests: Record<string, string>, images: string[] = ['main'], no
 }
 
 function scoresOf(score: Score, pod: Pod, nodes: Node[], existing: Pod[] = []): number[] | undefined {
-  const cluster = new Cluster({ labelsOfNamespace: () => ({}), budgets: () => [], storage })
+  const cluster = new SchedulerCache({ labelsOfNamespace: () => ({}), budgets: () => [], storage })
   for (const node of nodes) cluster.setNode(node)
   for (const other of existing) cluster.setPod(other)
   return score.scores(podInfo(pod), cluster.nodes, cluster)

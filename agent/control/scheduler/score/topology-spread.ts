@@ -1,9 +1,9 @@
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { controllerOf, namespaceOf } from '../../object/meta.ts'
 import type { Labels } from '../../object/selector.ts'
-import type { NodeInfo } from '../node-info.ts'
-import type { Snapshot } from '../snapshot.ts'
-import { countMatching, type Spread, spreadsOf } from '../topology-spread.ts'
+import type { Snapshot } from '../framework/snapshot.ts'
+import { countMatching, type Spread, spreadsOf } from '../framework/topology-spread.ts'
+import type { NodeInfo } from '../model/node-info.ts'
 import { maxScore, type Score } from './score.ts'
 
 const hostnameLabel = 'kubernetes.io/hostname'

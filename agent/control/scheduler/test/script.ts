@@ -2,12 +2,12 @@ import { parse } from 'yaml'
 import type { Node, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { PodDisruptionBudget } from '../../../../api/schema/generated/types/policy-v1.ts'
 import { keyFor, nameOf } from '../../object/meta.ts'
-import { Cluster } from '../cluster.ts'
+import { SchedulerCache } from '../cache.ts'
 import { decide } from '../decision.ts'
-import { explainNoFit } from '../explanation.ts'
-import { podInfo } from '../node-info.ts'
+import { explainNoFit } from '../fit-error.ts'
+import type { StorageView } from '../framework/snapshot.ts'
+import { podInfo } from '../model/node-info.ts'
 import { preempt } from '../preemption.ts'
-import type { StorageView } from '../snapshot.ts'
 
 /**
  * For tests: speaks with the scheduler's core. A block of commands, one a line, then `----`, then what it answers:
@@ -57,7 +57,7 @@ class Session {
   #classes = new Map<string, Options>()
   #drivers = new Map<string, Options>()
   #uid = 0
-  #cluster = new Cluster({
+  #cluster = new SchedulerCache({
     labelsOfNamespace: (name) => this.#namespaces.get(name) ?? {},
     budgets: () => this.#budgets,
     storage: {

@@ -5,8 +5,8 @@ import {
   deployments,
 } from '../../../../api/schema/generated/resources.ts'
 import type { Deployment } from '../../../../api/schema/generated/types/apps-v1.ts'
-import type { ControlContext, Loop } from '../../../control/loop/context.ts'
-import { Controller } from '../../../control/loop/controller.ts'
+import type { ControlContext, Runnable } from '../../../control/controller-runtime/context.ts'
+import { Controller } from '../../../control/controller-runtime/controller.ts'
 import { nameOf, namespaceOf } from '../../../control/object/meta.ts'
 import { advertisementsRef, poolNamespaces, poolsRef } from './kinds.ts'
 import { nodeAddressController } from './node-addresses.ts'
@@ -32,7 +32,7 @@ function classOf({ spec }: Deployment): string {
 }
 
 /** Runs the one controller for services of type LoadBalancer that fits what is installed in the cluster. */
-export class LoadBalancers implements Loop {
+export class LoadBalancers implements Runnable {
   readonly name = 'service-controller'
   readonly #context: ControlContext
   #duty: Duty | undefined

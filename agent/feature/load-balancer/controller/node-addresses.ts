@@ -1,7 +1,7 @@
 import { configmaps, services as servicesRef } from '../../../../api/schema/generated/resources.ts'
 import type { Node, Service } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { ControlContext } from '../../../control/loop/context.ts'
-import type { ControllerDefinition } from '../../../control/loop/controller.ts'
+import type { ControlContext } from '../../../control/controller-runtime/context.ts'
+import type { ControllerDefinition } from '../../../control/controller-runtime/controller.ts'
 import { isDeleting } from '../../../control/object/meta.ts'
 import { isAddressed } from '../../../network/ownership/announcement-plan.ts'
 import {

@@ -1,8 +1,8 @@
 /** The cluster's port owners, as the leader's controllers see them. */
 import { configmaps, namespaces, nodes, servicecidrs, services } from '../../../../api/schema/generated/resources.ts'
 import type { Node, Service } from '../../../../api/schema/generated/types/core-v1.ts'
-import { type Watch, watch } from '../../../control/loop/controller.ts'
-import type { Informers } from '../../../control/loop/informers.ts'
+import { type Watch, watch } from '../../../control/controller-runtime/controller.ts'
+import type { Informers } from '../../../control/controller-runtime/informers.ts'
 import { keyOf } from '../../../control/object/meta.ts'
 import { networksAnnotation, planName } from '../../../network/ownership/announcement-plan.ts'
 import { apiAddressesOf, apiAddressName } from '../../../network/ownership/api-address.ts'

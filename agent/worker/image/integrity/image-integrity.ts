@@ -1,17 +1,17 @@
 import { join } from 'node:path'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import type { WorkerParts } from '../../parts.ts'
+import type { WorkerContext } from '../../pod/context/worker-context.ts'
 import { runtimeMessage } from '../../runtime/connection.ts'
 import type { Image } from '../../runtime/generated/cri/api_pb.ts'
-import type { ImageMounts, Layer } from '../../volume/image-mounts.ts'
 import type { WorkerOptions } from '../../worker-options.ts'
+import type { ImageMounts, Layer } from '../image-mounts.ts'
 import type { LayerFile } from './layer-task.ts'
 import { LayerLists, replaceFile } from './layers.ts'
 import { imageDamaged } from './warnings.ts'
 
 /** Followed by `LAYER/HASH`. Nodes ask each other for it; the API does not serve it. */
-export const imageFilePage = 'skein/image-file/'
+export const imageFilePath = 'skein/image-file/'
 
 /** A program that fails for reasons of its own has its image read this seldom. */
 const compareIntervalMs = 6 * 3600_000
@@ -26,7 +26,7 @@ interface Known {
 }
 
 export interface IntegrityOptions
-  extends Pick<WorkerParts, 'client' | 'nodeName' | 'clock' | 'log'>,
+  extends Pick<WorkerContext, 'client' | 'nodeName' | 'clock' | 'log'>,
     Pick<WorkerOptions, 'dataDirectory' | 'pageOfNode'> {
   mounts: ImageMounts
   signal: AbortSignal
@@ -86,7 +86,7 @@ export class ImageIntegrity {
 
   /** For another node. Only what a list names is given. */
   async file(page: string): Promise<ReadableStream<Uint8Array>> {
-    const [digest = '', hash = ''] = page.slice(imageFilePage.length).split('/')
+    const [digest = '', hash = ''] = page.slice(imageFilePath.length).split('/')
     const image = [...this.#known].find(([, { digests }]) => digests.includes(digest))
     const layer = image && (await this.#layersOf(...image)).find((one) => one.digest === digest)
     const file = layer && (await this.#lists.find(digest, hash))
@@ -122,7 +122,7 @@ export class ImageIntegrity {
       try {
         for (; known.damage.length > 0; known.damage.pop()) {
           const { layer, file } = known.damage.at(-1)!
-          const content = await pageOfNode(from, `${imageFilePage}${layer.digest}/${file.hash}`)
+          const content = await pageOfNode(from, `${imageFilePath}${layer.digest}/${file.hash}`)
           const signal = AbortSignal.any([this.#options.signal, AbortSignal.timeout(fetchTimeoutMs)])
           await replaceFile(layer.folder, file, content.pipeThrough(new TransformStream(), { signal }))
         }

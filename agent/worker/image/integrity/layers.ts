@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { chmod, chown, open, realpath, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { startThread } from '../../../../mesh/thread/thread.ts'
-import type { Layer } from '../../volume/image-mounts.ts'
+import type { Layer } from '../image-mounts.ts'
 import type { LayerFile, LayerTask } from './layer-task.ts'
 
 /** What the files of each layer have to be. The runtime keeps no archive of a layer to compare them with. */

@@ -1,12 +1,18 @@
 /** For tests: a runtime made of values, which does what plans ask and may lose the worker's memory between any two actions. */
 import type { Pod, PodSpec } from '../../../../api/schema/generated/types/core-v1.ts'
-import { containerSizeOf } from '../../resize/size.ts'
-import type { Action } from '../action.ts'
-import { forgetOldImages } from '../image-change.ts'
-import { planPod } from '../plan.ts'
-import { backOffOf, lastEndOfAll, raiseBackOff } from '../restart.ts'
-import { type ContainerState, latest, newPodMemory, type PodMemory, type PodRuntimeState } from '../state.ts'
-import { podStatus } from '../status.ts'
+import { containerSizeOf } from '../../model/pod-size.ts'
+import {
+  type ContainerState,
+  latest,
+  newPodWorkerState,
+  type PodRuntimeState,
+  type PodWorkerState,
+} from '../../model/state.ts'
+import type { Action } from '../plan/action.ts'
+import { forgetOldImages } from '../plan/image-change.ts'
+import { planPod } from '../plan/plan.ts'
+import { backOffOf, lastRestartAllMs, raiseBackOff } from '../plan/restart.ts'
+import { podStatus } from '../status/status.ts'
 
 export const startMs = Date.parse('2026-01-01T00:00:00Z')
 
@@ -26,7 +32,7 @@ export function testPod(spec: Partial<PodSpec>, rest: Partial<Pod> = {}): Pod {
 export class PodModel {
   nowMs = startMs
   gone = false
-  memory: PodMemory = newPodMemory()
+  memory: PodWorkerState = newPodWorkerState()
   runtime: PodRuntimeState = { sandboxes: [], containers: [] }
   /** One line an action. */
   readonly done: string[] = []
@@ -64,7 +70,7 @@ export class PodModel {
 
   /** The worker was ended and started again. */
   restartWorker(): void {
-    this.memory = newPodMemory()
+    this.memory = newPodWorkerState()
   }
 
   /** A container ends by itself. */
@@ -159,7 +165,7 @@ export class PodModel {
     const fresh: ContainerState = {
       size,
       askedImage: image,
-      afterMs: lastEndOfAll(this.pod, containers),
+      afterMs: lastRestartAllMs(this.pod, containers),
       id: `c${++this.#ids}`,
       name,
       attempt,

@@ -1,6 +1,6 @@
 import { type ApiObject, valueAt } from '../../../../../api/object/object.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { claimNamesOf } from '../../../../control/object/pod-claims.ts'
+import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { isDerived, keyOf, living, nameOf } from '../../stored-object.ts'
 import { type ClusterState, claims, type Entry, volumes } from './cluster-state.ts'
 import { Deletions } from './deletions.ts'

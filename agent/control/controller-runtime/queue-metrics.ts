@@ -1,0 +1,34 @@
+/** The queues of controllers, over all leaderships of this process. Upstream: component-base's workqueue metrics. */
+import type { QueueObserver } from '../../../api/client/work-queue.ts'
+import { Histogram, type MetricSample } from '../../../api/resource/metrics.ts'
+
+const boundsSeconds = [0.0001, 0.001, 0.01, 0.1, 1, 10]
+const waits = new Histogram('workqueue_queue_duration_seconds', 'How long a key waited for its turn.', boundsSeconds)
+const works = new Histogram('workqueue_work_duration_seconds', 'How long the work on a key took.', boundsSeconds)
+const observers = new Map<string, QueueObserver>()
+
+/** Queues of one name are counted together. */
+export function queueObserver(controller: string): QueueObserver {
+  const name = controller.replace(/-controller$/, '')
+  const observer = observers.get(name) ?? {
+    adds: 0,
+    retries: 0,
+    depth: 0,
+    waited: waits.observerOf({ name }),
+    worked: works.observerOf({ name }),
+  }
+  observers.set(name, observer)
+  return observer
+}
+
+export function queueMetrics(): MetricSample[] {
+  const ofAll = (name: string, help: string, type: MetricSample['type'], key: 'adds' | 'retries' | 'depth') =>
+    Array.from(observers, ([queue, counts]) => ({ name, help, type, labels: { name: queue }, value: counts[key] }))
+  return [
+    ...ofAll('workqueue_adds_total', 'Keys that were queued.', 'counter', 'adds'),
+    ...ofAll('workqueue_retries_total', 'Keys whose work failed.', 'counter', 'retries'),
+    ...ofAll('workqueue_depth', 'Keys that wait for their turn.', 'gauge', 'depth'),
+    ...waits.figures(),
+    ...works.figures(),
+  ]
+}

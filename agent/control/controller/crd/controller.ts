@@ -1,0 +1,110 @@
+import { isReason } from '../../../../api/object/api-error.ts'
+import { customresourcedefinitions } from '../../../../api/schema/generated/resources.ts'
+import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
+import { nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
+import type { ControlContext } from '../../controller-runtime/context.ts'
+import type { ControllerDefinition } from '../../controller-runtime/controller.ts'
+import type { Writer } from '../../controller-runtime/writer.ts'
+import { isEquivalent } from '../../object/equal.ts'
+import { type ApiObject, hasFinalizer, isDeleting, nameOf, withoutFinalizer } from '../../object/meta.ts'
+import { customResource } from '../../object/resources.ts'
+import { crdStatus, isTrue, waitingStatus, withCondition } from './status.ts'
+
+const cleanup = 'customresourcecleanup.apiextensions.k8s.io'
+/** Deletions under way at once. */
+const concurrency = 16
+const firstWaitMs = 50
+const maxWaitMs = 5000
+/** Until every node is upgraded. */
+const askAgainMs = 2000
+
+/**
+ * Gives definitions their names, and says when they are served; ends what they define before them.
+ * Source: pkg/controller/{status,establish,finalizer} of k8s.io/apiextensions-apiserver.
+ */
+export function customResourceDefinitionController(context: ControlContext): ControllerDefinition {
+  const definitions = context.informers.of(customresourcedefinitions)
+  const waits = new Map<string, number>()
+  /** A name that one gives up is there for the others. */
+  const ofGroup = ({ spec }: CustomResourceDefinition) =>
+    definitions
+      .list()
+      .filter((other) => other.spec.group === spec.group)
+      .map(nameOf)
+  return {
+    name: 'custom-resource-definition-controller',
+    watches: [
+      {
+        ref: customresourcedefinitions,
+        added: (definition) => [nameOf(definition)],
+        updated(before, now) {
+          const names = (of: unknown) => (of as CustomResourceDefinition).status?.acceptedNames
+          const isSame = isEquivalent(names(before), names(now))
+          return isSame ? [nameOf(now)] : [nameOf(now), ...ofGroup(now as CustomResourceDefinition)]
+        },
+        deleted: (definition) => ofGroup(definition as CustomResourceDefinition),
+      },
+    ],
+    // Two that want one name must not be judged at once.
+    concurrency: 1,
+    async reconcile(key, writer) {
+      const definition = definitions.get(key)
+      if (!definition) return undefined
+      if (isDeleting(definition)) {
+        if (!hasFinalizer(definition, cleanup)) return undefined
+        const isEmpty = await endInstances(context, definition)
+        const waitMs = nextBackoffMs({ firstMs: firstWaitMs, maxMs: maxWaitMs }, waits.get(key))
+        if (isEmpty) waits.delete(key)
+        else waits.set(key, waitMs)
+        if (isEmpty) await writer.update(customresourcedefinitions, withoutFinalizer(definition, cleanup))
+        else await tell(definition, writer, context.clock.nowMs())
+        return isEmpty ? undefined : waitMs
+      }
+      // Also for one that is established: an early build did that whoever took part.
+      const why = await context.readyForCustomObjects()
+      const nowMs = context.clock.nowMs()
+      const status =
+        why === undefined || isTrue(definition, 'Established')
+          ? crdStatus(definition, definitions.list(), nowMs)
+          : waitingStatus(definition, why, nowMs)
+      if (!isEquivalent(status, definition.status)) {
+        await writer.updateStatus(customresourcedefinitions, { ...definition, status })
+      }
+      return why === undefined ? undefined : askAgainMs
+    },
+  }
+}
+
+async function tell(definition: CustomResourceDefinition, writer: Writer, nowMs: number): Promise<void> {
+  const words = { reason: 'InstanceDeletionInProgress', message: 'CustomResource deletion is in progress' }
+  const status = withCondition(definition.status!, { type: 'Terminating', status: 'True', ...words }, nowMs)
+  if (isEquivalent(status, definition.status)) return
+  await writer.updateStatus(customresourcedefinitions, { ...definition, status })
+}
+
+/** Deletes all objects of the definition; true when none is left. */
+async function endInstances({ client }: ControlContext, definition: CustomResourceDefinition): Promise<boolean> {
+  const ref = customResource(definition)
+  if (!ref) return true
+  try {
+    const { items } = await client.resource(ref).list()
+    const open = (items as ApiObject[]).filter((object) => !isDeleting(object))
+    while (open.length > 0) {
+      await Promise.all(
+        open.splice(0, concurrency).map(async ({ metadata }) => {
+          const { namespace, name = '', uid } = metadata ?? {}
+          try {
+            await client.resource(ref, namespace).delete(name, { preconditions: { uid } })
+          } catch (error) {
+            if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
+          }
+        }),
+      )
+    }
+    return (await client.resource(ref).list()).items.length === 0
+  } catch (error) {
+    // This node does not serve it yet, or no more.
+    if (isReason(error, 'NotFound')) return false
+    throw error
+  }
+}

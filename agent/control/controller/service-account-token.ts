@@ -1,0 +1,84 @@
+import { ApiError, isReason } from '../../../api/object/api-error.ts'
+import { secrets as secretsRef, serviceaccounts } from '../../../api/schema/generated/resources.ts'
+import type { TokenRequest } from '../../../api/schema/generated/types/authentication-v1.ts'
+import type { Secret, ServiceAccount } from '../../../api/schema/generated/types/core-v1.ts'
+import type { ControlContext } from '../controller-runtime/context.ts'
+import { type ControllerDefinition, watch } from '../controller-runtime/controller.ts'
+import { keyOf, nameOf, namespaceOf, uidOf, withMetadata } from '../object/meta.ts'
+
+const tokenType = 'kubernetes.io/service-account-token'
+const nameAnnotation = 'kubernetes.io/service-account.name'
+const uidAnnotation = 'kubernetes.io/service-account.uid'
+/** The longest that a token may be asked for: 136 years. It is good as long as its Secret is there. */
+const expirationSeconds = 2 ** 32
+
+function accountNameOf(secret: Secret): string | undefined {
+  return secret.type === tokenType ? secret.metadata?.annotations?.[nameAnnotation] : undefined
+}
+
+function base64(text: string): string {
+  return Buffer.from(text).toString('base64')
+}
+
+/**
+ * Secrets that ask for a lasting token of a ServiceAccount get it, and go with the account.
+ * Source: k8s.io/kubernetes/pkg/controller/serviceaccount/tokens_controller.go.
+ */
+export function serviceAccountTokenController({ client, informers }: ControlContext, clusterCaPem: string) {
+  const secrets = informers.of(secretsRef)
+  const ofAccount = (account: ServiceAccount) =>
+    secrets
+      .list(namespaceOf(account))
+      .filter((secret) => accountNameOf(secret) === nameOf(account))
+      .map(keyOf)
+  /** Asked of the newest state: the account may have been made a moment before its Secret. */
+  const accountOf = async (secret: Secret): Promise<ServiceAccount | undefined> => {
+    try {
+      const account = await client.resource(serviceaccounts, namespaceOf(secret)).get(accountNameOf(secret)!)
+      const uid = secret.metadata?.annotations?.[uidAnnotation]
+      return uid === undefined || uid === '' || uid === uidOf(account) ? account : undefined
+    } catch (error) {
+      if (isReason(error, 'NotFound')) return undefined
+      throw error
+    }
+  }
+  const requestToken = async (account: ServiceAccount, secret: Secret): Promise<string> => {
+    const boundObjectRef = { apiVersion: 'v1', kind: 'Secret', name: nameOf(secret), uid: uidOf(secret) }
+    const request: TokenRequest = { spec: { audiences: [], expirationSeconds, boundObjectRef } }
+    const accounts = client.resource(serviceaccounts, namespaceOf(secret))
+    const { status } = await accounts.createSubresource<TokenRequest>(nameOf(account), 'token', request)
+    return status!.token!
+  }
+  return {
+    name: 'tokens-controller',
+    watches: [
+      watch(secretsRef, (secret: Secret) => (accountNameOf(secret) === undefined ? [] : [keyOf(secret)])),
+      watch(serviceaccounts, ofAccount),
+    ],
+    async reconcile(key, writer) {
+      const secret = secrets.get(key)
+      if (!secret || accountNameOf(secret) === undefined) return undefined
+      const { token, namespace, 'ca.crt': authority } = secret.data ?? {}
+      const account = await accountOf(secret)
+      if (!account) {
+        await writer.delete(secretsRef, secret)
+        return undefined
+      }
+      if (token && namespace && authority === base64(clusterCaPem)) return undefined
+      const data = {
+        ...secret.data,
+        'ca.crt': base64(clusterCaPem),
+        namespace: namespace || base64(namespaceOf(secret)),
+        token: token || base64(await requestToken(account, secret)),
+      }
+      const annotations = { ...secret.metadata?.annotations, [uidAnnotation]: uidOf(account) }
+      try {
+        await writer.update(secretsRef, { ...withMetadata(secret, { annotations }), data })
+      } catch (error) {
+        if (!(error instanceof ApiError) || error.reason !== 'Invalid') throw error
+        writer.event(secret, 'Warning', 'FailedToken', `The Secret cannot take its token: ${error.message}`)
+      }
+      return undefined
+    },
+  } satisfies ControllerDefinition
+}

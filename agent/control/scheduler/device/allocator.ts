@@ -1,0 +1,178 @@
+import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { DeviceConstraint } from '../../../../api/schema/generated/types/resource-v1.ts'
+import { keyOf } from '../../object/meta.ts'
+import { untoleratedTaint } from '../../object/taint.ts'
+import type { AllocatedState } from './allocated-state.ts'
+import { consumedCapacity } from './consumed-capacity.ts'
+import { isAvailableOnNode, type Pool, type PoolDevice } from './pools.ts'
+import { AllocationError, appliesToRequest, type RequestAlternative, selects } from './request.ts'
+
+/** The most that the status of one claim can name. */
+const maxOfClaim = 32
+/** Of all claims of a pod: the search goes one call deeper for each. */
+const maxOfPod = 1024
+/** Beside the bound, so that a large pool can be gone through. */
+const stepsOfDevice = 32
+
+/** A device for a wish. */
+export interface DeviceAllocation {
+  wish: RequestAlternative
+  offer: PoolDevice
+  /** Of a device that several may have. */
+  share?: Record<string, string>
+}
+
+export interface DeviceInventory {
+  pools: readonly Pool[]
+  ledger: AllocatedState
+}
+
+/**
+ * Devices for all requests on one node: the first combination that does, in the order of alternatives and pools, which is
+ * the one that Kubernetes chooses. Undefined when there is none. The ledger is left as it was.
+ * Throws AllocationError, also after `maxSteps`: combinations can be countless, and the API runs on this thread too.
+ */
+export function findDevices(
+  requests: RequestAlternative[][],
+  node: Node,
+  stock: DeviceInventory,
+  maxSteps: number,
+): DeviceAllocation[] | undefined {
+  const pools = stock.pools.filter(({ reaches }) => reaches.some((reach) => isAvailableOnNode(reach, node)))
+  const steps = pools.reduce((sum, { offers }) => sum + offers.length * stepsOfDevice, maxSteps)
+  const found = new Search(requests, node, { ...stock, pools }, steps).run()
+  const invalid = pools.find(({ fault }) => fault === 'invalid')
+  if (!found && invalid) throw new AllocationError(`invalid resource pools were encountered: ${invalid.name}`)
+  return found
+}
+
+class Search {
+  readonly #grants: DeviceAllocation[] = []
+  readonly #candidates = new Map<RequestAlternative, DeviceAllocation[]>()
+  #steps = 0
+
+  constructor(
+    readonly requests: RequestAlternative[][],
+    readonly node: Node,
+    readonly stock: DeviceInventory,
+    readonly maxSteps: number,
+  ) {}
+
+  run(): DeviceAllocation[] | undefined {
+    for (const [claim, requests] of Map.groupBy(this.requests, ([wish]) => wish!.claim)) {
+      const least = requests.reduce((sum, ways) => sum + Math.min(...ways.map((wish) => this.#countOf(wish))), 0)
+      if (least <= maxOfClaim) continue
+      throw new AllocationError(
+        `claim ${keyOf(claim)}: number of requested devices ${least} exceeds the claim limit of ${maxOfClaim}`,
+      )
+    }
+    // What cannot be had even alone is not tried with every choice for the requests before it.
+    const isPossible = (wish: RequestAlternative) => this.#freeFor(wish).length >= this.#countOf(wish)
+    return this.requests.every((ways) => ways.some(isPossible)) ? this.#meet(0) : undefined
+  }
+
+  readonly #spend = (steps: number): void => {
+    this.#steps += steps
+    if (this.#steps > this.maxSteps) throw new AllocationError('timed out trying to allocate devices')
+  }
+
+  /** All of no device is not enough. */
+  #countOf(wish: RequestAlternative): number {
+    return wish.allocationMode === 'All' ? Math.max(1, this.#candidatesOf(wish).length) : (wish.count ?? 1)
+  }
+
+  #candidatesOf(wish: RequestAlternative): DeviceAllocation[] {
+    const known = this.#candidates.get(wish)
+    if (known) return known
+    const found: DeviceAllocation[] = []
+    for (const { name, fault, offers } of this.stock.pools) {
+      if (fault && wish.allocationMode === 'All') {
+        const who = `claim ${keyOf(wish.claim)}, request ${wish.name}`
+        throw new AllocationError(`${who}: asks for all devices, but resource pool ${name} is currently ${fault}`)
+      }
+      for (const offer of fault ? [] : offers) {
+        if (!isAvailableOnNode(offer.reach, this.node) || !selects(wish, offer, this.#spend)) continue
+        const share = consumedCapacity(offer.device, wish.capacity)
+        if (!share) continue
+        if (!offer.device.allowMultipleAllocations) found.push({ wish, offer })
+        // Shared ones that are used up do not count among "all".
+        else if (wish.allocationMode !== 'All' || wish.adminAccess || this.stock.ledger.hasRoom(offer, share))
+          found.push({ wish, offer, share })
+      }
+    }
+    this.#candidates.set(wish, found)
+    return found
+  }
+
+  #freeFor(wish: RequestAlternative): DeviceAllocation[] {
+    return this.#candidatesOf(wish).filter((grant) => this.#fits(grant))
+  }
+
+  /** Meets this request and all after it. */
+  #meet(request: number): DeviceAllocation[] | undefined {
+    if (request === this.requests.length) return [...this.#grants]
+    if (this.#grants.length >= maxOfPod) throw new AllocationError(`a pod can have ${maxOfPod} devices at most`)
+    for (const wish of this.requests[request]!) {
+      const count = this.#countOf(wish)
+      if (count + this.#grants.filter((grant) => grant.wish.claim === wish.claim).length > maxOfClaim) continue
+      const found = this.#choose(request, this.#freeFor(wish), 0, count)
+      if (found) return found
+    }
+    return undefined
+  }
+
+  #choose(
+    request: number,
+    candidates: DeviceAllocation[],
+    from: number,
+    missing: number,
+  ): DeviceAllocation[] | undefined {
+    if (missing === 0) return this.#meet(request + 1)
+    for (let i = from; i + missing <= candidates.length; i++) {
+      const grant = candidates[i]!
+      if (!this.#fits(grant)) continue
+      this.#grants.push(grant)
+      this.stock.ledger.book(grant.offer, grant.share, 1)
+      try {
+        const found = this.#choose(request, candidates, i + 1, missing - 1)
+        if (found) return found
+      } finally {
+        this.stock.ledger.book(grant.offer, grant.share, -1)
+        this.#grants.pop()
+      }
+    }
+    return undefined
+  }
+
+  /** Beside what others have, and what was chosen so far. */
+  #fits(grant: DeviceAllocation): boolean {
+    const { wish, offer, share } = grant
+    const { constraints = [] } = wish.claim.spec.devices!
+    this.#spend(1 + (constraints.length * this.#grants.length) / 4)
+    if (untoleratedTaint(offer.device.taints ?? [], wish.tolerations)) return false
+    const ofClaim = this.#grants.filter((other) => other.wish.claim === wish.claim)
+    const hasRoom = wish.adminAccess
+      ? share !== undefined || ofClaim.every((other) => other.offer !== offer)
+      : this.stock.ledger.hasRoom(offer, share)
+    return hasRoom && constraints.every((constraint) => obeys(constraint, grant, ofClaim))
+  }
+}
+
+function obeys(
+  { requests, matchAttribute, distinctAttribute }: DeviceConstraint,
+  grant: DeviceAllocation,
+  others: DeviceAllocation[],
+): boolean {
+  if (!appliesToRequest(requests, grant.wish)) return true
+  const name = matchAttribute ?? distinctAttribute ?? ''
+  const own = attributeOf(grant.offer, name)
+  const agrees = ({ offer }: DeviceAllocation) =>
+    Bun.deepEquals(own, attributeOf(offer, name)) === (matchAttribute !== undefined)
+  return own !== undefined && others.every((other) => !appliesToRequest(requests, other.wish) || agrees(other))
+}
+
+/** A driver may leave its own domain out. */
+function attributeOf({ driver, device: { attributes = {} } }: PoolDevice, name: string) {
+  const short = name.startsWith(`${driver}/`) ? name.slice(driver.length + 1) : name
+  return attributes[name] ?? (Object.hasOwn(attributes, short) ? attributes[short] : undefined)
+}

@@ -1,0 +1,79 @@
+import type { DeviceTest } from '../../../../api/schema/cel/device/selector.ts'
+import type {
+  DeviceClass,
+  DeviceRequest,
+  ExactDeviceRequest,
+  ResourceClaim,
+} from '../../../../api/schema/generated/types/resource-v1.ts'
+import { keyOf, nameOf } from '../../object/meta.ts'
+import type { PoolDevice } from './pools.ts'
+
+/** Claims cannot be judged, and the message says why; not: there are too few devices. */
+export class AllocationError extends Error {
+  override readonly name = 'AllocationError'
+}
+
+/** One way to meet a request of a claim. */
+export interface RequestAlternative extends ExactDeviceRequest {
+  claim: ResourceClaim
+  /** `request`, or `request/alternative`. */
+  name: string
+  /** Its place among the alternatives, 0 for the best liked. */
+  rank: number
+  deviceClass: DeviceClass
+}
+
+export type ClassLookup = (name: string) => DeviceClass | undefined
+
+/** For each request the ways to meet it. Throws AllocationError for a class that is not there. */
+export function alternativesOf(claim: ResourceClaim, classOf: ClassLookup): RequestAlternative[][] {
+  const ways = ({ name, exactly, firstAvailable = [] }: DeviceRequest) =>
+    exactly ? [{ ...exactly, name }] : firstAvailable.map((one) => ({ ...one, name: `${name}/${one.name}` }))
+  return (claim.spec.devices?.requests ?? []).map((request) =>
+    ways(request).map((way, rank) => {
+      const deviceClass = classOf(way.deviceClassName)
+      if (deviceClass) return { ...way, claim, rank, deviceClass }
+      throw new AllocationError(`request ${way.name}: device class ${way.deviceClassName} does not exist`)
+    }),
+  )
+}
+
+/** Whether a constraint or configuration that names these requests is about the wish; none are all. */
+export function appliesToRequest(requests: readonly string[] | undefined, { name }: RequestAlternative): boolean {
+  return !requests?.length || requests.some((request) => request === name || name.startsWith(`${request}/`))
+}
+
+const maxTests = 512
+const tests = new Map<string, DeviceTest>()
+/** CEL's units of cost that take as long as one step of the search. */
+const costOfStep = 10
+
+function testOf(expression: string, spend: (steps: number) => void): DeviceTest {
+  if (!tests.has(expression)) {
+    // Only who selects devices needs it.
+    const { compileDeviceTest } =
+      require('../../../../api/schema/cel/device/selector.ts') as typeof import('../../../../api/schema/cel/device/selector.ts')
+    if (tests.size >= maxTests) tests.clear()
+    tests.set(expression, compileDeviceTest(expression))
+    spend(expression.length / costOfStep)
+  }
+  return tests.get(expression)!
+}
+
+/** By the selectors of its class, then by its own. Throws AllocationError for one that fails. */
+export function selects(
+  wish: RequestAlternative,
+  { driver, device }: PoolDevice,
+  spend: (steps: number) => void,
+): boolean {
+  const passes = (whose: string, { selectors = [] }: Pick<RequestAlternative, 'selectors'>) =>
+    selectors.every(({ cel }, i) => {
+      const { answer, cost } = testOf(cel?.expression ?? '', spend)(driver, device)
+      spend(1 + cost / costOfStep)
+      if (typeof answer === 'string') throw new AllocationError(`${whose}: selector #${i}: ${answer}`)
+      return answer
+    })
+  return (
+    passes(`class ${nameOf(wish.deviceClass)}`, wish.deviceClass.spec) && passes(`claim ${keyOf(wish.claim)}`, wish)
+  )
+}

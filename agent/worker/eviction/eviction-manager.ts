@@ -1,0 +1,126 @@
+import { nodes } from '../../../api/schema/generated/resources.ts'
+import type { ImageGarbageCollector } from '../image/gc/garbage-collector.ts'
+import { countEviction } from '../metrics/kubelet-metrics.ts'
+import { signals, type Threshold } from '../model/eviction-thresholds.ts'
+import type { WorkerContext } from '../pod/context/worker-context.ts'
+import type { PodWorker } from '../pod/pod-worker.ts'
+import type { PodWorkers } from '../pod/pod-workers.ts'
+import { runtimeMessage } from '../runtime/connection.ts'
+import { type NodeObservations, observe } from './observe.ts'
+import { measurePods } from './pod-usage.ts'
+import { emptyThresholdHistory, evaluatePressure, type PressureEvaluation } from './pressure.ts'
+import { evictionMessage, rankForEviction } from './rank.ts'
+
+/** Upstream's monitoringInterval. */
+const intervalMs = 10_000
+/** For an evicted pod to give back what it had; then the next goes. Upstream's podCleanupTimeout. */
+const patienceMs = 30_000
+/** For pods that have ended to give back what only their logs need: without a majority one may wait to tell its status. */
+const endedPatienceMs = 2000
+
+export interface EvictionManagerOptions {
+  parts: WorkerContext
+  podSet: PodWorkers
+  dataDirectory: string
+  thresholds: readonly Threshold[]
+  images: Pick<ImageGarbageCollector, 'collect'>
+  /** Instead of the machine's. */
+  look?: () => Promise<NodeObservations>
+}
+
+/**
+ * Keeps the machine from running out of memory, disk or processes: says what is short in the node's conditions, gives back
+ * what nobody needs, and ends one pod at a time, looking again before each.
+ */
+export class EvictionManager {
+  readonly #options: EvictionManagerOptions
+  #watched = emptyThresholdHistory
+  /** Since when an evicted pod has not given everything back. */
+  #waitsSinceMs: number | undefined
+  /** What the log was told of. */
+  #told = ''
+  #timer: ReturnType<typeof setInterval> | undefined
+  #running: Promise<void> | undefined
+
+  constructor(options: EvictionManagerOptions) {
+    this.#options = options
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => void this.check(), intervalMs)
+  }
+
+  async stop(): Promise<void> {
+    clearInterval(this.#timer)
+    await this.#running
+  }
+
+  check(): Promise<void> {
+    this.#running ??= this.#check()
+      .catch((error: unknown) => {
+        this.#options.parts.log.warn('the pressure on this node is not known', { error: runtimeMessage(error) })
+      })
+      .finally(() => {
+        this.#running = undefined
+      })
+    return this.#running
+  }
+
+  async #look(): Promise<PressureEvaluation & NodeObservations> {
+    const { parts, dataDirectory, thresholds, look } = this.#options
+    const seen = await (look?.() ?? observe(dataDirectory, parts.connection))
+    const judged = evaluatePressure(thresholds, seen.observations, this.#watched, parts.clock.monotonicMs())
+    this.#watched = judged.watched
+    parts.pressure.conditions = judged.conditions
+    return { ...seen, ...judged }
+  }
+
+  async #check(): Promise<void> {
+    const { parts, podSet, images } = this.#options
+    const { starved } = await this.#look()
+    if (podSet.all().some(({ isEvicted }) => isEvicted)) this.#waitsSinceMs ??= parts.clock.monotonicMs()
+    else this.#waitsSinceMs = undefined
+    if (!starved) this.#told = ''
+    const isWaiting = parts.clock.monotonicMs() - (this.#waitsSinceMs ?? Number.NEGATIVE_INFINITY) < patienceMs
+    if (!starved || isWaiting) return
+    const { condition, resource } = signals[starved.threshold.signal]
+    const { available, least } = starved
+    if (this.#told !== resource) parts.log.warn('this node is short of a resource', { resource, available, least })
+    this.#told = resource
+    const object = { apiVersion: 'v1', kind: nodes.kind, metadata: { name: parts.nodeName, uid: parts.nodeName } }
+    const said = { component: 'kubelet', host: parts.nodeName, message: `Attempting to reclaim ${resource}` }
+    parts.events.record({ object, type: 'Warning', reason: 'EvictionThresholdMet', ...said })
+    if (condition === 'DiskPressure') {
+      const holdsFiles = ({ pod, memory, runtime }: PodWorker) =>
+        pod.status?.reason === 'Evicted' && !memory.isGivenBack && runtime.containers.length > 0
+      const holders = podSet.all().filter(holdsFiles)
+      await Promise.race([Promise.all(podSet.all().map((actor) => actor.giveBack())), Bun.sleep(endedPatienceMs)])
+      // On a full disk the runtime may be unable even to forget an image.
+      await images.collect({ isShort: true }).catch((error: unknown) => {
+        parts.log.warn('unused images could not be removed', { error: runtimeMessage(error) })
+      })
+      // The runtime deletes the files of an evicted pod's containers in the background: the next check sees what that freed.
+      if (holders.some(({ memory }) => memory.isGivenBack)) return
+    }
+    await this.#evict()
+  }
+
+  async #evict(): Promise<void> {
+    const { parts, podSet } = this.#options
+    const { starved, hasImageFs } = await this.#look()
+    if (!starved) return
+    const { signal } = starved.threshold
+    const { resource } = signals[signal]
+    const isImageFs = signal.startsWith('imagefs')
+    const disks = { ownFiles: !hasImageFs || isImageFs, volumesAndLogs: !hasImageFs || !isImageFs }
+    const running = podSet.all().filter(({ runtime, claim }) => claim && runtime.containers.length > 0)
+    const [first] = rankForEviction(await measurePods(parts, running, resource, disks), resource)
+    if (first === undefined) {
+      parts.log.warn('no pod can be ended for what is short', { resource })
+      return
+    }
+    const message = evictionMessage(resource, first, starved.least, starved.available)
+    countEviction(signal)
+    podSet.get(first.pod.metadata!.uid!)?.evict(message, { isDisruption: true })
+  }
+}

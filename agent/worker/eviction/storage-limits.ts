@@ -1,0 +1,88 @@
+import { dirname } from 'node:path'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import { wholeUnits } from '../model/resources.ts'
+import { latest } from '../model/state.ts'
+import type { PodWorker } from '../pod/pod-worker.ts'
+import type { PodWorkers } from '../pod/pod-workers.ts'
+import type { RuntimeConnection } from '../runtime/connection.ts'
+import { podLabels } from '../runtime/pod-state.ts'
+import { diskUsage } from '../volume/filesystem/disk-usage.ts'
+import type { PodVolumes } from '../volume/pod-volumes.ts'
+import { hasStorageLimit, storageExcess } from './storage-excess.ts'
+
+/** Upstream's monitoringInterval of its eviction manager. */
+const intervalMs = 10_000
+const callTimeoutMs = 15_000
+
+/** Evicts pods that take more of the disk than they may; volumes in memory are bounded by the kernel. */
+export class StorageLimits {
+  readonly #connection: RuntimeConnection
+  readonly #podSet: PodWorkers
+  readonly #volumes: PodVolumes
+  readonly #log: Logger
+  #timer: ReturnType<typeof setInterval> | undefined
+  #running: Promise<void> | undefined
+
+  constructor(connection: RuntimeConnection, podSet: PodWorkers, volumes: PodVolumes, log: Logger) {
+    this.#connection = connection
+    this.#podSet = podSet
+    this.#volumes = volumes
+    this.#log = log
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => {
+      this.#running ??= this.#checkAll().finally(() => {
+        this.#running = undefined
+      })
+    }, intervalMs)
+  }
+
+  async stop(): Promise<void> {
+    clearInterval(this.#timer)
+    await this.#running
+  }
+
+  async #checkAll(): Promise<void> {
+    for (const actor of this.#podSet.all()) {
+      if (actor.memory.volumes.state !== 'ready') continue
+      try {
+        const isLimited = hasStorageLimit(actor.pod)
+        const volumes = await this.#volumesOf(actor, isLimited)
+        const containers = isLimited ? await this.#containersOf(actor) : new Map<string, number>()
+        const excess = storageExcess(actor.pod, { volumes, containers })
+        if (excess !== undefined) actor.evict(excess)
+      } catch (error) {
+        const fields = { pod: actor.pod.metadata!.name, error: String(error) }
+        this.#log.debug('what a pod takes of the disk was not read', fields)
+      }
+    }
+  }
+
+  /** Those with a limit of their own are counted until they are over it, where nothing else counts. */
+  async #volumesOf({ uid, pod }: PodWorker, isLimited: boolean): Promise<Map<string, number>> {
+    const used = new Map<string, number>()
+    for (const { name, emptyDir } of pod.spec!.volumes ?? []) {
+      const limitBytes = wholeUnits(emptyDir?.sizeLimit) ?? 0
+      if (!emptyDir || emptyDir.medium || !(isLimited || limitBytes > 0)) continue
+      const isOver = (bytes: number) => limitBytes > 0 && bytes > limitBytes
+      used.set(name, await diskUsage(this.#volumes.directoryOfVolume(uid, name), isOver))
+    }
+    return used
+  }
+
+  async #containersOf({ uid, runtime }: PodWorker): Promise<Map<string, number>> {
+    const filter = { labelSelector: { [podLabels.uid]: uid } }
+    const { stats } = await this.#connection.runtime.listContainerStats({ filter }, { timeoutMs: callTimeoutMs })
+    const used = new Map<string, number>()
+    for (const { attributes, writableLayer } of stats) {
+      const name = attributes?.labels[podLabels.container] ?? ''
+      const container = latest(runtime.containers, name)
+      // Of a run that has ended the next one has another layer.
+      if (container === undefined || container.id !== attributes?.id) continue
+      const logBytes = await diskUsage(dirname(container.logPath)).catch(() => 0)
+      used.set(name, Number(writableLayer?.usedBytes?.value ?? 0n) + logBytes)
+    }
+    return used
+  }
+}

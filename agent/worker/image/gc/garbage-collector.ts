@@ -1,0 +1,235 @@
+import { readFile, rename, statfs, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { allContainers, imageVolumes } from '../../model/state.ts'
+import { readImageArchive } from '../../oci/archive.ts'
+import type { WorkerContext } from '../../pod/context/worker-context.ts'
+import type { PodWorker } from '../../pod/pod-worker.ts'
+import { runtimeMessage } from '../../runtime/connection.ts'
+import type { Image } from '../../runtime/generated/cri/api_pb.ts'
+import type { WorkerOptions } from '../../worker-options.ts'
+import type { ImageMounts } from '../image-mounts.ts'
+import { ImageIntegrity } from '../integrity/image-integrity.ts'
+import { fullName, type ListedImage, selectImages } from '../listing.ts'
+import { repositoryOf } from '../pull-access.ts'
+import { imagesToRemove, type KnownImage, rollbackImages } from './policy.ts'
+
+const intervalMs = 60_000
+const call = { timeoutMs: 60_000 }
+
+export interface ImageGcOptions
+  extends Pick<WorkerContext, 'connection' | 'client' | 'nodeName' | 'clock' | 'log'>,
+    Pick<WorkerOptions, 'dataDirectory' | 'pageOfNode'> {
+  pods(): Pick<PodWorker, 'pod' | 'runtime' | 'memory'>[]
+  /** Whether an image was imported: it stays although nothing uses it, until its tag goes to another image. */
+  isKept(id: string): boolean
+  /** Whether an imported image is meant to have no tag. */
+  isImportedByDigest?(id: string): boolean
+  /** Absent where the files of images are not for this node to look after. */
+  mounts?: ImageMounts
+}
+
+const fullNames = (containers: readonly { image?: string }[]) => containers.map(({ image = '' }) => fullName(image))
+const namesOf = ({ repoTags, repoDigests }: Image) => [...repoTags, ...repoDigests]
+const idsOf = (images: readonly Image[], names: readonly string[]) =>
+  images.filter((image) => namesOf(image).some((name) => names.includes(name))).map(({ id }) => id)
+
+/** Removes images that no pod uses when the disk fills, or when they are damaged. */
+export class ImageGarbageCollector {
+  readonly integrity: ImageIntegrity | undefined
+  /** Since the start, automatically or by command. */
+  removedCount = 0
+  readonly #options: ImageGcOptions
+  readonly #stopping = new AbortController()
+  #known = new Map<string, KnownImage>()
+  /** When images were last used, by id, as the agent before this one knew it. */
+  #usedBefore: Record<string, number> | undefined
+  #savedUse = ''
+  #timer: ReturnType<typeof setInterval> | undefined
+  readonly #running = new Map<string, Promise<unknown>>()
+
+  constructor(options: ImageGcOptions) {
+    this.#options = options
+    const { mounts } = options
+    this.integrity = mounts && new ImageIntegrity({ ...options, mounts, signal: this.#stopping.signal })
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => {
+      // Each by itself: a full disk does not wait for a file from another site.
+      for (const job of ['collect', 'verify'] as const) {
+        if (this.#running.has(job)) continue
+        const failed = (error: unknown) =>
+          this.#options.log.debug('images not looked at', { job, error: runtimeMessage(error) })
+        this.#running.set(
+          job,
+          this[job]()
+            .catch(failed)
+            .finally(() => this.#running.delete(job)),
+        )
+      }
+    }, intervalMs)
+  }
+
+  async stop(): Promise<void> {
+    clearInterval(this.#timer)
+    this.#stopping.abort()
+    await Promise.all(this.#running.values())
+  }
+
+  /** Looks once, and removes what has to go; all that may when the node is short of disk. */
+  async collect({ isShort = false } = {}): Promise<void> {
+    const { dataDirectory, clock, pods, isKept } = this.#options
+    const { images, inUse } = await this.#list()
+    await this.#note(images, inUse)
+    const wanted = fullNames(pods().flatMap(({ pod }) => [...allContainers(pod), ...imageVolumes(pod)]))
+    const known = [...this.#known.values()]
+    // A pod may name a superseded image by its digest.
+    const named = this.#namedByPods(images).filter((id) => this.#known.get(id)?.isSuperseded)
+    const staying = inUse.union(rollbackImages(known, inUse, wanted.map(repositoryOf))).union(new Set(named))
+    const { blocks, bavail, bsize } = await statfs(dataDirectory)
+    const disk = { capacityBytes: blocks * bsize, availableBytes: bavail * bsize }
+    const superseded = new Set(known.filter(({ isSuperseded }) => isSuperseded).map(({ id }) => id))
+    for (const id of imagesToRemove(known, staying, disk, clock.nowMs(), isShort)) {
+      // It may have been imported again meanwhile.
+      if (superseded.has(id) && (await this.#hasTag(id))) continue
+      await this.#remove(id, 'the disk is nearly full')
+    }
+    await this.#removeDamaged(
+      images.map(({ id }) => id).filter((id) => !isKept(id)),
+      inUse,
+    )
+  }
+
+  /** See ImageIntegrity. */
+  async verify(): Promise<void> {
+    if (this.integrity === undefined) return
+    const { images } = await this.#options.connection.images.listImages({}, call)
+    const failing = this.#options.pods().flatMap(({ pod, runtime, memory }) => {
+      // A program that is an empty file may end with 0.
+      const ended = runtime.containers.filter(
+        ({ state, exitCode, attempt }) => state === 'exited' && (exitCode !== 0 || attempt > 1),
+      )
+      const failed = allContainers(pod).filter(
+        ({ name }) => memory.failures.has(name) || ended.some((one) => one.name === name),
+      )
+      return failed.length > 0 ? [...failed, ...imageVolumes(pod)] : []
+    })
+    await this.integrity.look(
+      images.filter(({ pinned }) => !pinned),
+      new Set(idsOf(images, fullNames(failing))),
+    )
+  }
+
+  async list(): Promise<ListedImage[]> {
+    const { images, inUse } = await this.#list()
+    const used = inUse.union(new Set(this.#namedByPods(images)))
+    const listed = images.map(({ id, repoTags, repoDigests, size, pinned }): ListedImage => {
+      const source = pinned ? 'system' : this.#options.isKept(id) ? 'imported' : 'pulled'
+      return { id, tags: repoTags, digests: repoDigests, sizeBytes: Number(size), source, inUse: used.has(id) }
+    })
+    const nameOf = ({ tags, digests, id }: ListedImage) => tags[0] ?? digests[0] ?? id
+    return listed.sort((a, b) => nameOf(a).localeCompare(nameOf(b)))
+  }
+
+  /** See `selectImages`: removes nothing if one of them may not go. */
+  async remove(names: readonly string[], untagged: boolean): Promise<ListedImage[]> {
+    const chosen = selectImages(await this.list(), names, untagged)
+    for (const { id } of chosen) await this.#remove(id, 'by skein images remove')
+    return chosen
+  }
+
+  /** Makes room, since imports can fill a disk faster than the timer looks, and removes damaged copies of the archive's images. */
+  async beforeImport(archive: string): Promise<void> {
+    await this.collect().catch((error: unknown) => {
+      this.#options.log.warn('unused images could not be removed', { error: runtimeMessage(error) })
+    })
+    // The runtime unpacks nothing that it has, however damaged.
+    if (!this.integrity?.warnings.length) return
+    const names = (await readImageArchive(archive)).map(({ name }) => name)
+    const { images, inUse } = await this.#list()
+    await this.#removeDamaged(idsOf(images, names), inUse)
+  }
+
+  async #list(): Promise<{ images: Image[]; inUse: Set<string> }> {
+    const { connection, pods } = this.#options
+    const [{ images }, { containers }] = await Promise.all([
+      connection.images.listImages({}, call),
+      connection.runtime.listContainers({}, call),
+    ])
+    const volumes = fullNames(pods().flatMap(({ pod, memory }) => (memory.released ? [] : imageVolumes(pod))))
+    return {
+      images,
+      inUse: new Set([
+        ...containers.flatMap(({ imageRef, imageId }) => [imageRef, imageId]),
+        ...idsOf(images, volumes),
+      ]),
+    }
+  }
+
+  /** Ids of the images that pods of this node name, or have resolved a name to, whether or not they have a container yet. */
+  #namedByPods(images: readonly Image[]): string[] {
+    return this.#options
+      .pods()
+      .flatMap(({ pod, memory }) => [
+        ...idsOf(images, fullNames([...allContainers(pod), ...imageVolumes(pod)])),
+        ...[...memory.images.values()].flatMap((image) => (image.state === 'ready' ? image.imageRef : [])),
+      ])
+  }
+
+  async #hasTag(id: string): Promise<boolean> {
+    const { image } = await this.#options.connection.images.imageStatus({ image: { image: id } }, call)
+    return image !== undefined && image.repoTags.length > 0
+  }
+
+  async #note(images: readonly Image[], inUse: ReadonlySet<string>): Promise<void> {
+    const { dataDirectory, clock, isKept, isImportedByDigest } = this.#options
+    const file = join(dataDirectory, 'image-use.json')
+    this.#usedBefore ??= await readFile(file, 'utf8')
+      .then(JSON.parse)
+      .catch(() => ({}))
+    const nowMs = clock.nowMs()
+    const tagged = new Set(images.flatMap(({ repoTags }) => repoTags.map(repositoryOf)))
+    const known = images.map((image): KnownImage => {
+      const { id, size, pinned, repoTags } = image
+      const repositories = namesOf(image).map(repositoryOf)
+      // Earlier releases did not record imports by digest: a tag in the same repository shows that there is a successor.
+      const hasSuccessor = repositories.length === 0 || repositories.some((name) => tagged.has(name))
+      const isSuperseded = isKept(id) && repoTags.length === 0 && hasSuccessor && !isImportedByDigest?.(id)
+      const { firstSeenMs = nowMs, lastUsedMs = this.#usedBefore?.[id] ?? 0 } = this.#known.get(id) ?? {}
+      const times = { firstSeenMs, lastUsedMs: inUse.has(id) ? nowMs : lastUsedMs }
+      return {
+        id,
+        sizeBytes: Number(size),
+        pinned: pinned || (isKept(id) && !isSuperseded),
+        isSuperseded,
+        repositories,
+        ...times,
+      }
+    })
+    this.#known = new Map(known.map((image) => [image.id, image]))
+    // Only the order counts, which stays as long as the same ones are in use.
+    const use = [...inUse].sort().join()
+    if (use === this.#savedUse) return
+    try {
+      await writeFile(
+        `${file}.new`,
+        JSON.stringify(Object.fromEntries(known.map(({ id, lastUsedMs }) => [id, lastUsedMs]))),
+      )
+      await rename(`${file}.new`, file)
+      this.#savedUse = use
+    } catch {
+      // The disk is full: the next look writes it.
+    }
+  }
+
+  async #removeDamaged(ids: readonly string[], inUse: ReadonlySet<string>): Promise<void> {
+    for (const id of ids) if (this.integrity?.isDamaged(id) && !inUse.has(id)) await this.#remove(id, 'it is damaged')
+  }
+
+  async #remove(id: string, why: string): Promise<void> {
+    await this.#options.connection.images.removeImage({ image: { image: id } }, call)
+    this.integrity?.forget(id)
+    this.removedCount++
+    this.#options.log.info(`unused image removed, ${why}`, { image: id })
+  }
+}

@@ -1,0 +1,67 @@
+/** Which images to remove when the disk fills. Pure. Upstream: image_gc_manager.go and its defaults. */
+
+const highPercent = 85
+const lowPercent = 80
+/** A younger image may be about to be used. */
+const minAgeMs = 2 * 60_000
+
+export interface KnownImage {
+  id: string
+  sizeBytes: number
+  repositories: readonly string[]
+  /** The runtime keeps it for itself (pause), or nobody could pull it again. */
+  pinned: boolean
+  /** It was imported, and its tag has gone to another image. No pod is about to use it, however young it is. */
+  isSuperseded?: boolean
+  firstSeenMs: number
+  /** When a container last used it; 0 when none has. */
+  lastUsedMs: number
+}
+
+export interface Disk {
+  capacityBytes: number
+  availableBytes: number
+}
+
+/** Ids in the order of removal: superseded ones, then those not used for longest first, until the disk is at 80 %; with `isShort` all. */
+export function imagesToRemove(
+  images: readonly KnownImage[],
+  inUse: ReadonlySet<string>,
+  disk: Disk,
+  nowMs: number,
+  isShort = false,
+): string[] {
+  const usedPercent = 100 - (100 * disk.availableBytes) / disk.capacityBytes
+  if (usedPercent < highPercent && !isShort) return []
+  let excessBytes = isShort
+    ? Number.POSITIVE_INFINITY
+    : disk.capacityBytes * (1 - lowPercent / 100) - disk.availableBytes
+  const removable = images
+    .filter(({ id, pinned }) => !pinned && !inUse.has(id))
+    .filter(({ isSuperseded, firstSeenMs }) => isSuperseded || nowMs - firstSeenMs >= minAgeMs)
+    .sort(
+      (a, b) =>
+        Number(!a.isSuperseded) - Number(!b.isSuperseded) ||
+        a.lastUsedMs - b.lastUsedMs ||
+        a.firstSeenMs - b.firstSeenMs,
+    )
+  const removed: string[] = []
+  for (const { id, sizeBytes } of removable) {
+    if (excessBytes <= 0) break
+    removed.push(id)
+    excessBytes -= sizeBytes
+  }
+  return removed
+}
+
+/** Ids of what a rollback needs, maybe without a way to the registry: of each repository the image that was used before. */
+export function rollbackImages(
+  images: readonly KnownImage[],
+  inUse: ReadonlySet<string>,
+  repositories: readonly string[],
+): Set<string> {
+  const former = images
+    .filter(({ id, lastUsedMs }) => lastUsedMs > 0 && !inUse.has(id))
+    .sort((a, b) => b.lastUsedMs - a.lastUsedMs)
+  return new Set(repositories.flatMap((name) => former.find((image) => image.repositories.includes(name))?.id ?? []))
+}

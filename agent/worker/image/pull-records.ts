@@ -1,0 +1,175 @@
+import { createHash, randomBytes } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { rename, writeFile } from 'node:fs/promises'
+import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import { formatReference, parseReference } from '../oci/reference.ts'
+import type { RuntimeConnection } from '../runtime/connection.ts'
+import { type Credentials, pullCredentials } from './credentials.ts'
+import { type CredentialHash, mayUseImage, type PullState, repositoryOf, withPulled } from './pull-access.ts'
+
+/** A way to pull an image, and the proof that stands for it afterwards. */
+export interface PullCandidate {
+  credentials: Credentials
+  proof: CredentialHash
+}
+
+interface Remembered extends PullState {
+  /** Ids of the images that came from files; from before this was remembered there are none. */
+  imported?: string[]
+  /** Those of them that were imported under a digest instead of a tag. */
+  importedByDigest?: string[]
+}
+
+interface Saved extends Remembered {
+  /** Makes the hashes worthless elsewhere. */
+  salt: string
+}
+
+/**
+ * Remembers over restarts which images pods have pulled, and by which credentials: only hashes of these. A file that
+ * cannot be read counts as none, so that images go on working.
+ */
+export class PullRecords {
+  readonly #file: string
+  readonly #connection: RuntimeConnection
+  readonly #log: Logger
+  readonly #salt: string
+  #state: Remembered
+  /** Of an agent that ended meanwhile: only a pull that succeeds tells whose the image is. */
+  readonly #interrupted: ReadonlySet<string>
+  readonly #running = new Map<string, number>()
+  #saved: Promise<void> = Promise.resolve()
+
+  constructor(file: string, connection: RuntimeConnection, log: Logger) {
+    this.#file = file
+    this.#connection = connection
+    this.#log = log
+    const { salt, ...state } = read(file, log)
+    this.#salt = salt
+    this.#state = state
+    this.#interrupted = new Set(state.begun)
+  }
+
+  /** What the secrets offer for an image, the most specific first. */
+  offers(image: string, secrets: readonly Secret[]): PullCandidate[] {
+    return pullCredentials(image, secrets).map(({ credentials, secret }) => {
+      return { credentials, proof: { secret: secret.metadata!.uid!, hash: this.#hash(credentials) } }
+    })
+  }
+
+  /** The id of an image that is here, unless it has to be pulled by who wants it. */
+  async usable(image: string, offers: readonly PullCandidate[]): Promise<string | undefined> {
+    const known = await this.#named(image)
+    const proofs = offers.map(({ proof }) => proof)
+    return known !== undefined && mayUseImage(this.#state, known, proofs) ? known.id : undefined
+  }
+
+  /** Pulls, and remembers by what it succeeded. */
+  async pull(image: string, offer: PullCandidate | undefined, pull: () => Promise<string>): Promise<string> {
+    const name = nameOf(image)
+    this.#running.set(name, (this.#running.get(name) ?? 0) + 1)
+    if (!this.#state.begun.includes(name)) await this.#set({ ...this.#state, begun: [...this.#state.begun, name] })
+    try {
+      const id = await pull()
+      await this.#pulled(image, id, offer?.proof)
+      const imported = this.#state.imported?.filter((other) => other !== id)
+      if (imported !== undefined) await this.#set({ ...this.#state, imported })
+      return id
+    } finally {
+      const running = this.#running.get(name)! - 1
+      if (running > 0) this.#running.set(name, running)
+      else {
+        this.#running.delete(name)
+        const begun = this.#state.begun.filter((other) => other !== name)
+        const isOver = begun.length < this.#state.begun.length && !this.#interrupted.has(name)
+        if (isOver) await this.#set({ ...this.#state, begun })
+      }
+    }
+  }
+
+  /** Whoever may import images gives them to all. */
+  async imported(images: readonly string[]): Promise<void> {
+    for (const image of images) {
+      const known = await this.#named(image)
+      if (known === undefined) continue
+      // What no pod has pulled is everybody's anyway.
+      if (this.#state.images[known.id] !== undefined) await this.#pulled(image, known.id, undefined)
+      const isByDigest = image.includes('@')
+      if (this.isImported(known.id) && (!isByDigest || this.isImportedByDigest(known.id))) continue
+      const { images: present } = await this.#connection.images.listImages({}, { timeoutMs: 30_000 })
+      const others = (ids: string[] = []) => ids.filter((id) => id !== known.id && present.some((one) => one.id === id))
+      await this.#set({
+        ...this.#state,
+        imported: [...others(this.#state.imported), known.id],
+        importedByDigest: [...others(this.#state.importedByDigest), ...(isByDigest ? [known.id] : [])],
+      })
+    }
+  }
+
+  /** Whether an imported image is meant to have no tag. */
+  isImportedByDigest(id: string): boolean {
+    return this.#state.importedByDigest?.includes(id) === true
+  }
+
+  /** Whether an image came from a file, and no pod could pull it since: removed, it would be gone for good. */
+  isImported(id: string): boolean {
+    return this.#state.imported?.includes(id) === true
+  }
+
+  /** @param ref as the runtime answers a pull: an id, or (CRI-O) a name with digest */
+  async #pulled(image: string, ref: string, proof: CredentialHash | undefined): Promise<void> {
+    const { images } = await this.#connection.images.listImages({}, { timeoutMs: 30_000 })
+    const id = images.find((one) => one.repoDigests.includes(ref))?.id ?? ref
+    const name = nameOf(image)
+    const present = new Set([id, ...images.map((one) => one.id)])
+    const state = withPulled(this.#state, { id, name, repository: repositoryOf(name) }, proof, present)
+    await this.#set({ ...this.#state, ...state, imported: this.#state.imported?.filter((other) => present.has(other)) })
+  }
+
+  async #named(image: string) {
+    const answer = await this.#connection.images.imageStatus({ image: { image } }, { timeoutMs: 15_000 })
+    if (answer.image === undefined) return undefined
+    const { id, repoTags, repoDigests } = answer.image
+    const name = nameOf(image)
+    return { id, name, repository: repositoryOf(name), knownNames: [...repoTags, ...repoDigests] }
+  }
+
+  #hash(credentials: Credentials): string {
+    return createHash('sha256').update(this.#salt).update(JSON.stringify(credentials)).digest('base64url')
+  }
+
+  /** Resolves once it is on the disk, whole. */
+  #set(state: Remembered): Promise<void> {
+    this.#state = state
+    const text = JSON.stringify({ salt: this.#salt, ...state } satisfies Saved)
+    const save = async () => {
+      try {
+        await writeFile(`${this.#file}.new`, text, { mode: 0o600, flush: true })
+        await rename(`${this.#file}.new`, this.#file)
+      } catch (error) {
+        const fields = { file: this.#file, error: (error as Error).message }
+        this.#log.warn('who pulled which image is not remembered over a restart', fields)
+      }
+    }
+    this.#saved = this.#saved.then(save)
+    return this.#saved
+  }
+}
+
+/** With all defaults; what is no image name stays as it is, and no image is known by it. */
+function nameOf(image: string): string {
+  const reference = parseReference(image)
+  return reference === undefined ? image : formatReference(reference)
+}
+
+function read(file: string, log: Logger): Saved {
+  const none = { salt: randomBytes(16).toString('base64url'), images: {}, begun: [] }
+  try {
+    return { ...none, ...(JSON.parse(readFileSync(file, 'utf8')) as Saved) }
+  } catch (error) {
+    const isNew = (error as NodeJS.ErrnoException).code === 'ENOENT'
+    if (!isNew) log.warn('who pulled which image cannot be read', { file, error: (error as Error).message })
+    return none
+  }
+}

@@ -1,0 +1,32 @@
+import { expect, test } from 'bun:test'
+import { nextCheckMs, rotationMs } from './log-rotation.ts'
+import { maxLogBytes, rotatedName } from './rotated-files.ts'
+
+test('a log is looked at before it is full, but not more than once a second', () => {
+  expect(nextCheckMs([])).toBe(10_000)
+  expect(nextCheckMs([{ sizeBytes: 0, bytesPerMs: 1 }])).toBe(10_000)
+  expect(nextCheckMs([{ sizeBytes: maxLogBytes - 5_000_000, bytesPerMs: 1000 }])).toBe(5000)
+  expect(
+    nextCheckMs([
+      { sizeBytes: maxLogBytes - 5_000_000, bytesPerMs: 1000 },
+      { sizeBytes: 0, bytesPerMs: 9999999 },
+    ]),
+  ).toBe(1000)
+})
+
+test('names sort by time', () => {
+  expect(rotatedName('/logs/0.log', Date.parse('2026-01-02T03:04:05.678Z'))).toBe('/logs/0.log.20260102-030405')
+})
+
+test('after a clock was ahead, or within one second, the log rotated last still has the last name', () => {
+  const nowMs = Date.parse('2026-01-02T03:04:05.678Z')
+  expect(rotationMs(undefined, nowMs)).toBe(nowMs)
+  expect(rotationMs('/logs/0.log.20251231-235959', nowMs)).toBe(nowMs)
+  const names: string[] = ['/logs/0.log.20281231-235959']
+  for (let at = 0; at < 3; at++) names.push(rotatedName('/logs/0.log', rotationMs(names.at(-1), nowMs)))
+  expect(names.at(-1)).toBe('/logs/0.log.20290101-000002')
+  expect(names).toEqual(names.toSorted())
+  expect(rotatedName('/logs/0.log', rotationMs('/logs/0.log.20260102-030405', nowMs))).toBe(
+    '/logs/0.log.20260102-030406',
+  )
+})

@@ -1,0 +1,109 @@
+import { rename, rm, stat } from 'node:fs/promises'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { PodWorkers } from '../pod/pod-workers.ts'
+import { type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
+import { maxLogBytes, maxLogFiles, rotatedFiles, rotatedName } from './rotated-files.ts'
+
+/** Upstream's default of containerLogMonitorInterval. */
+const intervalMs = 10_000
+/** A log that grows fast is looked at more often. Names of rotated files tell seconds apart. */
+const minIntervalMs = 1000
+
+/** A log that grows. */
+export interface LogGrowth {
+  /** Since it was last rotated. */
+  sizeBytes: number
+  bytesPerMs: number
+}
+
+/** In how long to look again, so that none gets much larger than it may. Pure. */
+export function nextCheckMs(logs: readonly LogGrowth[]): number {
+  const fullMs = logs.map(({ sizeBytes, bytesPerMs }) => (maxLogBytes - sizeBytes) / bytesPerMs)
+  return Math.max(minIntervalMs, Math.min(intervalMs, ...fullMs))
+}
+
+/**
+ * The time that a log is renamed to: what is read and removed first is told by the names alone, so it is always after that of the file
+ * rotated last, also when that was named by a clock that was ahead. Pure.
+ */
+export function rotationMs(last: string | undefined, nowMs: number): number {
+  const [, ...parts] = last?.match(/\.(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)$/) ?? []
+  if (parts.length === 0) return nowMs
+  const [year, month, day, hour, minute, second] = parts.map(Number) as [number, number, number, number, number, number]
+  return Math.max(nowMs, Date.UTC(year, month - 1, day, hour, minute, second + 1))
+}
+
+/** Keeps container logs bounded: a large one is renamed, and the runtime opens a new one. */
+export class LogRotation {
+  readonly #connection: RuntimeConnection
+  readonly #podSet: PodWorkers
+  readonly #log: Logger
+  /** At the last look, by container id. */
+  #seen = new Map<string, { sizeBytes: number; atMs: number }>()
+  #timer: ReturnType<typeof setTimeout> | undefined
+  #isStopped = false
+  #running: Promise<void> | undefined
+
+  constructor(connection: RuntimeConnection, podSet: PodWorkers, log: Logger) {
+    this.#connection = connection
+    this.#podSet = podSet
+    this.#log = log
+  }
+
+  start(): void {
+    this.#lookIn(intervalMs)
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    clearTimeout(this.#timer)
+    await this.#running
+  }
+
+  #lookIn(delayMs: number): void {
+    if (this.#isStopped) return
+    this.#timer = setTimeout(() => {
+      this.#running = this.#rotateAll().then((nextMs) => this.#lookIn(nextMs))
+    }, delayMs)
+  }
+
+  /** Resolves to when to look again. */
+  async #rotateAll(): Promise<number> {
+    const before = this.#seen
+    this.#seen = new Map()
+    const growing: LogGrowth[] = []
+    for (const { runtime } of this.#podSet.all()) {
+      for (const { id, state, logPath } of runtime.containers) {
+        if (state !== 'running') continue
+        try {
+          const { size } = await stat(logPath)
+          const atMs = performance.now()
+          const last = before.get(id) ?? { sizeBytes: 0, atMs: atMs - intervalMs }
+          const bytesPerMs = (size - last.sizeBytes) / Math.max(1, atMs - last.atMs)
+          const isLarge = size > maxLogBytes
+          if (isLarge) await this.#rotate(id, logPath)
+          const sizeBytes = isLarge ? 0 : size
+          this.#seen.set(id, { sizeBytes, atMs })
+          if (bytesPerMs > 0) growing.push({ sizeBytes, bytesPerMs })
+        } catch (error) {
+          this.#log.debug('container log not rotated', { file: logPath, error: runtimeMessage(error) })
+        }
+      }
+    }
+    return nextCheckMs(growing)
+  }
+
+  async #rotate(containerId: string, file: string): Promise<void> {
+    const rotated = rotatedName(file, rotationMs((await rotatedFiles(file)).at(-1), Date.now()))
+    await rename(file, rotated)
+    try {
+      await this.#connection.runtime.reopenContainerLog({ containerId }, { timeoutMs: 15_000 })
+    } catch (error) {
+      // The runtime still writes into the renamed file.
+      await rename(rotated, file)
+      throw error
+    }
+    const old = await rotatedFiles(file)
+    for (const name of old.slice(0, Math.max(0, old.length - (maxLogFiles - 1)))) await rm(name)
+  }
+}

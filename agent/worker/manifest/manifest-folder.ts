@@ -1,0 +1,186 @@
+import type { Stats } from 'node:fs'
+import { lstat, readdir, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { keyOf } from '../../../api/client/reflector.ts'
+import { timestamp } from '../../../api/object/time.ts'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Clock } from '../../../mesh/clock/clock.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Warning } from '../../framework/warning.ts'
+import {
+  manifestFieldsIgnored,
+  manifestFolderUnreadable,
+  manifestInvalid,
+  tooManyManifests,
+} from '../static/warnings.ts'
+import { readManifest } from './manifest.ts'
+
+const maxBytes = 10 * 1024 * 1024
+const maxFiles = 1000
+
+export interface FolderContent {
+  pods: Pod[]
+  /** Every file was understood: whoever is not in `pods` is not wanted. */
+  isWhole: boolean
+}
+
+export interface ManifestFolderOptions {
+  /** Absolute; a folder, or a single file. It need not be there. */
+  path: string
+  nodeName: string
+  clock: Clock
+  log: Logger
+  changed(content: FolderContent): void
+  /** Default 1000. Looked at anew, so that links, network disks and folders that are made later need no watch of their own. */
+  lookIntervalMs?: number
+}
+
+interface KnownFile {
+  /** As it was when it was read. */
+  print: string
+  /** As it was at the last look, when that was not the same; undefined: it was not there. */
+  next?: { print: string | undefined }
+  pod?: Pod
+  /** What is wrong with it. */
+  fault?: Warning
+}
+
+/** What editors and package managers leave beside a file, or have there while they write it. */
+const leftover = /^\.|^#.*#$|^4913$|~$|\.(?:bak|tmp|temp|part|orig|old|save|sw[a-p]|dpkg-\w+|rpm\w+|ucf-\w+)$/i
+
+export const isManifestName = (name: string): boolean => !leftover.test(name)
+
+/** Reads the pods of a folder, and again when a file has changed and then stood still for a second: it may be half-written. */
+export class ManifestFolder {
+  readonly #options: ManifestFolderOptions
+  readonly #files = new Map<string, KnownFile>()
+  #fault: Warning | undefined
+  /** What is said of pods that stand in two files. */
+  #doubles: Warning[] = []
+  #timer: ReturnType<typeof setTimeout> | undefined
+  #looking: Promise<void> = Promise.resolve()
+  #isFirst = true
+  #stopped = false
+
+  constructor(options: ManifestFolderOptions) {
+    this.#options = options
+  }
+
+  get warnings(): Warning[] {
+    const ofFiles = [...this.#files.values()].map(({ fault }) => fault)
+    return [this.#fault, ...ofFiles, ...this.#doubles].flatMap((fault) => fault ?? [])
+  }
+
+  /** Resolves once what is there was read. */
+  start(): Promise<void> {
+    const { lookIntervalMs = 1000 } = this.#options
+    this.#looking = this.#look().finally(() => {
+      if (!this.#stopped) this.#timer = setTimeout(() => void this.start(), lookIntervalMs)
+    })
+    return this.#looking
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true
+    clearTimeout(this.#timer)
+    await this.#looking
+  }
+
+  async #look(): Promise<void> {
+    const before = this.#fault?.line
+    let hasChanged = this.#isFirst
+    try {
+      const found = await this.#list()
+      this.#fault = found.length > maxFiles ? tooManyManifests(this.#options.path, maxFiles) : undefined
+      for (const path of new Set([...found.slice(0, maxFiles), ...this.#files.keys()])) {
+        if (await this.#lookAt(path)) hasChanged = true
+      }
+    } catch (error) {
+      this.#fault = manifestFolderUnreadable(this.#options.path, messageOf(error))
+    }
+    if (this.#fault !== undefined && this.#fault.line !== before) this.#options.log.warn(this.#fault.line)
+    this.#isFirst = false
+    if (hasChanged || this.#fault?.line !== before) this.#tell()
+  }
+
+  /** Paths in their order. Throws where the folder is there and cannot be read, or anybody could write to it. */
+  async #list(): Promise<string[]> {
+    const { path } = this.#options
+    const found = await statOf(path)
+    if (found === undefined) return []
+    if (!found.isDirectory()) return [path]
+    if (found.mode & 0o002) throw new Error(`every user may write there: chmod o-w ${path}`)
+    const names = await readdir(path)
+    return names
+      .filter(isManifestName)
+      .sort()
+      .map((name) => join(path, name))
+  }
+
+  /** True when it was read, or is gone. */
+  async #lookAt(path: string): Promise<boolean> {
+    const found = await statOf(path)
+    const print = found && `${found.dev} ${found.ino} ${found.size} ${found.mtimeMs} ${found.ctimeMs}`
+    const known = this.#files.get(path)
+    if (print === known?.print) {
+      if (known) known.next = undefined
+      return false
+    }
+    if (!this.#isFirst && (known?.next === undefined || known.next.print !== print)) {
+      this.#files.set(path, { print: '', ...known, next: { print } })
+      return false
+    }
+    if (found === undefined || print === undefined) return this.#files.delete(path)
+    const file: KnownFile = { print, pod: known?.pod }
+    this.#files.set(path, file)
+    try {
+      if (found.isSymbolicLink()) throw new Error('it is a link to nothing')
+      if (!found.isFile()) throw new Error('it is no file: only files right in the folder are read')
+      if (found.mode & 0o002) throw new Error('every user may write to it: chmod o-w')
+      if (found.size > maxBytes) throw new Error(`it has more than ${maxBytes / 1024 / 1024} MiB`)
+      this.#read(path, file, await Bun.file(path).slice(0, maxBytes).bytes())
+    } catch (error) {
+      const rest = file.pod ? '; its pod runs on as it was' : ''
+      file.fault = manifestInvalid(path, messageOf(error) + rest)
+    }
+    if (file.fault !== undefined) this.#options.log.warn(file.fault.line)
+    return true
+  }
+
+  #read(path: string, file: KnownFile, bytes: Uint8Array): void {
+    const { nodeName, clock } = this.#options
+    const { pod, leftOut } = readManifest(bytes, { path, nodeName, seen: timestamp(clock.nowMs()) })
+    file.pod = pod
+    if (leftOut.length > 0) file.fault = manifestFieldsIgnored(path, leftOut)
+  }
+
+  #tell(): void {
+    const pods = new Map<string, { pod: Pod; path: string }>()
+    const doubles: Warning[] = []
+    for (const [path, { pod }] of [...this.#files].sort(([a], [b]) => (a < b ? -1 : 1))) {
+      if (pod === undefined) continue
+      const first = pods.get(keyOf(pod))
+      if (first === undefined) pods.set(keyOf(pod), { pod, path })
+      else doubles.push(manifestInvalid(path, `${first.path} has a pod of the same name`))
+    }
+    for (const { line } of doubles)
+      if (!this.#doubles.some((known) => known.line === line)) this.#options.log.warn(line)
+    this.#doubles = doubles
+    const isWhole = this.#fault === undefined && [...this.#files.values()].every(({ pod }) => pod !== undefined)
+    this.#options.changed({ pods: [...pods.values()].map(({ pod }) => pod), isWhole })
+  }
+}
+
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+
+/** Of what a link leads to, or of the link where that is nothing; undefined where there is none either. */
+async function statOf(path: string): Promise<Stats | undefined> {
+  for (const look of [stat, lstat]) {
+    try {
+      return await look(path)
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+    }
+  }
+  return undefined
+}

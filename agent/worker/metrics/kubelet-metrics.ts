@@ -1,0 +1,118 @@
+/** What the worker of this process has done, and how long it took. Upstream: pkg/kubelet/metrics. */
+import { Counter, Histogram, type MetricSample, secondsSince } from '../../../api/resource/metrics.ts'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import type { ContainerState } from '../model/state.ts'
+
+/** Prometheus' default. */
+const usualSeconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
+const longerSeconds = [...usualSeconds, 30, 60, 120, 300]
+
+const runtimeCalls = new Histogram(
+  'kubelet_runtime_operations_duration_seconds',
+  'How long a call of the container runtime took.',
+  longerSeconds,
+)
+const runtimeErrors = new Counter('kubelet_runtime_operations_errors_total', 'Calls of the runtime that failed.')
+const steps = new Histogram(
+  'kubelet_pod_worker_duration_seconds',
+  'How long it took to look at a pod and do what it needed next.',
+  longerSeconds,
+)
+const cgroups = new Histogram(
+  'kubelet_cgroup_manager_duration_seconds',
+  'How long it took to set or remove a cgroup.',
+  usualSeconds,
+)
+const relists = new Histogram(
+  'kubelet_pleg_relist_duration_seconds',
+  'How long listing all containers took.',
+  usualSeconds,
+)
+const relistIntervals = new Histogram(
+  'kubelet_pleg_relist_interval_seconds',
+  'Between two such lists; events tell what happens meanwhile.',
+  [1, 10, 25, 35, 60, 120],
+)
+const evictions = new Counter('kubelet_evictions', 'Pods that were evicted, by what the node was short of.')
+const starts = new Counter('kubelet_started_pods_total', 'Sandboxes that were begun.')
+const failedStarts = new Counter(
+  'kubelet_started_pods_errors_total',
+  'Sandboxes and first containers that did not start.',
+)
+const mappedStarts = new Counter('kubelet_started_user_namespaced_pods_total', 'Sandboxes with users of their own.')
+const failedMappedStarts = new Counter(
+  'kubelet_started_user_namespaced_pods_errors_total',
+  'Of pods with users of their own: sandboxes and first containers that did not start.',
+)
+const ends = new Counter('kubelet_terminated_containers_total', 'Containers that ended, by exit code and reason.')
+
+export const podStarts = new Histogram(
+  'kubelet_pod_start_duration_seconds',
+  'From the first sight of a pod until it runs.',
+  [0.5, 1, 2, 3, 4, 5, 6, 8, 10, 20, 30, 45, 60, 120, 180, 300, 600, 1200, 3600],
+)
+
+/** `RunPodSandbox` is `run_podsandbox`. */
+const operationOf = (method: string) =>
+  method
+    .replace('PodSandbox', 'Podsandbox')
+    .replace(/\B[A-Z]/g, '_$&')
+    .toLowerCase()
+
+export async function timedRuntimeCall<Result>(method: string, call: () => Promise<Result>): Promise<Result> {
+  const labels = { operation_type: operationOf(method) }
+  // From zero, so that the first failure is a rise.
+  runtimeErrors.add(labels, 0)
+  try {
+    return await runtimeCalls.time(labels, call)
+  } catch (error) {
+    runtimeErrors.add(labels)
+    throw error
+  }
+}
+
+export const timedStep = (step: () => Promise<void>): Promise<void> => steps.time({ operation_type: 'sync' }, step)
+
+export const timedCgroup = (operation: 'update' | 'destroy', work: () => Promise<void>): Promise<void> =>
+  cgroups.time({ operation_type: operation }, work)
+
+let lastRelistMs: number | undefined
+
+export function timedRelist(relist: () => Promise<void>): Promise<void> {
+  if (lastRelistMs !== undefined) relistIntervals.observe({}, secondsSince(lastRelistMs))
+  lastRelistMs = performance.now()
+  return relists.time({}, relist)
+}
+
+export const countEviction = (signal: string, pods = 1): void => evictions.add({ eviction_signal: signal }, pods)
+
+export function countPodStart({ spec }: Pod): void {
+  starts.add({})
+  if (spec!.hostUsers === false) mappedStarts.add({})
+}
+
+export function countFailedStart({ spec }: Pod): void {
+  failedStarts.add({})
+  if (spec!.hostUsers === false) failedMappedStarts.add({})
+}
+
+export function countTermination({ spec }: Pod, { name, exitCode, reason }: ContainerState): void {
+  const isAmong = (containers: { name: string }[] = []) => containers.some((container) => container.name === name)
+  const type = isAmong(spec!.initContainers)
+    ? 'init_container'
+    : isAmong(spec!.containers)
+      ? 'container'
+      : 'ephemeral_container'
+  ends.add({ container_type: type, exit_code: String(exitCode), reason })
+}
+
+export function kubeletMetrics(): MetricSample[] {
+  const ofStarts = [starts, failedStarts, mappedStarts, failedMappedStarts]
+  // From zero, so that the first is a rise.
+  for (const counter of ofStarts) counter.add({}, 0)
+  const all = [runtimeCalls, runtimeErrors, steps, cgroups, relists, relistIntervals, evictions, podStarts]
+  return [
+    ...runtimeCalls.counts('kubelet_runtime_operations_total', 'Calls of the container runtime.'),
+    ...[...all, ...ofStarts, ends].flatMap((one) => one.figures()),
+  ]
+}

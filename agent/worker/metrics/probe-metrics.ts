@@ -1,0 +1,24 @@
+/** How the probes of containers went. Upstream: pkg/kubelet/prober. */
+import { Counter, type MetricSample } from '../../../api/resource/metrics.ts'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import type { PodWorkerState } from '../model/state.ts'
+
+interface Probed {
+  pod: Pod
+  memory: PodWorkerState
+}
+
+/** They outlast the container that failed them, and go with its pod. */
+const counters = new WeakMap<PodWorkerState, Counter>()
+
+/** @param type `Liveness`, `Readiness` or `Startup` */
+export function countProbe({ pod, memory }: Probed, container: string, type: string, hasSucceeded: boolean): void {
+  const counter = counters.get(memory) ?? new Counter('prober_probe_total', 'Probes of a container, by their result.')
+  counters.set(memory, counter)
+  const { namespace = '', name = '', uid = '' } = pod.metadata!
+  const result = hasSucceeded ? 'successful' : 'failed'
+  counter.add({ container, namespace, pod: name, pod_uid: uid, probe_type: type, result })
+}
+
+export const probeMetrics = (pods: readonly Probed[]): MetricSample[] =>
+  pods.flatMap(({ memory }) => counters.get(memory)?.figures() ?? [])

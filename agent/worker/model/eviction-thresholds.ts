@@ -1,0 +1,57 @@
+import { parseQuantity } from '../../../api/schema/quantity.ts'
+import { wholeUnits } from './resources.ts'
+
+/** What is watched, in the kubelet's words. */
+export const signals = {
+  'memory.available': { condition: 'MemoryPressure', resource: 'memory' },
+  'nodefs.available': { condition: 'DiskPressure', resource: 'ephemeral-storage' },
+  'nodefs.inodesFree': { condition: 'DiskPressure', resource: 'inodes' },
+  'imagefs.available': { condition: 'DiskPressure', resource: 'ephemeral-storage' },
+  'imagefs.inodesFree': { condition: 'DiskPressure', resource: 'inodes' },
+  'pid.available': { condition: 'PIDPressure', resource: 'pids' },
+} as const
+
+export type EvictionSignal = keyof typeof signals
+export type PressureCondition = (typeof signals)[EvictionSignal]['condition']
+export type StarvedResource = (typeof signals)[EvictionSignal]['resource']
+
+export interface Threshold {
+  signal: EvictionSignal
+  /** As it was written: `100Mi`, `10%`. */
+  value: string
+  /** How long less than that is borne; 0 for a hard one. */
+  graceMs: number
+}
+
+/**
+ * Upstream's DefaultEvictionHard, but for the disks' shares, which are k3s': a server here often holds more than pods, and the 10 and
+ * 15 % of the kubelet would end them on disks that have hundreds of gigabytes left.
+ */
+export const defaultHardThresholds = [
+  'memory.available<100Mi',
+  'nodefs.available<5%',
+  'nodefs.inodesFree<5%',
+  'imagefs.available<5%',
+  'imagefs.inodesFree<5%',
+]
+
+/** Reads `memory.available<100Mi`, and with `isSoft` `memory.available<500Mi=90s`. Throws with what is wrong. */
+export function parseThreshold(text: string, isSoft = false): Threshold {
+  const [, signal = '', value = '', seconds] = /^([\w.]+)<([^=]+)(?:=(\d+)s)?$/.exec(text) ?? []
+  const example = isSoft ? 'memory.available<500Mi=90s' : 'memory.available<100Mi'
+  const fail = (why: string): never => {
+    throw new Error(`${text}: ${why}, such as ${example}`)
+  }
+  if (!(signal in signals)) fail(`expected one of ${Object.keys(signals).join(', ')} with its least value`)
+  const percent = /^(\d+(?:\.\d+)?)%$/.exec(value)?.[1]
+  const isGood = percent === undefined ? (parseQuantity(value)?.nanos ?? -1n) >= 0n : Number(percent) < 100
+  if (!isGood) fail('expected an amount or a share below 100%')
+  if (isSoft !== (seconds !== undefined))
+    fail(isSoft ? 'expected how long it is borne' : 'a hard threshold has no time')
+  return { signal: signal as EvictionSignal, value, graceMs: Number(seconds ?? 0) * 1000 }
+}
+
+/** In the signal's own units. */
+export function thresholdQuantity({ value }: Threshold, capacity: number): number {
+  return value.endsWith('%') ? (capacity * Number(value.slice(0, -1))) / 100 : (wholeUnits(value) ?? 0)
+}

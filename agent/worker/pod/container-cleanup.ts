@@ -1,0 +1,20 @@
+import { existsSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { rotatedFiles } from '../log/rotated-files.ts'
+import type { ContainerState } from '../model/state.ts'
+import { releaseSubPaths, terminationLog } from '../volume/mounts.ts'
+import type { WorkerContext } from './context/worker-context.ts'
+
+/** Removes what this node keeps of one run of a container: its log, rotated files too, its last words and its subPaths. */
+export async function removeContainerFiles(parts: WorkerContext, pod: Pod, container: ContainerState): Promise<void> {
+  const { id, name, attempt, logPath } = container
+  const directory = parts.volumes.directoryOf(pod.metadata!.uid!)
+  releaseSubPaths(directory, name, attempt)
+  parts.logs.hide(id)
+  // The runtime makes a log's folder when it starts a container: one that was only made has none.
+  const isLogged = parts.logs.has(logPath) && existsSync(dirname(logPath))
+  const logs = isLogged ? [logPath, ...(await rotatedFiles(logPath))] : []
+  for (const file of [...logs, terminationLog(directory, name, attempt)]) await rm(file, { force: true })
+}

@@ -1,0 +1,67 @@
+import type { Client } from '../../../../api/client/client.ts'
+import type { EventRecorder } from '../../../../api/client/event/event-recorder.ts'
+import type { Pod, PodStatus, Service } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { Clock } from '../../../../mesh/clock/clock.ts'
+import type { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { ClusterDns, DnsConfiguration } from '../../container-config/dns.ts'
+import type { HardwareManager } from '../../hardware/hardware-manager.ts'
+import type { Images } from '../../image/images.ts'
+import type { PullRecords } from '../../image/pull-records.ts'
+import type { PodLogs } from '../../log/pod-logs.ts'
+import type { PressureCondition } from '../../model/eviction-thresholds.ts'
+import type { PluginRegistry } from '../../plugin/plugin-registry.ts'
+import type { Prober } from '../../probe/prober.ts'
+import type { PodCgroups } from '../../runtime/cgroup.ts'
+import type { RuntimeConnection } from '../../runtime/connection.ts'
+import type { PodVolumes } from '../../volume/pod-volumes.ts'
+import type { HostPorts } from '../admission/host-ports.ts'
+
+/** What all pods of a worker share. */
+export interface WorkerContext {
+  client: Client
+  connection: RuntimeConnection
+  cgroups: PodCgroups
+  cgroupVersion: 1 | 2
+  /** See HostFacts. */
+  limitsSwap: boolean
+  /** The runtime can give pods users of their own, and this process maps their volumes to them. */
+  userNamespaces: boolean
+  /** The host has SELinux, and the runtime does not use it. */
+  lacksSelinux: boolean
+  /** The containerd inside the executable. */
+  hasOwnRuntime: boolean
+  hardware: HardwareManager
+  /** The server is about to power off or reboot. */
+  isShuttingDown?: boolean
+  images: Images
+  pullRecords: PullRecords
+  volumes: PodVolumes
+  /** Drivers of storage and devices. */
+  plugins: PluginRegistry
+  events: EventRecorder
+  prober: Prober
+  clock: Clock
+  log: Logger
+  nodeName: string
+  /** The node's addresses as pods see them. */
+  hostIPs: readonly string[]
+  dns: ClusterDns
+  hostDns(): DnsConfiguration
+  logs: PodLogs
+  hostPorts: HostPorts
+  memoryCapacityBytes: number
+  /** See WorkerOptions. */
+  unsafeSysctls: readonly string[]
+  allocatable(): Readonly<Record<string, string>>
+  /** What this node is short of. */
+  pressure: { conditions: readonly PressureCondition[] }
+  /** All services that this node knows. */
+  services(): Service[]
+  /** See WorkerOptions. */
+  podStatus(pod: Pod, status: PodStatus | undefined): void
+  /** See WorkerOptions. */
+  policiesStand(pod: Pod): Promise<void>
+  /** Bounds how many sandboxes and containers are made at a time. */
+  creation: Semaphore
+}

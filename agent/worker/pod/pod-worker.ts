@@ -1,0 +1,393 @@
+import { timestamp } from '../../../api/object/time.ts'
+import type { ContainerStatus, Pod, PodStatus } from '../../../api/schema/generated/types/core-v1.ts'
+import { Backoff } from '../../../mesh/clock/backoff.ts'
+import { readUsers } from '../container-config/process-user.ts'
+import { logText, readTail } from '../log/termination-message.ts'
+import { countTermination, timedStep } from '../metrics/kubelet-metrics.ts'
+import { allContainers, formatPod, imageVolumePrefix, newPodWorkerState, type PodRuntimeState } from '../model/state.ts'
+import { isStatic } from '../model/static-pod.ts'
+import { runtimeMessage } from '../runtime/connection.ts'
+import { type KnownPodState, readPodState } from '../runtime/pod-state.ts'
+import { terminationLog } from '../volume/mounts.ts'
+import { readOnlyMountsOf } from '../volume/read-only-mounts.ts'
+import type { PodReservation } from './admission/capacity.ts'
+import type { PodContext } from './context/pod-context.ts'
+import type { WorkerContext } from './context/worker-context.ts'
+import { PodExecutor } from './executor.ts'
+import { forgetOldImages } from './plan/image-change.ts'
+import { planPod } from './plan/plan.ts'
+import { type PodNeighbors, PodResizer } from './resize/pod-resizer.ts'
+import { StaticRecord } from './status/static-record.ts'
+import { podStatus, type StatusInput } from './status/status.ts'
+import { type PodRecord, StatusWriter } from './status/status-writer.ts'
+
+/** What the API tells of volumes comes at once; this is for tokens, and for what was missed. */
+const volumeRefreshMs = 60_000
+const syncBackoff = { firstMs: 500, maxMs: 30_000 }
+/** A plan leads to another as long as something was done; more in a row than this means that they go in circles. */
+const maxStepsAtOnce = 200
+
+/**
+ * Brings one pod to what it should be: reads what the runtime holds, plans, acts, and again, until nothing is left to
+ * do. Only it acts on the pod, one action after the other, each planned from a fresh reading; so an agent that ended
+ * between any two calls finds the state and goes on.
+ */
+export class PodWorker {
+  readonly uid: string
+  readonly memory = newPodWorkerState()
+  readonly #parts: WorkerContext
+  readonly #writer: PodRecord
+  readonly #executor: PodExecutor
+  readonly #resizer: PodResizer
+  readonly #known: KnownPodState = { containers: new Map(), ips: new Map() }
+  readonly #messagesRead = new Set<string>()
+  readonly #waitsReported = new Map<string, string>()
+  readonly #onForgotten: () => void
+  #runtime: PodRuntimeState = { sandboxes: [], containers: [] }
+  #gone = false
+  #forgotten = false
+  #stopped = false
+  #dirty = false
+  /** Only the time for its volumes has come: what the runtime holds is as it was read. */
+  #isAsRead = false
+  #run: Promise<void> | undefined
+  #timer: ReturnType<typeof setTimeout> | undefined
+  readonly #backoff = new Backoff(syncBackoff)
+  #refreshAtMs = 0
+
+  constructor(
+    parts: WorkerContext,
+    pod: Pod,
+    options: { gone: boolean; forgotten: () => void; neighbourhood: PodNeighbors },
+  ) {
+    this.uid = pod.metadata!.uid!
+    this.#parts = parts
+    this.#gone = options.gone
+    this.#onForgotten = options.forgotten
+    const Writer = isStatic(pod) ? StaticRecord : StatusWriter
+    this.#writer = new Writer(parts.client, pod, parts.log)
+    const contextWith = (podNow: () => Pod): PodContext => {
+      const actor = this
+      return {
+        parts,
+        memory: this.memory,
+        get pod() {
+          return podNow()
+        },
+        get runtime() {
+          return actor.#runtime
+        },
+        wake: () => this.wake(),
+        event: (type, reason, message, container) => this.event(type, reason, message, container),
+        forgotten: () => {
+          this.#forgotten = true
+        },
+      }
+    }
+    this.#resizer = new PodResizer(
+      contextWith(() => this.pod),
+      options.neighbourhood,
+    )
+    this.#executor = new PodExecutor(
+      contextWith(() => this.#resizer.sized),
+      this.#resizer,
+    )
+  }
+
+  get pod(): Pod {
+    return this.#writer.pod
+  }
+
+  /** As last read. */
+  get runtime(): PodRuntimeState {
+    return this.#runtime
+  }
+
+  /** What it takes of the node; undefined once it takes nothing more. */
+  get claim(): PodReservation | undefined {
+    const { phase } = this.pod.status ?? {}
+    if (this.#gone || phase === 'Succeeded' || phase === 'Failed') return undefined
+    const waitsSinceMs = this.memory.resize.pending?.sinceMs ?? Number.POSITIVE_INFINITY
+    return { uid: this.uid, wanted: this.pod, allocated: this.#resizer.sized, waitsSinceMs }
+  }
+
+  get isGone(): boolean {
+    return this.#gone
+  }
+
+  observe(pod: Pod): void {
+    const before = this.pod.metadata!
+    const { labels, annotations } = pod.metadata!
+    // An ephemeral container may ask for a volume that nobody has used.
+    const { ephemeralContainers = [] } = pod.spec!
+    const added = ephemeralContainers.slice(this.pod.spec!.ephemeralContainers?.length ?? 0)
+    if (added.some(({ volumeMounts }) => volumeMounts?.length)) this.memory.volumes = { state: 'none' }
+    this.#writer.observe(pod)
+    if (!Bun.deepEquals(before.labels, labels) || !Bun.deepEquals(before.annotations, annotations))
+      this.refreshVolumes()
+    this.wake()
+  }
+
+  /** What volumes are made of has changed. */
+  refreshVolumes(): void {
+    this.#refreshAtMs = 1
+    this.wake()
+  }
+
+  /** What shows a static pod in the cluster; undefined where it is no such pod. */
+  get staticRecord(): StaticRecord | undefined {
+    return this.#writer instanceof StaticRecord && !this.#gone ? this.#writer : undefined
+  }
+
+  /** Of the object in the cluster: of a static pod its mirror's. */
+  get clusterUid(): string {
+    return this.staticRecord?.shown?.metadata?.uid ?? this.uid
+  }
+
+  /** An object of the cluster shows this static pod, or none does. */
+  show(mirror: Pod | undefined): void {
+    const record = this.staticRecord
+    const { shown } = record ?? {}
+    if (record === undefined || (mirror ?? shown) === undefined) return
+    if (shown && mirror?.metadata?.uid !== shown.metadata!.uid) this.#parts.podStatus(shown, undefined)
+    record.show(mirror)
+    this.wake()
+  }
+
+  /** The file of a static pod is gone, or says something else. */
+  end(): void {
+    const { pod } = this
+    if (pod.metadata!.deletionTimestamp) return
+    const deletionGracePeriodSeconds = pod.spec!.terminationGracePeriodSeconds ?? 30
+    const deletionTimestamp = timestamp(this.#parts.clock.nowMs() + deletionGracePeriodSeconds * 1000)
+    this.observe({ ...pod, metadata: { ...pod.metadata, deletionTimestamp, deletionGracePeriodSeconds } })
+  }
+
+  /** The object is no longer in the API. */
+  vanish(): void {
+    this.#gone = true
+    this.#writer.stop()
+    this.wake()
+  }
+
+  /** Ends the pod for good, with this reason in its status; does nothing when it ends already. */
+  evict(message: string, { isDisruption = false } = {}): void {
+    const { phase } = this.pod.status ?? {}
+    const isEnding = this.#gone || this.pod.metadata!.deletionTimestamp || phase === 'Succeeded' || phase === 'Failed'
+    if (isEnding || this.memory.verdict !== undefined) return
+    this.memory.verdict = { reason: 'Evicted', message, isDisruption }
+    this.event('Warning', 'Evicted', message)
+    this.wake()
+  }
+
+  /** It was evicted, and has not given everything back yet. */
+  get isEvicted(): boolean {
+    return this.memory.verdict?.reason === 'Evicted' && !this.memory.released
+  }
+
+  /** Of a pod that has ended, what only its logs need. Resolves once that is gone. */
+  async giveBack(): Promise<void> {
+    const { phase } = this.pod.status ?? {}
+    if (phase !== 'Succeeded' && phase !== 'Failed') return
+    this.memory.isGivenBack = true
+    this.wake()
+    await this.#run
+  }
+
+  wake({ isAsRead = false } = {}): void {
+    this.#isAsRead = isAsRead && !this.#dirty
+    this.#dirty = true
+    if (this.#stopped || this.#forgotten) return
+    this.#run ??= this.#work().finally(() => {
+      this.#run = undefined
+      if (this.#dirty) this.wake()
+    })
+  }
+
+  /** No further action is begun; containers stay as they are. */
+  async stop(): Promise<void> {
+    this.#stopped = true
+    this.#writer.stop()
+    clearTimeout(this.#timer)
+    await this.#run
+  }
+
+  event(type: 'Normal' | 'Warning', reason: string, message: string, container?: string): void {
+    if (this.#gone) return
+    const spec = this.pod.spec!
+    const list = spec.initContainers?.some((init) => init.name === container) ? 'initContainers' : 'containers'
+    const isOfContainer = container !== undefined && !container.startsWith(imageVolumePrefix)
+    const fieldPath = isOfContainer ? `spec.${list}{${container}}` : undefined
+    const object = { apiVersion: 'v1', kind: 'Pod', metadata: this.pod.metadata }
+    const said = { type, reason, message, component: 'kubelet', host: this.#parts.nodeName }
+    this.#parts.events.record({ object, fieldPath, ...said })
+  }
+
+  async #work(): Promise<void> {
+    clearTimeout(this.#timer)
+    let steps = 0
+    while (this.#dirty && !this.#stopped && !this.#forgotten) {
+      this.#dirty = false
+      try {
+        if (++steps > maxStepsAtOnce) throw new Error('the pod does not come to rest')
+        await timedStep(() => this.#step())
+        this.#backoff.reset()
+      } catch (error) {
+        const fields = { pod: this.pod.metadata!.name, error: runtimeMessage(error) }
+        // The first failure may be a call of an agent that was killed, still under way in the runtime.
+        const { log } = this.#parts
+        if (this.#backoff.failures === 0) log.debug('pod not brought up to date, trying again', fields)
+        else log.warn('pod not brought up to date, trying again', fields)
+        this.#wakeIn(this.#backoff.nextMs())
+        return
+      }
+    }
+    if (this.#forgotten) this.#end()
+  }
+
+  #end(): void {
+    clearTimeout(this.#timer)
+    this.#writer.stop()
+    for (const { id } of this.#runtime.containers) this.#parts.prober.stop(id)
+    this.#tell(this.pod, undefined)
+    this.#onForgotten()
+  }
+
+  #wakeIn(ms: number, isAsRead = false): void {
+    clearTimeout(this.#timer)
+    this.#timer = setTimeout(() => this.wake({ isAsRead: isAsRead && !this.#run }), Math.max(0, ms))
+  }
+
+  async #step(): Promise<void> {
+    const { clock } = this.#parts
+    if (!this.#isAsRead) this.#runtime = await readPodState(this.#parts.connection, this.uid, this.#known)
+    this.#isAsRead = false
+    await readUsers(this.#parts.connection, this.pod, this.#runtime.containers)
+    this.#readTerminationMessages()
+    this.#resizer.settle()
+    forgetOldImages(this.pod, this.#runtime, this.memory)
+    this.#parts.logs.show(this.pod, this.#runtime.containers)
+    // Of a pod that was there before this agent.
+    if (this.#runtime.sandboxes[0]?.ready) this.#parts.hostPorts.take(this.pod)
+    this.#syncProbes()
+    if (this.#refreshAtMs === 1 && this.memory.volumes.state === 'failed') {
+      this.memory.volumes.retryAtMs = this.#refreshAtMs = 0
+    }
+    const plan = this.#plan()
+    this.#writeStatus(plan.stage)
+    // The final status must be in the API before its evidence is removed.
+    if (plan.stage === 'terminated' && plan.actions.length > 0) await this.#writer.flushed()
+    for (const action of plan.actions) {
+      if (this.#stopped) return
+      await this.#executor.execute(action)
+      if (action.type !== 'forget') this.#dirty = true
+    }
+    const nowMs = clock.nowMs()
+    let wakeAtMs = plan.wakeAtMs ?? Number.POSITIVE_INFINITY
+    if (this.memory.volumes.state === 'ready' && plan.stage === 'running' && this.#hasUpdatedVolumes()) {
+      if (this.#refreshAtMs === 0) this.#refreshAtMs = nowMs + volumeRefreshMs
+      else if (nowMs >= this.#refreshAtMs) {
+        this.#refreshAtMs = nowMs + volumeRefreshMs
+        await this.#executor.refreshVolumes()
+      }
+      wakeAtMs = Math.min(wakeAtMs, this.#refreshAtMs)
+    }
+    if (Number.isFinite(wakeAtMs)) this.#wakeIn(Math.min(wakeAtMs - nowMs, 3600_000), plan.wakeAtMs === undefined)
+  }
+
+  #plan() {
+    const { clock } = this.#parts
+    return planPod({
+      pod: this.#resizer.sized,
+      gone: this.#gone,
+      runtime: this.#runtime,
+      memory: this.memory,
+      nowMs: clock.nowMs(),
+    })
+  }
+
+  #hasUpdatedVolumes(): boolean {
+    return (this.pod.spec!.volumes ?? []).some((v) => !(v.emptyDir ?? v.hostPath ?? v.image ?? v.nfs))
+  }
+
+  #writeStatus(stage: 'running' | 'terminating' | 'terminated'): void {
+    if (this.#gone) return
+    const { clock, hostIPs, hardware, volumes } = this.#parts
+    const { memory } = this
+    const pod = this.#resizer.sized
+    const detailsOf: StatusInput['detailsOf'] = (container, { state, attempt }) => ({
+      allocatedResourcesStatus: hardware.devices.healthOf(pod, container),
+      volumeMounts:
+        state === 'running' ? readOnlyMountsOf(volumes.directoryOf(this.uid), container, attempt) : undefined,
+    })
+    const status = podStatus({
+      pod,
+      runtime: this.#runtime,
+      memory,
+      stage,
+      hostIPs,
+      detailsOf,
+      nowMs: clock.nowMs(),
+    })
+    this.#tell(pod, status)
+    this.#writer.write(status)
+    for (const container of [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]) {
+      this.#reportBackOff(container)
+    }
+  }
+
+  /** Services lead to a static pod by its mirror; policies hold it also while it has none. */
+  #tell(pod: Pod, status: PodStatus | undefined): void {
+    this.#parts.podStatus(pod, status)
+    const shown = this.staticRecord?.shown
+    if (shown) this.#parts.podStatus(shown, status)
+  }
+
+  /** One event for each time that a container begins to wait. */
+  #reportBackOff({ name, state, containerID, image }: ContainerStatus): void {
+    const { reason } = state?.waiting ?? {}
+    const waits = reason === 'CrashLoopBackOff' || reason === 'ImagePullBackOff' ? `${reason} ${containerID}` : ''
+    if (this.#waitsReported.get(name) === waits) return
+    this.#waitsReported.set(name, waits)
+    if (reason === 'CrashLoopBackOff') {
+      const message = `Back-off restarting failed container ${name} in pod ${formatPod(this.pod)}`
+      this.event('Warning', 'BackOff', message, name)
+    } else if (waits !== '') this.event('Normal', 'BackOff', `Back-off pulling image "${image}"`, name)
+  }
+
+  #syncProbes(): void {
+    const { phase } = this.pod.status ?? {}
+    const isEnding = this.#gone || phase === 'Succeeded' || phase === 'Failed'
+    const podIP = this.pod.spec!.hostNetwork ? '127.0.0.1' : (this.#runtime.sandboxes[0]?.ips[0] ?? '')
+    const running = !isEnding ? this.#runtime.containers.filter(({ state }) => state === 'running') : []
+    this.#parts.prober.sync(
+      {
+        pod: this.pod,
+        memory: this.memory,
+        podIP,
+        running,
+        isEnding: () => Boolean(this.pod.metadata!.deletionTimestamp),
+        changed: () => this.wake(),
+        tell: (reason, container, message) => this.event('Warning', reason, message, container),
+      },
+      allContainers(this.pod),
+    )
+  }
+
+  /** What ended containers wrote as their last words, read once. */
+  #readTerminationMessages(): void {
+    for (const container of this.#runtime.containers) {
+      if (container.state !== 'exited' || this.#messagesRead.has(container.id)) continue
+      this.#messagesRead.add(container.id)
+      countTermination(this.pod, container)
+      const directory = this.#parts.volumes.directoryOf(this.uid)
+      const spec = allContainers(this.pod).find(({ name }) => name === container.name)
+      const text = readTail(terminationLog(directory, container.name, container.attempt))
+      if (text !== '') container.message = text
+      else if (spec?.terminationMessagePolicy === 'FallbackToLogsOnError' && container.exitCode !== 0) {
+        container.message = logText(readTail(container.logPath))
+      }
+    }
+    for (const id of this.#messagesRead) if (!this.#known.containers.has(id)) this.#messagesRead.delete(id)
+  }
+}

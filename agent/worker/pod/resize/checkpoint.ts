@@ -1,0 +1,29 @@
+import { readFileSync } from 'node:fs'
+import { mkdir, rename, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import type { ResizeState } from '../../model/state.ts'
+
+type Noted = Pick<ResizeState, 'given' | 'restarting'>
+
+/** In the pod's folder, and gone with it. */
+const fileIn = (directory: string) => join(directory, 'resized.json')
+
+/** What the pod's containers were given since they were made, and which were ended for it; none where nothing was resized. */
+export function readResizeCheckpoint(directory: string): Noted {
+  try {
+    const { restarting = [], ...given } = JSON.parse(readFileSync(fileIn(directory), 'utf8'))
+    return { given: new Map(Object.entries(given)), restarting: new Set(restarting) }
+  } catch {
+    // Not there, or torn by a power cut, after which no container runs any more.
+    return { given: new Map(), restarting: new Set() }
+  }
+}
+
+export async function writeResizeCheckpoint(directory: string, { given, restarting }: Noted): Promise<void> {
+  const file = fileIn(directory)
+  await mkdir(dirname(file), { recursive: true, mode: 0o750 })
+  await writeFile(`${file}.new`, JSON.stringify({ ...Object.fromEntries(given), restarting: [...restarting] }), {
+    mode: 0o600,
+  })
+  await rename(`${file}.new`, file)
+}

@@ -1,0 +1,180 @@
+import { shortened } from '../../../../api/object/short-text.ts'
+import { timestamp } from '../../../../api/object/time.ts'
+import type {
+  ContainerState as ApiContainerState,
+  Container,
+  ContainerStateTerminated,
+  ContainerStatus,
+  Pod,
+} from '../../../../api/schema/generated/types/core-v1.ts'
+import {
+  type ContainerState,
+  isSidecar,
+  latest,
+  type PodRuntimeState,
+  type PodWorkerState,
+  probeResult,
+} from '../../model/state.ts'
+import { crashLoopMessage } from '../plan/plan.ts'
+import { actuatedSize } from '../plan/resize.ts'
+import { backOffOf, describeDelay, restartAtMs, shouldRestart } from '../plan/restart.ts'
+
+export interface ContainerStatusInput {
+  pod: Pod
+  runtime: PodRuntimeState
+  memory: PodWorkerState
+  nowMs: number
+  /** Nothing is started any more: no container waits. */
+  terminating: boolean
+  /** What the node knows of an instance beside the runtime. */
+  detailsOf?(container: Container, instance: ContainerState): Partial<ContainerStatus>
+}
+
+const containerId = (id: string) => `containerd://${id}`
+
+/** The status of one container of the spec. `known` is what the API holds: it speaks where the runtime forgot. */
+export function containerStatus(
+  input: ContainerStatusInput,
+  container: Container,
+  known: ContainerStatus | undefined,
+): ContainerStatus {
+  const { runtime, memory } = input
+  const newest = latest(runtime.containers, container.name)
+  const isInit = input.pod.spec!.initContainers?.includes(container) === true
+  if (!newest) return withoutInstance(input, container, known)
+  const previous = runtime.containers
+    .filter(({ name, attempt, state }) => name === container.name && attempt < newest.attempt && state === 'exited')
+    .reduce<ContainerState | undefined>((a, b) => (a && a.attempt > b.attempt ? a : b), undefined)
+  const lastState: ApiContainerState = previous ? { terminated: terminated(previous) } : (known?.lastState ?? {})
+  const status: ContainerStatus = {
+    name: container.name,
+    state: instanceState(newest),
+    lastState,
+    ready: false,
+    restartCount: newest.attempt,
+    image: shortened(newest.image || container.image || ''),
+    imageID: newest.imageRef,
+    containerID: containerId(newest.id),
+    started: false,
+    ...resourcesOf(input, container, newest),
+    ...input.detailsOf?.(container, newest),
+    user: newest.user,
+  }
+  const waiting = newest.state === 'exited' ? waitingAgain(input, container, newest) : undefined
+  if (waiting) {
+    status.state = { waiting }
+    status.lastState = { terminated: terminated(newest) }
+  }
+  keepLastWords(status, known)
+  if (newest.state === 'running') {
+    const probes = memory.probes.get(newest.id)
+    const hook = memory.postStart.get(newest.id)
+    const { startupProbe, readinessProbe } = container
+    status.started = hook !== 'running' && probeResult(startupProbe, probes?.startup) === 'success'
+    // An init container is ready once it is done.
+    const isReady = (!isInit || isSidecar(container)) && memory.verdict === undefined
+    status.ready = isReady && status.started && probeResult(readinessProbe, probes?.readiness) === 'success'
+  } else if (isInit && !isSidecar(container)) status.ready = newest.state === 'exited' && newest.exitCode === 0
+  return status
+}
+
+/** Their file goes when the pod ends: an agent that starts later finds them in the status alone. */
+function keepLastWords({ state, lastState }: ContainerStatus, known: ContainerStatus | undefined): void {
+  const told = [known?.state?.terminated, known?.lastState?.terminated]
+  for (const ended of [state?.terminated, lastState?.terminated]) {
+    const message = told.find((one) => one?.containerID === ended?.containerID)?.message
+    if (ended && message) ended.message ??= message
+  }
+}
+
+/** What it has; one that does not run will have what the pod may. Upstream: convertContainerStatusResources. */
+function resourcesOf({ memory }: ContainerStatusInput, { resources = {} }: Container, newest: ContainerState) {
+  const given = newest.state === 'running' ? actuatedSize(memory, newest)?.own : undefined
+  return { allocatedResources: resources.requests, resources: given ?? resources }
+}
+
+function withoutInstance(
+  { pod, memory, terminating }: ContainerStatusInput,
+  container: Container,
+  known: ContainerStatus | undefined,
+): ContainerStatus {
+  if (known?.state?.terminated) return known
+  if (terminating && known?.containerID && known.state?.running) {
+    // It ran, and the runtime lost it (a disk was replaced): what is known is that it runs no more.
+    const message = 'The container could not be located when the pod was terminated'
+    return {
+      ...known,
+      state: { terminated: { exitCode: 137, reason: 'ContainerStatusUnknown', message } },
+      ready: false,
+      started: false,
+    }
+  }
+  // Of the init containers, too: by another reason kubectl takes one for stuck.
+  const initializing = (pod.spec!.initContainers?.length ?? 0) > 0
+  const waiting = waitingReason(memory, container.name) ?? {
+    reason: initializing ? 'PodInitializing' : 'ContainerCreating',
+  }
+  return {
+    name: container.name,
+    state: { waiting },
+    lastState: {},
+    ready: false,
+    restartCount: 0,
+    image: shortened(container.image ?? ''),
+    imageID: '',
+    started: false,
+  }
+}
+
+/** Errors quote the pod's image, command and paths. A termination message is no longer than this either. */
+const maxMessageLength = 4096
+
+function waitingReason({ images, failures }: PodWorkerState, name: string) {
+  const image = images.get(name)
+  const waiting = image?.state === 'failed' ? image.waiting : failures.get(name)?.waiting
+  return waiting?.message ? { ...waiting, message: shortened(waiting.message, maxMessageLength) } : waiting
+}
+
+/** An ended container that will start again says why it does not yet. */
+function waitingAgain(
+  { pod, memory, nowMs, terminating }: ContainerStatusInput,
+  container: Container,
+  ended: ContainerState,
+) {
+  if (terminating || !shouldRestart(pod, container, ended.exitCode)) return undefined
+  const isInit = pod.spec!.initContainers?.includes(container) && !isSidecar(container)
+  if (isInit && ended.exitCode === 0) return undefined
+  const backOff = backOffOf(memory.backOffs.get(container.name), ended)
+  if (restartAtMs(backOff, ended) > nowMs) {
+    return {
+      reason: 'CrashLoopBackOff',
+      message: crashLoopMessage(pod, container.name, describeDelay(backOff.delayMs)),
+    }
+  }
+  return waitingReason(memory, container.name)
+}
+
+function instanceState(container: ContainerState): ApiContainerState {
+  switch (container.state) {
+    case 'running':
+      return { running: { startedAt: timestamp(container.startedAtMs) } }
+    case 'exited':
+      return { terminated: terminated(container) }
+    case 'created':
+      return { waiting: { reason: 'ContainerCreating' } }
+    default:
+      return { terminated: { exitCode: 137, reason: 'ContainerStatusUnknown', containerID: containerId(container.id) } }
+  }
+}
+
+function terminated(container: ContainerState): ContainerStateTerminated {
+  const state: ContainerStateTerminated = {
+    exitCode: container.exitCode,
+    reason: container.reason || (container.exitCode === 0 ? 'Completed' : 'Error'),
+    startedAt: container.startedAtMs > 0 ? timestamp(container.startedAtMs) : undefined,
+    finishedAt: timestamp(container.finishedAtMs),
+    containerID: containerId(container.id),
+  }
+  if (container.message) state.message = shortened(container.message, maxMessageLength)
+  return state
+}

@@ -1,8 +1,0 @@
-/** How a probe went, once. */
-export interface Outcome {
-  succeeded: boolean
-  /** It counts as a success, and people should know of it. */
-  isWarning?: boolean
-  /** For the event. */
-  message: string
-}

@@ -1,0 +1,163 @@
+import type { Informer } from '../../../api/client/informer.ts'
+import { keyOf } from '../../../api/client/reflector.ts'
+import { ApiError, isReason } from '../../../api/object/api-error.ts'
+import { nodes, pods } from '../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Warning } from '../../framework/warning.ts'
+import { isMirror, isMirrorOf, mirrorOf } from '../model/static-pod.ts'
+import type { WorkerContext } from '../pod/context/worker-context.ts'
+import type { PodWorker } from '../pod/pod-worker.ts'
+import type { PodWorkers } from '../pod/pod-workers.ts'
+import { mirrorPodRefused } from './warnings.ts'
+
+const retryMs = 5000
+
+/** What is to be done so that every static pod has one object that shows it. `kept` are those that do. */
+export interface MirrorPlan {
+  kept: Map<string, Pod>
+  remove: Pod[]
+  create: Pod[]
+}
+
+/**
+ * Pods that end keep their mirror, and get no other. Of mirrors that show none of these pods only those go that `isOver` names.
+ * Upstream: tryReconcileMirrorPods.
+ */
+export function planMirrors(
+  running: readonly Pod[],
+  mirrors: readonly Pod[],
+  isOver: (mirror: Pod) => boolean,
+): MirrorPlan {
+  const plan: MirrorPlan = { kept: new Map(), remove: [], create: [] }
+  const byKey = new Map(mirrors.map((mirror) => [keyOf(mirror), mirror]))
+  for (const pod of running) {
+    const mirror = byKey.get(keyOf(pod))
+    byKey.delete(keyOf(pod))
+    if (mirror === undefined) {
+      if (!pod.metadata!.deletionTimestamp) plan.create.push(pod)
+    } else if (isMirrorOf(mirror, pod)) plan.kept.set(pod.metadata!.uid!, mirror)
+    else plan.remove.push(mirror)
+  }
+  for (const mirror of byKey.values()) if (isOver(mirror)) plan.remove.push(mirror)
+  return plan
+}
+
+/** Shows the static pods of this node in the API, again and again: whoever deletes such an object does not end the pod. */
+export class MirrorPods {
+  readonly #parts: WorkerContext
+  readonly #podSet: PodWorkers
+  readonly #informer: Informer<Pod>
+  readonly #isWhole: () => boolean
+  /** By pod: why the cluster takes no mirror of it. */
+  readonly #refusals = new Map<string, Warning>()
+  /** Uids of mirrors that showed a pod of this run. */
+  readonly #kept = new Set<string>()
+  #running: Promise<void> | undefined
+  #isDue = false
+  #isStarted = false
+  #timer: ReturnType<typeof setTimeout> | undefined
+  #stopped = false
+
+  constructor(parts: WorkerContext, podSet: PodWorkers, informer: Informer<Pod>, isWhole: () => boolean) {
+    this.#parts = parts
+    this.#podSet = podSet
+    this.#informer = informer
+    this.#isWhole = isWhole
+  }
+
+  get warnings(): Warning[] {
+    return [...this.#refusals.values()]
+  }
+
+  async start(): Promise<void> {
+    await this.#informer.synced()
+    this.#isStarted = true
+    const look = (pod: Pod) => {
+      if (isMirror(pod)) this.look()
+    }
+    this.#informer.addHandler({ added: look, updated: (_, pod) => look(pod), deleted: look })
+    this.#podSet.onChange(() => this.look())
+    this.look()
+  }
+
+  look(): void {
+    this.#isDue = true
+    if (!this.#isStarted || this.#stopped) return
+    this.#running ??= this.#work().finally(() => {
+      this.#running = undefined
+      if (this.#isDue) this.look()
+    })
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true
+    clearTimeout(this.#timer)
+    await this.#running
+  }
+
+  async #work(): Promise<void> {
+    clearTimeout(this.#timer)
+    this.#isDue = false
+    const actors = this.#podSet.all().filter(({ staticRecord }) => staticRecord)
+    const { kept, remove, create } = planMirrors(
+      actors.map(({ pod }) => pod),
+      this.#informer.list().filter(isMirror),
+      // The pod of another may run on, and its file be one that is not understood.
+      ({ metadata }) => this.#isWhole() || this.#kept.has(metadata!.uid!),
+    )
+    for (const { metadata } of kept.values()) this.#kept.add(metadata!.uid!)
+    for (const actor of actors) actor.show(kept.get(actor.uid))
+    for (const key of this.#refusals.keys()) if (!create.some((pod) => keyOf(pod) === key)) this.#refusals.delete(key)
+    const isDone = await Promise.all([
+      ...remove.map((mirror) => this.#remove(mirror)),
+      ...create.map((pod) => this.#create(pod, actors)),
+    ])
+    if (isDone.includes(false) && !this.#stopped) this.#timer = setTimeout(() => this.look(), retryMs)
+  }
+
+  async #remove({ metadata }: Pod): Promise<boolean> {
+    const { client, log } = this.#parts
+    const { namespace, name, uid } = metadata!
+    try {
+      await client.resource(pods, namespace).delete(name!, { gracePeriodSeconds: 0, preconditions: { uid } })
+    } catch (error) {
+      if (isReason(error, 'NotFound') || isReason(error, 'Conflict')) return true
+      log.debug('mirror not removed, trying again', { pod: name, error: String(error) })
+      return false
+    }
+    this.#kept.delete(uid!)
+    return true
+  }
+
+  async #create(pod: Pod, actors: readonly PodWorker[]): Promise<boolean> {
+    const { client, log, nodeName } = this.#parts
+    const { namespace, name, uid } = pod.metadata!
+    try {
+      const node = await client.resource(nodes).get(nodeName, { resourceVersion: '0' })
+      const mirror = await client.resource(pods, namespace).create(mirrorOf(pod, node))
+      this.#refusals.delete(keyOf(pod))
+      actors.find((actor) => actor.uid === uid)?.show(mirror)
+      return true
+    } catch (error) {
+      if (isReason(error, 'AlreadyExists') && (await this.#isShown(pod))) return true
+      // Whatever else it is passes: the node is not registered yet, or there is no majority.
+      const isRefused = error instanceof ApiError && [400, 403, 409, 422].includes(error.code)
+      const warning = mirrorPodRefused(keyOf(pod), String(error))
+      if (isRefused && this.#refusals.get(keyOf(pod))?.line !== warning.line) {
+        this.#refusals.set(keyOf(pod), warning)
+        log.warn(warning.line)
+      } else log.debug('mirror not made, trying again', { pod: name, error: String(error) })
+      return false
+    }
+  }
+
+  /** It was made a moment ago, and the informer does not know yet. */
+  async #isShown(pod: Pod): Promise<boolean> {
+    const { namespace, name } = pod.metadata!
+    const there = await this.#parts.client
+      .resource(pods, namespace)
+      .get(name!)
+      .catch(() => undefined)
+    return there !== undefined && isMirrorOf(there, pod)
+  }
+}

@@ -1,0 +1,145 @@
+import { readFile, rename, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Informer } from '../../../../api/client/informer.ts'
+import { createInformer } from '../../../../api/client/reflector.ts'
+import {
+  clustertrustbundles,
+  nodes,
+  podcertificaterequests,
+  serviceaccounts,
+} from '../../../../api/schema/generated/resources.ts'
+import type {
+  ClusterTrustBundleProjection,
+  Pod,
+  PodCertificateProjection,
+} from '../../../../api/schema/generated/types/core-v1.ts'
+import { KeyedMutex } from '../../../../mesh/concurrency/keyed-mutex.ts'
+import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
+import { runtimeMessage } from '../../runtime/connection.ts'
+import type { DriverOptions } from '../driver/driver-options.ts'
+import { localObject } from '../driver/local-object.ts'
+import { SetupError } from '../driver/setup-error.ts'
+import { openTmpfsDirectory } from '../filesystem/tmpfs.ts'
+import { generateKey } from './key.ts'
+import { trustAnchors } from './trust-bundle.ts'
+
+/** Both in PEM. */
+interface Credential {
+  key: string
+  chain: string
+}
+
+/** Of one source of a volume. */
+interface State {
+  issued?: Credential & { refreshAtMs: number }
+  /** A request that has not been granted. It goes by itself after a while, and then the next is made. */
+  asked?: { name: string; key: string }
+}
+
+const unanswered = ({ signerName }: PodCertificateProjection) =>
+  new SetupError(`the signer ${signerName} has not answered yet: see kubectl get podcertificaterequests`, 'waiting')
+
+/** Certificates for volumes. Keys are made here and lie in a tmpfs, where the next agent finds them and no disk has them. */
+export class PodCertificates {
+  readonly #options: DriverOptions
+  readonly #informers: Pick<Informer<never>, 'stop'>[]
+  /** Uids of the pods that have a bundle. */
+  readonly #trusting = new Set<string>()
+  readonly #turns = new KeyedMutex()
+
+  /** @param wake has a pod look at its volumes again */
+  constructor(options: DriverOptions, wake: (uid: string) => void) {
+    this.#options = options
+    const { client, log, nodeName } = options
+    const requests = createInformer(client, podcertificaterequests, { log, fieldSelector: `spec.nodeName=${nodeName}` })
+    requests.addHandler({
+      added: ({ spec, status }) => status?.conditions && wake(spec.podUID),
+      updated: ({ spec }) => wake(spec.podUID),
+    })
+    const bundles = createInformer(client, clustertrustbundles, { log })
+    const changed = () => this.#trusting.forEach(wake)
+    bundles.addHandler({ added: changed, updated: changed, deleted: changed })
+    this.#informers = [requests, bundles]
+  }
+
+  stop(): void {
+    for (const informer of this.#informers) informer.stop()
+  }
+
+  forget(uid: string): void {
+    this.#trusting.delete(uid)
+  }
+
+  anchors(pod: Pod, source: ClusterTrustBundleProjection): Promise<string> {
+    this.#trusting.add(pod.metadata!.uid!)
+    return trustAnchors(this.#options.client, source)
+  }
+
+  /**
+   * Throws until the first is issued. Later ones are asked for when the signer has said, and the last serves meanwhile.
+   * @param id tells the pod's sources apart
+   */
+  async credential(pod: Pod, id: string, source: PodCertificateProjection): Promise<Credential> {
+    const { directory, clock, events, nodeName } = this.#options
+    const folder = join(pod.metadata!.uid!, 'certificates')
+    await this.#turns.run(folder, () => openTmpfsDirectory(new OwnDirectory(directory), folder))
+    const file = join(directory, folder, id)
+    const state = JSON.parse(await readFile(file, 'utf8').catch(() => '{}')) as State
+    if (state.issued && clock.nowMs() < state.issued.refreshAtMs) return state.issued
+    try {
+      await this.#advance(pod, source, state)
+    } catch (error) {
+      if (!state.issued) throw error
+      const said = { reason: 'CertificateNotRenewed', message: runtimeMessage(error) }
+      events.record({ object: pod, type: 'Warning', ...said, component: 'kubelet', host: nodeName })
+    }
+    await writeFile(`${file}.new`, JSON.stringify(state), { mode: 0o600 })
+    await rename(`${file}.new`, file)
+    if (state.issued) return state.issued
+    throw unanswered(source)
+  }
+
+  async #advance(pod: Pod, source: PodCertificateProjection, state: State): Promise<void> {
+    const { client, clock } = this.#options
+    const { asked } = state
+    const request = asked && (await localObject(client, podcertificaterequests, asked.name, pod.metadata!.namespace))
+    if (!request) {
+      state.asked = await this.#ask(pod, source)
+      return
+    }
+    const { conditions: [verdict] = [], certificateChain = '', beginRefreshAt } = request.status ?? {}
+    if (verdict === undefined) throw unanswered(source)
+    if (verdict.type !== 'Issued')
+      throw new Error(`PodCertificateRequest ${asked.name}: ${verdict.type}, ${verdict.reason}: ${verdict.message}`)
+    // A signer whose clock is behind is not asked without pause.
+    const refreshAtMs = Math.max(Date.parse(beginRefreshAt!), clock.nowMs() + 300_000)
+    state.issued = { key: asked.key, chain: certificateChain, refreshAtMs }
+    state.asked = undefined
+  }
+
+  async #ask({ metadata, spec }: Pod, source: PodCertificateProjection): Promise<State['asked']> {
+    const { client, nodeName } = this.#options
+    const { name = '', uid = '', namespace } = metadata!
+    const { serviceAccountName = 'default' } = spec!
+    const account = await client.resource(serviceaccounts, namespace).get(serviceAccountName)
+    const node = await client.resource(nodes).get(nodeName)
+    const { signerName = '', keyType, maxExpirationSeconds, userAnnotations } = source
+    const { key, stubPKCS10Request } = await generateKey(keyType)
+    const made = await client.resource(podcertificaterequests, namespace).create({
+      metadata: { generateName: 'req-', ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid }] },
+      spec: {
+        signerName,
+        maxExpirationSeconds,
+        stubPKCS10Request,
+        unverifiedUserAnnotations: userAnnotations,
+        podName: name,
+        podUID: uid,
+        nodeName,
+        nodeUID: node.metadata!.uid!,
+        serviceAccountName,
+        serviceAccountUID: account.metadata!.uid!,
+      },
+    })
+    return { name: made.metadata!.name!, key }
+  }
+}

@@ -1,0 +1,21 @@
+import type { Client } from '../../../../api/client/client.ts'
+import type { EventSink } from '../../../../api/client/event/event-sink.ts'
+import type { Clock } from '../../../../mesh/clock/clock.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { KubeletDirectory } from '../../plugin/kubelet-directory.ts'
+import type { ServiceAccountTokens } from './service-account-token.ts'
+
+export interface DriverOptions {
+  /** Holds one folder a pod uid. */
+  directory: string
+  kubelet: KubeletDirectory
+  client: Client
+  tokens: ServiceAccountTokens
+  events: EventSink
+  nodeName: string
+  clock: Clock
+  log: Logger
+}
+
+/** In the folder of a pod for which a driver was asked. */
+export const csiRecordsFile = 'csi.json'

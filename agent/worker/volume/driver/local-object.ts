@@ -1,0 +1,19 @@
+import type { Client } from '../../../../api/client/client.ts'
+import { isReason } from '../../../../api/object/api-error.ts'
+import type { KubernetesObject } from '../../../../api/object/object.ts'
+import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
+
+/** An object as this node has it, which needs no majority: whoever wrote a pod had written what it names before. */
+export async function localObject<T extends KubernetesObject>(
+  client: Client,
+  ref: ResourceRef<T>,
+  name: string,
+  namespace?: string,
+): Promise<T | undefined> {
+  try {
+    return await client.resource(ref, namespace).get(name, { resourceVersion: '0' })
+  } catch (error) {
+    if (isReason(error, 'NotFound')) return undefined
+    throw error
+  }
+}

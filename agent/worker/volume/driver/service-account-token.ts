@@ -1,0 +1,72 @@
+import type { Client } from '../../../../api/client/client.ts'
+import { serviceaccounts } from '../../../../api/schema/generated/resources.ts'
+import type { TokenRequest } from '../../../../api/schema/generated/types/authentication-v1.ts'
+import type { Pod, ServiceAccountTokenProjection } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { Clock } from '../../../../mesh/clock/clock.ts'
+
+interface IssuedToken {
+  token: string
+  expirationTimestamp: string
+}
+
+interface HeldToken {
+  issued: IssuedToken
+  issuedMs: number
+  expiresMs: number
+}
+
+const dayMs = 24 * 60 * 60 * 1000
+
+/** Tokens of pods' service accounts, bound to the pod, asked for anew before they expire. Upstream: token manager. */
+export class ServiceAccountTokens {
+  readonly #client: Client
+  readonly #clock: Clock
+  readonly #held = new Map<string, HeldToken>()
+
+  constructor(client: Client, clock: Clock) {
+    this.#client = client
+    this.#clock = clock
+  }
+
+  async get(pod: Pod, projection: ServiceAccountTokenProjection): Promise<string> {
+    return (await this.issue(pod, projection)).token
+  }
+
+  /** The same, with its end. */
+  async issue(pod: Pod, projection: Omit<ServiceAccountTokenProjection, 'path'>): Promise<IssuedToken> {
+    const { name, namespace, uid } = pod.metadata!
+    const account = pod.spec!.serviceAccountName ?? 'default'
+    const expirationSeconds = projection.expirationSeconds ?? 3600
+    const key = JSON.stringify([uid, account, projection.audience, expirationSeconds])
+    const held = this.#held.get(key)
+    if (held && !this.#isDue(held)) return held.issued
+    const request: TokenRequest = {
+      apiVersion: 'authentication.k8s.io/v1',
+      kind: 'TokenRequest',
+      metadata: { name: account, namespace },
+      spec: {
+        audiences: projection.audience ? [projection.audience] : [],
+        expirationSeconds,
+        boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name, uid },
+      },
+    }
+    const answer = await this.#client
+      .resource(serviceaccounts, namespace)
+      .createSubresource<TokenRequest>(account, 'token', request)
+    const { token = '', expirationTimestamp = '' } = answer.status ?? {}
+    const nowMs = this.#clock.nowMs()
+    const issued = { token, expirationTimestamp }
+    this.#held.set(key, { issued, issuedMs: nowMs, expiresMs: Date.parse(expirationTimestamp) || nowMs + 3600_000 })
+    return issued
+  }
+
+  /** After 80 % of its life, or a day; or when the cluster's time was set back: then it is not good yet. */
+  #isDue({ issuedMs, expiresMs }: HeldToken): boolean {
+    const age = this.#clock.nowMs() - issuedMs
+    return age < 0 || age > (expiresMs - issuedMs) * 0.8 || age > dayMs
+  }
+
+  forget(uid: string): void {
+    for (const key of this.#held.keys()) if (key.startsWith(`[${JSON.stringify(uid)},`)) this.#held.delete(key)
+  }
+}

@@ -1,0 +1,105 @@
+import { afterEach, beforeEach, describe, expect, test } from 'bun:test'
+import {
+  chmodSync,
+  chownSync,
+  closeSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { openBeneath, pathOf } from './open-beneath.ts'
+import { bindSubPath, releaseSubPath } from './sub-path.ts'
+
+let directory: string
+let volume: string
+let outside: string
+let target: string
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'skein-sub-path-'))
+  volume = join(directory, 'volume')
+  outside = join(directory, 'outside')
+  target = join(directory, 'target/0-0')
+  for (const path of [volume, outside]) mkdirSync(path)
+})
+afterEach(() => {
+  if (existsSync(target)) releaseSubPath(target)
+  rmSync(directory, { recursive: true, force: true })
+})
+
+describe('a subPath', () => {
+  test('is made with the permissions of its volume, bound, and released without a file lost', () => {
+    chownSync(volume, 999, 998)
+    chmodSync(volume, 0o2777)
+    bindSubPath(volume, 'a/./b/', target)
+    const { uid, gid, mode } = statSync(join(volume, 'a/b'))
+    expect([uid, gid, mode & 0o7777]).toEqual([999, 998, 0o2777])
+    writeFileSync(join(target, 'file'), 'kept')
+    releaseSubPath(target)
+    expect(existsSync(target)).toBe(false)
+    expect(readFileSync(join(volume, 'a/b/file'), 'utf8')).toBe('kept')
+  })
+
+  test('may be a file, or lead over links that stay in the volume', () => {
+    mkdirSync(join(volume, '..data_1'))
+    writeFileSync(join(volume, '..data_1/app.conf'), 'text')
+    symlinkSync('..data_1', join(volume, '..data'))
+    symlinkSync('..data/app.conf', join(volume, 'app.conf'))
+    bindSubPath(volume, 'app.conf', target)
+    expect(readFileSync(target, 'utf8')).toBe('text')
+  })
+
+  test.each(['../outside', '/etc', 'out/new', 'out', 'nowhere/new'])('%s never leads out', (subPath) => {
+    symlinkSync(outside, join(volume, 'out'))
+    symlinkSync(join(directory, 'nowhere'), join(volume, 'nowhere'))
+    expect(() => bindSubPath(volume, subPath, target)).toThrow(/leads out of its volume|must be relative/)
+    expect(readdirSync(outside)).toEqual([])
+    expect(existsSync(join(directory, 'nowhere'))).toBe(false)
+  })
+
+  test('whose folder is changed for a link again and again makes nothing outside', async () => {
+    const [place, link] = [join(volume, 'place'), join(volume, 'link')]
+    mkdirSync(place)
+    symlinkSync(outside, link)
+    // As a container would; it ends with its input.
+    const script = `const { dlopen, ptr } = require('bun:ffi'); const [place, link] = process.argv.slice(1)
+      const { renameat2 } = dlopen('libc.so.6', { renameat2: { args: ['i32', 'ptr', 'i32', 'ptr', 'u32'] } }).symbols
+      const names = [place, link].map((name) => Buffer.from(name + '\\0')); const [here, exchange] = [-100, 2]
+      const turn = () => { for (let i = 0; i < 500; i++) renameat2(here, ptr(names[0]), here, ptr(names[1]), exchange)
+        setImmediate(turn) }
+      process.stdin.on('end', () => process.exit()).resume(); process.stdout.write('ready'); turn()`
+    const changer = Bun.spawn([process.execPath, '-e', script, place, link], { stdin: 'pipe', stdout: 'pipe' })
+    await changer.stdout.getReader().read()
+    let made = 0
+    for (let count = 0; count < 2000; count++) {
+      try {
+        bindSubPath(volume, `place/${count}/x`, target)
+        made++
+        releaseSubPath(target)
+      } catch {
+        // It met the link, or nothing.
+      }
+    }
+    changer.stdin.end()
+    await changer.exited
+    expect(readdirSync(outside)).toEqual([])
+    expect(made).toBeGreaterThan(0)
+  })
+})
+
+test('what is open stays what it was, whatever its name becomes', () => {
+  const fd = openBeneath(volume, ['a', 'b'], { uid: 0, gid: 0, mode: 0o750 })
+  rmSync(join(volume, 'a'), { recursive: true })
+  symlinkSync(outside, join(volume, 'a'))
+  expect(() => writeFileSync(`${pathOf(fd)}/file`, '')).toThrow('ENOENT')
+  closeSync(fd)
+  expect(readdirSync(outside)).toEqual([])
+})

@@ -1,0 +1,56 @@
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { mkdir, readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { isMountPoint } from '../../../../mesh/removal/mount-id.ts'
+import type { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
+import { mount, mountFlags } from '../../host/mount.ts'
+
+/**
+ * Mounts memory at a folder that has none yet; false where it has. As upstream, it is not swapped where the kernel can
+ * (6.4 and later).
+ */
+export function mountTmpfs(folder: string, options: string): boolean {
+  if (isMountPoint(folder)) return false
+  const flags = mountFlags.noSuid | mountFlags.noDev
+  try {
+    mount('tmpfs', folder, 'tmpfs', flags, `${options},noswap`)
+  } catch {
+    mount('tmpfs', folder, 'tmpfs', flags, options)
+  }
+  return true
+}
+
+/**
+ * A folder for what must not lie on a disk. An older build wrote it there: running containers that have that folder
+ * read its updates, so it stays while there is one, and moves when the pod's next container is made.
+ * @param own holds the pods' folders
+ * @param folder `UID/volumes/NAME` below it
+ */
+export async function openTmpfsDirectory(own: OwnDirectory, folder: string): Promise<void> {
+  const path = join(own.path, folder)
+  await mkdir(path, { recursive: true, mode: 0o755 })
+  if (isMountPoint(path)) return
+  const left = await readdir(path)
+  if (left.length > 0 && isMountedElsewhere(folder)) return
+  for (const name of left) await own.remove(join(path, name))
+  mountTmpfs(path, 'mode=0755')
+}
+
+/** Whether a process in another mount namespace, as containers have, holds the folder or something in it. */
+function isMountedElsewhere(folder: string): boolean {
+  const seen = new Set([readlinkSync('/proc/self/ns/mnt')])
+  for (const pid of readdirSync('/proc')) {
+    if (!/^\d+$/.test(pid)) continue
+    try {
+      const namespace = readlinkSync(`/proc/${pid}/ns/mnt`)
+      if (seen.has(namespace)) continue
+      seen.add(namespace)
+      // The fourth field is what is mounted, from the root of its file system.
+      const sources = readFileSync(`/proc/${pid}/mountinfo`, 'utf8').split('\n')
+      if (sources.some((line) => `${line.split(' ')[3]}/`.includes(`/${folder}/`))) return true
+    } catch {
+      // Ended meanwhile.
+    }
+  }
+  return false
+}

@@ -1,0 +1,24 @@
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { FolderOwner } from './folder-owner.ts'
+import { localPathClass, volumeFor } from './provisioner.ts'
+
+/** A PV for an existing folder, and a PVC that binds to it. The policy is Retain, so that a mistake here deletes nothing. */
+export function manifestFor(
+  { name: volumeName, path }: { name: string; path: string },
+  { namespace, name, ...owner }: FolderOwner,
+  nodeName: string,
+): [PersistentVolume, PersistentVolumeClaim] {
+  const claim: PersistentVolumeClaim = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { namespace, name },
+    spec: {
+      accessModes: owner.accessModes ?? ['ReadWriteOnce'],
+      resources: { requests: { storage: owner.storage ?? '1Gi' } },
+      storageClassName: owner.storageClassName ?? localPathClass.metadata!.name,
+      volumeName,
+    },
+  }
+  const volume = volumeFor(claim, nodeName, path, 'Retain')
+  return [{ ...volume, metadata: { ...volume.metadata, name: volumeName } }, claim]
+}

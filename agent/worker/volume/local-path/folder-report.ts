@@ -1,0 +1,29 @@
+/** What people are told about the `local-path` folders of a node. Pure. */
+
+import type { Warning } from '../../../framework/warning.ts'
+import { volumeFoldersMissing, volumeFoldersOrphaned } from '../warnings.ts'
+import type { FolderOwner } from './folder-owner.ts'
+
+/** A line of `skein volumes list`. */
+export interface VolumeFolder {
+  name: string
+  path: string
+  /** `orphaned`: no PV refers to the folder. `missing`: a bound PV refers to it, and it does not exist. */
+  state: 'used' | 'orphaned' | 'missing'
+  /** The PV that refers to it. */
+  volume?: string
+  owner?: FolderOwner
+}
+
+const mostNamed = 5
+
+export function folderWarnings(folders: readonly VolumeFolder[], directory: string): Warning[] {
+  const warn = (wanted: VolumeFolder['state'], raise: (directory: string, list: string) => Warning) => {
+    const names = folders
+      .filter(({ state }) => state === wanted)
+      .map(({ name, owner }) => `${name} (${owner ? `PVC ${owner.namespace}/${owner.name}` : 'PVC unknown'})`)
+    const more = names.length > mostNamed ? ` and ${names.length - mostNamed} more` : ''
+    return names.length === 0 ? [] : [raise(directory, names.slice(0, mostNamed).join(', ') + more)]
+  }
+  return [...warn('orphaned', volumeFoldersOrphaned), ...warn('missing', volumeFoldersMissing)]
+}

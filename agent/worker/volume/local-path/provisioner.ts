@@ -1,0 +1,322 @@
+import { existsSync, mkdirSync, readdirSync, realpathSync } from 'node:fs'
+import { chmod, mkdir, readdir } from 'node:fs/promises'
+import { basename, dirname, join, resolve } from 'node:path'
+import type { Client } from '../../../../api/client/client.ts'
+import type { Informer, WorkQueue } from '../../../../api/client/informer.ts'
+import { createInformer, keyOf } from '../../../../api/client/reflector.ts'
+import { createWorkQueue } from '../../../../api/client/work-queue.ts'
+import { isReason } from '../../../../api/object/api-error.ts'
+import {
+  persistentvolumeclaims,
+  persistentvolumes,
+  storageclasses,
+} from '../../../../api/schema/generated/resources.ts'
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { StorageClass } from '../../../../api/schema/generated/types/storage-v1.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
+import type { Warning } from '../../../framework/warning.ts'
+import { volumeFoldersUnreadable } from '../warnings.ts'
+import { type FolderOwner, readOwner, writeOwner } from './folder-owner.ts'
+import { folderWarnings, type VolumeFolder } from './folder-report.ts'
+
+export const localPathProvisioner = 'skein/local-path'
+const provisionedBy = 'pv.kubernetes.io/provisioned-by'
+/**
+ * Of external-provisioner: a volume that is deleted while its node is off stays as an object until the node has removed
+ * its data. Where the node is gone for good, the leader takes it off.
+ */
+const dataFinalizer = 'external-provisioner.volume.kubernetes.io/finalizer'
+/** Of control/controller/volume/binding.ts: the reason of a volume that its claim never had. */
+const neverBound = 'NeverBound'
+const volumePrefix = 'volume:'
+
+/** The class that claims get when they name none: folders on the node that runs the pod. */
+export const localPathClass: StorageClass = {
+  apiVersion: 'storage.k8s.io/v1',
+  kind: 'StorageClass',
+  metadata: { name: 'local-path', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
+  provisioner: localPathProvisioner,
+  reclaimPolicy: 'Delete',
+  volumeBindingMode: 'WaitForFirstConsumer',
+}
+
+/** Claims that name no class must find one; a class of this name that was changed stays as it is. */
+export async function ensureLocalPathClass(client: Client, log: Logger): Promise<void> {
+  try {
+    await client.resource(storageclasses).create(localPathClass)
+  } catch (error) {
+    if (!isReason(error, 'AlreadyExists')) log.warn('storage class not offered', { error: String(error) })
+  }
+}
+
+/** Whether a claim waits for a volume of this node: the scheduler has chosen it, and the binder has asked us. */
+function isForNode({ metadata, spec }: PersistentVolumeClaim, nodeName: string): boolean {
+  const annotations = metadata?.annotations ?? {}
+  return (
+    !spec?.volumeName &&
+    !metadata?.deletionTimestamp &&
+    annotations['volume.kubernetes.io/storage-provisioner'] === localPathProvisioner &&
+    annotations['volume.kubernetes.io/selected-node'] === nodeName
+  )
+}
+
+/** The volume for a claim: a folder that only this node has. */
+export function volumeFor(
+  claim: PersistentVolumeClaim,
+  nodeName: string,
+  path: string,
+  reclaimPolicy: string,
+): PersistentVolume {
+  const { name, namespace, uid } = claim.metadata!
+  const { accessModes, resources, storageClassName } = claim.spec ?? {}
+  const hostname = { key: 'kubernetes.io/hostname', operator: 'In', values: [nodeName] }
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: {
+      name: `pvc-${uid}`,
+      annotations: { [provisionedBy]: localPathProvisioner },
+      finalizers: reclaimPolicy === 'Delete' ? [dataFinalizer] : [],
+    },
+    spec: {
+      accessModes,
+      capacity: { storage: resources?.requests?.storage ?? '0' },
+      claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', name, namespace, uid },
+      local: { path },
+      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [hostname] }] } },
+      persistentVolumeReclaimPolicy: reclaimPolicy,
+      storageClassName,
+      volumeMode: 'Filesystem',
+    },
+  }
+}
+
+/**
+ * Whether a claim has had this very object. One that was made again from a saved file may name a claim of another time or
+ * cluster, which says nothing about the data.
+ */
+function wasBound({ status }: PersistentVolume): boolean {
+  return status?.phase === 'Bound' || (status?.phase === 'Released' && status.reason !== neverBound)
+}
+
+/** Undefined for a volume that names no PVC. */
+function ownerOf({ spec = {} }: PersistentVolume): FolderOwner | undefined {
+  const { claimRef: { namespace, name } = {}, capacity, accessModes, storageClassName } = spec
+  if (!namespace || !name) return undefined
+  return { namespace, name, storage: capacity?.storage?.toString(), accessModes, storageClassName }
+}
+
+/** Makes and removes this node's folders for claims of class local-path. */
+export class LocalPathProvisioner {
+  readonly #client: Client
+  readonly #nodeName: string
+  /** Holds one folder a volume. */
+  readonly #directory: string
+  readonly #own: OwnDirectory
+  readonly #log: Logger
+  readonly #claims: Informer<PersistentVolumeClaim>
+  readonly #volumes: Informer<PersistentVolume>
+  readonly #queue: WorkQueue
+  #isSynced = false
+
+  constructor(client: Client, nodeName: string, directory: string, log: Logger) {
+    this.#client = client
+    this.#nodeName = nodeName
+    this.#directory = directory
+    mkdirSync(directory, { recursive: true })
+    this.#own = new OwnDirectory(directory)
+    this.#log = log
+    this.#queue = createWorkQueue({ log, work: (key) => this.#work(key) })
+    this.#claims = createInformer(client, persistentvolumeclaims, { log })
+    this.#volumes = createInformer(client, persistentvolumes, { log })
+  }
+
+  start(): void {
+    const claim = (object: PersistentVolumeClaim) => this.#queue.add(keyOf(object))
+    const volume = (object: PersistentVolume) => this.#queue.add(volumePrefix + keyOf(object))
+    this.#claims.addHandler({ added: claim, updated: (_, object) => claim(object) })
+    this.#volumes.addHandler({ added: volume, updated: (_, object) => volume(object) })
+    Promise.all([this.#claims.synced(), this.#volumes.synced()]).then(
+      () => {
+        this.#isSynced = true
+      },
+      // Stopped before that.
+      () => {},
+    )
+  }
+
+  /** The folders on the disk, and those that should be there. Empty until the PVs are known. */
+  folders(): VolumeFolder[] {
+    if (!this.#isSynced) return []
+    const volumes = this.#volumes.list()
+    const users = new Map(volumes.map((volume) => [this.#folderOf(volume), volume.metadata!.name]))
+    const waiting = this.#claims.list().filter((claim) => isForNode(claim, this.#nodeName))
+    const beingMade = new Set(waiting.map(({ metadata }) => `pvc-${metadata!.uid}`))
+    const present = new Set(existsSync(this.#directory) ? readdirSync(this.#directory) : [])
+    const found = [...present]
+      .filter((name) => name.startsWith('pvc-') && !beingMade.has(name))
+      .sort()
+      .map((name): VolumeFolder => {
+        const [path, volume] = [join(this.#directory, name), users.get(name)]
+        return { name, path, state: volume ? 'used' : 'orphaned', volume, owner: readOwner(path) }
+      })
+    const missing = volumes
+      .filter(({ metadata, status }) => status?.phase === 'Bound' && !metadata!.deletionTimestamp)
+      .filter((volume) => !present.has(volume.metadata!.name!) && this.#isOurs(volume))
+      .map((volume): VolumeFolder => {
+        const name = volume.metadata!.name!
+        return { name, path: join(this.#directory, name), state: 'missing', volume: name, owner: ownerOf(volume) }
+      })
+    return [...found, ...missing]
+  }
+
+  /** Never throws: status must work on a failing disk. */
+  get warnings(): Warning[] {
+    try {
+      return folderWarnings(this.folders(), this.#directory)
+    } catch (error) {
+      return [volumeFoldersUnreadable((error as Error).message)]
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#claims.stop()
+    this.#volumes.stop()
+    await this.#queue.stop()
+  }
+
+  async #work(key: string): Promise<void> {
+    if (key.startsWith(volumePrefix)) await this.#reclaim(key.slice(volumePrefix.length))
+    else await this.#provision(key)
+  }
+
+  async #provision(key: string): Promise<void> {
+    const claim = this.#claims.get(key)
+    if (!claim || !isForNode(claim, this.#nodeName)) return
+    const path = join(this.#directory, `pvc-${claim.metadata!.uid}`)
+    await mkdir(path, { recursive: true })
+    // Any user that a pod runs as may write.
+    await chmod(path, 0o777)
+    const name = claim.spec?.storageClassName
+    const { reclaimPolicy = 'Delete' } = name ? await this.#client.resource(storageclasses).get(name) : localPathClass
+    try {
+      const volume = volumeFor(claim, this.#nodeName, path, reclaimPolicy)
+      this.#label(volume)
+      await this.#client.resource(persistentvolumes).create(volume)
+      this.#log.info('local volume made', { claim: key, volume: volume.metadata!.name })
+    } catch (error) {
+      if (!isReason(error, 'AlreadyExists')) throw error
+    }
+  }
+
+  /** What a claim has left goes by its policy. */
+  async #reclaim(name: string): Promise<void> {
+    const known = this.#volumes.get(name)
+    if (!known || !this.#isOurs(known)) return
+    this.#label(known)
+    const isDeleting = known.metadata?.deletionTimestamp !== undefined
+    if (known.spec?.persistentVolumeReclaimPolicy === 'Delete') {
+      if (known.status?.phase !== 'Released' && !isDeleting) return this.#hold(known, true)
+      // What this node remembers may be old: somebody may have decided otherwise while it was off. The leader knows.
+      const volume = await this.#client.resource(persistentvolumes).get(name)
+      const isSame = volume.metadata?.uid === known.metadata?.uid
+      if (!isSame || volume.spec?.persistentVolumeReclaimPolicy !== 'Delete') return
+      const isReleased = volume.status?.phase === 'Released'
+      if ((isReleased || volume.spec.claimRef?.uid) && (wasBound(volume) || (await this.#isEmpty(name)))) {
+        if (isReleased || !(await this.#isClaimed(volume))) await this.#remove(volume)
+        return
+      }
+    }
+    // Its data is to stay.
+    if (isDeleting) await this.#hold(known, false)
+  }
+
+  /** Also for folders that an earlier release made, and for a volume that is given to another PVC. */
+  #label(volume: PersistentVolume): void {
+    const owner = ownerOf(volume)
+    const folder = join(this.#directory, volume.metadata!.name!)
+    if (owner === undefined || !existsSync(folder) || writeOwner(folder, owner)) return
+    this.#log.warn('a volume folder could not be labelled with its PVC', { folder })
+  }
+
+  /** The name of the folder here in which a volume lies, whoever made the volume. */
+  #folderOf(volume: PersistentVolume): string | undefined {
+    if (this.#isOurs(volume)) return volume.metadata!.name
+    const { spec } = volume
+    const path = resolve('/', spec?.local?.path ?? spec?.hostPath?.path ?? '')
+    const directory = [this.#directory, this.#own.path].find((one) => path.startsWith(`${one}/`))
+    return directory && path.slice(directory.length + 1).split('/')[0]
+  }
+
+  async #isEmpty(name: string): Promise<boolean> {
+    try {
+      return (await readdir(join(this.#own.path, name))).length === 0
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return true
+      throw error
+    }
+  }
+
+  /** Made by this node, below this directory, however that was spelled then. Other nodes' directories have the same path. */
+  #isOurs({ metadata, spec }: PersistentVolume): boolean {
+    const path = spec?.local?.path ?? ''
+    if (metadata?.annotations?.[provisionedBy] !== localPathProvisioner || basename(path) !== metadata.name)
+      return false
+    const terms = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []
+    const isHere = terms.some(({ matchExpressions = [] }) =>
+      matchExpressions.some(({ operator, values }) => operator === 'In' && values?.includes(this.#nodeName)),
+    )
+    if (!isHere) return false
+    if (dirname(path) === this.#directory) return true
+    try {
+      return realpathSync(dirname(path)) === this.#own.path
+    } catch {
+      return false
+    }
+  }
+
+  async #isClaimed({ spec }: PersistentVolume): Promise<boolean> {
+    const { namespace, name = '', uid } = spec!.claimRef!
+    try {
+      return (await this.#client.resource(persistentvolumeclaims, namespace).get(name)).metadata?.uid === uid
+    } catch (error) {
+      if (isReason(error, 'NotFound')) return false
+      throw error
+    }
+  }
+
+  async #remove(volume: PersistentVolume): Promise<void> {
+    const { name, uid } = volume.metadata!
+    const other = await this.#otherIn(name!)
+    if (other === undefined) await this.#own.remove(join(this.#own.path, name!))
+    else this.#log.warn('local volume keeps its data, which is also that of another', { volume: name, other })
+    try {
+      await this.#client.resource(persistentvolumes).delete(name!, { preconditions: { uid } })
+      await this.#hold(await this.#client.resource(persistentvolumes).get(name!), false)
+    } catch (error) {
+      if (!isReason(error, 'NotFound')) throw error
+    }
+    this.#log.info('local volume removed', { volume: name })
+  }
+
+  /** The name of another volume that lies in this one's folder: people make such by hand, to give data a new name. */
+  async #otherIn(name: string): Promise<string | undefined> {
+    const folders = [this.#directory, this.#own.path].map((directory) => `${join(directory, name)}/`)
+    const { items } = await this.#client.resource(persistentvolumes).list()
+    const other = items.find(({ metadata, spec }) => {
+      const path = spec?.local?.path ?? spec?.hostPath?.path
+      return metadata?.name !== name && path && folders.some((folder) => `${resolve(path)}/`.startsWith(folder))
+    })
+    return other?.metadata?.name
+  }
+
+  /** Whether the object waits for its data; those that older builds made did not. */
+  async #hold(volume: PersistentVolume, isHeld: boolean): Promise<void> {
+    const { finalizers = [] } = volume.metadata!
+    if (finalizers.includes(dataFinalizer) === isHeld) return
+    const others = finalizers.filter((name) => name !== dataFinalizer)
+    const metadata = { ...volume.metadata, finalizers: isHeld ? [...others, dataFinalizer] : others }
+    await this.#client.resource(persistentvolumes).update({ ...volume, metadata })
+  }
+}
