@@ -15,7 +15,7 @@ as_root() {
   fi
 }
 
-# need_packages PACKAGE...: installs those that dpkg does not know as installed.
+# need_packages PACKAGE...: installs those that dpkg does not know as installed. With may_install=no, it fails instead.
 need_packages() {
   local package missing=()
   for package in "$@"; do
@@ -25,6 +25,7 @@ need_packages() {
     esac
   done
   [ ${#missing[@]} = 0 ] && return
+  [ "${may_install:-yes}" = yes ] || { say "this needs: apt-get install ${missing[*]}"; return 1; }
   say "installing ${missing[*]}"
   local apt=(env DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300 -o Acquire::Retries=3
     -o Dpkg::Use-Pty=0)
@@ -67,6 +68,11 @@ export PATH="$(dirname "$BUN"):$PATH"
 # need_lab_packages: what tests and quick start use beside skein itself, which needs nothing but the kernel.
 need_lab_packages() {
   need_packages ca-certificates curl iproute2 kmod mount nftables procps util-linux zstd
+  need_kubectl
+}
+
+# need_kubectl: unpacks Debian's kubectl into the cache if there is none on the PATH. Needs no root.
+need_kubectl() {
   command -v kubectl >/dev/null || PATH=$("$BUN" "$root/scripts/testing/kubectl.ts"):$PATH
   export PATH
 }

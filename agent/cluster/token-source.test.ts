@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { chmodSync, chownSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { hasRoot } from '../../test/lab/root.ts'
 import { findToken, type TokenSources, tokenTail } from './token-source.ts'
 
 let directory: string
@@ -40,7 +41,7 @@ test('--join may name a file, which others cannot read as they can a command lin
   expect(await findToken({ ...sources, flag: beside })).toEqual({ text: 'in a file', from: '--join' })
 })
 
-test.if(process.getuid!() === 0)('a token that another user wrote is not believed', async () => {
+test.if(hasRoot)('a token that another user wrote is not believed', async () => {
   writeFileSync(beside, 'foreign', { mode: 0o600 })
   chownSync(beside, 12345, 12345)
   expect(await refusal()).toStartWith(`${beside} belongs to user 12345, not to 0: remove it`)

@@ -3,21 +3,21 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { output } from '../../test/lab/command.ts'
+import { hasRoot } from '../../test/lab/root.ts'
 import { assertRoom } from './disk-space.ts'
 
-const isRoot = process.getuid!() === 0
 let disk: string
 
 beforeAll(async () => {
   disk = await mkdtemp(join(tmpdir(), 'skein-disk-room-'))
-  if (isRoot) await output(['mount', '-t', 'tmpfs', '-o', 'size=20m', 'skein-test', disk])
+  if (hasRoot) await output(['mount', '-t', 'tmpfs', '-o', 'size=20m', 'skein-test', disk])
 })
 afterAll(async () => {
-  if (isRoot) await output(['umount', disk])
+  if (hasRoot) await output(['umount', disk])
   await rm(disk, { recursive: true })
 })
 
-test.if(isRoot)('a disk that is too small for a new node is named, with what is needed', async () => {
+test.if(hasRoot)('a disk that is too small for a new node is named, with what is needed', async () => {
   await expect(assertRoom(disk)).rejects.toThrow(`20 MB are free at ${disk}, and a new node needs 268 MB`)
 })
 

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { chmod, chown, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { hasRoot } from '../../test/lab/root.ts'
 import { parseKeyring } from './keyring.ts'
 import { openNodeKey } from './node-key.ts'
 import { makePrivateDirectory, readPrivateFile, writePrivateFile } from './private-file.ts'
@@ -30,7 +31,7 @@ test('a file that others can read or own is refused, and the message says what t
   await chmod(path, 0o640)
   expect(readPrivateFile(path)).rejects.toThrow(/mode 640.*chmod 600/)
   await chmod(path, 0o600)
-  if (process.getuid!() !== 0) return
+  if (!hasRoot) return
   await chown(path, 12345, 0)
   expect(readPrivateFile(path)).rejects.toThrow(/belongs to user 12345/)
 })

@@ -1,3 +1,4 @@
+import '../lab/needs-root.ts'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -5,7 +6,7 @@ export const root = join(import.meta.dir, '../..')
 export const dist = join(root, 'dist')
 
 /** The executable that scripts/build left; throws where it did not. */
-export const executable = join(dist, 'skein')
+export const executable = join(root, 'dist/skein')
 if (!existsSync(executable)) throw new Error(`${executable} is missing: run scripts/build`)
 
 /**

@@ -1,3 +1,4 @@
+import './needs-root.ts'
 import { existsSync, readdirSync } from 'node:fs'
 import { type Finished, output, type RunOptions, run } from './command.ts'
 

@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, w
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
+import { hasRoot } from '../../../test/lab/root.ts'
 import { AuditFiles } from './audit-files.ts'
 import { ownEvents, type TimedLine, upToNow } from './own-events.ts'
 
@@ -98,28 +99,25 @@ test('who follows gets all that is written, also through rotations', async () =>
   expect((await last).done).toBe(true)
 })
 
-test.if(process.getuid!() === 0)(
-  'on a full disk requests go on, what is missing is counted, and no line is cut',
-  async () => {
-    const mount = (...words: string[]) => expect(Bun.spawnSync(words).exitCode).toBe(0)
-    mount('mount', '-t', 'tmpfs', '-o', 'size=16k,mode=0700', 'tmpfs', directory)
-    try {
-      files = filesOf({ maxBytes: 1e6 })
-      const results: boolean[] = []
-      for (let second = 0; second < 200; second++) results.push(await files.write(event(second)))
-      const written = results.filter(Boolean).length
-      expect(written).toBeLessThan(200)
-      expect(files.warnings[0]?.text).toContain(`lacks ${200 - written} events`)
-      const text = readFileSync(join(directory, 'audit.log'), 'utf8')
-      expect(text.trim().split('\n')).toHaveLength(written)
-      expect(text).toEndWith('}\n')
-      mount('mount', '-o', 'remount,size=1m', directory)
-      expect(await files.write(event(200))).toBe(true)
-      expect(files.warnings).toEqual([])
-      expect((await read()).at(-1)).toBe(200)
-    } finally {
-      await files.stop()
-      mount('umount', directory)
-    }
-  },
-)
+test.if(hasRoot)('on a full disk requests go on, what is missing is counted, and no line is cut', async () => {
+  const mount = (...words: string[]) => expect(Bun.spawnSync(words).exitCode).toBe(0)
+  mount('mount', '-t', 'tmpfs', '-o', 'size=16k,mode=0700', 'tmpfs', directory)
+  try {
+    files = filesOf({ maxBytes: 1e6 })
+    const results: boolean[] = []
+    for (let second = 0; second < 200; second++) results.push(await files.write(event(second)))
+    const written = results.filter(Boolean).length
+    expect(written).toBeLessThan(200)
+    expect(files.warnings[0]?.text).toContain(`lacks ${200 - written} events`)
+    const text = readFileSync(join(directory, 'audit.log'), 'utf8')
+    expect(text.trim().split('\n')).toHaveLength(written)
+    expect(text).toEndWith('}\n')
+    mount('mount', '-o', 'remount,size=1m', directory)
+    expect(await files.write(event(200))).toBe(true)
+    expect(files.warnings).toEqual([])
+    expect((await read()).at(-1)).toBe(200)
+  } finally {
+    await files.stop()
+    mount('umount', directory)
+  }
+})

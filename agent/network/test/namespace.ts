@@ -1,3 +1,4 @@
+import '../../../test/lab/needs-root.ts'
 import { dlopen, FFIType } from 'bun:ffi'
 import { closeSync, openSync } from 'node:fs'
 

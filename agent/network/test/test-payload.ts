@@ -1,3 +1,4 @@
+import '../../../test/lab/needs-root.ts'
 import { join } from 'node:path'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { openPayload, type Payload } from '../../payload/payload.ts'

@@ -3,6 +3,7 @@ import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } 
 import { join } from 'node:path'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
+import { hasRoot } from '../../../test/lab/root.ts'
 import { embeddedPayload } from '../../payload/embedded.ts'
 import { openPayload, type Payload } from '../../payload/payload.ts'
 import { Containerd } from './containerd.ts'
@@ -12,7 +13,7 @@ import { shimsOf } from './orphaned-shims.ts'
 /** Waits for its input to end, whatever else its command line says. */
 const waits = ['-c', 'echo started; read line']
 
-describe.if(process.geteuid!() === 0 && embeddedPayload() !== undefined)('containerd of the executable', () => {
+describe.if(hasRoot && embeddedPayload() !== undefined)('containerd of the executable', () => {
   const scratch = mkdtempSync('/var/tmp/skein-containerd-')
   const dataDirectory = join(scratch, 'worker')
   const stateDirectory = join('/run', scratch.slice('/var/tmp/'.length))

@@ -1,3 +1,4 @@
+import '../../../test/lab/needs-root.ts'
 import { expect, test } from 'bun:test'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

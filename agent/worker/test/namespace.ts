@@ -1,4 +1,5 @@
 /** Tests that run in namespaces of their own (network, mounts), alone or around a node. */
+import '../../../test/lab/needs-root.ts'
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { join } from 'node:path'
 import { embeddedPayload } from '../../payload/embedded.ts'

@@ -1,3 +1,4 @@
+import '../../../test/lab/needs-root.ts'
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import {
   existsSync,

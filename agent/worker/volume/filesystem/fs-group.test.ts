@@ -1,3 +1,4 @@
+import '../../../../test/lab/needs-root.ts'
 import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { chmodSync, lstatSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

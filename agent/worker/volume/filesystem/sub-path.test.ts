@@ -15,6 +15,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { hasRoot } from '../../../../test/lab/root.ts'
 import { openBeneath, pathOf } from './open-beneath.ts'
 import { bindSubPath, releaseSubPath } from './sub-path.ts'
 
@@ -36,7 +37,7 @@ afterEach(() => {
 })
 
 describe('a subPath', () => {
-  test('is made with the permissions of its volume, bound, and released without a file lost', () => {
+  test.if(hasRoot)('is made with the permissions of its volume, bound, and released without a file lost', () => {
     chownSync(volume, 999, 998)
     chmodSync(volume, 0o2777)
     bindSubPath(volume, 'a/./b/', target)
@@ -48,7 +49,7 @@ describe('a subPath', () => {
     expect(readFileSync(join(volume, 'a/b/file'), 'utf8')).toBe('kept')
   })
 
-  test('may be a file, or lead over links that stay in the volume', () => {
+  test.if(hasRoot)('may be a file, or lead over links that stay in the volume', () => {
     mkdirSync(join(volume, '..data_1'))
     writeFileSync(join(volume, '..data_1/app.conf'), 'text')
     symlinkSync('..data_1', join(volume, '..data'))
@@ -65,7 +66,7 @@ describe('a subPath', () => {
     expect(existsSync(join(directory, 'nowhere'))).toBe(false)
   })
 
-  test('whose folder is changed for a link again and again makes nothing outside', async () => {
+  test.if(hasRoot)('whose folder is changed for a link again and again makes nothing outside', async () => {
     const [place, link] = [join(volume, 'place'), join(volume, 'link')]
     mkdirSync(place)
     symlinkSync(outside, link)
@@ -95,7 +96,7 @@ describe('a subPath', () => {
   })
 })
 
-test('what is open stays what it was, whatever its name becomes', () => {
+test.if(hasRoot)('what is open stays what it was, whatever its name becomes', () => {
   const fd = openBeneath(volume, ['a', 'b'], { uid: 0, gid: 0, mode: 0o750 })
   rmSync(join(volume, 'a'), { recursive: true })
   symlinkSync(outside, join(volume, 'a'))

@@ -14,6 +14,7 @@ import type { PersistentVolumeStatus } from '../../../../api/schema/generated/ty
 import { systemClock } from '../../../../mesh/clock/clock.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../../mesh/store/test/memory.ts'
+import { hasRoot } from '../../../../test/lab/root.ts'
 import { until } from '../../../../test/lab/until.ts'
 import { linesOf } from '../../../../test/lab/warning-lines.ts'
 import { LocalPathProvisioner, localPathClass, localPathProvisioner, volumeFor } from './provisioner.ts'
@@ -180,7 +181,7 @@ test('a folder in which another volume lies too stays when the first one goes', 
   expect(readdirSync(join(directory, name))).toEqual(['file'])
 })
 
-test('a folder that outlives its PV says whose it was, is reported, and stays', async () => {
+test.if(hasRoot)('a folder that outlives its PV says whose it was, is reported, and stays', async () => {
   const name = await whileOff(async (volume) => {
     await deleteClaim()
     await volumes().patch(volume, { metadata: { finalizers: null } }, { type: 'merge' })
@@ -197,11 +198,14 @@ test('a folder that outlives its PV says whose it was, is reported, and stays', 
   expect(readdirSync(join(directory, name))).toEqual(['file'])
 })
 
-test('a folder of an earlier release gets its label, and a missing one is reported as a disk to check', async () => {
-  const name = await createLeft('one', { phase: 'Bound' })
-  await until('it is labelled', () => provisioner.folders()[0]?.owner?.name === 'data')
-  expect(linesOf(provisioner.warnings)).toEqual([])
-  rmSync(join(directory, name), { recursive: true })
-  await until('it is reported', () => linesOf(provisioner.warnings).length > 0)
-  expect(linesOf(provisioner.warnings)).toEqual([expect.stringContaining('Check that the disk is mounted')])
-})
+test.if(hasRoot)(
+  'a folder of an earlier release gets its label, and a missing one is reported as a disk to check',
+  async () => {
+    const name = await createLeft('one', { phase: 'Bound' })
+    await until('it is labelled', () => provisioner.folders()[0]?.owner?.name === 'data')
+    expect(linesOf(provisioner.warnings)).toEqual([])
+    rmSync(join(directory, name), { recursive: true })
+    await until('it is reported', () => linesOf(provisioner.warnings).length > 0)
+    expect(linesOf(provisioner.warnings)).toEqual([expect.stringContaining('Check that the disk is mounted')])
+  },
+)
