@@ -8,11 +8,22 @@ import type { TokenWays } from '../../mesh/identity/token.ts'
 import { createToken, revokeToken, type TokenWishes } from '../../mesh/identity/token-service.ts'
 import { outsideOnly } from '../../mesh/link/outside.ts'
 import { votersOf } from '../../mesh/raft/configuration.ts'
-import { type AdminHandlers, AdminRefusal } from '../framework/admin-rpc.ts'
+import { type AdminHandler, AdminRefusal, handle } from '../framework/admin-rpc.ts'
 import type { OpenCluster } from './cluster.ts'
 import type { MemberOptions } from './flags.ts'
 import type { Mesh } from './mesh.ts'
 import { hostAddresses, reachableAt } from './own-addresses.ts'
+import {
+  createTokenCall,
+  type ListedNode,
+  type ListedToken,
+  listNodesCall,
+  listTokensCall,
+  removeNodeCall,
+  revokeTokenCall,
+  type VotersView,
+  votersCall,
+} from './rpc.ts'
 
 export interface AdminSources {
   options: MemberOptions
@@ -21,55 +32,26 @@ export interface AdminSources {
   cluster: OpenCluster
 }
 
-/** A member as people are shown it. */
-export interface ListedNode {
-  name: string
-  number: number
-  key: string
-  joined: string
-  /** `this node`, `linked`, or `away`. */
-  state: string
-  addresses: string[]
-}
-
-export interface ListedToken {
-  id: string
-  expires: string
-  uses: number
-  maxUses: number
-  /** Why it lets nobody in, '' when it does. */
-  fault: string
-}
-
-export interface VotersView {
-  wanted: number
-  /** Of the cluster; where they are fewer, fewer vote. */
-  members: number
-  /** By name, as of now. */
-  voters: string[]
-}
-
 const maxTtlMs = 366 * 24 * 3600_000
 const maxUses = 1000
 const idLength = 12
 
-/** What root of this machine may ask of the running node about members and tokens. */
-export function adminHandlers(sources: AdminSources): AdminHandlers {
+/** Serves `skein token`, `skein pack` and `skein node`. */
+export function adminHandlers(sources: AdminSources): AdminHandler[] {
   const { membership } = sources.cluster
-  return {
-    'token-create': (request) => create(sources, request),
-    'token-list': async () => membership.tokens.map((token) => listedToken(sources, token)),
-    'token-revoke': async (request) => {
+  return [
+    handle(createTokenCall, (request) => create(sources, request)),
+    handle(listTokensCall, () => membership.tokens.map((token) => listedToken(sources, token))),
+    handle(revokeTokenCall, async ({ id }) => {
       await assertWritable(sources)
-      const { id = '' } = Object(request) as { id?: string }
       const token = id.length < 4 ? undefined : await revokeToken(membership, id)
       if (token === undefined) throw new AdminRefusal(`no token ${id}: skein token list shows them`)
       return listedToken(sources, token)
-    },
-    'node-list': async () => listNodes(sources),
-    'node-remove': (request) => remove(sources, request),
-    'node-voters': (request) => voters(sources, request),
-  }
+    }),
+    handle(listNodesCall, () => listNodes(sources)),
+    handle(removeNodeCall, ({ name }) => remove(sources, name)),
+    handle(votersCall, ({ wanted }) => voters(sources, wanted)),
+  ]
 }
 
 /** The voters by name, and whether there is a link to each now: a link that is lost is known within seconds. */
@@ -79,7 +61,7 @@ export async function whoAnswers({
 }: Pick<AdminSources, 'mesh' | 'cluster'>) {
   const linked = new Set(links.status().flatMap(({ peer, state }) => (state === 'connected' ? [peer] : [])))
   const voters = votersOf(consensus.status.configuration)
-  // One that has not been told who votes goes by all members.
+  // A node that does not know the voters yet counts all members.
   const asked = voters.length > 0 ? voters : membership.members.map(({ key }) => key)
   return asked.map((key) => ({
     name: membership.member(key)?.name ?? key,
@@ -97,13 +79,12 @@ async function assertWritable(sources: AdminSources): Promise<void> {
   )
 }
 
-async function create(sources: AdminSources, request: unknown) {
-  const { ttlMs, uses } = Object(request) as { ttlMs?: number; uses?: number }
-  if (!(ttlMs! > 0 && ttlMs! <= maxTtlMs)) throw new AdminRefusal('a token lives from a moment to 366 days')
-  if (!(Number.isInteger(uses) && uses! > 0 && uses! <= maxUses))
+async function create(sources: AdminSources, { ttlMs, uses }: TokenWishes): Promise<{ token: string }> {
+  if (!(ttlMs > 0 && ttlMs <= maxTtlMs)) throw new AdminRefusal('a token lives from a moment to 366 days')
+  if (!(Number.isInteger(uses) && uses > 0 && uses <= maxUses))
     throw new AdminRefusal(`a token has 1 to ${maxUses} uses`)
   await assertWritable(sources)
-  return { token: await createJoinToken(sources, { ttlMs: ttlMs!, uses: uses! }) }
+  return { token: await createJoinToken(sources, { ttlMs, uses }) }
 }
 
 /** The text of a new token: a secret, stored nowhere. */
@@ -118,7 +99,7 @@ export async function createJoinToken(
   return text
 }
 
-/** This node first: it is there. A token has no room for all. */
+/** This node comes first, because it is known to be up and a token has room for only a few addresses. */
 function waysToJoin({ mesh }: MemberOptions, { membership }: OpenCluster, { links, swarm, isInside }: Mesh): TokenWays {
   const own = reachableAt(mesh, hostAddresses(isInside)).udp
   const others = membership.members.filter(({ key }) => key !== links.self)
@@ -148,11 +129,10 @@ function listNodes({ mesh: { links, isInside }, cluster: { membership } }: Admin
   }))
 }
 
-/** How many voters are wanted, after it was changed if a number is asked for. The leader sees to it. */
-async function voters(sources: AdminSources, request: unknown): Promise<VotersView> {
+/** Stores the desired number of voters if one is given. The leader then promotes or demotes nodes. */
+async function voters(sources: AdminSources, wanted: number | undefined): Promise<VotersView> {
   const { mesh, cluster } = sources
   const { membership } = cluster
-  const { wanted } = Object(request) as { wanted?: number }
   if (wanted !== undefined) {
     if (!voterCounts.some((count) => count === wanted)) {
       throw new AdminRefusal(`${wanted} voters: 1, 3 or 5 are possible, since an even number survives no more deaths`)
@@ -172,10 +152,9 @@ async function voters(sources: AdminSources, request: unknown): Promise<VotersVi
   }
 }
 
-async function remove(sources: AdminSources, request: unknown) {
+async function remove(sources: AdminSources, name: string): Promise<{ name: string }> {
   const { mesh, cluster } = sources
   const { membership } = cluster
-  const { name = '' } = Object(request) as { name?: string }
   const own = membership.member(mesh.links.self)
   if (own?.name === name) {
     throw new AdminRefusal(`${name} is this node: run skein node remove on another one, then skein uninstall here`)

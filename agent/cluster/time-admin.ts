@@ -1,26 +1,20 @@
 import { StoreError } from '../../mesh/store/store.ts'
-import { type AdminHandlers, AdminRefusal } from '../framework/admin-rpc.ts'
+import { type AdminHandler, AdminRefusal, handle } from '../framework/admin-rpc.ts'
 import type { OpenCluster } from './cluster.ts'
 import type { Mesh } from './mesh.ts'
-
-/** Both in ISO 8601. */
-export interface ClusterTimes {
-  cluster: string
-  /** What the machines' clocks agree on. */
-  clocks: string
-}
+import { correctTimeCall, showTimeCall } from './rpc.ts'
 
 const shown = (ms: number): string => new Date(ms).toISOString()
 
-/** What root of this machine may ask about cluster time. */
-export function timeHandlers({ mesh, cluster }: { mesh: Mesh; cluster: OpenCluster }): AdminHandlers {
+/** Serves `skein time`. */
+export function timeHandlers({ mesh, cluster }: { mesh: Mesh; cluster: OpenCluster }): AdminHandler[] {
   const { consensus } = mesh
-  return {
-    'time-show': async (): Promise<ClusterTimes> => ({
+  return [
+    handle(showTimeCall, () => ({
       cluster: shown(consensus.clock.nowMs()),
       clocks: shown(consensus.clock.agreedMs()),
-    }),
-    'time-correct': async (): Promise<ClusterTimes> => {
+    })),
+    handle(correctTimeCall, async () => {
       const { leader, role } = consensus.leadership
       if (role !== 'leader') {
         const name = leader === null ? undefined : cluster.membership.member(leader)?.name
@@ -34,6 +28,6 @@ export function timeHandlers({ mesh, cluster }: { mesh: Mesh; cluster: OpenClust
       } catch (error) {
         throw error instanceof StoreError ? new AdminRefusal(error.message) : error
       }
-    },
-  }
+    }),
+  ]
 }

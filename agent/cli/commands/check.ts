@@ -17,6 +17,8 @@ async function clusterCidrOf(placeFile: string): Promise<string> {
 }
 
 export const command: CommandModule<{ dataDir: string }> = {
+  description: 'Each finding says what a missing requirement affects. The exit status is 1 if a check fails.',
+  examples: { 'skein check': 'Check a server before you install Skein on it.' },
   checksConfiguration: true,
   declare(command) {
     command.option('--data-dir <directory>', 'where the node keeps its data', defaultDataDirectory)

@@ -1,42 +1,58 @@
 import { existsSync, openSync, unlinkSync } from 'node:fs'
 import { mkdtemp, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { choice } from '../../framework/command/choice.ts'
-import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
+import { type CommandContext, CommandError, type CommandGroup, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { type ListedImage, shortId } from '../../worker/image/listing.ts'
+import { importImagesCall, listImagesCall, removeImagesCall } from '../../worker/rpc.ts'
 
-interface ImagesFlags extends RunningNodeFlags {
-  untagged?: boolean
+export const command: CommandGroup = {
+  declare: declareDataDirectory,
+  subcommands: [
+    {
+      name: 'list',
+      summary: 'list the images on this node, and which of them are in use',
+      examples: { 'skein images list': 'Show each image with its ID, size and source.' },
+      run: list,
+    },
+    {
+      name: 'add',
+      aliases: ['import'],
+      summary: "import image archives into this node's container runtime",
+      description: 'No registry is needed. Import the archive on every node that may run the pods.',
+      examples: {
+        'skein images add ./app.tar': 'Import an archive from a file.',
+        'docker save app:1 | skein images add -': 'Import an image from Docker.',
+      },
+      declare(command) {
+        command.argument(
+          '<files...>',
+          'OCI image layouts in tar files, or the output of docker save; - reads standard input',
+        )
+      },
+      run: importArchives,
+    },
+    {
+      name: 'remove',
+      summary: 'remove images from this node',
+      examples: {
+        'skein images remove app:1': 'Remove one image by its name.',
+        'skein images remove --untagged': 'Remove all unused images that have no tag.',
+      },
+      declare(command) {
+        command
+          .argument('[images...]', 'names or IDs, as skein images list shows them')
+          .option('--untagged', 'remove all unused images that have no tag')
+      },
+      run: remove,
+    },
+  ],
 }
 
-export const command: CommandModule<ImagesFlags> = {
-  declare(command) {
-    command
-      .addArgument(choice('action', ['import', 'list', 'remove']))
-      .argument(
-        '[files...]',
-        'import: OCI image layouts in a tar file, or what docker save writes, - for standard input; remove: names or IDs of images',
-      )
-      .option('--untagged', 'remove: all unused images that have no tag')
-    declareDataDirectory(command)
-  },
-  async run(flags, [action, ...words], context) {
-    if (flags.untagged && action !== 'remove') {
-      throw new CommandError('--untagged goes with skein images remove', usageStatus)
-    }
-    if (action === 'list' && words.length > 0) throw new CommandError('skein images list takes no names', usageStatus)
-    if (action === 'list') await list(flags, context)
-    else if (action === 'remove') await remove(words, flags, context)
-    else await importArchives(words, flags, context)
-    return 0
-  },
-}
-
-async function list(flags: ImagesFlags, context: CommandContext): Promise<void> {
-  const { images } = await askNode<{ images: ListedImage[] }>(flags, 'images-list')
+async function list(flags: RunningNodeFlags, _args: string[], context: CommandContext): Promise<number> {
+  const { images } = await askNode(flags, listImagesCall)
   const rows = images.flatMap((image) => {
     const facts = [
       shortId(image.id),
@@ -48,45 +64,51 @@ async function list(flags: ImagesFlags, context: CommandContext): Promise<void> 
   })
   const heads = ['NAME', 'ID', 'SIZE', 'SOURCE', 'IN USE']
   context.print(context.output === 'json' ? JSON.stringify({ images }) : tableText(heads, rows))
+  return 0
 }
 
-async function remove(names: string[], flags: ImagesFlags, context: CommandContext): Promise<void> {
+async function remove(
+  flags: RunningNodeFlags & { untagged?: boolean },
+  names: string[],
+  context: CommandContext,
+): Promise<number> {
   const { untagged } = flags
   if (names.length === 0 && !untagged) {
     throw new CommandError('name the images to remove, or give --untagged: see skein images list', usageStatus)
   }
-  const { images } = await askNode<{ images: ListedImage[] }>(flags, 'images-remove', { names, untagged })
+  const { images } = await askNode(flags, removeImagesCall, { names, untagged })
   const lines = images.map((image) => `removed ${namesOf(image).join(', ')} (${shortId(image.id)})`)
   context.print(context.output === 'json' ? JSON.stringify({ images }) : lines.join('\n') || 'nothing to remove')
+  return 0
 }
 
 function namesOf({ tags, digests }: ListedImage): string[] {
   return tags.length > 0 ? tags : [`${digests[0]?.split('@')[0] ?? '<none>'}:<none>`]
 }
 
-/** Loads the archives into this node's container runtime, one after the other; the first that fails ends it. */
-async function importArchives(archives: string[], flags: ImagesFlags, context: CommandContext): Promise<void> {
-  if (archives.length === 0) throw new CommandError('skein images import FILE: which archive?', usageStatus)
+/** Loads the archives into this node's container runtime, one after the other. Stops at the first that fails. */
+async function importArchives(flags: RunningNodeFlags, archives: string[], context: CommandContext): Promise<number> {
   const imported: string[] = []
   for (const archive of archives) {
     const file = archive === '-' ? await keepInput(flags) : resolve(archive)
-    const { images } = await askNode<{ images: string[] }>(flags, 'images-import', { file }).catch((error: Error) => {
+    const { images } = await askNode(flags, importImagesCall, { file }).catch((error: Error) => {
       throw archive === '-' ? new CommandError(error.message.replaceAll(file, 'standard input')) : error
     })
     imported.push(...images)
     if (context.output !== 'json') for (const image of images) context.print(`imported ${image}`)
   }
   if (context.output === 'json') context.print(JSON.stringify({ images: imported }))
+  return 0
 }
 
 /**
- * Keeps standard input on the node's disk, since an archive is not read in its order. The file has no name: it is gone with
- * this process, however that ends. Gives the path by which the node opens it meanwhile.
+ * Copies standard input to the node's disk, because an archive is not read sequentially. The file is unlinked at once, so it
+ * disappears however this process ends. Returns the path by which the node can open it until then.
  */
 async function keepInput({ dataDir }: RunningNodeFlags): Promise<string> {
   const { adminSocket, run } = dataDirectoryAt(resolve(dataDir))
-  // Throws that no node runs, before much is read.
-  if (!existsSync(adminSocket)) await askNode({ dataDir }, 'images-import')
+  // Reports that no node runs before a large archive is read.
+  if (!existsSync(adminSocket)) await askNode({ dataDir }, listImagesCall)
   const folder = await mkdtemp(join(run, 'import-'))
   const path = join(folder, 'archive')
   const file = openSync(path, 'wx+', 0o600)

@@ -41,6 +41,13 @@ import {
 type InstallFlags = NodeFlags & { unset?: string[] }
 
 export const command: CommandModule<InstallFlags> = {
+  description:
+    'The flags are those of skein start. They are saved in the configuration file, so a later run needs only the flags that change. Without a join token, a server that is in no cluster creates a new one.',
+  examples: {
+    'skein install --recovery-key-file /root/skein-recovery-key': 'Create a new cluster on this server.',
+    'skein install --join /root/skein.token': 'Join an existing cluster with the token in this file.',
+    'skein install --unset snapshots': 'Remove a setting from the configuration file.',
+  },
   configured: 'itself',
   declare(command) {
     declareStartFlags(command)

@@ -15,15 +15,21 @@ interface Flags {
 }
 
 export const command: CommandModule<Flags> = {
+  description: 'Without --user and --group, the certificate is that of a cluster administrator.',
+  examples: {
+    'skein kubeconfig > ~/.kube/config': 'Use kubectl on this server as an administrator.',
+    'skein kubeconfig --user alice --group developers --days 30 --server https://server-1:6443':
+      'Create a kubeconfig for another user on another machine.',
+  },
   declare(command) {
     command
       .option('--data-dir <directory>', 'where the node keeps its data', defaultDataDirectory)
       .option(
         '--server <url>',
-        'address of the API in the kubeconfig (default: by --api-address, else https://127.0.0.1:6443)',
+        "URL of the API in the kubeconfig (default: the node's --api-address, or https://127.0.0.1:6443)",
       )
       .option('--user <name>', 'name of the user', 'admin')
-      .option('--group <names...>', 'groups of the user; without --user and --group an administrator')
+      .option('--group <names...>', 'groups of the user (default: system:masters for admin, none for other users)')
       .option('--days <number>', 'how long the certificate is valid', '365')
   },
   async run(flags, _args, context) {

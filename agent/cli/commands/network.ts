@@ -8,6 +8,8 @@ import { readStatus } from '../../framework/status.ts'
 import { type NodeWay, networkWaysCall } from '../../network/rpc.ts'
 
 export const command: CommandModule<RunningNodeFlags> = {
+  description: 'The exit status is 1 if a node is unreachable or a health check of the network fails.',
+  examples: { 'skein network': 'Show the path, round-trip time and packet loss to each node.' },
   declare: declareDataDirectory,
   /** Exit status 0 when every node is reached and no health check of the network fails, else 1. */
   async run(flags, _args, context) {

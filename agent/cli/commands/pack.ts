@@ -1,30 +1,31 @@
 import { chmod, copyFile, open, rename, rm, truncate } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { createTokenCall } from '../../cluster/rpc.ts'
 import { packedToken, tokenTail } from '../../cluster/token-source.ts'
 import { CommandError, type CommandModule } from '../../framework/command/command.ts'
-import { parseDuration } from '../../framework/command/duration.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
+import { declareTokenFlags, type TokenFlags, tokenRequest } from './token-flags.ts'
 
-interface Flags extends RunningNodeFlags {
+interface Flags extends RunningNodeFlags, TokenFlags {
   out: string
-  ttl: string
-  uses: string
 }
 
 export const command: CommandModule<Flags> = {
+  description: 'The copy contains a new join token. Keep it secret: anyone who has it can join the cluster.',
+  examples: {
+    'skein pack --out ./skein-join': 'Create a copy with which 16 servers can join within 24 hours.',
+    'skein pack --out ./skein-join --uses 1 --ttl 1h': 'Create a copy for one server and one hour.',
+  },
   declare(command) {
-    command
-      .requiredOption('--out <file>', 'where the copy goes')
-      .option('--ttl <duration>', 'how long its token lets nodes in', '24h')
-      .option('--uses <number>', 'how many nodes it lets in', '16')
+    command.requiredOption('--out <file>', 'where to write the copy')
+    declareTokenFlags(command, 16)
     declareDataDirectory(command)
   },
-  /** Bytes after the end of an executable do no harm: the copy is this file and a token. Whoever has it can join: 0700. */
+  /** The copy is this executable with a token appended, which the loader ignores. Anyone who has it can join, hence mode 0700. */
   async run(flags, _args, context) {
     const out = resolve(flags.out)
     if (out === process.execPath) throw new CommandError('--out names this executable: choose another file')
-    const request = { ttlMs: parseDuration('--ttl', flags.ttl), uses: Number(flags.uses) }
-    const { token } = await askNode<{ token: string }>(flags, 'token-create', request)
+    const { token } = await askNode(flags, createTokenCall, tokenRequest(flags))
     const unfinished = `${out}.new`
     try {
       await copyFile(process.execPath, unfinished)

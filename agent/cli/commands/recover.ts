@@ -1,41 +1,36 @@
-import { resolve } from 'node:path'
 import { createInterface } from 'node:readline/promises'
-import {
-  assertNoMajority,
-  outlookRequest,
-  type RecoveryOutlook,
-  recoverRequest,
-} from '../../cluster/recovery/recover.ts'
-import { askAdmin } from '../../framework/admin-socket/client.ts'
+import { assertNoMajority } from '../../cluster/recovery/recover.ts'
+import { type RecoveryOutlook, recoverCall, recoveryOutlookCall } from '../../cluster/recovery/rpc.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
-import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
+import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 
-interface RecoverFlags {
-  dataDir: string
+interface RecoverFlags extends RunningNodeFlags {
   fromThisNode?: boolean
   clusterName?: string
 }
 
 export const command: CommandModule<RecoverFlags> = {
+  description:
+    'Use this only if most voters will never return. Writes that this node has not received are lost, and all other nodes must join again. The command shows what would happen and asks for confirmation. The recovery takes place when you restart the node.',
+  examples: { 'skein recover --from-this-node': "Continue the cluster from this node's data." },
   declare(command) {
+    declareDataDirectory(command)
     command
-      .option('--data-dir <directory>', 'where the node keeps its data', defaultDataDirectory)
-      .option('--from-this-node', 'go on from what this node has; the other voters are gone for good')
-      .option('--cluster-name <name>', 'instead of asking for it')
+      .option('--from-this-node', "required: confirms that the cluster continues from this node's data alone")
+      .option('--cluster-name <name>', 'name of the cluster, to confirm without a prompt')
   },
   async run(flags, _args, context) {
     if (flags.fromThisNode !== true) {
       throw new CommandError(
-        'say --from-this-node: the cluster goes on from what this node has, and from nothing else',
+        'give --from-this-node to confirm that the cluster continues from the data of this node alone',
         usageStatus,
       )
     }
-    const { adminSocket } = dataDirectoryAt(resolve(flags.dataDir))
-    const outlook = (await askAdmin(adminSocket, outlookRequest)) as RecoveryOutlook
+    const outlook = await askNode(flags, recoveryOutlookCall)
     assertNoMajority(outlook)
     context.print(warning(outlook))
     const clusterName = flags.clusterName ?? (await askForName())
-    await askAdmin(adminSocket, recoverRequest, { clusterName })
+    await askNode(flags, recoverCall, { clusterName })
     context.print(
       'it is done at the next start of this node: restart it now (systemctl restart skein). When most voters answer before that, or after an hour, nothing is done',
     )

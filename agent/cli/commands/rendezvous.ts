@@ -19,19 +19,25 @@ const defaultPort = 49737
 const portCount = 4
 
 export const command: CommandModule<RendezvousFlags> = {
+  description:
+    'Run this on a host with a public IPv4 address. The server is not a member of any cluster and needs no key.',
+  examples: {
+    'skein rendezvous': 'Serve on UDP ports 49737 to 49740 of a host with a public address.',
+    'skein rendezvous --address rendezvous.example.com': 'Serve behind a port forward.',
+  },
   isServer: true,
   declare(command) {
     command
       .option(
         '--listen <host:port>',
-        'UDP address to serve; the three ports after it as well',
+        'UDP address to listen on; the next three ports are used too',
         `0.0.0.0:${defaultPort}`,
       )
-      .option('--address <host>', 'how others reach this host, when it is behind a port-forward')
-      .option('--with <host:port...>', 'other rendezvous, to be one DHT with them')
+      .option('--address <host>', 'public address of this host, if it is behind a port forward')
+      .option('--with <host:port...>', 'other rendezvous servers to form one DHT with')
       .option(
         '--allow-publish <key=what...>',
-        'names and TCP ports that a cluster may publish here, such as KEY=*.example.com,2222; its key: skein publish key',
+        'names and TCP ports that a cluster may publish here, such as KEY=*.example.com,2222; skein publish key prints KEY',
       )
   },
   /** Serves until SIGTERM or SIGINT. */

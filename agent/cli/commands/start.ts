@@ -20,6 +20,12 @@ import {
 } from '../flags/node-settings.ts'
 
 export const command: CommandModule<NodeFlags> = {
+  description:
+    'Flags override the configuration file. Without a join token, a server that is in no cluster creates a new one. Pods keep running when the node stops. To run the node as a service, use skein install.',
+  examples: {
+    'skein start': 'Create a new cluster, or resume the node of this server.',
+    'skein start --join /root/skein.token': 'Join an existing cluster with the token in this file.',
+  },
   isServer: true,
   configured: 'itself',
   declare(command) {

@@ -1,19 +1,35 @@
-import type { ClusterTimes } from '../../cluster/time-admin.ts'
-import { choice } from '../../framework/command/choice.ts'
-import type { CommandModule } from '../../framework/command/command.ts'
+import { correctTimeCall, showTimeCall } from '../../cluster/rpc.ts'
+import type { CommandGroup, Subcommand } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 
-/** A wrong clock may have stamped ahead: time then goes on from there, and only this sets it back. */
-export const command: CommandModule<RunningNodeFlags> = {
-  declare(command) {
-    command.addArgument(choice('action', ['show', 'correct']))
-    declareDataDirectory(command)
-  },
-  async run(flags, [action], context) {
-    const times = await askNode<ClusterTimes>(flags, action === 'correct' ? 'time-correct' : 'time-show')
-    if (context.output === 'json') context.print(JSON.stringify(times))
-    else if (action === 'correct') context.print(`cluster time was ${times.cluster} and is now ${times.clocks}`)
-    else context.print(`cluster time ${times.cluster}\nthe clocks   ${times.clocks}`)
+const show: Subcommand<RunningNodeFlags> = {
+  name: 'show',
+  summary: "show cluster time, and the time that the nodes' clocks agree on",
+  examples: { 'skein time show': 'Check whether cluster time is ahead of the clocks.' },
+  async run(flags, _args, context) {
+    const times = await askNode(flags, showTimeCall)
+    const text = `cluster time ${times.cluster}\nthe clocks   ${times.clocks}`
+    context.print(context.output === 'json' ? JSON.stringify(times) : text)
     return 0
   },
+}
+
+const correct: Subcommand<RunningNodeFlags> = {
+  name: 'correct',
+  summary: "set cluster time back to the nodes' clocks",
+  description: 'Fix the wrong clock first. Then run this on the leader, which skein status names.',
+  examples: { 'skein time correct': "Set cluster time back after a node's clock was ahead." },
+  async run(flags, _args, context) {
+    const times = await askNode(flags, correctTimeCall)
+    const text = `cluster time was ${times.cluster} and is now ${times.clocks}`
+    context.print(context.output === 'json' ? JSON.stringify(times) : text)
+    return 0
+  },
+}
+
+export const command: CommandGroup = {
+  description:
+    'Cluster time never goes back automatically, so it stays ahead after a node has written with a clock that was ahead.',
+  declare: declareDataDirectory,
+  subcommands: [show, correct],
 }

@@ -1,10 +1,10 @@
-import type { ListedToken } from '../../cluster/admin.ts'
+import { createTokenCall, type ListedToken, listTokensCall, revokeTokenCall } from '../../cluster/rpc.ts'
 import type { CommandGroup, Subcommand } from '../../framework/command/command.ts'
-import { parseDuration } from '../../framework/command/duration.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
+import { declareTokenFlags, type TokenFlags, tokenRequest } from './token-flags.ts'
 
-const add: Subcommand<RunningNodeFlags & { ttl: string; uses: string }> = {
+const add: Subcommand<RunningNodeFlags & TokenFlags> = {
   name: 'add',
   aliases: ['create'],
   summary: 'create a join token and print it',
@@ -14,14 +14,9 @@ const add: Subcommand<RunningNodeFlags & { ttl: string; uses: string }> = {
     'skein token add --ttl 7d --uses 10': 'Create a token that ten nodes can use within a week.',
   },
   ignoredArguments: 1,
-  declare(command) {
-    command
-      .option('--ttl <duration>', 'how long the token is valid', '24h')
-      .option('--uses <number>', 'how many nodes can join with the token', '1')
-  },
+  declare: (command) => declareTokenFlags(command, 1),
   async run(flags, _args, context) {
-    const request = { ttlMs: parseDuration('--ttl', flags.ttl), uses: Number(flags.uses) }
-    const { token } = await askNode<{ token: string }>(flags, 'token-create', request)
+    const { token } = await askNode(flags, createTokenCall, tokenRequest(flags))
     context.print(context.output === 'json' ? JSON.stringify({ token }) : token)
     return 0
   },
@@ -34,7 +29,7 @@ const list: Subcommand<RunningNodeFlags> = {
   ignoredFlags: ['--ttl', '--uses'],
   ignoredArguments: 1,
   async run(flags, _args, context) {
-    const tokens = await askNode<ListedToken[]>(flags, 'token-list')
+    const tokens = await askNode(flags, listTokensCall)
     context.print(context.output === 'json' ? JSON.stringify(tokens, undefined, 2) : tokensText(tokens))
     return 0
   },
@@ -50,8 +45,8 @@ const remove: Subcommand<RunningNodeFlags> = {
   declare(command) {
     command.argument('<id>', 'ID of the token, as skein token list shows it')
   },
-  async run(flags, [id], context) {
-    const token = await askNode<ListedToken>(flags, 'token-revoke', { id })
+  async run(flags, [id = ''], context) {
+    const token = await askNode(flags, revokeTokenCall, { id })
     context.print(context.output === 'json' ? JSON.stringify(token) : `token ${token.id} lets nobody in any more`)
     return 0
   },

@@ -21,17 +21,23 @@ import {
 } from '../flags/node-settings.ts'
 
 export const command: CommandModule<NodeFlags & { state?: boolean; data?: boolean; volumes?: boolean }> = {
+  description: 'Without flags, the keys, cluster state, images, volumes and configuration file are kept.',
+  examples: {
+    'skein uninstall': 'Remove the service, containers and network setup, and keep all data.',
+    'skein uninstall --state': 'Prepare this server for a restore, or for joining another cluster.',
+    'skein uninstall --data --volumes': 'Also delete all data, including the volumes.',
+  },
   configured: 'itself',
   declare(command) {
     declareUninstallFlags(command)
     command
       .option(
         '--state',
-        "also remove the node's keys and cluster state, before a restore or a new join; images, audit log and volumes stay",
+        "also remove the node's keys and cluster state, as a restore or a new join requires; keep images, audit log and volumes",
       )
       .option(
         '--data',
-        'also remove keys, state, images and audit log, but not volumes: the cluster is lost when this is its last node',
+        'also remove keys, state, images and audit log, but not volumes; the cluster is lost if this is its last node',
       )
       .option('--volumes', 'with --data: also delete the volumes of class local-path, which are listed first')
   },

@@ -6,8 +6,12 @@ interface VersionFlags {
 }
 
 export const command: CommandModule<VersionFlags> = {
+  examples: {
+    'skein version': 'Show the version of this executable.',
+    'skein version --parts': 'List the bundled packages, to compare them with security advisories.',
+  },
   declare(command) {
-    command.option('--parts', 'name the packages inside too: containerd, runc, CNI plugins, libraries')
+    command.option('--parts', 'also list the bundled packages: containerd, runc, CNI plugins, libraries')
   },
   async run(flags, _args, context) {
     const parts = flags.parts ? await readParts() : undefined

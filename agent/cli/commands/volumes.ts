@@ -1,33 +1,15 @@
 import { basename } from 'node:path'
-import { choice } from '../../framework/command/choice.ts'
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
+import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
-import type { VolumeFolder } from '../../worker/volume/local-path/folder-report.ts'
+import { listVolumesCall, volumeManifestCall } from '../../worker/rpc.ts'
 
-interface VolumesFlags extends RunningNodeFlags {
-  pvc?: string
-}
-
-export const command: CommandModule<VolumesFlags> = {
-  declare(command) {
-    command
-      .addArgument(choice('action', ['list', 'manifest']))
-      .argument('[folder]', 'manifest: a folder that no PV refers to')
-      .option('--pvc <namespace/name>', 'manifest: the PVC that gets the folder (default: the one that had it)')
-    declareDataDirectory(command)
-  },
-  async run(flags, [action, folder], context) {
-    if (action === 'manifest') {
-      if (!folder) throw new CommandError('name the folder: skein volumes manifest FOLDER', usageStatus)
-      const list = await askNode(flags, 'volumes-manifest', { folder: basename(folder), pvc: flags.pvc })
-      context.print(JSON.stringify(list, undefined, context.output === 'json' ? undefined : 2))
-      return 0
-    }
-    if ((folder ?? flags.pvc) !== undefined) {
-      throw new CommandError('skein volumes list takes no folder and no --pvc', usageStatus)
-    }
-    const { folders } = await askNode<{ folders: VolumeFolder[] }>(flags, 'volumes-list')
+const list: Subcommand<RunningNodeFlags> = {
+  name: 'list',
+  summary: "list this node's volume folders, with their state and PVC",
+  examples: { 'skein volumes list': 'Find orphaned folders, which no PV refers to.' },
+  async run(flags, _args, context) {
+    const { folders } = await askNode(flags, listVolumesCall)
     const rows = folders.map(({ path, state, owner }) => [
       path,
       state,
@@ -38,3 +20,25 @@ export const command: CommandModule<VolumesFlags> = {
     return 0
   },
 }
+
+const manifest: Subcommand<RunningNodeFlags & { pvc?: string }> = {
+  name: 'manifest',
+  summary: 'print a PV and a PVC that make an orphaned folder usable again',
+  examples: {
+    'skein volumes manifest pvc-5d41402a | kubectl create -f -': 'Give the folder back to the PVC that had it.',
+    'skein volumes manifest pvc-5d41402a --pvc shop/data': 'Print a manifest that gives the folder to another PVC.',
+  },
+  declare(command) {
+    command
+      .argument('<folder>', 'an orphaned folder, as skein volumes list shows it')
+      .option('--pvc <namespace/name>', 'the PVC that gets the folder (default: the PVC that had it)')
+  },
+  async run(flags, [folder], context) {
+    if (!folder) throw new CommandError('name the folder: skein volumes manifest FOLDER', usageStatus)
+    const objects = await askNode(flags, volumeManifestCall, { folder: basename(folder), pvc: flags.pvc })
+    context.print(JSON.stringify(objects, undefined, context.output === 'json' ? undefined : 2))
+    return 0
+  },
+}
+
+export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [list, manifest] }

@@ -12,15 +12,15 @@ export interface GlobalFlags {
 /** `skein` with its own flags and no command yet. */
 export function bareProgram(): Command {
   return new Command('skein')
-    .description('Kubernetes as a flock: every server is worker and control-plane peer at once.')
+    .description('Kubernetes as a flock: every server is both a worker and a member of the control plane.')
     .helpOption('-h, --help', 'show help')
     .helpCommand('help [command] [subcommand]', 'show help for a command')
     .configureHelp({ showGlobalOptions: true })
     .option('--config <file>', "the node's configuration file (default: /etc/skein/config.yaml)")
-    .addOption(new Option('-o, --output <format>', 'format of the answer').choices(['text', 'json']).default('text'))
-    .addOption(new Option('--log-level <level>', 'least level to log').choices(logLevels).default('info'))
+    .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text'))
+    .addOption(new Option('--log-level <level>', 'lowest level to log').choices(logLevels).default('info'))
     .addOption(
-      new Option('--log-format <format>', 'auto: text on a terminal, else json')
+      new Option('--log-format <format>', 'log format; auto is text on a terminal and json otherwise')
         .choices(['auto', 'text', 'json'])
         .default('auto'),
     )

@@ -17,9 +17,11 @@ import { ReplicatedStore } from '../../../mesh/store/replicated.ts'
 import { put } from '../../../mesh/store/test/put.ts'
 import { messageOf } from '../../../test/lab/failure.ts'
 import { placeOf } from '../../feature/backup/test/place.ts'
+import { AdminRegistry } from '../../framework/admin-rpc.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../framework/data-directory.ts'
 import { readPlace } from '../place/node-place.ts'
-import { recoverIfAsked, recoveryHandlers, type VoterAnswer } from './recover.ts'
+import { recoverIfAsked, recoveryHandlers } from './recover.ts'
+import { recoverCall, type VoterAnswer } from './rpc.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-recover-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
@@ -61,7 +63,7 @@ const handlers = (answers: boolean[]) =>
     whoAnswers: async () => answers.map((one, at): VoterAnswer => ({ name: `server-${at + 1}`, answers: one })),
   })
 const ask = async (answers: boolean[], clusterName: string) =>
-  handlers(answers).recover!({ clusterName }, new AbortController().signal) as Promise<unknown>
+  new AdminRegistry(handlers(answers)).call(recoverCall, { clusterName })
 const recover = (answering: string[] = ['2']) =>
   recoverIfAsked({
     ...shared,

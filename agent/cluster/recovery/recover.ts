@@ -12,29 +12,12 @@ import { encodeImage } from '../../../mesh/store/image-file.ts'
 import { importImage } from '../../../mesh/store/import-image.ts'
 import { LocalState } from '../../../mesh/store/local-state.ts'
 import { ReplicatedStore } from '../../../mesh/store/replicated.ts'
-import { type AdminHandlers, AdminRefusal } from '../../framework/admin-rpc.ts'
+import { type AdminHandler, AdminRefusal, handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { NodePlace } from '../place/node-place.ts'
 import { readRemembered } from '../remembered.ts'
 import { makeNextState, type NextLife, takeNextState } from './next-state.ts'
-
-/** A voter of the log, and whether it answered just now; this node always does. */
-export interface VoterAnswer {
-  name: string
-  answers: boolean
-}
-
-/** What a person is told before the quorum is given up. */
-export interface RecoveryOutlook {
-  clusterName: string
-  voters: VoterAnswer[]
-  majorityAnswers: boolean
-  revision: number
-}
-
-/** Admin requests: what it would mean, and doing it at the next start. */
-export const outlookRequest = 'recovery-outlook'
-export const recoverRequest = 'recover'
+import { type RecoveryOutlook, recoverCall, recoveryOutlookCall, type VoterAnswer } from './rpc.ts'
 
 export interface RecoverySources {
   directory: DataDirectory
@@ -53,24 +36,23 @@ interface RecoveryOrder {
   generation: number
 }
 
-export function recoveryHandlers(sources: RecoverySources): AdminHandlers {
+export function recoveryHandlers(sources: RecoverySources): AdminHandler[] {
   const { directory, place, keyring, whoAnswers, revision, log } = sources
   const outlook = async (): Promise<RecoveryOutlook> => {
     const voters = await whoAnswers()
     const majorityAnswers = voters.filter(({ answers }) => answers).length > voters.length / 2
     return { clusterName: place.clusterName, voters, majorityAnswers, revision: revision() }
   }
-  return {
-    [outlookRequest]: outlook,
-    async [recoverRequest](request) {
-      const { clusterName } = (request ?? {}) as { clusterName?: unknown }
+  return [
+    handle(recoveryOutlookCall, outlook),
+    handle(recoverCall, async ({ clusterName }) => {
       if (clusterName !== place.clusterName) throw new AdminRefusal('the cluster is not called that: nothing was done')
       assertNoMajority(await outlook())
       const order: RecoveryOrder = { format: 1, generation: keyring.operations.generation + 1 }
       await writePrivateFile(directory.recoveryOrder, `${JSON.stringify(order)}\n`)
       void withdraw(directory.recoveryOrder, outlook, log)
-    },
-  }
+    }),
+  ]
 }
 
 /** Between two looks at the voters while an order waits for the next start. */

@@ -31,7 +31,7 @@ export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster
       quorum: quorumStatus(consensus.status, cluster.membership, await whoAnswers({ mesh, cluster })),
     }),
     warnings: async () => clusterWarningsOf(consensus.status, cluster.membership, await whoAnswers({ mesh, cluster })),
-    admin: { ...adminHandlers({ ...node, cluster }), ...timeHandlers({ mesh, cluster }) },
+    admin: [...adminHandlers({ ...node, cluster }), ...timeHandlers({ mesh, cluster })],
     figures: () => storeFigures(links.self, consensus.status, consensus.durations, cluster.store.durations),
   }
 }

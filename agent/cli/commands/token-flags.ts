@@ -1,0 +1,25 @@
+import type { Command } from 'commander'
+import type { createTokenCall } from '../../cluster/rpc.ts'
+import type { RequestOf } from '../../framework/admin-rpc.ts'
+import { CommandError } from '../../framework/command/command.ts'
+import { parseDuration } from '../../framework/command/duration.ts'
+
+/** The flags of the commands that create a join token. */
+export interface TokenFlags {
+  ttl: string
+  uses: string
+}
+
+export function declareTokenFlags(command: Command, defaultUses: number): void {
+  command
+    .option('--ttl <duration>', 'how long the token is valid', '24h')
+    .option('--uses <number>', 'how many nodes can join with the token', String(defaultUses))
+}
+
+/** Throws CommandError for a value of the wrong form. The node checks the limits. */
+export function tokenRequest(flags: TokenFlags): RequestOf<typeof createTokenCall> {
+  const ttlMs = parseDuration('--ttl', flags.ttl)
+  const uses = Number(flags.uses)
+  if (!Number.isFinite(uses)) throw new CommandError(`--uses ${flags.uses}: expected a number of nodes, such as 3`)
+  return { ttlMs, uses }
+}

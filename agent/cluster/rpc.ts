@@ -1,0 +1,59 @@
+/** The admin calls about members, join tokens and cluster time. */
+
+import { adminCall } from '../framework/admin-rpc.ts'
+import { field } from '../framework/request-schema.ts'
+
+/** A member as `skein node list` shows it. */
+export interface ListedNode {
+  name: string
+  number: number
+  key: string
+  joined: string
+  state: 'this node' | 'linked' | 'away'
+  addresses: string[]
+}
+
+export interface ListedToken {
+  id: string
+  expires: string
+  uses: number
+  maxUses: number
+  /** Why no node can join with it; '' for a valid token. */
+  fault: string
+}
+
+export interface VotersView {
+  wanted: number
+  /** The number of nodes in the cluster, which limits the number of voters. */
+  members: number
+  /** The names of the current voters. */
+  voters: string[]
+}
+
+/** Both in ISO 8601. */
+export interface ClusterTimes {
+  cluster: string
+  /** The time that the machines' clocks agree on. */
+  clocks: string
+}
+
+/** The response is a secret. */
+export const createTokenCall = adminCall('token-create', { ttlMs: field.number, uses: field.number }).returns<{
+  token: string
+}>()
+
+export const listTokensCall = adminCall('token-list').returns<ListedToken[]>()
+
+export const revokeTokenCall = adminCall('token-revoke', { id: field.string }).returns<ListedToken>()
+
+export const listNodesCall = adminCall('node-list').returns<ListedNode[]>()
+
+export const removeNodeCall = adminCall('node-remove', { name: field.string }).returns<{ name: string }>()
+
+/** With `wanted`, it first sets the desired number of voters. */
+export const votersCall = adminCall('node-voters', { wanted: field.optional(field.number) }).returns<VotersView>()
+
+export const showTimeCall = adminCall('time-show').returns<ClusterTimes>()
+
+/** Only the leader accepts it. In the response, `cluster` is the time before the correction. */
+export const correctTimeCall = adminCall('time-correct').returns<ClusterTimes>()
