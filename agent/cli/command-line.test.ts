@@ -63,8 +63,8 @@ describe('a command line that makes no sense', () => {
     ],
     [['fail', '--data-dir'], "skein: option '--data-dir <directory>' argument missing; see skein help fail\n"],
     [['help', 'versoin'], "skein: unknown command 'versoin' (Did you mean version?); see skein help\n"],
-    [['fail', '--data-dir', ''], 'skein: --data-dir is empty: name a place, or leave it out\n'],
-    [['fail', '--data-dir= '], 'skein: --data-dir is empty: name a place, or leave it out\n'],
+    [['fail', '--data-dir', ''], 'skein: --data-dir is empty: give a path, or leave it out\n'],
+    [['fail', '--data-dir= '], 'skein: --data-dir is empty: give a path, or leave it out\n'],
   ])('%p: one line with the nearest name, status 2', async (argv, line) => {
     expect(await skein(argv)).toEqual({ out: '', err: line, status: 2 })
   })

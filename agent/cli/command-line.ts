@@ -64,7 +64,7 @@ function begunCommand({ message }: CommanderError, program: Command): string | u
   return begun.length === 1 ? `unknown command '${word}' (Did you mean ${begun[0]}?)` : undefined
 }
 
-/** What only root of this machine may open is told as such, without what Bun guesses of sockets it may not open. */
+/** Turns a permission error into advice to run as root, and drops Bun's wrong guess about a socket that it may not open. */
 function failureLine(error: Error): string {
   const message = error.message.replace(': Was there a typo in the url or port?', '')
   const isDenied = ['EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')
@@ -83,18 +83,18 @@ function usageLine(error: CommanderError): string {
   return suggestion === '' ? first : `${first} ${suggestion}`
 }
 
-/** A directory or file with an empty name is a variable that was not set, and never the current directory. */
-function refuseEmptyPlaces(command: Command): void {
+/** An empty path usually comes from an unset shell variable. It must not be taken for the current directory. */
+function refuseEmptyPaths(command: Command): void {
   const isEmpty = (value: unknown) => typeof value === 'string' && value.trim() === ''
-  const isPlace = (declared: string) => declared === 'file' || declared === 'directory'
+  const isPath = (declared: string) => declared === 'file' || declared === 'directory'
   const flag = command.options.find(
     (option) => /<(file|directory)>/.test(option.flags) && isEmpty(command.getOptionValue(option.attributeName())),
   )
   const argument = command.registeredArguments.find(
-    (each, index) => isPlace(each.name()) && isEmpty(command.args[index]),
+    (each, index) => isPath(each.name()) && isEmpty(command.args[index]),
   )
   const name = flag?.long ?? (argument && `<${argument.name()}>`)
-  if (name !== undefined) throw new CommandError(`${name} is empty: name a place, or leave it out`, usageStatus)
+  if (name !== undefined) throw new CommandError(`${name} is empty: give a path, or leave it out`, usageStatus)
 }
 
 /** The name of the command, and the words after it without the global flags, which `program` has parsed by then. */
@@ -137,8 +137,8 @@ async function selectCommand(
 async function runCommand(program: Command, selected: Selected, terminal: Terminal): Promise<number> {
   const { command, module, words } = selected
   await command.parseAsync(words, { from: 'user' })
-  refuseEmptyPlaces(program)
-  refuseEmptyPlaces(command)
+  refuseEmptyPaths(program)
+  refuseEmptyPaths(command)
   await applyConfiguration(program, command, module)
   const { flags, args, notes } =
     'foreignFlags' in selected ? usedInput(selected) : { flags: command.opts(), args: command.args, notes: [] }

@@ -159,7 +159,7 @@ export function oneOf<const Word extends string>(...words: Word[]): FlagParser<s
 
 /** A path, made absolute. An empty one comes from an unset shell variable, and must not mean the current directory. */
 export const resolvedPath: FlagParser<string, string> = (text, flag) => {
-  if (text.trim() === '') throw new OptionError(`${flag} is empty: name a place, or leave it out`)
+  if (text.trim() === '') throw new OptionError(`${flag} is empty: give a path, or leave it out`)
   return resolve(text)
 }
 

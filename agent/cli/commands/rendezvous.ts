@@ -2,8 +2,7 @@ import { isIP } from 'node:net'
 import { parseEndpoint, resolveEndpoints } from '../../../mesh/swarm/endpoint.ts'
 import { globalAddress } from '../../../mesh/swarm/open-node.ts'
 import { Rendezvous } from '../../../mesh/swarm/rendezvous.ts'
-import { type Allowance, parseAllowance } from '../../feature/publish/allowance.ts'
-import { Entrance } from '../../feature/publish/entrance.ts'
+import { openForRendezvous, parseClusterAllowance } from '../../feature/publish/rendezvous.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { untilSignal } from '../../framework/command/signal.ts'
 
@@ -15,7 +14,7 @@ interface RendezvousFlags {
 }
 
 const defaultPort = 49737
-/** Peers behind NAT have to be seen from at least three places to know what their NAT does. */
+/** A peer must be seen from at least three addresses or ports to learn how its NAT behaves. */
 const portCount = 4
 
 export const command: CommandModule<RendezvousFlags> = {
@@ -42,12 +41,12 @@ export const command: CommandModule<RendezvousFlags> = {
   },
   /** Serves until SIGTERM or SIGINT. */
   async run(flags, _args, context) {
-    // Heard from the beginning: whoever reads that it serves may end it at once.
+    // The handler is installed first: a script may send the signal as soon as it reads the start-up message.
     const ended = untilSignal()
-    const allowed = flags.allowPublish?.map(allowanceOf)
+    const allowed = flags.allowPublish?.map(parseClusterAllowance)
     const rendezvous = await open(flags, context)
     try {
-      const entrance = allowed && (await openEntrance(flags, allowed, context))
+      const entrance = allowed && (await openForRendezvous(endpoint(flags.listen), allowed, context.log))
       await ended
       context.log.info('stopping')
       await entrance?.close()
@@ -75,33 +74,6 @@ async function open(flags: RendezvousFlags, { log }: CommandContext): Promise<Re
   } catch (error) {
     throw new CommandError((error as Error).message)
   }
-}
-
-function allowanceOf(text: string): [string, Allowance] {
-  const [, key, what = ''] = /^([0-9a-f]+)=(.*)$/s.exec(text.toLowerCase()) ?? []
-  try {
-    if (key?.length !== 64)
-      throw new RangeError(
-        `--allow-publish ${text}: expected KEY=NAMES,PORTS, with the key that skein publish key prints`,
-      )
-    return [key, parseAllowance(what)]
-  } catch (error) {
-    throw new CommandError((error as Error).message, usageStatus)
-  }
-}
-
-/** Nodes come to the TCP port of the same number. */
-function openEntrance(
-  flags: RendezvousFlags,
-  allowed: [string, Allowance][],
-  { log }: CommandContext,
-): Promise<Entrance> {
-  const listen = endpoint(flags.listen)
-  return Entrance.open({ listen, publicHost: listen.host, allowed, log: log.child('publish') }).catch(
-    (error: Error) => {
-      throw new CommandError(`--allow-publish needs TCP port ${listen.port} of ${listen.host}: ${error.message}`)
-    },
-  )
 }
 
 function endpoint(text: string): { host: string; port: number } {

@@ -50,7 +50,7 @@ test('a directory where no node ever was is refused, and so is an empty name', (
     expect(uninstall(['--data', '--data-dir', name])).toEqual({
       exitCode: 2,
       out: '',
-      err: 'skein: --data-dir is empty: name a place, or leave it out\n',
+      err: 'skein: --data-dir is empty: give a path, or leave it out\n',
     })
   }
   expect(files(data)).toEqual(before)
