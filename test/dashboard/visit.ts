@@ -1,6 +1,6 @@
 import axe from 'axe-core'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
-import type { OpenedPage } from '../../agent/feature/dashboard/page.ts'
+import type { OpenedPage } from '../../agent/feature/dashboard/rpc.ts'
 import type { Server } from '../lab/server.ts'
 
 export const phone = { viewport: { width: 375, height: 740 }, isMobile: true, hasTouch: true }

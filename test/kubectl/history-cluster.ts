@@ -38,7 +38,7 @@ export async function startHistoryCluster({ logClock: clock = systemClock, isSti
   serveHistory(sources)
   const { adminSocket } = dataDirectoryAt(directory)
   mkdirSync(dirname(adminSocket), { recursive: true })
-  const admin = serveAdmin(adminSocket, new AdminRegistry({ ...historyAdmin(sources), ...reversalAdmin(sources) }))
+  const admin = serveAdmin(adminSocket, new AdminRegistry([...historyAdmin(sources), ...reversalAdmin(sources)]))
   const loops = isStill ? [] : await startLoops(t)
   return {
     ...t,

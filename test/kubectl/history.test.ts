@@ -1,5 +1,6 @@
 import { afterAll, expect, test } from 'bun:test'
-import { streamAdmin } from '../../agent/framework/admin-socket/client.ts'
+import { followCall } from '../../agent/feature/history/rpc.ts'
+import { streamAdminItems } from '../../agent/framework/admin-socket/client.ts'
 import { until } from '../lab/until.ts'
 import { startHistoryCluster } from './history-cluster.ts'
 
@@ -74,12 +75,12 @@ test('what was deleted is told, and what makes no sense is refused with a senten
 
 test('who follows the log gets what was and what comes, in its order', async () => {
   const request = { namespace: 'default', author: 'admin', limit: 1 }
-  const chunks = streamAdmin(t.adminSocket, 'history-follow', request)
-  const next = async () => JSON.parse(Buffer.from((await chunks.next()).value!).toString()).message
+  const operations = streamAdminItems(t.adminSocket, followCall, request)
+  const next = async () => (await operations.next()).value.message
   await kubectl('create', 'configmap', 'first')
   expect(await next()).toBe('create configmaps default/first')
   await kubectl('create', 'configmap', 'second')
   await kubectl('create', 'configmap', 'third')
   expect([await next(), await next()]).toEqual(['create configmaps default/second', 'create configmaps default/third'])
-  await chunks.return(undefined)
+  await operations.return(undefined)
 }, 60_000)

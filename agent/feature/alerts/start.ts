@@ -5,6 +5,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
+import { handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { Rounds } from '../../framework/reconciler.ts'
@@ -12,6 +13,7 @@ import type { Notifier } from './notifier.ts'
 import { servePeerCalls } from './peer-rpc.ts'
 import { receiverSecrets, targetOf } from './receiver.ts'
 import { addReceiver, receiversOf, removeReceiver, unknownReceiver } from './receivers.ts'
+import { addReceiverCall, listReceiversCall, removeReceiverCall, testReceiverCall } from './rpc.ts'
 
 interface Needs {
   parts: RunningNode
@@ -21,11 +23,6 @@ interface Needs {
   mesh: Mesh
   localApi: LocalApi
   log: Logger
-}
-
-interface Asked {
-  name: string
-  settings: Record<string, string>
 }
 
 /** Tells people what is wrong. Without a receiver it waits for one, and does nothing else. */
@@ -79,15 +76,14 @@ export async function start({
       if (opened) await Promise.race([(await opened).sent(), Bun.sleep(2000)])
     },
     warnings,
-    admin: {
-      'notify-add': (asked) => addReceiver(client, (asked as Asked).name, (asked as Asked).settings),
-      'notify-remove': (asked) => removeReceiver(client, stored.list(), (asked as Asked).name),
-      async 'notify-test'(asked) {
-        const { name } = asked as Asked
+    admin: [
+      handle(addReceiverCall, ({ name, settings }) => addReceiver(client, name, settings)),
+      handle(removeReceiverCall, ({ name }) => removeReceiver(client, stored.list(), name)),
+      handle(testReceiverCall, async ({ name }) => {
         if (!receivers().some((receiver) => receiver.name === name)) throw unknownReceiver(name)
         return (await open()).test(name)
-      },
-      async 'notify-list'() {
+      }),
+      handle(listReceiversCall, async () => {
         const notifier = await open()
         const listed = receivers().map((one) => ({
           name: one.name,
@@ -96,7 +92,7 @@ export async function start({
           told: notifier.openFor(one.name).map(({ text }) => text),
         }))
         return { receivers: listed, problems: (await warnings()).map(({ line }) => line) }
-      },
-    },
+      }),
+    ],
   }
 }

@@ -1,13 +1,14 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
+import { handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { ValueOf } from '../../framework/flags.ts'
 import { AuditFiles } from './audit-files.ts'
 import { clusterEvents, serveEvents } from './cluster-events.ts'
-import { parseQuery } from './event-query.ts'
 import type { auditFlags } from './flags.ts'
+import { auditEventsCall } from './rpc.ts'
 
 interface Needs {
   options: ValueOf<typeof auditFlags>
@@ -33,9 +34,7 @@ export async function start({
     gives: { auditFiles },
     stop: () => auditFiles.stop(),
     warnings: () => auditFiles.warnings,
-    admin: {
-      'audit-events': (request, signal) => asLines(clusterEvents(cluster, auditFiles, parseQuery(request), signal)),
-    },
+    admin: [handle(auditEventsCall, (query, signal) => asLines(clusterEvents(cluster, auditFiles, query, signal)))],
   }
 }
 

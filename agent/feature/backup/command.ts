@@ -14,11 +14,12 @@ import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { parseAddress } from './destination/address.ts'
 import type { Destination } from './destination/destination.ts'
 import { visit } from './destination/visit.ts'
+import { saveSnapshotCall } from './rpc.ts'
 import { newestFor } from './scheduled/choice.ts'
 import { snapshotsAmong } from './scheduled/name.ts'
 import type { Listing } from './scheduled/report.ts'
 import type { Checked } from './scheduled/stock.ts'
-import { openerOf, type RestoreOptions, restoreSnapshot, snapshotRequest, writeSnapshot } from './snapshot.ts'
+import { openerOf, type RestoreOptions, restoreSnapshot, writeSnapshot } from './snapshot.ts'
 
 interface SnapshotFlags {
   dataDir: string
@@ -132,7 +133,7 @@ async function schedule(flags: SnapshotFlags, context: CommandContext): Promise<
 
 async function save(file: string, { dataDir, plain = false }: SnapshotFlags, context: CommandContext): Promise<void> {
   const { adminSocket } = dataDirectoryAt(resolve(dataDir))
-  const sizeBytes = await writeSnapshot(streamAdmin(adminSocket, snapshotRequest, { plain }), file)
+  const sizeBytes = await writeSnapshot(streamAdmin(adminSocket, saveSnapshotCall, { plain }), file)
   const isSealed = !plain
   context.print(
     context.output === 'json'

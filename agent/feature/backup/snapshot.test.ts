@@ -16,6 +16,7 @@ import { AdminRegistry } from '../../framework/admin-rpc.ts'
 import { streamAdmin } from '../../framework/admin-socket/client.ts'
 import { serveAdmin } from '../../framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
+import { saveSnapshotCall } from './rpc.ts'
 import { restoreSnapshot, snapshotHandlers, writeSnapshot } from './snapshot.ts'
 import { type Opened, openStore } from './test/open-store.ts'
 import { placeOf } from './test/place.ts'
@@ -43,7 +44,7 @@ async function save(file: string, sealing: Keyring, plain: boolean): Promise<str
   const socket = join(root, 'admin.sock')
   const served = serveAdmin(socket, new AdminRegistry(snapshotHandlers({ store: old.store, keyring: sealing, place })))
   try {
-    await writeSnapshot(streamAdmin(socket, 'snapshot', { plain }), file)
+    await writeSnapshot(streamAdmin(socket, saveSnapshotCall, { plain }), file)
     return file
   } finally {
     await served.stop()

@@ -14,14 +14,12 @@ import type { ReplicatedStore } from '../../../mesh/store/replicated.ts'
 import { firstNodeNumber } from '../../cluster/place/cluster-addresses.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { makeNextState, takeNextState } from '../../cluster/recovery/next-state.ts'
-import { type AdminHandlers, AdminRefusal } from '../../framework/admin-rpc.ts'
+import { type AdminHandler, AdminRefusal, handle } from '../../framework/admin-rpc.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../framework/data-directory.ts'
 import { release } from '../../framework/release.ts'
 import { assertNoneRuns } from '../../framework/status.ts'
+import { saveSnapshotCall } from './rpc.ts'
 import { isSealed, type Opener, unseal } from './seal.ts'
-
-/** The admin request that streams a snapshot. */
-export const snapshotRequest = 'snapshot'
 
 export interface SnapshotSources {
   store: ReplicatedStore
@@ -32,11 +30,9 @@ export interface SnapshotSources {
 /** The keyring in a snapshot, as JSON. */
 type KeyringSection = { format: 1; sealed: string } | { format: 1; plain: Keyring }
 
-/** What a running node answers on its admin socket. */
-export function snapshotHandlers(sources: SnapshotSources): AdminHandlers {
-  return {
-    [snapshotRequest]: (request) => snapshotImage(sources, (request as { plain?: boolean })?.plain === true),
-  }
+/** Serves `skein snapshot save`. */
+export function snapshotHandlers(sources: SnapshotSources): AdminHandler[] {
+  return [handle(saveSnapshotCall, ({ plain = false }) => snapshotImage(sources, plain))]
 }
 
 /** The bytes of a snapshot of now. `plain`: the keyring in it is not sealed. */

@@ -9,12 +9,21 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
+import { handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { ValueOf } from '../../framework/flags.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { Rounds } from '../../framework/reconciler.ts'
 import type { backupFlags } from './flags.ts'
+import {
+  checkSnapshotsCall,
+  listSnapshotsCall,
+  pruneSnapshotsCall,
+  type ScheduleChanges,
+  scheduleCall,
+  takeSnapshotCall,
+} from './rpc.ts'
 import type { Keeper } from './scheduled/keeper.ts'
 import { servePeerCalls } from './scheduled/peer-rpc.ts'
 import type { SnapshotStatus } from './scheduled/report.ts'
@@ -74,13 +83,13 @@ export async function start({
     status: () => keeper?.status ?? {},
     warnings: () => keeper?.warnings ?? [],
     figures: () => figuresOf(keeper?.status.snapshots),
-    admin: {
-      'snapshot-take': async () => ({ name: await (await open()).take() }),
-      'snapshot-list': async () => (await open()).list(),
-      'snapshot-prune': async () => ({ problems: await (await open()).pruneEverywhere() }),
-      'snapshot-check': async () => (await open()).check(),
-      'snapshot-schedule': (changes) => changeSchedule(client, schedule(), changes as Record<string, string>),
-    },
+    admin: [
+      handle(takeSnapshotCall, async () => ({ name: await (await open()).take() })),
+      handle(listSnapshotsCall, async () => (await open()).list()),
+      handle(pruneSnapshotsCall, async () => ({ problems: await (await open()).pruneEverywhere() })),
+      handle(checkSnapshotsCall, async () => (await open()).check()),
+      handle(scheduleCall, (changes) => changeSchedule(client, schedule(), changes)),
+    ],
   }
 }
 
@@ -94,11 +103,7 @@ async function currentSchedule(client: Client): Promise<Record<string, string> |
   }
 }
 
-async function changeSchedule(
-  client: Client,
-  present: Record<string, string> | undefined,
-  changes: Record<string, string>,
-) {
+async function changeSchedule(client: Client, present: Record<string, string> | undefined, changes: ScheduleChanges) {
   const data = { ...scheduleByDefault, ...present, ...changes }
   parseSchedule(data)
   if (Object.keys(changes).length === 0) return data

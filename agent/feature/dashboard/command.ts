@@ -1,6 +1,6 @@
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
-import type { OpenedPage } from './page.ts'
+import type { OpenedPage } from './rpc.ts'
 
 interface Flags extends RunningNodeFlags {
   listen?: string

@@ -13,6 +13,7 @@ import { AdminRefusal } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import { pageFiles } from './assets/embedded.ts'
 import { type MeshSources, MeshWatch } from './mesh/mesh-watch.ts'
+import type { OpenedPage, OpenRequest } from './rpc.ts'
 import { type PageServer, startPageServer } from './server/page-server.ts'
 import { Sessions } from './server/sessions.ts'
 
@@ -23,14 +24,6 @@ export interface PageSources extends MeshSources {
   authority: KeyedCertificate
   clock: Clock
   log: Logger
-}
-
-/** What `skein page` is answered. */
-export interface OpenedPage {
-  /** One for each address of the machine at which the page is served; together they sign in once. */
-  links: string[]
-  /** SHA-256 of the certificate; absent on loopback, where there is no TLS. */
-  fingerprint?: string
 }
 
 interface Serving {
@@ -61,10 +54,8 @@ export class Page {
   }
 
   /** Throws AdminRefusal, and then serves where it did before. */
-  async open(request: unknown): Promise<OpenedPage> {
-    const { listen, user, groups } = (request ?? {}) as Record<string, unknown>
-    const isName = (name: unknown): name is string => typeof name === 'string' && name !== ''
-    if (!isName(user) || !Array.isArray(groups) || !groups.every(isName)) {
+  async open({ listen, user, groups }: OpenRequest): Promise<OpenedPage> {
+    if (user === '' || groups.includes('')) {
       throw new AdminRefusal('--user and --group take names that are not empty')
     }
     const wanted = listen === undefined ? (this.#serving?.endpoint ?? defaultEndpoint) : endpointOf(listen)

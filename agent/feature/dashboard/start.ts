@@ -4,11 +4,13 @@ import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
+import { handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { ownReport, reportPurpose, sendReports } from './mesh/report.ts'
 import type { Page } from './page.ts'
+import { closeDashboardCall, openDashboardCall } from './rpc.ts'
 import { dashboardNotServed } from './warnings.ts'
 
 interface Needs {
@@ -63,9 +65,9 @@ export async function start({ directory, place, keyring, mesh, apiGateway, parts
   return {
     stop: () => last.then(() => loaded?.stop()),
     warnings: () => warnings,
-    admin: {
-      'page-open': (request) => inTurn((page) => page.open(request)),
-      'page-close': () => inTurn((page) => page.close()),
-    },
+    admin: [
+      handle(openDashboardCall, (request) => inTurn((page) => page.open(request))),
+      handle(closeDashboardCall, () => inTurn((page) => page.close())),
+    ],
   }
 }

@@ -1,40 +1,29 @@
-import type { AdminHandler, AdminHandlers } from '../../framework/admin-rpc.ts'
-import type { ComparisonSpec, ExplanationSpec, ReversalSpec } from './api/kinds.ts'
-import type { ExportRequest } from './export/commits.ts'
+import { type AdminHandler, handle } from '../../framework/admin-rpc.ts'
 import type { Sources } from './inquiry.ts'
-import type { LogRequest } from './queries.ts'
-import type { RootHistory, ShowRequest } from './root-history.ts'
+import type { RootHistory } from './root-history.ts'
+import { diffCall, exportCall, followCall, logCall, reverseCall, showCall, whyCall } from './rpc.ts'
 
-/** Most nodes are never asked: what answers is loaded with the first question. */
+/** Most nodes are never queried, so the code is loaded with the first request. */
 async function historyOf(sources: Sources): Promise<RootHistory> {
   return new (await import('./root-history.ts')).RootHistory(sources)
 }
 
-/** Answers the commands that read the history, from what this node has. Their requests come from this release's commands. */
-export function historyAdmin(sources: Sources): AdminHandlers {
-  const lines = <Request>(
-    ask: (history: RootHistory, request: Request, signal: AbortSignal) => AsyncIterable<object>,
-  ): AdminHandler['respond'] =>
-    async function* (request, signal) {
-      for await (const value of ask(await historyOf(sources), request as Request, signal))
-        yield Buffer.from(`${JSON.stringify(value)}\n`)
-    }
-  return {
-    'history-log': async (request) => (await historyOf(sources)).log(request as LogRequest),
-    'history-why': async (request) => (await historyOf(sources)).why(request as ExplanationSpec),
-    'history-follow': lines<LogRequest>((history, request, signal) => history.follow(request, signal)),
-    'history-show': lines<ShowRequest>((history, request) => history.show(request)),
-    'history-diff': lines<ComparisonSpec>((history, request) => history.diff(request)),
-    'history-export': lines<ExportRequest>((history, request) => history.exported(request)),
+/** Serves the commands that read the history, from this node's own copy. */
+export function historyAdmin(sources: Sources): AdminHandler[] {
+  async function* stream<Item>(open: (history: RootHistory) => AsyncIterable<Item>): AsyncGenerator<Item> {
+    yield* open(await historyOf(sources))
   }
+  return [
+    handle(logCall, async (request) => (await historyOf(sources)).log(request)),
+    handle(whyCall, async (request) => (await historyOf(sources)).why(request)),
+    handle(followCall, (request, signal) => stream((history) => history.follow(request, signal))),
+    handle(showCall, (request) => stream((history) => history.show(request))),
+    handle(diffCall, (request) => stream((history) => history.diff(request))),
+    handle(exportCall, (request) => stream((history) => history.exported(request))),
+  ]
 }
 
-/** Answers `skein undo` and `skein restore`. Not before the API's server has started, which brings admission. */
-export function reversalAdmin(sources: Sources): AdminHandlers {
-  return {
-    async 'history-reverse'(request) {
-      const { spec, dryRun } = request as { spec: ReversalSpec; dryRun: boolean }
-      return (await historyOf(sources)).reverse(spec, dryRun)
-    },
-  }
+/** Serves `skein undo` and `skein restore`. Register it only after the API server has started, which sets up admission. */
+export function reversalAdmin(sources: Sources): AdminHandler[] {
+  return [handle(reverseCall, async ({ spec, dryRun }) => (await historyOf(sources)).reverse(spec, dryRun))]
 }

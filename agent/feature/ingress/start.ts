@@ -2,10 +2,12 @@ import type { LocalApi } from '../../../api/local/local-api.ts'
 import { createAuthority, issueCertificate } from '../../../mesh/identity/certificate.ts'
 import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
+import { handle } from '../../framework/admin-rpc.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import type { AgentPorts } from '../../network/ownership/agent-ports.ts'
 import { IngressWatch } from './ingress.ts'
+import { listRoutesCall } from './rpc.ts'
 
 interface Needs extends ComponentSources {
   mesh: Mesh
@@ -43,7 +45,7 @@ export async function start({
   return {
     stop: () => watch.stop(),
     warnings: () => watch.proxy?.warnings ?? [],
-    admin: { 'ingress-list': async () => watch.proxy?.overview() ?? [] },
+    admin: [handle(listRoutesCall, () => watch.proxy?.overview() ?? [])],
   }
 }
 

@@ -6,13 +6,7 @@ import type { AnnouncedAddresses } from './announce/announced-addresses.ts'
 import { poolDefinitions } from './controller/definitions.ts'
 import { advertisementsRef, type IPAddressPool, poolNamespaces, poolsRef } from './controller/kinds.ts'
 import { readPools } from './controller/pool.ts'
-
-/** What `skein pool list` shows. */
-export interface PoolList {
-  pools: { name: string; addresses: string[]; fault?: string }[]
-  /** `node` is absent where the node that was asked hears nobody answer. */
-  addresses: { address: string; pool?: string; services: string[]; node?: string }[]
-}
+import type { NewPool, PoolList } from './rpc.ts'
 
 const namespace = poolNamespaces[0]!
 const servedWithinMs = 30_000
@@ -22,7 +16,7 @@ function unlessThere(error: unknown): void {
 }
 
 /** Has the cluster take pools and advertisements. Definitions that are there, such as MetalLB's own, stay as they are. */
-export async function enablePools(client: Client): Promise<object> {
+export async function enablePools(client: Client): Promise<Record<string, never>> {
   await client
     .resource(namespaces)
     .create({ metadata: { name: namespace } })
@@ -42,11 +36,10 @@ export async function enablePools(client: Client): Promise<object> {
 }
 
 /** A pool and its advertisement, of the same name. */
-export async function addPool(client: Client, request: unknown): Promise<object> {
-  const { name, addresses } = (request ?? {}) as { name?: unknown; addresses?: unknown }
-  if (typeof name !== 'string' || !Array.isArray(addresses) || addresses.length === 0)
+export async function addPool(client: Client, { name, addresses }: NewPool): Promise<NewPool> {
+  if (addresses.length === 0)
     throw new AdminRefusal('a pool needs a name and addresses: skein pool add shop 192.168.1.240-192.168.1.250')
-  const spec = { addresses: addresses.map(String) }
+  const spec = { addresses }
   const pool = { metadata: { name, namespace }, spec }
   const others = await poolsOf(client)
   if (others.some(({ metadata }) => metadata?.name === name && metadata.namespace === namespace))

@@ -4,12 +4,14 @@ import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
+import { handle } from '../../framework/admin-rpc.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { ValueOf } from '../../framework/flags.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import { type ApiAddress, apiAddressText } from '../../network/ownership/api-address.ts'
 import { AnnouncedAddresses } from './announce/announced-addresses.ts'
 import type { loadBalancerFlags } from './flags.ts'
+import { addPoolCall, enablePoolsCall, listPoolsCall } from './rpc.ts'
 
 interface Needs extends ComponentSources {
   options: ComponentSources['options'] & ValueOf<typeof loadBalancerFlags>
@@ -46,10 +48,10 @@ export async function start(node: Needs): Promise<Started> {
     },
     status: () => (addresses.api.length > 0 ? { apiAddresses: addresses.api.map(apiAddressText) } : {}),
     warnings: () => addresses.announcer?.warnings ?? [],
-    admin: {
-      'pool-enable': async () => (await poolAdmin()).enablePools(client),
-      'pool-add': async (request) => (await poolAdmin()).addPool(client, request),
-      'pool-list': async () => (await poolAdmin()).listPools(client, addresses),
-    },
+    admin: [
+      handle(enablePoolsCall, async () => (await poolAdmin()).enablePools(client)),
+      handle(addPoolCall, async (pool) => (await poolAdmin()).addPool(client, pool)),
+      handle(listPoolsCall, async () => (await poolAdmin()).listPools(client, addresses)),
+    ],
   }
 }

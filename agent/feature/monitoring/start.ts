@@ -8,7 +8,7 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import { queueMetrics } from '../../control/controller-runtime/queue-metrics.ts'
 import { schedulerMetrics } from '../../control/scheduler/metrics.ts'
-import type { AdminHandlers } from '../../framework/admin-rpc.ts'
+import { type AdminHandler, handle } from '../../framework/admin-rpc.ts'
 import { clientFigures } from '../../framework/client-metrics.ts'
 import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
@@ -16,6 +16,7 @@ import { release } from '../../framework/release.ts'
 import type { AgentPorts } from '../../network/ownership/agent-ports.ts'
 import { proxyMetrics } from '../../network/services/metrics.ts'
 import { diskFigures, processFigures } from './process-metrics.ts'
+import { monitoringSetupCall } from './rpc.ts'
 
 interface Needs extends ComponentSources {
   keyring: Keyring
@@ -51,15 +52,14 @@ export async function start(node: Needs): Promise<Started> {
 }
 
 /** What `skein monitoring` has to know of the cluster. */
-function adminOf({ place, localApi }: Needs): AdminHandlers {
-  return {
-    async monitoring(request) {
-      const { namespace } = request as { namespace: string }
+function adminOf({ place, localApi }: Needs): AdminHandler[] {
+  return [
+    handle(monitoringSetupCall, async ({ namespace }) => {
       const { operatedPrometheus } = await import('./installed.ts')
       const operated = await operatedPrometheus(localApi.client('system:apiserver'), namespace)
       return { cluster: place.clusterName, operated }
-    },
-  }
+    }),
+  ]
 }
 
 /** What the alerts go by that no other part tells. */

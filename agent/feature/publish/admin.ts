@@ -5,20 +5,7 @@ import { ingresses, services } from '../../../api/schema/generated/resources.ts'
 import { AdminRefusal } from '../../framework/admin-rpc.ts'
 import { publishAnnotation, reachedPrefix, statusAnnotation } from './annotations.ts'
 import { type Published, wantedOf } from './publication.ts'
-
-export interface PublishedState {
-  namespace: string
-  /** Such as `ingress/shop`. */
-  object: string
-  isReached: boolean
-  status: string
-}
-
-export interface PublishedList {
-  /** By which a rendezvous is told to allow this cluster. No secret. */
-  key: string
-  published: PublishedState[]
-}
+import type { PublishedList, PublishedState, PublishRequest } from './rpc.ts'
 
 /** Longer than an entrance may take not to answer. */
 const answerMs = 20_000
@@ -39,18 +26,18 @@ export const listPublished = (all: Published[], seed: Buffer): PublishedList => 
 })
 
 /** Sets the annotation and waits for what comes of it; without `as` it removes it. */
-export async function setPublished(client: Client, request: unknown): Promise<PublishedState> {
-  const { object, namespace = 'default', as } = (request ?? {}) as Record<string, unknown>
-  const [, ingress, name] = /^(?:(ing|ingress|ingresses)|svc|services?)\/(.+)$/i.exec(String(object)) ?? []
+export async function setPublished(client: Client, request: PublishRequest): Promise<PublishedState> {
+  const { object, namespace = 'default', as } = request
+  const [, ingress, name] = /^(?:(ing|ingress|ingresses)|svc|services?)\/(.+)$/i.exec(object) ?? []
   if (name === undefined) throw new AdminRefusal('name what is published as ingress/NAME or service/NAME')
-  const all = ingress ? client.resource(ingresses, String(namespace)) : client.resource(services, String(namespace))
+  const all = ingress ? client.resource(ingresses, namespace) : client.resource(services, namespace)
   const read = async () => ({ kind: ingress ? 'Ingress' : 'Service', object: await all.get(name) }) as Published
   const before = await read().catch((error) => {
     throw isReason(error, 'NotFound')
       ? new AdminRefusal(`there is no ${object} in the namespace ${namespace}: name another by -n`)
       : error
   })
-  if (typeof as !== 'string') {
+  if (as === undefined) {
     await all.patch(name, { metadata: { annotations: { [publishAnnotation]: null } } }, { type: 'merge' })
     return { ...stateOf(before), isReached: false, status: 'not published' }
   }

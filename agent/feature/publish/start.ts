@@ -7,6 +7,7 @@ import { ingresses } from '../../../api/schema/generated/resources.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
+import { handle } from '../../framework/admin-rpc.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { ValueOf } from '../../framework/flags.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
@@ -15,6 +16,7 @@ import { isOfPublishing } from './annotations.ts'
 import type { publishFlags } from './flags.ts'
 import type { Published } from './publication.ts'
 import type { Publisher } from './publisher.ts'
+import { listPublishedCall, setPublishedCall } from './rpc.ts'
 
 interface Needs extends ComponentSources {
   options: ComponentSources['options'] & ValueOf<typeof publishFlags>
@@ -84,10 +86,10 @@ export async function start(node: Needs): Promise<Started> {
       owners?.stop()
       await loaded?.stop()
     },
-    admin: {
-      'publish-list': async () => (await publishAdmin()).listPublished(objects(), seed),
-      'publish-set': async (request) => (await publishAdmin()).setPublished(client, request),
-    },
+    admin: [
+      handle(listPublishedCall, async () => (await publishAdmin()).listPublished(objects(), seed)),
+      handle(setPublishedCall, async (request) => (await publishAdmin()).setPublished(client, request)),
+    ],
   }
 }
 

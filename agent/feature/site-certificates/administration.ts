@@ -1,35 +1,15 @@
 import { isReason } from '../../../api/object/api-error.ts'
 import { configmaps, secrets } from '../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../api/schema/generated/types/core-v1.ts'
-import { Account, type Registration } from './acme/account.ts'
+import { Account } from './acme/account.ts'
 import { ownIssuer } from './annotations.ts'
 import { isDnsName, privateDomains, withoutWildcard } from './names.ts'
 import type { CertificateOptions } from './options.ts'
+import type { CertificateListing, NewIssuer, Trust } from './rpc.ts'
 import { heldIn, issuedLabel } from './secret.ts'
-import {
-  authoritySettings,
-  domainsIn,
-  type Issuer,
-  issuerOf,
-  issuerSecretOf,
-  issuerSecrets,
-  settingsNamespace,
-} from './settings.ts'
+import { authoritySettings, domainsIn, issuerOf, issuerSecretOf, issuerSecrets, settingsNamespace } from './settings.ts'
 import { SiteAuthority } from './site-authority.ts'
 import { SiteKey } from './site-key.ts'
-
-export interface Trust {
-  /** PEM. */
-  certificate: string
-  domains: string[]
-}
-
-export interface CertificateListing {
-  issuers: Pick<Issuer, 'name' | 'server' | 'domains'>[]
-  certificates: { secret: string; names: string[]; signer: string; ends: string }[]
-}
-
-export type NewIssuer = Omit<Issuer, 'accountKey'> & Registration
 
 /** Whatever this node has: these answer without a majority too. */
 const asKnownHere = { resourceVersion: '0' }

@@ -3,7 +3,7 @@ import { choice } from '../../framework/command/choice.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
-import type { CertificateListing, NewIssuer, Trust } from './administration.ts'
+import type { CertificateListing, NewIssuer, Trust } from './rpc.ts'
 
 interface CertificateFlags extends RunningNodeFlags {
   server?: string

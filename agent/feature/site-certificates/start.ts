@@ -4,12 +4,13 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
+import { handle } from '../../framework/admin-rpc.ts'
 import type { Started } from '../../framework/feature.ts'
 import { LeaderLoops } from '../../framework/leader-loops.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { linkedMembers } from '../../framework/peer-rpc.ts'
-import type { NewIssuer } from './administration.ts'
 import { type Certificates, startCertificates } from './certificates.ts'
+import { addIssuerCall, allowDomainCall, listCertificatesCall, removeIssuerCall, trustCall } from './rpc.ts'
 
 interface Needs {
   keyring: Keyring
@@ -56,13 +57,12 @@ export async function start({ keyring: { authority }, place, mesh, localApi, ...
           certificate,
         }),
       ),
-    admin: {
-      'certificate-trust': async () => (await administration()).trust(),
-      'certificate-list': async () => (await administration()).list(),
-      'certificate-allow': async (asked) =>
-        (await administration()).allow(asked as { name: string; isAllowed: boolean }),
-      'certificate-add-issuer': async (asked, signal) => (await administration()).addIssuer(asked as NewIssuer, signal),
-      'certificate-remove-issuer': async (asked) => (await administration()).removeIssuer(asked as { name: string }),
-    },
+    admin: [
+      handle(trustCall, async () => (await administration()).trust()),
+      handle(listCertificatesCall, async () => (await administration()).list()),
+      handle(allowDomainCall, async (request) => (await administration()).allow(request)),
+      handle(addIssuerCall, async (issuer, signal) => (await administration()).addIssuer(issuer, signal)),
+      handle(removeIssuerCall, async (request) => (await administration()).removeIssuer(request)),
+    ],
   }
 }

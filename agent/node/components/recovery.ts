@@ -22,6 +22,5 @@ interface Needs {
 export async function start(node: Needs): Promise<Started> {
   const { store } = node.cluster
   const asked = { ...node, whoAnswers: () => whoAnswers(node), revision: () => store.revision }
-  const snapshots = Object.entries(snapshotHandlers({ ...node, store })).map(([name, respond]) => ({ name, respond }))
-  return { admin: [...snapshots, ...recoveryHandlers(asked)] }
+  return { admin: [...snapshotHandlers({ ...node, store }), ...recoveryHandlers(asked)] }
 }

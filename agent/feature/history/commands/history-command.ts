@@ -3,10 +3,11 @@ import type { CommandContext, CommandModule } from '../../../framework/command/c
 import {
   askNode,
   declareDataDirectory,
-  nodeLines,
+  nodeItems,
   type RunningNodeFlags,
 } from '../../../framework/command/running-node.ts'
 import type { History } from '../root-history.ts'
+import { diffCall, exportCall, followCall, logCall, reverseCall, showCall, whyCall } from '../rpc.ts'
 
 /** A command that is the same as `skein` on a node and as `kubectl skein` anywhere. */
 export interface HistoryCommand<Flags> {
@@ -29,17 +30,13 @@ export function onNode<Flags>(
 }
 
 function historyOfNode(flags: RunningNodeFlags): History {
-  const lines = (name: string) =>
-    async function* (request: object) {
-      for await (const line of nodeLines(flags, name, request)) yield JSON.parse(line)
-    }
   return {
-    log: (request) => askNode(flags, 'history-log', request),
-    why: (spec) => askNode(flags, 'history-why', spec),
-    reverse: (spec, dryRun) => askNode(flags, 'history-reverse', { spec, dryRun }),
-    follow: lines('history-follow'),
-    show: lines('history-show'),
-    diff: lines('history-diff'),
-    exported: lines('history-export'),
+    log: (request) => askNode(flags, logCall, request),
+    why: (spec) => askNode(flags, whyCall, spec),
+    reverse: (spec, dryRun) => askNode(flags, reverseCall, { spec, dryRun }),
+    follow: (request) => nodeItems(flags, followCall, request),
+    show: (request) => nodeItems(flags, showCall, request),
+    diff: (spec) => nodeItems(flags, diffCall, spec),
+    exported: (request) => nodeItems(flags, exportCall, request),
   }
 }
