@@ -1,12 +1,12 @@
 import { voterCounts } from '../../mesh/consensus/members.ts'
-import { voterRules } from '../../mesh/consensus/voter-choice.ts'
-import { expel } from '../../mesh/identity/admission.ts'
+import { voterRules } from '../../mesh/consensus/voter-selection.ts'
+import { removeMember } from '../../mesh/identity/admission.ts'
 import { clusterKeyPair } from '../../mesh/identity/cluster-key.ts'
 import type { Keyring } from '../../mesh/identity/keyring.ts'
-import { encodeRecord, stateKeys, type TokenRecord, tokenFault } from '../../mesh/identity/member.ts'
-import type { TokenWays } from '../../mesh/identity/token.ts'
-import { createToken, revokeToken, type TokenWishes } from '../../mesh/identity/token-service.ts'
-import { outsideOnly } from '../../mesh/link/outside.ts'
+import { encodeRecord, stateKeys, type TokenRecord, tokenError } from '../../mesh/identity/member.ts'
+import type { TokenEndpoints } from '../../mesh/identity/token.ts'
+import { createToken, revokeToken, type TokenOptions } from '../../mesh/identity/token-service.ts'
+import { underlayOnly } from '../../mesh/link/underlay-addresses.ts'
 import { votersOf } from '../../mesh/raft/configuration.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../framework/admin-rpc.ts'
 import type { OpenCluster } from './cluster.ts'
@@ -79,7 +79,7 @@ async function assertWritable(sources: AdminSources): Promise<void> {
   )
 }
 
-async function create(sources: AdminSources, { ttlMs, uses }: TokenWishes): Promise<{ token: string }> {
+async function create(sources: AdminSources, { ttlMs, uses }: TokenOptions): Promise<{ token: string }> {
   if (!(ttlMs > 0 && ttlMs <= maxTtlMs)) throw new AdminRefusal('a token lives from a moment to 366 days')
   if (!(Number.isInteger(uses) && uses > 0 && uses <= maxUses))
     throw new AdminRefusal(`a token has 1 to ${maxUses} uses`)
@@ -90,7 +90,7 @@ async function create(sources: AdminSources, { ttlMs, uses }: TokenWishes): Prom
 /** The text of a new token: a secret, stored nowhere. */
 export async function createJoinToken(
   { options, keyring, mesh, cluster }: AdminSources,
-  wishes: TokenWishes,
+  wishes: TokenOptions,
 ): Promise<string> {
   const clusterKey = clusterKeyPair(keyring).publicKey.toString('hex')
   const ways = waysToJoin(options, cluster, mesh)
@@ -100,10 +100,14 @@ export async function createJoinToken(
 }
 
 /** This node comes first, because it is known to be up and a token has room for only a few addresses. */
-function waysToJoin({ mesh }: MemberOptions, { membership }: OpenCluster, { links, swarm, isInside }: Mesh): TokenWays {
+function waysToJoin(
+  { mesh }: MemberOptions,
+  { membership }: OpenCluster,
+  { links, swarm, isInside }: Mesh,
+): TokenEndpoints {
   const own = reachableAt(mesh, hostAddresses(isInside)).udp
   const others = membership.members.filter(({ key }) => key !== links.self)
-  const members = [...own, ...others.flatMap(({ key }) => outsideOnly(membership.addresses(key), isInside).udp)]
+  const members = [...own, ...others.flatMap(({ key }) => underlayOnly(membership.addresses(key), isInside).udp)]
   return { members: [...new Set(members)], rendezvous: [...new Set([...mesh.rendezvous, ...swarm.rendezvous])] }
 }
 
@@ -113,7 +117,7 @@ function listedToken({ mesh }: AdminSources, token: TokenRecord): ListedToken {
     expires: new Date(token.expiresMs).toISOString(),
     uses: token.uses,
     maxUses: token.maxUses,
-    fault: tokenFault(token, mesh.consensus.clock.nowMs()) ?? '',
+    fault: tokenError(token, mesh.consensus.clock.nowMs()) ?? '',
   }
 }
 
@@ -125,7 +129,7 @@ function listNodes({ mesh: { links, isInside }, cluster: { membership } }: Admin
     key,
     joined: new Date(joinedMs).toISOString(),
     state: key === links.self ? 'this node' : linked.has(key) ? 'linked' : 'away',
-    addresses: outsideOnly(membership.addresses(key), isInside).udp,
+    addresses: underlayOnly(membership.addresses(key), isInside).udp,
   }))
 }
 
@@ -160,7 +164,7 @@ async function remove(sources: AdminSources, name: string): Promise<{ name: stri
     throw new AdminRefusal(`${name} is this node: run skein node remove on another one, then skein uninstall here`)
   }
   if (membership.named(name) !== undefined) await assertWritable(sources)
-  const member = await membership.change(`node ${name} is removed`, () => expel(membership, name))
+  const member = await membership.change(`node ${name} is removed`, () => removeMember(membership, name))
   if (member === undefined) throw new AdminRefusal(`no node is named ${name}: skein node list shows them`)
   return { name }
 }

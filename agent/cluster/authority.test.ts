@@ -7,7 +7,7 @@ import { resourcePrefix } from '../../api/resource/cache/key.ts'
 import { certificatesigningrequests, clusterrolebindings, namespaces } from '../../api/schema/generated/resources.ts'
 import type { CertificateSigningRequest } from '../../api/schema/generated/types/certificates-v1.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
-import { createAuthority, type KeyedCertificate } from '../../mesh/identity/certificate.ts'
+import { createCa, type KeyedCertificate } from '../../mesh/identity/certificate.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../mesh/store/test/memory.ts'
 import { certificateRequest } from '../../test/kubectl/certificate-request.ts'
@@ -36,7 +36,7 @@ beforeEach(async () => {
   client = api.client('system:node:n1')
   for (const name of ['default', 'kube-system']) await client.resource(namespaces).create({ metadata: { name } })
   await ensureBootstrapRoles(client)
-  authority = await createAuthority('cluster', Date.now(), 1000 * 24 * hourMs)
+  authority = await createCa('cluster', Date.now(), 1000 * 24 * hourMs)
   await lead(1)
 })
 afterEach(async () => {

@@ -3,18 +3,14 @@ import { rbacSource } from '../../api/auth/rbac-source.ts'
 import { isRequesterProven } from '../../api/kind/requester-proof.ts'
 import type { LocalApi } from '../../api/local/local-api.ts'
 import { certificatesigningrequests } from '../../api/schema/generated/resources.ts'
-import {
-  ExtensionServers,
-  frontProxyAuthority,
-  frontProxyName,
-} from '../../api/server/aggregation/extension-servers.ts'
+import { ExtensionServers, frontProxyCa, frontProxyName } from '../../api/server/aggregation/extension-servers.ts'
 import { clearNamespace } from '../../api/server/aggregation/namespace-content.ts'
 import { probe } from '../../api/server/aggregation/read-document.ts'
 import { readMetrics } from '../../api/server/aggregation/read-metrics.ts'
 import { RemoteApis } from '../../api/server/aggregation/remote-apis.ts'
 import type { PodStreams } from '../../api/server/pod/pod-streams.ts'
 import type { Clock } from '../../mesh/clock/clock.ts'
-import { type KeyedCertificate, validAuthority } from '../../mesh/identity/certificate.ts'
+import { type KeyedCertificate, validCa } from '../../mesh/identity/certificate.ts'
 import { requestedSubject, signRequest } from '../../mesh/identity/certificate-request.ts'
 import type { ClusterAuthority } from '../control/controller-runtime/cluster-authority.ts'
 
@@ -32,7 +28,7 @@ export function clusterAuthority(
   const request = { verb: 'create', isResource: true, group, version: '*', resource, namespace: '', name: '', path: '' }
   return {
     frontProxy: async () => {
-      const { certificatePem: caPem } = await frontProxyAuthority(await validAuthority(authority, clock.nowMs()))
+      const { certificatePem: caPem } = await frontProxyCa(await validCa(authority, clock.nowMs()))
       return { caPem, name: frontProxyName }
     },
     probe: (service) => probe(servers, service),
@@ -41,7 +37,7 @@ export function clusterAuthority(
     subjectOf: requestedSubject,
     sign: async (requestPem, usages, lifetimeMs) => {
       const nowMs = clock.nowMs()
-      return await signRequest(await validAuthority(authority, nowMs), { requestPem, usages, nowMs, lifetimeMs })
+      return await signRequest(await validCa(authority, nowMs), { requestPem, usages, nowMs, lifetimeMs })
     },
     isRequesterProven: (asked) => isRequesterProven(registry.store, asked),
     mayRequest: (user, subresource) => authorizer.authorize({ ...request, user, subresource }).allowed,

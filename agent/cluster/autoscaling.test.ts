@@ -18,7 +18,7 @@ import type {
   MetricSpec,
 } from '../../api/schema/generated/types/autoscaling-v2.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
-import { createAuthority, issueCertificate } from '../../mesh/identity/certificate.ts'
+import { createCa, issueCertificate } from '../../mesh/identity/certificate.ts'
 import { hostPodStreams } from '../../test/kubectl/host-pod-streams.ts'
 import { SimulatedCluster } from '../control/test/cluster.ts'
 import { clusterAuthority } from './authority.ts'
@@ -32,12 +32,12 @@ const groups = ['metrics.k8s.io/v1beta1', 'custom.metrics.k8s.io/v1beta2', 'exte
 
 beforeAll(async () => {
   const nowMs = Date.now()
-  const authority = await createAuthority('cluster', nowMs, 3600_000)
+  const authority = await createCa('cluster', nowMs, 3600_000)
   cluster = await SimulatedCluster.start({
     authority: (api) => clusterAuthority(authority, api, hostPodStreams, systemClock),
     autoscalerSyncMs: 200,
   })
-  const own = await createAuthority('metrics', nowMs, 3600_000)
+  const own = await createCa('metrics', nowMs, 3600_000)
   const names = { commonName: 'metrics', dnsNames: ['metrics.default.svc'] }
   const issued = await issueCertificate(own, { ...names, uses: ['server'], nowMs, lifetimeMs: 3600_000 })
   server = createServer({ cert: issued.certificatePem, key: issued.keyPem }, (request, response) => {

@@ -1,4 +1,4 @@
-import type { Lagging } from '../../mesh/consensus/voter-keeper.ts'
+import type { Lagging } from '../../mesh/consensus/voter-controller.ts'
 
 /**
  * Why there may be no custom objects yet, and what to do: a node of an earlier release that leads takes them for gone, and deletes

@@ -7,25 +7,25 @@ import { systemClock } from '../../mesh/clock/clock.ts'
 import { Consensus } from '../../mesh/consensus/consensus.ts'
 import { clusterKeyPair } from '../../mesh/identity/cluster-key.ts'
 import type { Keyring } from '../../mesh/identity/keyring.ts'
-import type { Finding } from '../../mesh/identity/member.ts'
+import type { MemberDiscovery } from '../../mesh/identity/member.ts'
 import type { Membership } from '../../mesh/identity/membership.ts'
 import type { NodeKey } from '../../mesh/identity/node-key.ts'
-import { makePrivateDirectory } from '../../mesh/identity/private-file.ts'
+import { createPrivateDirectory } from '../../mesh/identity/private-file.ts'
 import type { JoinService } from '../../mesh/identity/serve-joins.ts'
 import type { Links, PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
 import { openLinks } from '../../mesh/link/open-links.ts'
-import { type IsInside, outsideOnly } from '../../mesh/link/outside.ts'
-import { PeerRelayTransport } from '../../mesh/link/peer-relay.ts'
+import { PeerRelayTransport } from '../../mesh/link/relay/peer-relay.ts'
+import { type IsOverlayAddress, underlayOnly } from '../../mesh/link/underlay-addresses.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
-import { ChecksumExchange } from '../../mesh/store/checksum-exchange.ts'
-import { LocalState } from '../../mesh/store/local-state.ts'
 import { isRoutineBelow } from '../../mesh/store/operation.ts'
+import { ChecksumExchange } from '../../mesh/store/replicated/checksum-exchange.ts'
+import { LocalState } from '../../mesh/store/replicated/local-state.ts'
 import { watchAddresses } from '../../mesh/swarm/address-watch.ts'
 import { chooseDht } from '../../mesh/swarm/dht-choice.ts'
 import { hostOf, isGlobal, parseEndpoint } from '../../mesh/swarm/endpoint.ts'
+import { Ipv6Transport } from '../../mesh/swarm/ipv6-transport.ts'
 import { joinTopic } from '../../mesh/swarm/join-dialler.ts'
-import { Multicast } from '../../mesh/swarm/multicast.ts'
-import { SixTransport } from '../../mesh/swarm/six-transport.ts'
+import { Multicast } from '../../mesh/swarm/lan/multicast.ts'
 import { SwarmTransport } from '../../mesh/swarm/swarm-transport.ts'
 import { openTunnels } from '../../mesh/tunnel/open-tunnels.ts'
 import type { Tunnels } from '../../mesh/tunnel/tunnels.ts'
@@ -66,7 +66,7 @@ export class Mesh {
   membership: Membership | undefined
   joins: JoinService | undefined
   /** No peer is reached there, and nobody is told of it. */
-  readonly isInside: IsInside
+  readonly isInside: IsOverlayAddress
   /** As it was at start. */
   readonly remembered: Remembered
   readonly #multicast: Multicast
@@ -128,7 +128,7 @@ export class Mesh {
    */
   static async open(sources: MeshSources, failed: (error: Error) => void): Promise<Mesh> {
     const remembered = await readRemembered(sources.directory.peers)
-    await makePrivateDirectory(dirname(sources.directory.view))
+    await createPrivateDirectory(dirname(sources.directory.view))
     let mesh: Mesh | undefined
     const opened = await openTransports(sources, remembered, {
       isAllowed: (key) => mesh?.joins?.isKnownToken(key.toString('hex')) ?? false,
@@ -145,7 +145,7 @@ export class Mesh {
   }
 
   /** How others find this node. */
-  get finding(): Finding {
+  get finding(): MemberDiscovery {
     const { publicAddress, rendezvous } = this.swarm
     return {
       rendezvous: [...rendezvous].sort(),
@@ -202,7 +202,7 @@ interface Opened {
   links: Links
   swarm: SwarmTransport
   webSocket: WebSocketTransport
-  isInside: IsInside
+  isInside: IsOverlayAddress
   isPublic: boolean
   usesPublicDht: boolean
 }
@@ -247,7 +247,7 @@ async function openTransports(sources: MeshSources, remembered: Remembered, gues
     log,
   })
   const isSix = listen.host.includes(':')
-  const six = new SixTransport({ keyPair: keys, host: isSix ? listen.host : '::', port: isSix ? listen.port : 0, log })
+  const six = new Ipv6Transport({ keyPair: keys, host: isSix ? listen.host : '::', port: isSix ? listen.port : 0, log })
   const relay = new PeerRelayTransport({ keyPair: keys, log })
   const links = await openLinks({
     self: keys.publicKey.toString('hex'),
@@ -267,8 +267,8 @@ function publicHost({ advertise, listen }: MeshOptions): string | undefined {
     ?.host
 }
 
-function publicEndpoints({ peers }: Remembered, isInside: IsInside): string[] {
-  const endpoints = [...peers.values()].flatMap((told) => outsideOnly(told, isInside).udp)
+function publicEndpoints({ peers }: Remembered, isInside: IsOverlayAddress): string[] {
+  const endpoints = [...peers.values()].flatMap((told) => underlayOnly(told, isInside).udp)
   return endpoints.filter((endpoint) => isGlobal(hostOf(endpoint)))
 }
 

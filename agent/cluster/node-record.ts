@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { removeForGood, writePrivateFile } from '../../mesh/identity/private-file.ts'
+import { removeDurably, writePrivateFile } from '../../mesh/identity/private-file.ts'
 import { configDirectory } from '../config/location.ts'
 
 export interface NodeRecord {
@@ -92,7 +92,7 @@ export async function releaseConfiguration(root: string): Promise<void> {
 /** Removes the outer copy, so that the next start on this directory is a first one. Gives whether there was one. */
 export async function forgetNode(root: string): Promise<boolean> {
   const records = outerRecordsOf(root)
-  for (const [file] of records) await removeForGood(file)
+  for (const [file] of records) await removeDurably(file)
   return records.length > 0
 }
 

@@ -1,12 +1,12 @@
 import { networkInterfaces } from 'node:os'
 import type { PeerAddresses } from '../../mesh/link/links.ts'
-import type { IsInside } from '../../mesh/link/outside.ts'
+import type { IsOverlayAddress } from '../../mesh/link/underlay-addresses.ts'
 import { textOf } from '../../mesh/swarm/endpoint.ts'
 import { isPodLink } from '../network/netlink/device-names.ts'
 import type { MeshOptions } from './flags.ts'
 
 /** Addresses of this machine that others may reach, as they are now: none of the mesh itself. */
-export function hostAddresses(isInside: IsInside = () => false): string[] {
+export function hostAddresses(isInside: IsOverlayAddress = () => false): string[] {
   const infos = Object.entries(networkInterfaces()).flatMap(([name, list = []]) => (isPodLink(name) ? [] : list))
   const outer = infos.filter(({ internal, address }) => !internal && !address.startsWith('fe80') && !isInside(address))
   return outer.map(({ address }) => address)

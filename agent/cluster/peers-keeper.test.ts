@@ -3,8 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemClock } from '../../mesh/clock/clock.ts'
-import { admitFounder, expel } from '../../mesh/identity/admission.ts'
-import { encodeRecord, type Finding, stateKeys } from '../../mesh/identity/member.ts'
+import { admitFounder, removeMember } from '../../mesh/identity/admission.ts'
+import { encodeRecord, type MemberDiscovery, stateKeys } from '../../mesh/identity/member.ts'
 import { Membership } from '../../mesh/identity/membership.ts'
 import type { PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
@@ -24,7 +24,7 @@ class TestMesh implements KeptMesh {
   readonly swarm = { rendezvous: [] as string[] }
   readonly remembered = { peers: new Map(), rendezvous: [] }
   readonly isInside = () => false
-  finding: Finding = { rendezvous: [], listens: false, neighbours: [], usesPublicDht: false }
+  finding: MemberDiscovery = { rendezvous: [], listens: false, neighbours: [], usesPublicDht: false }
   linked: PeerKey[] = []
   readonly #watchers = new Set<() => void>()
 
@@ -114,12 +114,12 @@ test("the members are linked, and one that was removed until it has left the log
   await addSecond()
   expect(mesh.linked).toEqual([other])
   mesh.consensus.participants = [self, other]
-  await membership.change('second leaves', () => expel(membership, 'second'))
+  await membership.change('second leaves', () => removeMember(membership, 'second'))
   expect(mesh.linked).toEqual([other])
   mesh.consensus.participants = [self]
   while (mesh.linked.length > 0) await Bun.sleep(50)
   expect(removals).toBe(0)
-  await membership.change('first leaves', () => expel(membership, 'first'))
+  await membership.change('first leaves', () => removeMember(membership, 'first'))
   expect(removals).toBe(1)
   await addSecond()
   expect(removals).toBe(1)

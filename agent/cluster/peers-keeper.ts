@@ -1,5 +1,5 @@
 import type { Consensus } from '../../mesh/consensus/consensus.ts'
-import type { Finding } from '../../mesh/identity/member.ts'
+import type { MemberDiscovery } from '../../mesh/identity/member.ts'
 import type { Membership } from '../../mesh/identity/membership.ts'
 import type { Links, PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
@@ -133,7 +133,7 @@ export class PeersKeeper {
     for (let said = ''; !this.#isStopped; ) {
       const text = this.#addresses
       try {
-        const { addresses, finding } = JSON.parse(text) as { addresses: PeerAddresses; finding: Finding }
+        const { addresses, finding } = JSON.parse(text) as { addresses: PeerAddresses; finding: MemberDiscovery }
         await membership.announce(mesh.links.self, addresses, finding)
         if (text === this.#addresses) return
       } catch (error) {

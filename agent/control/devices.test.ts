@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { deviceClaimNames } from '../../api/schema/device-claims.ts'
 import {
   deviceclasses,
   devicetaintrules,
@@ -11,6 +10,7 @@ import {
 } from '../../api/schema/generated/resources.ts'
 import type { PodSpec } from '../../api/schema/generated/types/core-v1.ts'
 import type { Device } from '../../api/schema/generated/types/resource-v1.ts'
+import { podClaimNames } from '../../api/schema/resource-claims.ts'
 import { nameOf } from './object/meta.ts'
 import { podCondition } from './object/pod.ts'
 import { SimulatedCluster } from './test/cluster.ts'
@@ -45,7 +45,7 @@ const byTemplate = (resourceClaimTemplateName: string) => ({
 })
 const bound = (name: string) =>
   cluster.until(`${name} is bound`, async () => (await allPods().get(name)).spec!.nodeName === 'node-1')
-const claimOf = async (pod: string) => claims().get(deviceClaimNames(await allPods().get(pod))[0]!)
+const claimOf = async (pod: string) => claims().get(podClaimNames(await allPods().get(pod))[0]!)
 const devicesOf = async (pod: string) =>
   (await claimOf(pod)).status?.allocation?.devices?.results?.map(({ device }) => device) ?? []
 

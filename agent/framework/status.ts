@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs'
 import type { LinkStatus } from '../../mesh/link/links.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
-import type { KeptHistory } from '../../mesh/store/retention.ts'
+import type { KeptHistory } from '../../mesh/store/replicated/retention.ts'
 import type { SnapshotStatus } from '../feature/backup/scheduled/report.ts'
 import type { Upkeep } from '../node/status/upkeep.ts'
 import type { PullStatus } from '../worker/image/images.ts'

@@ -1,4 +1,4 @@
-import { makePrivateDirectory } from '../../mesh/identity/private-file.ts'
+import { createPrivateDirectory } from '../../mesh/identity/private-file.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { type DataDirectory, dataDirectoryAt } from '../framework/data-directory.ts'
 import { nameInUse, rememberName } from '../framework/data-directory-path.ts'
@@ -46,7 +46,7 @@ async function openDirectory(asked: string, log: Logger): Promise<DataDirectory>
     directory.audit,
     directory.images,
   ]) {
-    await makePrivateDirectory(path)
+    await createPrivateDirectory(path)
   }
   await assertNoneRuns(directory.statusSocket)
   for (const reserve of await DiskReserve.of(directory, log)) await reserve.releaseForStart()

@@ -2,7 +2,7 @@ import { expect, test } from 'bun:test'
 import { existsSync, readFileSync, readlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { pods } from '../../api/schema/generated/resources.ts'
-import { type UsageReport, usagePage } from '../../api/server/pod/pod-streams.ts'
+import { type UsageReport, usageEndpoint } from '../../api/server/pod/pod-streams.ts'
 import { until } from '../../test/lab/until.ts'
 import { testOnNode } from './test/namespace.ts'
 import { forever, isReady, shell, statusOf } from './test/pod.ts'
@@ -50,7 +50,7 @@ testOnNode('what people look at pods with', import.meta.path, { images: ['busybo
     const { metadata } = await node.createPod('works', { containers: [busy, shell('exec tail -f /dev/null')] })
     await node.podWhen('works', isReady)
     const report = async () =>
-      (await new Response(await node.worker.podStreams.nodePage('', usagePage)).json()) as UsageReport
+      (await new Response(await node.worker.podStreams.nodePage('', usageEndpoint)).json()) as UsageReport
     const own = async () => (await report()).pods.find(({ uid }) => uid === metadata!.uid)
     await until('it was measured', async () => (await own()) !== undefined)
     const { containers, windowMs } = (await own())!

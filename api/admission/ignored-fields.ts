@@ -10,9 +10,9 @@ import type {
   Service,
   ServiceSpec,
 } from '../schema/generated/types/core-v1.ts'
-import { isCounted } from '../schema/quota/measures.ts'
+import { isCounted } from '../schema/quota/evaluators.ts'
 import { schemaOfKind } from '../schema/schema.ts'
-import { FieldFinder, type FoundField } from './field-places.ts'
+import { FieldFinder, type FoundField } from './field-finder.ts'
 
 /** What happens instead; undefined where the field acts, or where somebody else may do what it says. */
 type Instead = string | ((owner: FoundField['owner'], view: ClusterView) => string | undefined)

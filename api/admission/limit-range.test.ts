@@ -6,7 +6,7 @@ import type { ApiObject } from '../object/object.ts'
 import { limitranges, namespaces, persistentvolumeclaims, pods } from '../schema/generated/resources.ts'
 import type { LimitRangeItem, Pod, PodSpec, ResourceRequirements } from '../schema/generated/types/core-v1.ts'
 import { amountsOf, textsOf } from '../schema/quota/amounts.ts'
-import { faultsOf, giveDefaults } from './limit-range.ts'
+import { applyLimitDefaults, limitViolations } from './limit-range.ts'
 
 let t: TestServer
 
@@ -88,12 +88,12 @@ test('pods get the defaults, and keep to the bounds, as in Kubernetes', async ()
   for (const { object, range, answer } of await readCases()) {
     if (!range) continue
     const pod = structuredClone(object) as Pod
-    giveDefaults(pod, range)
+    applyLimitDefaults(pod, range)
     const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]
     const said = {
       containers: containers.map(({ resources }) => withoutEmpty(resources)),
       told: pod.metadata?.annotations?.['kubernetes.io/limit-ranger'],
-      faults: faultsOf(range, 'pods', pod as ApiObject).sort(),
+      faults: limitViolations(range, 'pods', pod as ApiObject).sort(),
     }
     const { told, faults = [] } = answer
     expect({ object, range, ...said }).toEqual({

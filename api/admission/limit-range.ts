@@ -1,4 +1,4 @@
-import { qosClassOf } from '../kind/pod-qos.ts'
+import { qosClassOf } from '../kind/pod/qos.ts'
 import type { ApiObject } from '../object/object.ts'
 import { forbidden } from '../object/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../resource/admission.ts'
@@ -20,12 +20,12 @@ export const limitRange: AdmissionPlugin = {
     if (request.definition.resource !== 'pods') return
     const ranges = rangesFor(request)
     checkProduct(request, ranges)
-    for (const range of ranges) giveDefaults(request.object as Pod, range)
+    for (const range of ranges) applyLimitDefaults(request.object as Pod, range)
   },
   validate(request) {
     const { definition, name, object } = request
     for (const range of rangesFor(request)) {
-      const faults = faultsOf(range, definition.resource, object!)
+      const faults = limitViolations(range, definition.resource, object!)
       if (faults.length > 0)
         throw forbidden(definition, name, faults.length === 1 ? faults[0]! : `[${faults.join(', ')}]`)
     }
@@ -57,7 +57,7 @@ function checkProduct({ definition, name, object }: AdmissionRequest, ranges: Li
 }
 
 /** Fills in what the containers do not say. */
-export function giveDefaults(pod: Pod, { spec }: LimitRange): void {
+export function applyLimitDefaults(pod: Pod, { spec }: LimitRange): void {
   const ofContainers = (spec?.limits ?? []).filter(({ type }) => type === 'Container')
   const requests = Object.assign({}, ...ofContainers.map((limit) => limit.defaultRequest)) as Record<string, string>
   const limits = Object.assign({}, ...ofContainers.map((limit) => limit.default)) as Record<string, string>
@@ -96,7 +96,7 @@ function fill(
   ]
 }
 
-export function faultsOf({ spec }: LimitRange, resource: string, object: ApiObject): string[] {
+export function limitViolations({ spec }: LimitRange, resource: string, object: ApiObject): string[] {
   return [...new Set((spec?.limits ?? []).flatMap((limit) => faultsBy(limit, resource, object)))]
 }
 

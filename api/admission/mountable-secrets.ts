@@ -9,14 +9,15 @@ export function limitsSecrets({ metadata }: ServiceAccount): boolean {
 }
 
 /** The first secret of a new pod that its account does not name, in words; undefined: none. Upstream: limitSecretReferences. */
-export function foreignSecret({ spec }: Pod, account: ServiceAccount): string | undefined {
+export function unlistedSecret({ spec }: Pod, account: ServiceAccount): string | undefined {
   const { initContainers = [], containers = [], volumes = [], imagePullSecrets = [] } = spec ?? {}
   const allowed = namesOf(account.secrets)
   const name = account.metadata!.name!
   const volume = volumes.find(({ secret }) => secret && !allowed.has(secret.secretName))?.secret
   if (volume) return `volume with secret.secretName="${volume.secretName}" ${notNamed(name)}`
   const found =
-    ofContainers('init container', initContainers, account) ?? ofContainers('container', containers, account)
+    unlistedContainerSecret('init container', initContainers, account) ??
+    unlistedContainerSecret('container', containers, account)
   if (found !== undefined) return found
   const pullSecrets = namesOf(account.imagePullSecrets)
   const i = imagePullSecrets.findIndex((one) => !pullSecrets.has(one.name))
@@ -26,7 +27,7 @@ export function foreignSecret({ spec }: Pod, account: ServiceAccount): string | 
 }
 
 /** Of these containers alone. Upstream: limitEphemeralContainerSecretReferences. */
-export function ofContainers(
+export function unlistedContainerSecret(
   what: string,
   containers: readonly (Container | EphemeralContainer)[],
   account: ServiceAccount,

@@ -1,21 +1,21 @@
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { AdmissionPlugin } from '../resource/admission.ts'
 import type { Registry } from '../resource/registry.ts'
-import { claimGrowth } from './claim-growth.ts'
 import { defaultClass } from './default-class.ts'
 import { defaultTolerations } from './default-tolerations.ts'
 import { limitRange } from './limit-range.ts'
 import { nodeTaint } from './node-taint.ts'
 import { notEnforced } from './not-enforced.ts'
+import { permissions } from './permissions/permissions.ts'
+import type { EscalationAuthorizer } from './permissions/rbac-escalation.ts'
 import { podPriority } from './pod-priority.ts'
 import { podResize } from './pod-resize.ts'
 import { podSecurity } from './pod-security/pod-security.ts'
 import { serverDevices } from './pod-security/server-devices.ts'
 import { policies } from './policy/policies.ts'
 import { portClaims } from './port-claims.ts'
+import { pvcResize } from './pvc-resize.ts'
 import { resourceQuota } from './quota/resource-quota.ts'
-import type { EscalationAuthorizer } from './rbac-escalation.ts'
-import { rights } from './rights.ts'
 import { runtimeClass } from './runtime-class.ts'
 import { serviceAccountAdmission } from './service-account.ts'
 import { storageProtection } from './storage-protection.ts'
@@ -44,10 +44,10 @@ export function admissionPlugins(
     runtimeClass,
     defaultClass,
     storageProtection,
-    claimGrowth,
+    pvcResize,
     podResize,
     notEnforced,
-    rights(authorizer),
+    permissions(authorizer),
     policies(registry, authorizer, log),
     webhooks(registry, authorizer, log),
     portClaims(authorizer),

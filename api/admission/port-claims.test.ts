@@ -4,7 +4,7 @@ import { failureOf } from '../../test/lab/failure.ts'
 import { ingresses, networkpolicies, services } from '../schema/generated/resources.ts'
 import type { Service } from '../schema/generated/types/core-v1.ts'
 import { ClaimStamps, claimsAnnotation, stampedClaims } from '../schema/service/port-claims.ts'
-import { sizeFault } from '../schema/service/service-size.ts'
+import { serviceSizeError } from '../schema/service/service-size.ts'
 
 let t: TestServer
 beforeAll(async () => {
@@ -48,7 +48,11 @@ test('a Service of an earlier release gets a stamp only for what is added to it'
 
 test('a stored Service that is too large can be updated and shrunk, and cannot grow', () => {
   const wide = (count: number) => ({ spec: { ports: ports(...Array(count).keys()), externalIPs: Array(99).fill('') } })
-  expect([200, 150, 201].map((count) => sizeFault(wide(count), wide(200)) !== undefined)).toEqual([false, false, true])
+  expect([200, 150, 201].map((count) => serviceSizeError(wide(count), wide(200)) !== undefined)).toEqual([
+    false,
+    false,
+    true,
+  ])
 })
 
 test('a NetworkPolicy with too many selectors is refused with the limit', async () => {

@@ -3,10 +3,10 @@ import { forbidden } from '../object/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../resource/admission.ts'
 import type { Namespace, Service } from '../schema/generated/types/core-v1.ts'
 import type { NetworkPolicy } from '../schema/generated/types/networking-v1.ts'
-import { policySizeFault } from '../schema/service/policy-size.ts'
+import { policySizeError } from '../schema/service/policy-size.ts'
 import { claimsAnnotation, stampedClaims } from '../schema/service/port-claims.ts'
 import { grantsOf } from '../schema/service/port-grants.ts'
-import { sizeFault } from '../schema/service/service-size.ts'
+import { serviceSizeError } from '../schema/service/service-size.ts'
 
 /**
  * Records when a Service claims outside ports and addresses, and refuses unreadable grants, and Services and
@@ -26,7 +26,7 @@ export function portClaims(authorizer: Authorizer): AdmissionPlugin {
       // A write to the status can change annotations too.
       if (!object || definition.group !== '' || definition.resource !== 'services') return
       const [service, current] = [object as Service, request.current as Service | undefined]
-      const fault = sizeFault(service, current)
+      const fault = serviceSizeError(service, current)
       if (fault) throw forbidden(definition, name, fault)
       const isByAdministrator = () => isAdministrator(request)
       const stamps = stampedClaims(service, current, { nowMs: view.nowMs, isByAdministrator })
@@ -38,7 +38,7 @@ export function portClaims(authorizer: Authorizer): AdmissionPlugin {
     },
     validate(request) {
       if (request.object && isOf(request, 'networkpolicies', 'networking.k8s.io')) {
-        const fault = policySizeFault(request.object as NetworkPolicy, request.current as NetworkPolicy | undefined)
+        const fault = policySizeError(request.object as NetworkPolicy, request.current as NetworkPolicy | undefined)
         if (fault) throw forbidden(request.definition, request.name, fault)
       }
       if (!request.object || !isOf(request, 'namespaces')) return

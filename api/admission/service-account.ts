@@ -5,7 +5,7 @@ import type { AdmissionPlugin } from '../resource/admission.ts'
 import type { ClusterView } from '../resource/definition.ts'
 import type { Container, Pod, ServiceAccount, Volume } from '../schema/generated/types/core-v1.ts'
 import { createdPod } from './created-pod.ts'
-import { foreignSecret, limitsSecrets, ofContainers } from './mountable-secrets.ts'
+import { limitsSecrets, unlistedContainerSecret, unlistedSecret } from './mountable-secrets.ts'
 
 const accounts = { group: '', resource: 'serviceaccounts' }
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount'
@@ -47,8 +47,8 @@ export const serviceAccountAdmission: AdmissionPlugin = {
     const account = pod?.spec?.serviceAccountName && view.get(accounts, namespace, pod.spec.serviceAccountName)?.object
     if (!account || !limitsSecrets(account as ServiceAccount)) return
     const found = isDebugged
-      ? ofContainers('ephemeral container', pod.spec!.ephemeralContainers ?? [], account as ServiceAccount)
-      : foreignSecret(pod, account as ServiceAccount)
+      ? unlistedContainerSecret('ephemeral container', pod.spec!.ephemeralContainers ?? [], account as ServiceAccount)
+      : unlistedSecret(pod, account as ServiceAccount)
     if (found !== undefined) throw forbidden(definition, name, found)
   },
 }

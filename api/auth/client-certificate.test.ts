@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
 import { X509Certificate } from 'node:crypto'
-import { createAuthority, issueCertificate, type KeyedCertificate } from '../../mesh/identity/certificate.ts'
+import { createCa, issueCertificate, type KeyedCertificate } from '../../mesh/identity/certificate.ts'
 import { HttpLine } from '../../test/fixtures/rights/http-line.ts'
 import { startTestServer } from '../../test/kubectl/test-server.ts'
 import { outdated, userAt } from './certificate-user.ts'
@@ -8,8 +8,8 @@ import { ClientCertificates } from './client-certificate.ts'
 
 const dayMs = 86_400_000
 const nowMs = Date.UTC(2026, 0, 10)
-const ours = await createAuthority('kubernetes', nowMs, 3650 * dayMs)
-const theirs = await createAuthority('kubernetes', nowMs, 3650 * dayMs)
+const ours = await createCa('kubernetes', nowMs, 3650 * dayMs)
+const theirs = await createCa('kubernetes', nowMs, 3650 * dayMs)
 const certificates = new ClientCertificates([ours.certificatePem])
 const userOf = (...[peer, verdict]: Parameters<ClientCertificates['read']>) =>
   userAt(certificates.read(peer, verdict), nowMs)

@@ -61,7 +61,7 @@ export type WatchEvent<T> =
   | { type: 'BOOKMARK'; resourceVersion: string }
 
 /** An object that may be put away while nobody looks at it. */
-export interface Kept<T> {
+export interface LazyObject<T> {
   readonly object: T
 }
 
@@ -72,7 +72,7 @@ export interface ResourceClient<T extends KubernetesObject> {
   /** Throws ApiError with reason Expired when the resourceVersion is too old: list again. */
   watch(options?: Omit<WatchOptions, 'namespace'>): AsyncIterable<WatchEvent<T>>
   /** What was just read, in a form that takes next to no memory; each look at it may cost its parsing. */
-  keep?(object: T): Kept<T>
+  keep?(object: T): LazyObject<T>
   create(object: T, options?: WriteOptions): Promise<T>
   update(object: T, options?: WriteOptions): Promise<T>
   updateStatus(object: T, options?: WriteOptions): Promise<T>

@@ -3,7 +3,7 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 import { isReason } from '../object/api-error.ts'
 import type { KubernetesObject } from '../object/object.ts'
 import type { ResourceRef } from '../object/resource-ref.ts'
-import type { Client, Kept } from './client.ts'
+import type { Client, LazyObject } from './client.ts'
 import type { Informer, InformerHandler, ObjectKey } from './informer.ts'
 
 interface InformerOptions {
@@ -42,7 +42,7 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
   #client: Client
   #ref: ResourceRef<T>
   #options: InformerOptions
-  #objects = new Map<ObjectKey, Kept<T>>()
+  #objects = new Map<ObjectKey, LazyObject<T>>()
   #namespaces = new Map<string, Set<ObjectKey>>()
   #indexes = new Map<string, ValueIndex<T>>()
   #handlers: InformerHandler<T>[] = []

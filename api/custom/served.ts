@@ -16,11 +16,11 @@ import { fillDefaults, maxDefaultedBytes } from './default.ts'
 import { deprecationOf } from './deprecation.ts'
 import { customPrinter } from './printer.ts'
 import { type CustomRules, validateCustom, validateCustomStatus } from './validate.ts'
-import { listSchema, type ReadDefinition, versionSchema } from './version-schema.ts'
+import { listSchema, type ReadCrd, versionSchema } from './version-schema.ts'
 import { warnOfFinalizers } from './warning.ts'
 
 /** What changes of a definition without its objects being served otherwise. */
-export interface Life {
+export interface CrdLifecycle {
   isTerminating: boolean
 }
 
@@ -33,11 +33,11 @@ export type ConvertByWebhook = (
 
 interface ServedOptions {
   convert: ConvertByWebhook
-  read: ReadDefinition
+  read: ReadCrd
   /** Another text whenever the definition is another. */
   revision: string
   since: Revision
-  life: Life
+  life: CrdLifecycle
 }
 
 const verbs = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch']
@@ -150,7 +150,7 @@ function conversionOf(served: Schema, stored: Schema): Conversion {
 
 function strategyOf(
   { subresources, selectableFields = [] }: CustomResourceDefinitionVersion,
-  life: Life,
+  life: CrdLifecycle,
   ref: { group: string; resource: string; kind: string },
   schema: () => JsonSchema,
 ): Strategy {

@@ -2,10 +2,10 @@ import { copyJson, type JsonObject } from '../object/json-value.ts'
 import type { CustomResourceDefinition } from '../schema/generated/types/apiextensions-v1.ts'
 import { type Field, type Schema, type StructuralShape, schemaOf } from '../schema/schema.ts'
 import type { JsonSchema } from '../schema/validation/structural/schema.ts'
-import { conformCustom } from './shape.ts'
+import { conformCustom } from './prune.ts'
 
 /** The definition as it is stored now, read again at each call. */
-export type ReadDefinition = () => CustomResourceDefinition
+export type ReadCrd = () => CustomResourceDefinition
 
 /** Fields of a schema that hold texts for people, which are most of its bytes. */
 const forPeople = new Set(['description', 'title', 'example', 'externalDocs'])
@@ -31,7 +31,7 @@ class VersionShape implements StructuralShape {
   #root: JsonSchema | undefined
 
   constructor(
-    private readonly read: ReadDefinition,
+    private readonly read: ReadCrd,
     private readonly version: string,
   ) {}
 
@@ -56,7 +56,7 @@ class VersionShape implements StructuralShape {
 const none: ReadonlyMap<string, Field> = new Map()
 
 /** Of the objects of one version. */
-export function versionSchema(read: ReadDefinition, group: string, version: string, kind: string): Schema {
+export function versionSchema(read: ReadCrd, group: string, version: string, kind: string): Schema {
   const structural = new VersionShape(read, version)
   const file = `${group}/${version}`
   return { name: kind, file, isKind: true, form: undefined, atomic: false, fields: [], properties: none, structural }

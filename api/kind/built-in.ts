@@ -7,7 +7,7 @@ import { schemaFor } from '../schema/schema.ts'
 import { validateObject, validateObjectStatus, validateObjectUpdate } from '../schema/validation/validation.ts'
 import { warnOf } from '../schema/warning/warning.ts'
 import { conversions } from './conversion.ts'
-import type { ServiceRanges } from './service-allocation.ts'
+import type { ServiceRanges } from './service/allocation.ts'
 import { builtInStrategies } from './strategies.ts'
 
 /** Kinds that are answered without being stored. */

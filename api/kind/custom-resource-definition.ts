@@ -5,7 +5,7 @@ import type {
   CustomResourceDefinition,
   CustomResourceDefinitionCondition,
 } from '../schema/generated/types/apiextensions-v1.ts'
-import { validateNames } from '../schema/validation/apiextensions/definition.ts'
+import { validateNames } from '../schema/validation/apiextensions/crd.ts'
 import { FieldErrors } from '../schema/validation/rule/field-error.ts'
 
 /** Upstream: pkg/registry/customresourcedefinition/strategy.go of k8s.io/apiextensions-apiserver. */

@@ -2,7 +2,7 @@ import { isEqualJson } from '../object/json-value.ts'
 import type { ApiObject } from '../object/object.ts'
 import type { Strategy } from '../resource/definition.ts'
 import type { DaemonSet } from '../schema/generated/types/apps-v1.ts'
-import { disabledInWorkload, dropping } from './disabled-fields.ts'
+import { disabledInWorkload, dropping } from './fields/disabled-fields.ts'
 
 const annotation = 'deprecated.daemonset.template.generation'
 const asDaemonSet = (object: ApiObject) => object as unknown as DaemonSet

@@ -6,9 +6,9 @@ import type { ClusterView, Strategy } from '../resource/definition.ts'
 import { atPath } from '../resource/selection/filter.ts'
 import { namespaces } from '../schema/generated/resources.ts'
 import type * as resource from '../schema/generated/types/resource-v1.ts'
-import { deviceId, validateClaimStatus } from '../schema/validation/resource/claim-status.ts'
+import { deviceId, validateResourceClaimStatus } from '../schema/validation/resource/claim-status.ts'
 import { FieldErrors } from '../schema/validation/rule/field-error.ts'
-import { type DisabledFields, dropDisabled, dropping } from './disabled-fields.ts'
+import { type DisabledFields, dropDisabled, dropping } from './fields/disabled-fields.ts'
 
 const adminLabel = 'resource.kubernetes.io/admin-access'
 
@@ -46,7 +46,7 @@ const disabledInClaim: DisabledFields = {
   spec: { devices: { requests: { exactly: derived, firstAvailable: derived } } },
 }
 
-export const deviceClaimStrategy: Strategy = {
+export const resourceClaimStrategy: Strategy = {
   ...dropping(disabledInClaim),
   validateCreate(object, view) {
     return refuseAsking((object as resource.ResourceClaim).spec, object, view)
@@ -56,11 +56,11 @@ export const deviceClaimStrategy: Strategy = {
   },
   validateStatusUpdate(object, current, view) {
     const [claim, before] = [object as resource.ResourceClaim, current as resource.ResourceClaim]
-    return [...refuseGiving(claim, before, view), ...validateClaimStatus(claim, before)]
+    return [...refuseGiving(claim, before, view), ...validateResourceClaimStatus(claim, before)]
   },
 }
 
-export const deviceClaimTemplateStrategy: Strategy = {
+export const resourceClaimTemplateStrategy: Strategy = {
   ...dropping({ spec: disabledInClaim }),
   validateCreate(object, view) {
     return refuseAsking((object as unknown as resource.ResourceClaimTemplate).spec.spec, object, view)

@@ -2,7 +2,7 @@ import type { ApiObject } from '../object/object.ts'
 import type { Strategy } from '../resource/definition.ts'
 import { atPath } from '../resource/selection/filter.ts'
 import type { Job } from '../schema/generated/types/batch-v1.ts'
-import { disabledInJob, dropping } from './disabled-fields.ts'
+import { disabledInJob, dropping } from './fields/disabled-fields.ts'
 
 const asJob = (object: ApiObject) => object as unknown as Job
 const template = dropping(disabledInJob)

@@ -4,7 +4,7 @@ import { atPath } from '../resource/selection/filter.ts'
 import type { Namespace } from '../schema/generated/types/core-v1.ts'
 import { validateNamespaceFinalizers } from '../schema/validation/core/namespace.ts'
 import { FieldErrors } from '../schema/validation/rule/field-error.ts'
-import { changesOnly } from './changes-only.ts'
+import { changesOnly } from './fields/changes-only.ts'
 
 const nameLabel = 'kubernetes.io/metadata.name'
 /** Held until everything in the namespace is gone; the namespace controller removes it through `finalize`. */

@@ -2,7 +2,7 @@ import type { ApiObject } from '../object/object.ts'
 import type { Strategy, WriteContext } from '../resource/definition.ts'
 import { atPath } from '../resource/selection/filter.ts'
 import type { NodeStatus } from '../schema/generated/types/core-v1.ts'
-import { dropDisabled } from './disabled-fields.ts'
+import { dropDisabled } from './fields/disabled-fields.ts'
 
 /** Settings of a kubelet once stood in an object that its node names. Upstream: dropDisabledFields of nodes. */
 function dropConfig({ spec, status }: ApiObject, { warn }: WriteContext): void {

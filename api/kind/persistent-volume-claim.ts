@@ -4,7 +4,7 @@ import { fillDataSources } from '../schema/default/data-source.ts'
 import type { PersistentVolumeClaimSpec, TypedLocalObjectReference } from '../schema/generated/types/core-v1.ts'
 
 /** Upstream: persistentvolumeclaimStrategy. */
-export const claimStrategy: Strategy = {
+export const pvcStrategy: Strategy = {
   returnsDeleted: true,
   prepareForCreate: (claim) => prepare(claim, undefined),
   prepareForUpdate: prepare,

@@ -2,7 +2,7 @@ import { expect, test } from 'bun:test'
 import type { ApiObject } from '../object/object.ts'
 import type { ClusterView, WriteContext } from '../resource/definition.ts'
 import { volumeStrategy } from './persistent-volume.ts'
-import { claimStrategy } from './persistent-volume-claim.ts'
+import { pvcStrategy } from './persistent-volume-claim.ts'
 
 const at = (second: number) => ({ nowMs: second * 1000 }) as ClusterView
 const context = {} as WriteContext
@@ -27,12 +27,12 @@ test('where the data of a claim comes from stays said in both ways, whichever a 
   const source = { kind: 'Disk', name: 'old', apiGroup: 'example.com' }
   const claim = (spec: object): ApiObject => ({ ...named('PersistentVolumeClaim'), spec: { ...spec } })
   const made = claim({ dataSourceRef: source })
-  claimStrategy.prepareForCreate!(made, at(0), context)
+  pvcStrategy.prepareForCreate!(made, at(0), context)
   expect(made.spec).toEqual({ dataSource: source, dataSourceRef: source })
   const sentByOldClient = claim({ dataSource: source })
-  claimStrategy.prepareForUpdate!(sentByOldClient, made, at(0), context)
+  pvcStrategy.prepareForUpdate!(sentByOldClient, made, at(0), context)
   expect(sentByOldClient.spec).toEqual(made.spec!)
   const ignored = claim({ dataSource: source })
-  claimStrategy.prepareForCreate!(ignored, at(0), context)
+  pvcStrategy.prepareForCreate!(ignored, at(0), context)
   expect(ignored.spec).toEqual({})
 })

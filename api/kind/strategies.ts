@@ -6,20 +6,25 @@ import { certificateRequestStrategy } from './certificate-request.ts'
 import { csiDriverStrategy } from './csi-driver.ts'
 import { customResourceDefinitionStrategy } from './custom-resource-definition.ts'
 import { daemonSetStrategy } from './daemon-set.ts'
-import { deviceClaimStrategy, deviceClaimTemplateStrategy, resourceSliceStrategy, taintRuleStrategy } from './device.ts'
-import { disabledInJob, disabledInPod, disabledInWorkload, dropping } from './disabled-fields.ts'
+import {
+  resourceClaimStrategy,
+  resourceClaimTemplateStrategy,
+  resourceSliceStrategy,
+  taintRuleStrategy,
+} from './device.ts'
 import { endpointSliceStrategy } from './endpoint-slice.ts'
+import { disabledInJob, disabledInPod, disabledInWorkload, dropping } from './fields/disabled-fields.ts'
 import { configMapStrategy, secretStrategy } from './immutable-data.ts'
 import { jobStrategy } from './job.ts'
 import { leaseStrategy } from './lease.ts'
 import { namespaceStrategy } from './namespace.ts'
 import { nodeStrategy } from './node.ts'
 import { volumeStrategy } from './persistent-volume.ts'
-import { claimStrategy } from './persistent-volume-claim.ts'
-import { podStrategy } from './pod.ts'
-import { serviceStrategy } from './service.ts'
+import { pvcStrategy } from './persistent-volume-claim.ts'
+import { podStrategy } from './pod/pod.ts'
+import type { ServiceRanges } from './service/allocation.ts'
+import { serviceStrategy } from './service/service.ts'
 import { serviceAccountStrategy } from './service-account.ts'
-import type { ServiceRanges } from './service-allocation.ts'
 import { storageMigrationStrategy } from './storage-migration.ts'
 
 function atPaths(...paths: string[]): SelectableFields {
@@ -143,7 +148,7 @@ export function builtInStrategies(ranges: ServiceRanges): Map<string, Strategy> 
   add('coordination.k8s.io/leases', leaseStrategy)
   add('/serviceaccounts', serviceAccountStrategy)
   add('discovery.k8s.io/endpointslices', endpointSliceStrategy)
-  add('/persistentvolumeclaims', claimStrategy)
+  add('/persistentvolumeclaims', pvcStrategy)
   add('/persistentvolumes', volumeStrategy)
   for (const name of ofStorage) add(`storage.k8s.io/${name}`, { returnsDeleted: true })
   add('storage.k8s.io/csidrivers', csiDriverStrategy)
@@ -158,8 +163,8 @@ export function builtInStrategies(ranges: ServiceRanges): Map<string, Strategy> 
   add('/podtemplates', dropping({ template: disabledInPod }))
   add('apps/daemonsets', daemonSetStrategy)
   add('batch/jobs', jobStrategy)
-  add('resource.k8s.io/resourceclaims', deviceClaimStrategy)
-  add('resource.k8s.io/resourceclaimtemplates', deviceClaimTemplateStrategy)
+  add('resource.k8s.io/resourceclaims', resourceClaimStrategy)
+  add('resource.k8s.io/resourceclaimtemplates', resourceClaimTemplateStrategy)
   add('resource.k8s.io/resourceslices', resourceSliceStrategy)
   add('resource.k8s.io/devicetaintrules', taintRuleStrategy)
   add('storagemigration.k8s.io/storageversionmigrations', storageMigrationStrategy)

@@ -1,7 +1,7 @@
 import type {
   Client,
   DeleteOptions,
-  Kept,
+  LazyObject,
   ListOptions,
   ObjectList,
   PatchOptions,
@@ -18,9 +18,9 @@ import type { ResourceRef } from '../object/resource-ref.ts'
 import { badRequest, notFound } from '../object/status.ts'
 import type { UserInfo } from '../object/user.ts'
 import type { Item } from '../resource/cache/item.ts'
+import type { ComputedObjects } from '../resource/computed-objects.ts'
 import { convert, isStoredForm, toStored } from '../resource/conversion.ts'
 import type { ResourceDefinition, WriteContext } from '../resource/definition.ts'
-import type { MadeObjects } from '../resource/made-objects.ts'
 import { storedDependents } from '../resource/read/dependents.ts'
 import { getObject } from '../resource/read/get.ts'
 import { listObjects, parseRevision } from '../resource/read/list.ts'
@@ -159,12 +159,12 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
   }
 
   /** The cache's own item, whose bytes the store holds anyway. */
-  keep(object: T): Kept<T> {
+  keep(object: T): LazyObject<T> {
     const { registry } = this.#client
     const { namespace = '', name = '', resourceVersion } = object.metadata ?? {}
     const definition = registry.find(this.#ref.group, this.#ref.version, this.#ref.resource)
     const item = definition && isStoredForm(definition) ? registry.peek(definition, namespace, name) : undefined
-    return item?.revision === Number(resourceVersion) ? (item as unknown as Kept<T>) : { object }
+    return item?.revision === Number(resourceVersion) ? (item as unknown as LazyObject<T>) : { object }
   }
 
   create(object: T, options: WriteOptions = {}): Promise<T> {
@@ -246,7 +246,7 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
   }
 
   /** Of a kind that is not stored. */
-  get #made(): MadeObjects | undefined {
+  get #made(): ComputedObjects | undefined {
     const { group, version, resource } = this.#ref
     const found = this.#client.registry.resource(group, version, resource)
     return found?.storage ? undefined : found?.made

@@ -1,9 +1,9 @@
 import type { Resource } from '../schema/resource.ts'
+import type { ComputedObjects } from './computed-objects.ts'
 import type { ResourceDefinition } from './definition.ts'
-import type { MadeObjects } from './made-objects.ts'
 
 /** A resource with its rules and its place in the store, or the mere facts of one that is answered without being stored. */
-export type ServedResource = ResourceDefinition | (Resource & { storage?: undefined; made?: MadeObjects })
+export type ServedResource = ResourceDefinition | (Resource & { storage?: undefined; made?: ComputedObjects })
 
 const nameOf = (group: string, version: string, resource: string) => `${group}/${version}/${resource}`
 

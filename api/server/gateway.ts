@@ -12,7 +12,7 @@ import { forwardedPorts } from './stream/channel-forward.ts'
 import { execOptions, streamTarget } from './stream/target.ts'
 
 /** What somebody has shown. It is judged anew at each request, as on a connection of their own. */
-export interface Visitor {
+export interface GatewayCaller {
   token?: string
   certificate?: ClientCertificate
   /** Where they are, for the audit log. */
@@ -35,12 +35,12 @@ export class Gateway {
   }
 
   /** Here a refusal is an answer like any other. */
-  fetch(visitor: Visitor, path: string, init: RequestInit = {}): Promise<Response> {
+  fetch(visitor: GatewayCaller, path: string, init: RequestInit = {}): Promise<Response> {
     return this.#handler.handle(requestOf(visitor, path, init), this.#certified(visitor), undefined, visitor.address)
   }
 
   /** Who the visitor is now. */
-  async identify(visitor: Visitor): Promise<UserInfo> {
+  async identify(visitor: GatewayCaller): Promise<UserInfo> {
     const user = await this.#handler.serving.authenticator.authenticate(headersOf(visitor), this.#certified(visitor))
     if (user === outdated || !user.groups.includes('system:authenticated')) throw unauthorized()
     return user
@@ -54,14 +54,14 @@ export class Gateway {
     if (!allowed) throw notAllowed(attributes, reason)
   }
 
-  exec(visitor: Visitor, path: string): Promise<Admitted<ExecSession>> {
+  exec(visitor: GatewayCaller, path: string): Promise<Admitted<ExecSession>> {
     return this.#admit(visitor, path, 'exec', ({ query }, { pod, ref }) =>
       this.#handler.serving.podStreams.exec(ref, { ...execOptions(query, pod), command: query.getAll('command') }),
     )
   }
 
   /** Gives the way to make connections: as with kubectl, many are one request. */
-  portForward(visitor: Visitor, path: string): Promise<Admitted<() => Promise<ByteStream>>> {
+  portForward(visitor: GatewayCaller, path: string): Promise<Admitted<() => Promise<ByteStream>>> {
     return this.#admit(visitor, path, 'portforward', async ({ query }, { ref }) => {
       const [port] = forwardedPorts(query)
       return () => this.#handler.serving.podStreams.portForward(ref, port!)
@@ -69,7 +69,7 @@ export class Gateway {
   }
 
   async #admit<Stream>(
-    visitor: Visitor,
+    visitor: GatewayCaller,
     path: string,
     subresource: string,
     start: (call: Call, target: Target) => Promise<Stream>,
@@ -96,18 +96,18 @@ export class Gateway {
     }
   }
 
-  #certified({ certificate }: Visitor): UserInfo | undefined {
+  #certified({ certificate }: GatewayCaller): UserInfo | undefined {
     return userAt(certificate, this.#handler.serving.clock.nowMs())
   }
 }
 
-function headersOf({ token }: Visitor, others?: RequestInit['headers']): Headers {
+function headersOf({ token }: GatewayCaller, others?: RequestInit['headers']): Headers {
   const headers = new Headers(others)
   if (token !== undefined) headers.set('authorization', `Bearer ${token}`)
   return headers
 }
 
-function requestOf(visitor: Visitor, path: string, init: RequestInit): Request {
+function requestOf(visitor: GatewayCaller, path: string, init: RequestInit): Request {
   const address = `https://localhost${path}`
   // With `..` in it, a path would be one thing to `assertAllowed` and another to the handler.
   if (!path.startsWith('/') || URL.parse(address)?.href !== address) throw badRequest('the path is not in plain form')

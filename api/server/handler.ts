@@ -14,22 +14,22 @@ import { remoteVerb } from './aggregation/verb.ts'
 import type { Audit } from './audit/audit.ts'
 import type { DocumentHandler } from './documents.ts'
 import type { Fairness } from './fairness/fairness.ts'
-import type { AwaitedHeads } from './front/early-heads.ts'
 import { failingChecks, type HealthCheck, healthEndpoints, healthResponse } from './health.ts'
 import type { InFlight } from './in-flight.ts'
 import type { Metrics } from './metrics.ts'
-import { healthFiguresResponse } from './monitoring/health-figures.ts'
+import { healthMetricsResponse } from './monitoring/health-metrics.ts'
 import { Call } from './request/call.ts'
+import type { HttpVersion } from './request/http-version.ts'
 import { type RequestInfo, readRequest } from './request/request-info.ts'
 import { checkRoute, noMethod, noRoute } from './request/route.ts'
-import type { Serving } from './request/serving.ts'
+import type { ServerContext } from './request/server-context.ts'
 import { BodyTimeout, type Uploads } from './request/uploads.ts'
-import type { Via } from './request/via.ts'
 import { type Downloads, minCountedBytes } from './response/downloads.ts'
 import { prettyResponse } from './response/pretty.ts'
 import { errorResponse, objectResponse, textResponse } from './response/respond.ts'
+import type { PendingHeaders } from './tls/early-headers.ts'
 import { componentStatuses } from './verb/component-status.ts'
-import { madeVerb } from './verb/made.ts'
+import { computedVerb } from './verb/computed.ts'
 import { getVerb, listVerb, watchVerb } from './verb/read.ts'
 import { isStreaming, subresourceVerb } from './verb/subresource.ts'
 import { virtualResource } from './verb/virtual.ts'
@@ -37,7 +37,7 @@ import { createVerb, deleteCollectionVerb, deleteVerb, patchVerb, updateVerb } f
 import type { VersionInfo } from './version.ts'
 
 /** What the pipeline works with. */
-export interface HandlerOptions extends Serving {
+export interface HandlerOptions extends ServerContext {
   clock: Clock
   log: Logger
   inFlight: InFlight
@@ -49,7 +49,7 @@ export interface HandlerOptions extends Serving {
   version: VersionInfo
   documents: DocumentHandler
   aggregation: Aggregation
-  awaitedHeads: AwaitedHeads
+  awaitedHeads: PendingHeaders
   /** Absent: no audit log is written. */
   audit?: Audit
 }
@@ -70,7 +70,12 @@ export class Handler {
   }
 
   /** `via` absent: nobody stands between who asks and the response. */
-  async handle(request: Request, certificate: UserInfo | undefined, via?: Via, address = ''): Promise<Response> {
+  async handle(
+    request: Request,
+    certificate: UserInfo | undefined,
+    via?: HttpVersion,
+    address = '',
+  ): Promise<Response> {
     const { metrics, clock, uploads, downloads } = this.serving
     const startMs = clock.monotonicMs()
     const info = readRequest(request)
@@ -118,7 +123,7 @@ export class Handler {
     request: Request,
     info: RequestInfo,
     certificate: UserInfo | undefined,
-    via?: Via,
+    via?: HttpVersion,
     address = '',
   ): Promise<Call> {
     if (info.isMalformed) throw badRequest('the path has an invalid escape')
@@ -237,7 +242,7 @@ export class Handler {
     if (more.length === 0 && first === 'metrics') {
       return textResponse(serving.metrics.text(), 200, 'text/plain; version=0.0.4; charset=utf-8')
     }
-    if (first === 'metrics' && more.join('/') === 'slis') return healthFiguresResponse(serving.healthChecks)
+    if (first === 'metrics' && more.join('/') === 'slis') return healthMetricsResponse(serving.healthChecks)
     if (first === 'debug' && more[0] === 'api_priority_and_fairness' && more.length === 2) {
       const page = serving.fairness.page(more[1]!, Boolean(call.query.get('includeRequestDetails')))
       return page === undefined ? notFoundPath() : textResponse(page)
@@ -263,7 +268,9 @@ export class Handler {
     }
     if (!definition.storage) {
       const { made } = definition
-      return await (made ? madeVerb(call, definition, made) : virtualResource(this.serving, call, definition, leave))
+      return await (made
+        ? computedVerb(call, definition, made)
+        : virtualResource(this.serving, call, definition, leave))
     }
     if (info.subresource !== '') return await subresourceVerb(this.serving, call, definition, leave)
     switch (info.verb) {

@@ -2,19 +2,19 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { type OlderObject, readOlderObjects } from '../../test/fixtures/objects-0.1/objects.ts'
 import { startTestServer, type TestServer } from '../../test/kubectl/test-server.ts'
 import { Random } from '../../test/random/random.ts'
-import { openAdminLine, removeObject } from './test/admin-line.ts'
+import { openAdminConnection, removeObject } from './test/admin-connection.ts'
 
 /** How many objects, chosen by the seed; all of them with SKEIN_LONG_TEST. */
 const count = process.env.SKEIN_LONG_TEST ? Number.POSITIVE_INFINITY : 100
 const seed = Number(process.env.SEED ?? 1)
 
 let t: TestServer
-let line: ReturnType<typeof openAdminLine>
+let line: ReturnType<typeof openAdminConnection>
 let counter = 0
 
 beforeAll(async () => {
   t = await startTestServer()
-  line = openAdminLine(t)
+  line = openAdminConnection(t)
   await line.ask('POST', '/api/v1/namespaces', '{"metadata":{"name":"shop"}}')
 })
 afterAll(async () => {

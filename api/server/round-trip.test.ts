@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { readAsked } from '../../test/fixtures/asked/asked.ts'
 import { startTestServer, type TestServer } from '../../test/kubectl/test-server.ts'
 import { Random } from '../../test/random/random.ts'
-import { openAdminLine } from './test/admin-line.ts'
+import { openAdminConnection } from './test/admin-connection.ts'
 import { roundTrip } from './test/round-trip.ts'
 
 /** How many objects, chosen by the seed; all of them with SKEIN_LONG_TEST. */
@@ -10,11 +10,11 @@ const count = process.env.SKEIN_LONG_TEST ? Number.POSITIVE_INFINITY : 150
 const seed = Number(process.env.SEED ?? 1)
 
 let t: TestServer
-let line: ReturnType<typeof openAdminLine>
+let line: ReturnType<typeof openAdminConnection>
 
 beforeAll(async () => {
   t = await startTestServer()
-  line = openAdminLine(t)
+  line = openAdminConnection(t)
 })
 afterAll(async () => {
   line.close()

@@ -17,10 +17,6 @@ import { Aggregation } from './aggregation/aggregation.ts'
 import { Audit, type AuditLog, auditPolicyCheck } from './audit/audit.ts'
 import { documentHandler } from './documents.ts'
 import { Fairness } from './fairness/fairness.ts'
-import { Backends } from './front/backends.ts'
-import { AwaitedHeads } from './front/early-heads.ts'
-import { InputHolds } from './front/input-holds.ts'
-import { type ServingCertificate, TlsFront, type TlsFrontOptions } from './front/tls-front.ts'
 import { Gateway } from './gateway.ts'
 import { Handler, type HandlerOptions } from './handler.ts'
 import type { HealthCheck } from './health.ts'
@@ -29,11 +25,15 @@ import { type MetricSample, Metrics } from './metrics.ts'
 import { ApiMonitoring } from './monitoring/monitoring.ts'
 import type { PodStreams } from './pod/pod-streams.ts'
 import { type Deadlines, defaultDeadlines } from './request/deadlines.ts'
+import type { HttpVersion } from './request/http-version.ts'
 import { Uploads } from './request/uploads.ts'
-import type { Via } from './request/via.ts'
 import { serveResourceMetrics } from './resource-metrics/resource-metrics.ts'
 import { Downloads } from './response/downloads.ts'
 import { type StreamSocket, streamSocketHandler } from './stream/session.ts'
+import { Backends } from './tls/backends.ts'
+import { InputBackpressure } from './tls/backpressure.ts'
+import { PendingHeaders } from './tls/early-headers.ts'
+import { type ServingCertificate, TlsTerminator, type TlsTerminatorOptions } from './tls/terminator.ts'
 import { upgradeConnection } from './upgrade.ts'
 import { type VersionInfo, versionInfo } from './version.ts'
 import { upgradeRequest } from './web-socket.ts'
@@ -94,12 +94,12 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   const handler = new Handler(handlerOptions(options, deadlines))
   const { awaitedHeads, aggregation } = handler.serving
   const apps = { http1: elysiaApp(handler, 'http1'), http2: elysiaApp(handler, 'http2') }
-  const holds = new InputHolds()
+  const holds = new InputBackpressure()
   const makeServer: ConstructorParameters<typeof Backends>[2] = (path, certificate, via, address) =>
     serveUnix(apps[via], handler, holds, path, { certificate, via, address })
   const backends = new Backends(options.socketDirectory, maxBackends, makeServer)
   const monitoring = new ApiMonitoring(handler.serving, { ...options, deadlines })
-  const fronts: TlsFront[] = []
+  const fronts: TlsTerminator[] = []
   const leaveWebhooks = reachWebhooks(options.api.registry, options.podStreams)
   const stop = async () => {
     leaveWebhooks()
@@ -110,13 +110,13 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   try {
     for (const { host, port } of options.listen) {
       const { serving, clientAuthorities, clock, log, maxConnections = 16_384 } = options
-      const upgrade: TlsFrontOptions['upgrade'] = (head, certificate, transport, address) =>
+      const upgrade: TlsTerminatorOptions['upgrade'] = (head, certificate, transport, address) =>
         upgradeConnection(handler, head, userAt(certificate, clock.nowMs()), transport, address)
-      const backendFor: TlsFrontOptions['backendFor'] = (...caller) => {
+      const backendFor: TlsTerminatorOptions['backendFor'] = (...caller) => {
         monitoring.connected(caller[0])
         return backends.acquire(...caller)
       }
-      const isOfOthers: TlsFrontOptions['isOfOthers'] = (info) => aggregation.apis.find(info) !== undefined
+      const isOfOthers: TlsTerminatorOptions['isOfOthers'] = (info) => aggregation.apis.find(info) !== undefined
       const handing = { backendFor, upgrade, isOfOthers, holds, awaitedHeads }
       fronts.push(listenOn({ host, port, serving, clientAuthorities, ...handing, maxConnections, deadlines, log }))
     }
@@ -146,9 +146,9 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   }
 }
 
-function listenOn(options: TlsFrontOptions): TlsFront {
+function listenOn(options: TlsTerminatorOptions): TlsTerminator {
   try {
-    return new TlsFront(options)
+    return new TlsTerminator(options)
   } catch (cause) {
     const { host, port } = options
     const why = cause instanceof Error ? cause.message : String(cause)
@@ -216,7 +216,7 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
     uploads: new Uploads(deadlines.bodyMs),
     healthChecks: [ping, storeCheck(api), ...(options.healthChecks ?? [])],
     version,
-    awaitedHeads: new AwaitedHeads(),
+    awaitedHeads: new PendingHeaders(),
     documents: documentHandler(api.registry, tokens, serverAddress, version.gitVersion, aggregation.documents),
   }
 }
@@ -236,14 +236,14 @@ function storeCheck(api: LocalApi): HealthCheck {
 
 interface Caller {
   certificate: ClientCertificate | undefined
-  via: Via
+  via: HttpVersion
   address: string
 }
 
 const callers = new WeakMap<Request, { user: CertificateUser | undefined; address: string }>()
 
 /** One catch-all: the resolver is our own, since resources come and go at run time. */
-function elysiaApp(handler: Handler, via: Via) {
+function elysiaApp(handler: Handler, via: HttpVersion) {
   const answer = ({ request }: { request: Request }) => {
     const { user, address } = callers.get(request)!
     return handler.handle(request, user, via, address)
@@ -254,7 +254,7 @@ function elysiaApp(handler: Handler, via: Via) {
 function serveUnix(
   app: ReturnType<typeof elysiaApp>,
   handler: Handler,
-  holds: InputHolds,
+  holds: InputBackpressure,
   path: string,
   { certificate, via, address }: Caller,
 ): Server<StreamSocket> {

@@ -4,13 +4,13 @@ import { headText } from '../codec/http-head.ts'
 import { statusOf } from '../object/status.ts'
 import { toApiError } from '../resource/store-error.ts'
 import { joinRemote } from './aggregation/verb.ts'
-import type { RequestHead } from './front/request-head.ts'
 import type { Handler, HandlerOptions } from './handler.ts'
 import { joinProxied } from './proxy/upgrade.ts'
 import type { Call } from './request/call.ts'
 import { errorResponse } from './response/respond.ts'
 import { beginSpdy } from './stream/spdy-upgrade.ts'
 import type { UpgradedConnection, UpgradeTransport } from './stream/upgraded-connection.ts'
+import type { RequestHead } from './tls/request-head.ts'
 
 /**
  * Goes with a connection out of HTTP: admitted as any request, then joined to what it asked for. Undefined when the

@@ -2,7 +2,6 @@ import type { Server } from 'bun'
 import type { CertificateUser } from '../auth/certificate-user.ts'
 import { badRequest, statusOf } from '../object/status.ts'
 import { toApiError } from '../resource/store-error.ts'
-import type { InputHolds } from './front/input-holds.ts'
 import type { Handler } from './handler.ts'
 import type { Call } from './request/call.ts'
 import { isPodStream, type RequestInfo, readRequest } from './request/request-info.ts'
@@ -23,6 +22,7 @@ import { PortForwardSession, portForwardProtocol } from './stream/port-forward-s
 import type { StreamSession, StreamSocket } from './stream/session.ts'
 import { execOptions, streamTarget } from './stream/target.ts'
 import { WatchSession } from './stream/watch-session.ts'
+import type { InputBackpressure } from './tls/backpressure.ts'
 import { logVerb } from './verb/log.ts'
 import { watchVerb } from './verb/read.ts'
 
@@ -35,7 +35,7 @@ export async function upgradeRequest(
   request: Request,
   { user, address }: { user: CertificateUser | undefined; address: string },
   server: Server<StreamSocket>,
-  holds: InputHolds,
+  holds: InputBackpressure,
 ): Promise<Response | undefined> {
   const info = readRequest(request)
   const isStream = info.verb === 'watch' || info.proxy || isPodStream(info) || isLog(info)

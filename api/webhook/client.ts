@@ -1,6 +1,6 @@
 import { DecodeError, parseJson } from '../codec/json/json.ts'
 import { type CallWebhook, WebhookCallError } from '../resource/call-webhook.ts'
-import { type Answer, KeptConnection } from './connection.ts'
+import { KeepAliveConnection, type WebhookResponse } from './connection.ts'
 import { type Destination, destinationOf, type ServiceDialer } from './destination.ts'
 
 /** Connections that wait for the next call, for each webhook. */
@@ -14,7 +14,7 @@ const maxIdleMs = 90_000
  */
 export class WebhookClient {
   readonly #dial: ServiceDialer
-  readonly #idle = new Map<string, KeptConnection[]>()
+  readonly #idle = new Map<string, KeepAliveConnection[]>()
 
   constructor(dial: ServiceDialer) {
     this.#dial = dial
@@ -50,7 +50,7 @@ export class WebhookClient {
     this.#idle.clear()
   }
 
-  async #exchange(destination: Destination, query: string, body: Buffer, late: AbortSignal): Promise<Answer> {
+  async #exchange(destination: Destination, query: string, body: Buffer, late: AbortSignal): Promise<WebhookResponse> {
     const target = `${destination.path}${query}`
     const kept = this.#take(destination.key)
     if (kept) {
@@ -60,17 +60,17 @@ export class WebhookClient {
       })
       if (answer) return answer
     }
-    const connection = await KeptConnection.open(destination, late)
+    const connection = await KeepAliveConnection.open(destination, late)
     return await this.#ask(connection, destination, target, body, late)
   }
 
   async #ask(
-    connection: KeptConnection,
+    connection: KeepAliveConnection,
     { key, authority }: Destination,
     target: string,
     body: Buffer,
     late: AbortSignal,
-  ): Promise<Answer> {
+  ): Promise<WebhookResponse> {
     const end = () => connection.close()
     late.addEventListener('abort', end, { once: true })
     try {
@@ -86,7 +86,7 @@ export class WebhookClient {
     }
   }
 
-  #take(key: string): KeptConnection | undefined {
+  #take(key: string): KeepAliveConnection | undefined {
     const waiting = this.#idle.get(key)
     const connection = waiting?.pop()
     if (waiting?.length === 0) this.#idle.delete(key)
@@ -94,7 +94,7 @@ export class WebhookClient {
     return connection
   }
 
-  #keep(key: string, connection: KeptConnection): void {
+  #keep(key: string, connection: KeepAliveConnection): void {
     const waiting = this.#idle.get(key) ?? []
     if (waiting.length >= maxIdle) {
       connection.close()
@@ -111,7 +111,7 @@ export class WebhookClient {
 }
 
 /** Upstream: transformResponse of client-go's requests, and NewGenericServerResponse. */
-function parsed({ status, text }: Answer): unknown {
+function parsed({ status, text }: WebhookResponse): unknown {
   if (status < 200 || status > 206) {
     if (status === 404) throw new WebhookCallError('the server could not find the requested resource', status)
     const said = text.trim().slice(0, 2048)

@@ -8,7 +8,7 @@ import type { Destination } from './destination.ts'
 /** As much as a request to the API may have: a patch that replaces the largest object fits in. */
 const maxAnswerBytes = 3 * 1024 * 1024
 
-export interface Answer {
+export interface WebhookResponse {
   status: number
   text: string
   /** The connection can take another request. */
@@ -16,7 +16,7 @@ export interface Answer {
 }
 
 /** One TLS connection to a webhook, for one request after the other. */
-export class KeptConnection {
+export class KeepAliveConnection {
   readonly #socket: TLSSocket
   readonly #reader: ByteReader
   readonly #writer: WritableStreamDefaultWriter<Uint8Array>
@@ -32,7 +32,7 @@ export class KeptConnection {
   }
 
   /** Rejects when there is nobody, or one whose certificate is not what it should be. */
-  static async open(destination: Destination, late: AbortSignal): Promise<KeptConnection> {
+  static async open(destination: Destination, late: AbortSignal): Promise<KeepAliveConnection> {
     const { host, port, serverName, authorities: ca, dial } = destination
     const name = isIP(serverName) ? {} : { servername: serverName }
     // As for Go, a certificate is trusted that is in the bundle itself, without those above it.
@@ -50,7 +50,7 @@ export class KeptConnection {
     if (late.aborted) end()
     try {
       await promise
-      return new KeptConnection(socket)
+      return new KeepAliveConnection(socket)
     } catch (error) {
       socket.destroy()
       throw error
@@ -60,7 +60,7 @@ export class KeptConnection {
   }
 
   /** Rejects for what is no HTTP, or longer than anybody needs; the connection is of no use then. */
-  async post(authority: string, target: string, body: Buffer): Promise<Answer> {
+  async post(authority: string, target: string, body: Buffer): Promise<WebhookResponse> {
     this.hasHeard = false
     const headers = new Headers({ host: authority, accept: 'application/json', 'content-type': 'application/json' })
     const head = headText(`POST ${target} HTTP/1.1`, headers, [`Content-Length: ${body.length}`])

@@ -3,7 +3,7 @@ import type { PeerAddresses } from '../link/links.ts'
 import { MemoryLinkNetwork } from '../link/test/memory-links.ts'
 import { silentLogger } from '../logger/logger.ts'
 import { openTunnels } from '../tunnel/open-tunnels.ts'
-import { askConfiguration, serveConfiguration } from './configuration-tunnel.ts'
+import { requestConfiguration, serveConfiguration } from './configuration-tunnel.ts'
 
 const identity = { cluster: 'k', generation: 1 }
 const nowhere: PeerAddresses = { udp: [], webSocket: [] }
@@ -24,6 +24,6 @@ test('who lost its log is told who votes by a voter, not by a learner that may h
   for (const { links } of [asking!, learner!, voter!])
     links.setPeers(new Map(['asking', 'learner', 'voter'].map((key) => [key, nowhere])))
   network.settle()
-  const told = await askConfiguration(asking!.links, asking!.tunnels, identity)
+  const told = await requestConfiguration(asking!.links, asking!.tunnels, identity)
   expect(told).toEqual({ ...known, configuration: now, index: 7 })
 })

@@ -3,7 +3,7 @@ import type { KnownConfiguration } from '../log/learn-voters.ts'
 import { decodeConfiguration, encodeConfiguration, isVoter } from '../raft/configuration.ts'
 import type { RaftStatus } from '../raft/raft.ts'
 import type { Tunnels } from '../tunnel/tunnels.ts'
-import type { LogIdentity } from './greeting.ts'
+import type { LogIdentity } from './handshake.ts'
 import { assertSameLog, metadataOf, openAtAny } from './operations-tunnel.ts'
 
 const purpose = 'configuration'
@@ -33,7 +33,7 @@ export function serveConfiguration(
 }
 
 /** What the first voter that is linked says. */
-export async function askConfiguration(
+export async function requestConfiguration(
   links: Links,
   tunnels: Tunnels,
   identity: LogIdentity,

@@ -9,16 +9,16 @@ import { type Configuration, membersOf } from '../raft/configuration.ts'
 import type { Leadership } from '../raft/effects.ts'
 import { StoreError } from '../store/store.ts'
 import type { Tunnels } from '../tunnel/tunnels.ts'
-import { askConfiguration, serveConfiguration } from './configuration-tunnel.ts'
-import type { LeaderRules } from './leader-choice.ts'
+import { requestConfiguration, serveConfiguration } from './configuration-tunnel.ts'
+import type { LeaderRules } from './leader-selection.ts'
 import type { MemberSource } from './members.ts'
 import { openFeed, openOperations, serveOperations } from './operations-tunnel.ts'
 import { RaftChannel } from './raft-channel.ts'
 import type { Report } from './report.ts'
 import { Reports, reportedLinks } from './reports.ts'
 import { openState, type StateImages, serveState } from './state-tunnel.ts'
-import type { VoterRules } from './voter-choice.ts'
-import { type Lagging, medianRttMs, VoterKeeper } from './voter-keeper.ts'
+import { type Lagging, medianRttMs, VoterController } from './voter-controller.ts'
+import type { VoterRules } from './voter-selection.ts'
 
 export interface ConsensusOptions {
   /** Directory of the log's cores; made when absent. */
@@ -95,7 +95,7 @@ export class Consensus {
   readonly #stopping = new AbortController()
   readonly #timers: ReturnType<typeof setInterval>[] = []
   #log: MemberLog | undefined
-  #keeper: VoterKeeper | undefined
+  #keeper: VoterController | undefined
   #unfollow: (() => void) | undefined
   #leadership: Leadership = { role: 'follower', term: 0, leader: null }
   #electionTimeoutMs = 0
@@ -149,7 +149,7 @@ export class Consensus {
       waitsForQuorum: (isWaiting) => {
         this.#waitsForQuorum = isWaiting
       },
-      askConfiguration: () => askConfiguration(links, tunnels, identity),
+      askConfiguration: () => requestConfiguration(links, tunnels, identity),
       openReplication: (leader) => openOperations(links, tunnels, this.#options, leader),
       openFeed: (leader, avoid) => {
         const { voters } = this.#openLog.status.configuration
@@ -179,7 +179,7 @@ export class Consensus {
   keepVoters(source: MemberSource): void {
     const { links, logger, rules, knownFeatureLevel } = this.#options
     if (this.#log === undefined) throw new Error('the log is not open')
-    const keeper = new VoterKeeper({
+    const keeper = new VoterController({
       self: links.self,
       log: this.#log,
       source,

@@ -2,7 +2,7 @@ import type { Duplex } from 'streamx'
 import type { Links, PeerKey } from '../link/links.ts'
 import type { FeedStream } from '../log/operations/learner-feed.ts'
 import type { Tunnel, TunnelRequest, Tunnels } from '../tunnel/tunnels.ts'
-import { type LogIdentity, mismatch } from './greeting.ts'
+import { type LogIdentity, mismatch } from './handshake.ts'
 
 /**
  * What a stream is for, and how many of them a node serves at once: newcomers and laggards fetch what there is, each as fast as the disk

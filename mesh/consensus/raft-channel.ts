@@ -3,7 +3,7 @@ import { type Channel, type ChannelHandlers, type Links, maxMessageBytes, type P
 import type { Transport } from '../log/transport.ts'
 import type { Logger } from '../logger/logger.ts'
 import { decodeBundle, encodeBundle } from './bundle.ts'
-import { decodeGreeting, encodeGreeting, type LogIdentity, mismatch } from './greeting.ts'
+import { decodeHandshake, encodeHandshake, type LogIdentity, mismatch } from './handshake.ts'
 
 export interface RaftChannelOptions {
   links: Links
@@ -120,7 +120,7 @@ export class RaftChannel implements Transport {
     const bundling = { takesBundles: false, bundle: [], bundleBytes: 0 }
     const peer: Peer = { channel, ...bundling, isAgreed: false, heardMs: undefined, dropped: 0 }
     this.#peers.set(channel.peer, peer)
-    channel.send(encodeGreeting(this.#options.identity))
+    channel.send(encodeHandshake(this.#options.identity))
     let isGreeted = false
     return {
       received: (message) => {
@@ -151,7 +151,7 @@ export class RaftChannel implements Transport {
   #greeted(peer: Peer, message: Uint8Array): void {
     const { identity, logger } = this.#options
     const { peer: from } = peer.channel
-    const greeting = decodeGreeting(message)
+    const greeting = decodeHandshake(message)
     const reason = mismatch(identity, greeting)
     if (reason === undefined) {
       peer.takesBundles = greeting!.takesBundles

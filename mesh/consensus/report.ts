@@ -23,7 +23,7 @@ export interface Report {
 }
 
 /** What the leader answers, at once: by it a node knows what time it is. */
-export interface Answer {
+export interface ReportResponse {
   /** The leader's machine's clock, and cluster time as the leader has it. */
   machineMs: number
   clusterMs: number
@@ -31,7 +31,7 @@ export interface Answer {
   isAgreed?: boolean
 }
 
-export type ReportMessage = { number: number } & ({ report: Report } | { answer: Answer })
+export type ReportMessage = { number: number } & ({ report: Report } | { answer: ReportResponse })
 
 /** First byte; JSON follows, since it is rare and small. Fields only get added. */
 const format = 1
@@ -49,7 +49,7 @@ export function encodeReportMessage(message: ReportMessage): Uint8Array {
 /** Undefined when no release of ours wrote it. */
 export function decodeReportMessage(bytes: Uint8Array): ReportMessage | undefined {
   if (bytes[0] === undefined || bytes[0] < format) return undefined
-  let value: { number?: unknown; report?: Partial<Report>; answer?: Partial<Answer> }
+  let value: { number?: unknown; report?: Partial<Report>; answer?: Partial<ReportResponse> }
   try {
     value = JSON.parse(new TextDecoder().decode(bytes.subarray(1)))
   } catch {
@@ -71,7 +71,7 @@ function asReport(value: Partial<Report> | undefined | null): Report | undefined
   return { featureLevel, writeP99Ms, aheadMs, isAlive: isAlive === true, links }
 }
 
-function asAnswer(value: Partial<Answer> | undefined | null): Answer | undefined {
+function asAnswer(value: Partial<ReportResponse> | undefined | null): ReportResponse | undefined {
   if (typeof value !== 'object' || value === null) return undefined
   const { machineMs, clusterMs, isAgreed } = value
   return isNumber(machineMs) && isNumber(clusterMs) ? { machineMs, clusterMs, isAgreed: isAgreed !== false } : undefined

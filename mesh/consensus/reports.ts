@@ -1,7 +1,13 @@
 import { type ClusterClock, firstOffsetMs, isAgreed, medianOffsetMs } from '../clock/cluster-clock.ts'
 import type { Channel, LinkStatus, Links, PeerKey } from '../link/links.ts'
 import type { NodeId } from '../raft/entry.ts'
-import { type Answer, decodeReportMessage, encodeReportMessage, type Report, type ReportedLink } from './report.ts'
+import {
+  decodeReportMessage,
+  encodeReportMessage,
+  type Report,
+  type ReportedLink,
+  type ReportResponse,
+} from './report.ts'
 
 export interface ReportsOptions {
   links: Links
@@ -168,7 +174,7 @@ export class Reports {
     }
   }
 
-  #answered(from: PeerKey, number: number, { machineMs, clusterMs, isAgreed }: Answer): void {
+  #answered(from: PeerKey, number: number, { machineMs, clusterMs, isAgreed }: ReportResponse): void {
     const { clock } = this.#options
     if (from !== this.#leader || number !== this.#asked?.number) return
     const tookMs = clock.monotonicMs() - this.#asked.atMs

@@ -1,7 +1,7 @@
 import { pipeline, Readable } from 'streamx'
 import type { Links, PeerKey } from '../link/links.ts'
 import type { Tunnels } from '../tunnel/tunnels.ts'
-import type { LogIdentity } from './greeting.ts'
+import type { LogIdentity } from './handshake.ts'
 import { assertSameLog, metadataOf, openAtAny, preferring } from './operations-tunnel.ts'
 
 const purpose = 'state'

@@ -72,7 +72,7 @@ const SCHED_FIFO = 1
  * Lets this thread run as soon as it can, as Bun's own pool for file calls does: on a busy machine it would otherwise wait
  * for its turn after every sync. For threads that mostly sleep. Without the right to do so nothing changes.
  */
-export function runFirst(): void {
+export function raiseThreadPriority(): void {
   libc.sched_setscheduler(0, SCHED_FIFO, ptr(new Int32Array([1])))
 }
 

@@ -167,10 +167,10 @@ export function decodeRecord(bytes: Buffer, record: FoundRecord, pages: Pages): 
 }
 
 /** A value: where its put's key begins (its u32 length) in the segment, or the value itself where the log has a patch. */
-export type Place = number | Uint8Array
+export type ValueLocation = number | Uint8Array
 
 /** Like decodeRecord, without a copy of what is in the log already. */
-export function indexRecord(bytes: Buffer, record: FoundRecord, pages: Pages, to: Memtable<Place>): void {
+export function indexRecord(bytes: Buffer, record: FoundRecord, pages: Pages, to: Memtable<ValueLocation>): void {
   const end = record.bodyEnd
   for (let at = record.bodyStart; at < end; ) {
     const kind = bytes[at]!

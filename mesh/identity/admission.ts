@@ -1,6 +1,14 @@
 import type { PeerKey } from '../link/links.ts'
 import type { Change, Precondition } from '../store/store.ts'
-import { encodeRecord, freeName, freeNumber, type Member, rememberedMs, stateKeys, tokenFault } from './member.ts'
+import {
+  encodeRecord,
+  expiredTokenRetentionMs,
+  freeName,
+  freeNumber,
+  type Member,
+  stateKeys,
+  tokenError,
+} from './member.ts'
 import type { Attempt, Membership } from './membership.ts'
 
 /** A node that wants to be a member, its key proved. */
@@ -39,7 +47,7 @@ export function admit(membership: Membership, applicant: Applicant, liveness: Li
   const present = membership.member(applicant.key)
   if (present !== undefined) return { value: presentAgain(present, applicant, liveness) }
   const token = membership.token(applicant.token)
-  const fault = tokenFault(token, liveness.nowMs)
+  const fault = tokenError(token, liveness.nowMs)
   if (fault !== undefined) return { value: { refused: fault } }
   const { members } = membership
   const holder = members.find(({ name }) => name === applicant.name)
@@ -53,7 +61,7 @@ export function admit(membership: Membership, applicant: Applicant, liveness: Li
     {
       key: stateKeys.token(used.key),
       value: encodeRecord(used),
-      ttlMs: used.expiresMs - liveness.nowMs + rememberedMs,
+      ttlMs: used.expiresMs - liveness.nowMs + expiredTokenRetentionMs,
     },
     { key: stateKeys.member(key), value: encodeRecord(member) },
     { key: stateKeys.name(name), value: Buffer.from(key) },
@@ -79,7 +87,7 @@ export function admitFounder(membership: Membership, key: PeerKey, name: string,
 }
 
 /** Takes a member out: its key is worth nothing from then on, its name and number are free. */
-export function expel(membership: Membership, name: string): Attempt<Member | undefined> {
+export function removeMember(membership: Membership, name: string): Attempt<Member | undefined> {
   const member = membership.members.find((each) => each.name === name)
   if (member === undefined) return { value: undefined }
   const changes: Change[] = [

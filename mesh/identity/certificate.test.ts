@@ -1,13 +1,13 @@
 import { expect, test } from 'bun:test'
 import { X509Certificate as NodeCertificate } from 'node:crypto'
 import { connect, createServer } from 'node:tls'
-import { createAuthority, issueCertificate, type KeyedCertificate, validAuthority } from './certificate.ts'
+import { createCa, issueCertificate, type KeyedCertificate, validCa } from './certificate.ts'
 
 const yearMs = 365 * 24 * 3600_000
 const nowMs = Date.now()
 
 async function pair() {
-  const authority = await createAuthority('skein-test', nowMs, 10 * yearMs)
+  const authority = await createCa('skein-test', nowMs, 10 * yearMs)
   const server = await issueCertificate(authority, {
     commonName: 'node-1',
     dnsNames: ['kubernetes.default.svc'],
@@ -38,7 +38,7 @@ test('certificates carry names, groups, uses, and are valid as early as their au
 })
 
 test('a certificate never outlives its authority', async () => {
-  const authority = await createAuthority('short', nowMs, 1000_000)
+  const authority = await createCa('short', nowMs, 1000_000)
   const issued = await issueCertificate(authority, { commonName: 'x', uses: ['client'], nowMs, lifetimeMs: yearMs })
   expect(new NodeCertificate(issued.certificatePem).validTo).toBe(new NodeCertificate(authority.certificatePem).validTo)
 })
@@ -68,9 +68,9 @@ test('a TLS handshake verifies both sides', async () => {
 })
 
 test('an authority renews itself, and what either signed is trusted by both', async () => {
-  const authority = await createAuthority('skein-test', nowMs - 21 * yearMs, 30 * yearMs)
-  expect(await validAuthority(authority, nowMs - 2 * yearMs)).toBe(authority)
-  const renewed = await validAuthority(authority, nowMs)
+  const authority = await createCa('skein-test', nowMs - 21 * yearMs, 30 * yearMs)
+  expect(await validCa(authority, nowMs - 2 * yearMs)).toBe(authority)
+  const renewed = await validCa(authority, nowMs)
   expect(renewed.certificatePem).not.toBe(authority.certificatePem)
   expect(Date.parse(new NodeCertificate(renewed.certificatePem).validTo)).toBeGreaterThan(nowMs + 29 * yearMs)
   const request = { commonName: 'x', dnsNames: ['kubernetes.default.svc'], nowMs, lifetimeMs: yearMs }

@@ -55,11 +55,7 @@ function renewalDueMs({ certificatePem }: Pick<KeyedCertificate, 'certificatePem
 }
 
 /** A self-signed P-256 authority. */
-export async function createAuthority(
-  commonName: string,
-  nowMs: number,
-  lifetimeMs: number,
-): Promise<KeyedCertificate> {
+export async function createCa(commonName: string, nowMs: number, lifetimeMs: number): Promise<KeyedCertificate> {
   const keys = await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify'])
   return await authorityOf(keys, commonName, nowMs, lifetimeMs)
 }
@@ -78,7 +74,7 @@ async function authorityOf(
  * Another authority, valid as long as this one, of a key that follows from this one's and from the name: whoever has the
  * first has the second without being told, and what the first signs says nothing to who trusts the second.
  */
-export async function derivedAuthority(authority: KeyedCertificate, commonName: string): Promise<KeyedCertificate> {
+export async function deriveCa(authority: KeyedCertificate, commonName: string): Promise<KeyedCertificate> {
   const secret = Buffer.from(hkdfSync('sha256', derOf(authority.keyPem), '', `skein authority ${commonName}`, 48))
   const scalar = (BigInt(`0x${secret.toString('hex')}`) % (curveOrder - 1n)) + 1n
   const curve = createECDH('prime256v1')
@@ -101,7 +97,7 @@ export async function derivedAuthority(authority: KeyedCertificate, commonName: 
  * made by a clock that was ahead, a new one of the same key and name. So what either of them signed is trusted by both, as long as
  * each is valid.
  */
-export async function validAuthority(authority: KeyedCertificate, nowMs: number): Promise<KeyedCertificate> {
+export async function validCa(authority: KeyedCertificate, nowMs: number): Promise<KeyedCertificate> {
   // At each start: the library that can also make certificates takes much longer to read one.
   const { validFrom } = new ParsedCertificate(authority.certificatePem)
   if (nowMs >= Date.parse(validFrom) && nowMs < renewalDueMs(authority)) return authority

@@ -5,12 +5,12 @@ import { firstToOpen } from '../link/first-to-open.ts'
 import type { Logger } from '../logger/logger.ts'
 import {
   isSignedConnection,
-  type JoinAnswer,
   type Joined,
+  JoinMessages,
+  type JoinResponse,
   type MemberProof,
   signConnection,
-  Words,
-} from './join-words.ts'
+} from './join-protocol.ts'
 import type { NodeKey } from './node-key.ts'
 import { type JoinToken, tokenKeyPair } from './token.ts'
 
@@ -91,7 +91,7 @@ async function joinOnce(options: JoinOptions): Promise<Joined> {
 }
 
 async function converse(stream: NoiseSecretStream, { token, nodeKey, name, replace }: JoinOptions): Promise<Joined> {
-  const words = new Words(stream)
+  const words = new JoinMessages(stream)
   try {
     const { handshakeHash } = stream
     const { proof = '' } = await words.hear<MemberProof>().catch(() => {
@@ -105,7 +105,7 @@ async function converse(stream: NoiseSecretStream, { token, nodeKey, name, repla
     const own = keyPair(Buffer.from(nodeKey.seed, 'hex'))
     const signature = signConnection('node', handshakeHash, own.secretKey)
     words.say({ format: 1, nodeKey: own.publicKey.toString('hex'), signature, name, replace })
-    const answer = (await words.hear<JoinAnswer>()) as JoinAnswer
+    const answer = (await words.hear<JoinResponse>()) as JoinResponse
     if ('refused' in answer) throw new JoinRefused(answer.refused)
     if ('later' in answer) throw new Error(answer.later)
     return answer.joined

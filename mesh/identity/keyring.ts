@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { createAuthority, type KeyedCertificate } from './certificate.ts'
+import { createCa, type KeyedCertificate } from './certificate.ts'
 import { writePrivateFile } from './private-file.ts'
 
 const yearMs = 365 * 24 * 3600_000
@@ -34,7 +34,7 @@ export async function createKeyring(clusterName: string, nowMs: number): Promise
     format: 1,
     clusterName,
     clusterSeed: randomBytes(32).toString('hex'),
-    authority: await createAuthority(`skein ${clusterName}`, nowMs, authorityLifetimeMs),
+    authority: await createCa(`skein ${clusterName}`, nowMs, authorityLifetimeMs),
     serviceAccountKeys: [await createSigningKey(nowMs)],
     operations: { seed: randomBytes(32).toString('hex'), generation: 1 },
   }

@@ -1,6 +1,6 @@
 import b4a from 'b4a'
 import type { PeerAddresses, PeerKey } from '../link/links.ts'
-import type { Findable } from '../link/single-points.ts'
+import type { DiscoveryInfo } from '../link/single-points-of-failure.ts'
 
 /** One node of the cluster, as all know it. Fields only get added. */
 export interface Member {
@@ -29,17 +29,17 @@ export interface TokenRecord {
 }
 
 /** How long a token that is over is remembered. */
-export const rememberedMs = 7 * 24 * 3600_000
+export const expiredTokenRetentionMs = 7 * 24 * 3600_000
 
 /** Where a member said it may be reached. */
 export interface MemberAddresses extends PeerAddresses {
   format: 1
   /** How it can be found again; a member of an early build did not say. */
-  finding?: Finding
+  finding?: MemberDiscovery
 }
 
 /** What a member says of how others find it, beside its addresses. */
-export type Finding = Omit<Findable, 'name' | 'key'>
+export type MemberDiscovery = Omit<DiscoveryInfo, 'name' | 'key'>
 
 /** Prefixes and keys in the store. Names and numbers have keys of their own, so that no two members get the same. */
 export const stateKeys = {
@@ -58,7 +58,7 @@ export const stateKeys = {
 }
 
 /** How many nodes an operator wants to vote. */
-export interface VotersWish {
+export interface DesiredVoters {
   format: 1
   wanted: number
 }
@@ -69,7 +69,7 @@ interface Gone {
   toldMs: number
 }
 
-export function encodeRecord(record: Member | TokenRecord | MemberAddresses | VotersWish | Gone): Uint8Array {
+export function encodeRecord(record: Member | TokenRecord | MemberAddresses | DesiredVoters | Gone): Uint8Array {
   return Buffer.from(JSON.stringify(record))
 }
 
@@ -80,7 +80,7 @@ export function decodeRecord<T extends { format: 1 }>(value: Uint8Array): T | un
 }
 
 /** What is wrong with a token at this time; undefined when it lets a node in. */
-export function tokenFault(token: TokenRecord | undefined, nowMs: number): string | undefined {
+export function tokenError(token: TokenRecord | undefined, nowMs: number): string | undefined {
   if (token === undefined) return 'this cluster does not know the token: make one by skein token create on a member'
   if (token.isRevoked) return 'the token was revoked: make a new one by skein token create on a member'
   if (token.expiresMs <= nowMs) {

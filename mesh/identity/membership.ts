@@ -4,17 +4,17 @@ import type { Clock } from '../clock/clock.ts'
 import { Signal } from '../concurrency/signal.ts'
 import type { PeerAddresses, PeerKey } from '../link/links.ts'
 import type { Logger } from '../logger/logger.ts'
-import { Follower } from '../store/follower.ts'
+import { PrefixMirror } from '../store/prefix-mirror.ts'
 import { type Change, type Entry, type Precondition, type Store, StoreError, type StoreEvent } from '../store/store.ts'
 import {
+  type DesiredVoters,
   decodeRecord,
   encodeRecord,
-  type Finding,
   type Member,
   type MemberAddresses,
+  type MemberDiscovery,
   stateKeys,
   type TokenRecord,
-  type VotersWish,
 } from './member.ts'
 
 interface MembershipOptions {
@@ -39,7 +39,7 @@ export class Membership {
   #entries = new Map<string, Entry>()
   #counter = 0
   #isStopped = false
-  #follower: Follower | undefined
+  #follower: PrefixMirror | undefined
 
   private constructor(options: MembershipOptions) {
     this.#options = options
@@ -48,7 +48,7 @@ export class Membership {
 
   static async open(options: MembershipOptions): Promise<Membership> {
     const membership = new Membership(options)
-    membership.#follower = await Follower.start({
+    membership.#follower = await PrefixMirror.start({
       store: options.store,
       prefix: stateKeys.all,
       load: () => membership.#load(),
@@ -83,7 +83,7 @@ export class Membership {
     return { udp: found?.udp ?? [], webSocket: found?.webSocket ?? [] }
   }
 
-  finding(key: PeerKey): Finding | undefined {
+  finding(key: PeerKey): MemberDiscovery | undefined {
     return this.#record<MemberAddresses>(stateKeys.addressesOf(key))?.finding
   }
 
@@ -96,7 +96,7 @@ export class Membership {
 
   /** Undefined: nobody has asked for a number. */
   get wantedVoters(): number | undefined {
-    return this.#record<VotersWish>(stateKeys.voters)?.wanted
+    return this.#record<DesiredVoters>(stateKeys.voters)?.wanted
   }
 
   /** The revision of a key as seen now, for preconditions; 0 when absent. */
@@ -135,7 +135,7 @@ export class Membership {
   }
 
   /** Says where this node may be reached and found, when that is something new. */
-  async announce(self: PeerKey, { udp, webSocket }: PeerAddresses, finding: Finding): Promise<void> {
+  async announce(self: PeerKey, { udp, webSocket }: PeerAddresses, finding: MemberDiscovery): Promise<void> {
     const key = stateKeys.addressesOf(self)
     const record: MemberAddresses = { format: 1, udp, webSocket, finding }
     const value = encodeRecord(record)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { hasRoot } from '../../test/lab/root.ts'
 import { parseKeyring } from './keyring.ts'
 import { openNodeKey } from './node-key.ts'
-import { makePrivateDirectory, readPrivateFile, writePrivateFile } from './private-file.ts'
+import { createPrivateDirectory, readPrivateFile, writePrivateFile } from './private-file.ts'
 import { openKeyring } from './test/open-keyring.ts'
 
 let directory: string
@@ -38,12 +38,12 @@ test('a file that others can read or own is refused, and the message says what t
 
 test('a directory in which all may write is refused, and the message says what to do', async () => {
   const path = join(directory, 'data')
-  await makePrivateDirectory(path)
+  await createPrivateDirectory(path)
   await chmod(path, 0o777)
-  const said = await makePrivateDirectory(path).catch((error: Error) => error.message)
+  const said = await createPrivateDirectory(path).catch((error: Error) => error.message)
   expect(said).toBe(`${path} may be written by all users: check what is in it, then chmod o-w ${path}`)
   await chmod(path, 0o755)
-  await makePrivateDirectory(path)
+  await createPrivateDirectory(path)
 })
 
 test('keyring and node key are made once and read again', async () => {

@@ -36,7 +36,7 @@ export async function readPrivateFile(path: string): Promise<string | undefined>
 /** Writes a secret so that after a crash either the old or the new one is there, whole, and only its owner reads it. */
 export async function writePrivateFile(path: string, text: string): Promise<void> {
   const directory = dirname(path)
-  await makePrivateDirectory(directory)
+  await createPrivateDirectory(directory)
   const temporary = `${path}.new`
   const handle = await open(temporary, 'w', 0o600)
   try {
@@ -51,7 +51,7 @@ export async function writePrivateFile(path: string, text: string): Promise<void
 }
 
 /** Removes a file, if it is there, so that it does not come back by a power cut. */
-export async function removeForGood(path: string): Promise<void> {
+export async function removeDurably(path: string): Promise<void> {
   await rm(path, { force: true })
   await syncDirectory(dirname(path))
 }
@@ -63,7 +63,7 @@ export async function syncDirectory(path: string): Promise<void> {
 }
 
 /** Makes a directory that only its owner enters; refuses one that belongs to another user, or that all may write. */
-export async function makePrivateDirectory(path: string): Promise<void> {
+export async function createPrivateDirectory(path: string): Promise<void> {
   await mkdir(path, { recursive: true, mode: 0o700 })
   const { uid, mode } = await stat(path)
   if (uid !== process.getuid!()) {

@@ -1,25 +1,25 @@
 import { expect, test } from 'bun:test'
-import { createRecoveryKey, openSealed, parseRecoveryKey, sealFor } from './recovery-key.ts'
+import { createRecoveryKey, decryptWith, encryptFor, parseRecoveryKey } from './recovery-key.ts'
 
 const content = Buffer.from('the keyring')
 
 test('what is sealed for a recovery key opens with its text, and with no other', () => {
   const key = createRecoveryKey()
-  const sealed = sealFor(key.publicKey, content)
+  const sealed = encryptFor(key.publicKey, content)
   expect(Buffer.from(sealed).includes(content)).toBe(false)
   expect(parseRecoveryKey(`${key.text}\n`)).toEqual(key)
-  expect(Buffer.from(openSealed(parseRecoveryKey(key.text), sealed))).toEqual(content)
-  expect(() => openSealed(createRecoveryKey(), sealed)).toThrow("another cluster's")
-  expect(sealFor(key.publicKey, content)).not.toEqual(sealed)
+  expect(Buffer.from(decryptWith(parseRecoveryKey(key.text), sealed))).toEqual(content)
+  expect(() => decryptWith(createRecoveryKey(), sealed)).toThrow("another cluster's")
+  expect(encryptFor(key.publicKey, content)).not.toEqual(sealed)
 })
 
 test('every changed byte is noticed', () => {
   const key = createRecoveryKey()
-  const sealed = sealFor(key.publicKey, content)
+  const sealed = encryptFor(key.publicKey, content)
   for (let at = 0; at < sealed.byteLength; at++) {
     const changed = Uint8Array.from(sealed)
     changed[at]! ^= 1
-    expect(() => openSealed(key, changed)).toThrow()
+    expect(() => decryptWith(key, changed)).toThrow()
   }
 })
 

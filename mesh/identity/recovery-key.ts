@@ -52,7 +52,7 @@ export function parseRecoveryKey(text: string): RecoveryKey {
 }
 
 /** What only the recovery key opens again. */
-export function sealFor(publicKey: string, content: Uint8Array): Uint8Array {
+export function encryptFor(publicKey: string, content: Uint8Array): Uint8Array {
   const receiver = Buffer.from(publicKey, 'hex')
   const ephemeral = generateKeyPairSync('x25519')
   const sender = bytesOf(ephemeral.publicKey)
@@ -64,7 +64,7 @@ export function sealFor(publicKey: string, content: Uint8Array): Uint8Array {
 }
 
 /** Throws when it was sealed for another recovery key, was changed, or by a newer release. */
-export function openSealed(recoveryKey: RecoveryKey, sealed: Uint8Array): Uint8Array {
+export function decryptWith(recoveryKey: RecoveryKey, sealed: Uint8Array): Uint8Array {
   if (sealed[0] !== format)
     throw new Error(`sealed in format ${sealed[0]}, this build knows ${format}: use a newer skein`)
   const sender = sealed.subarray(1, 1 + keyBytes)

@@ -5,7 +5,13 @@ import type { Logger } from '../logger/logger.ts'
 import { StoreError } from '../store/store.ts'
 import { type Applicant, admit } from './admission.ts'
 import { clusterKeyPair } from './cluster-key.ts'
-import { isSignedConnection, type JoinAnswer, type JoinRequest, signConnection, Words } from './join-words.ts'
+import {
+  isSignedConnection,
+  JoinMessages,
+  type JoinRequest,
+  type JoinResponse,
+  signConnection,
+} from './join-protocol.ts'
 import type { Keyring } from './keyring.ts'
 import type { Membership } from './membership.ts'
 
@@ -49,14 +55,14 @@ export class JoinService {
       return
     }
     this.#conversations++
-    const words = new Words(stream)
+    const words = new JoinMessages(stream)
     stream.once('close', () => this.#conversations--)
     this.#converse(stream, words)
       .catch((error: Error) => this.#options.log.warn('a node did not get to join', { error: error.message }))
       .finally(() => words.close())
   }
 
-  async #converse(stream: NoiseSecretStream, words: Words): Promise<void> {
+  async #converse(stream: NoiseSecretStream, words: JoinMessages): Promise<void> {
     const { keyring, log } = this.#options
     const { handshakeHash } = stream
     words.say({ format: 1, proof: signConnection('cluster', handshakeHash, clusterKeyPair(keyring).secretKey) })
@@ -70,7 +76,7 @@ export class JoinService {
     else log.warn('a node was refused', { name, reason: 'refused' in answer ? answer.refused : answer.later })
   }
 
-  async #answer(applicant: Applicant): Promise<JoinAnswer> {
+  async #answer(applicant: Applicant): Promise<JoinResponse> {
     const { membership, keyring, clock, settings, isAlive, checkName } = this.#options
     try {
       checkName(applicant.name)

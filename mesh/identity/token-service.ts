@@ -1,8 +1,8 @@
-import { encodeRecord, rememberedMs, stateKeys, type TokenRecord } from './member.ts'
+import { encodeRecord, expiredTokenRetentionMs, stateKeys, type TokenRecord } from './member.ts'
 import type { Membership } from './membership.ts'
-import { formatToken, newToken, type TokenWays, tokenKeyPair } from './token.ts'
+import { formatToken, newToken, type TokenEndpoints, tokenKeyPair } from './token.ts'
 
-export interface TokenWishes {
+export interface TokenOptions {
   ttlMs: number
   uses: number
 }
@@ -11,14 +11,14 @@ export interface TokenWishes {
 export async function createToken(
   membership: Membership,
   clusterKey: string,
-  ways: TokenWays,
-  { ttlMs, uses }: TokenWishes,
+  ways: TokenEndpoints,
+  { ttlMs, uses }: TokenOptions,
   nowMs: number,
 ): Promise<{ text: string; record: TokenRecord }> {
   const token = newToken(clusterKey, ways)
   const key = tokenKeyPair(token).publicKey.toString('hex')
   const record: TokenRecord = { format: 1, key, createdMs: nowMs, expiresMs: nowMs + ttlMs, maxUses: uses, uses: 0 }
-  const change = { key: stateKeys.token(key), value: encodeRecord(record), ttlMs: ttlMs + rememberedMs }
+  const change = { key: stateKeys.token(key), value: encodeRecord(record), ttlMs: ttlMs + expiredTokenRetentionMs }
   await membership.change('a join token is made', () => ({ changes: [change], preconditions: [], value: undefined }))
   return { text: formatToken(token), record }
 }
@@ -31,7 +31,7 @@ export async function revokeToken(membership: Membership, prefix: string): Promi
   const change = {
     key: stateKeys.token(token.key),
     value: encodeRecord({ ...token, isRevoked: true }),
-    ttlMs: rememberedMs,
+    ttlMs: expiredTokenRetentionMs,
   }
   await membership.change('a join token is revoked', () => ({ changes: [change], preconditions: [], value: undefined }))
   return token

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { keyPair } from 'hypercore-crypto'
 
 /** Where a joining node may ask, `host:port` each (IPv6 in brackets). */
-export interface TokenWays {
+export interface TokenEndpoints {
   /** Members that listen for WebSockets. */
   members: string[]
   /** Hosts through which members are found: rendezvous and public members. */
@@ -18,7 +18,7 @@ export interface JoinToken {
   clusterKey: string
   /** Hex, 16 bytes. */
   secret: string
-  ways: TokenWays
+  ways: TokenEndpoints
 }
 
 /** A text that is no token; the message says what is wrong and what to do. */
@@ -34,7 +34,7 @@ const checksumBytes = 4
 const maxWays = 6
 const kinds = ['members', 'rendezvous'] as const
 
-export function newToken(clusterKey: string, ways: TokenWays): JoinToken {
+export function newToken(clusterKey: string, ways: TokenEndpoints): JoinToken {
   return { clusterKey, secret: randomBytes(secretBytes).toString('hex'), ways }
 }
 
@@ -63,7 +63,7 @@ export function parseToken(text: string): JoinToken {
   const body = bytes.subarray(0, -checksumBytes)
   const isWhole = body.byteLength >= keyBytes + secretBytes && checksum(body).equals(bytes.subarray(-checksumBytes))
   if (!isWhole) throw new TokenError('the join token is cut or was changed on its way: copy it again, whole')
-  const ways: TokenWays = { members: [], rendezvous: [] }
+  const ways: TokenEndpoints = { members: [], rendezvous: [] }
   for (let at = keyBytes + secretBytes; at < body.byteLength; ) {
     const name = kinds[body[at]!]
     const length = body[at + 1]!

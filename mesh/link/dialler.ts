@@ -9,7 +9,7 @@ const better = { firstMs: 5_000, limitMs: 60_000 }
 const lastingMs = 1000
 
 /** How a dial ends that was overtaken: no error to be told. */
-export class NotNeeded extends Error {}
+export class DialSuperseded extends Error {}
 
 interface DiallerOptions {
   transport: LinkTransport
@@ -116,7 +116,7 @@ export class Dialler {
         else connection.stream.destroy()
       },
       (error: Error) => {
-        if (settle() && !(error instanceof NotNeeded)) failed(error)
+        if (settle() && !(error instanceof DialSuperseded)) failed(error)
       },
     )
   }

@@ -30,7 +30,7 @@ export function firstToOpen<T>({ dials, streamOf, none, signal }: FirstToOpen<T>
   const open = async (dial: Promise<T>): Promise<Error | undefined> => {
     try {
       const opened = await dial
-      if (end.signal.aborted) closeUnheard(streamOf(opened))
+      if (end.signal.aborted) closeQuietly(streamOf(opened))
       else settle(() => resolve(opened), new Error('another was quicker'))
       return undefined
     } catch (error) {
@@ -55,7 +55,7 @@ export function firstToOpen<T>({ dials, streamOf, none, signal }: FirstToOpen<T>
 }
 
 /** Closes a stream that nobody else listens to: without any listener its error would end the process. */
-export function closeUnheard(stream: NoiseSecretStream): void {
+export function closeQuietly(stream: NoiseSecretStream): void {
   stream.on('error', () => {})
   stream.destroy()
 }

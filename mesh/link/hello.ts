@@ -7,7 +7,7 @@ const maxProtocols = 256
 const maxNameLength = 64
 
 /** One end's half of a session's name: which process, and which of its sessions with this peer, counted up. */
-export interface SessionHalf {
+export interface SessionEndId {
   process: string
   session: number
 }
@@ -16,9 +16,9 @@ export interface SessionHalf {
 export interface Hello {
   format: number
   /** This end's half. */
-  self: SessionHalf
+  self: SessionEndId
   /** The other end's, as far as this end knows: the session that it means to go on with. */
-  peer?: SessionHalf
+  peer?: SessionEndId
   /** Of each lane: the next sequence number expected in that session. */
   received: number[]
   /** Names, by the index that data frames of this end use. */
@@ -55,12 +55,12 @@ export function parseHello(text: string): Hello {
   return hello as Hello
 }
 
-export function isSameHalf(one: SessionHalf | undefined, other: SessionHalf | undefined): boolean {
+export function isSameEnd(one: SessionEndId | undefined, other: SessionEndId | undefined): boolean {
   return one?.process === other?.process && one?.session === other?.session
 }
 
-function isHalf(value: unknown): value is SessionHalf {
-  const half = value as Partial<SessionHalf> | null
+function isHalf(value: unknown): value is SessionEndId {
+  const half = value as Partial<SessionEndId> | null
   if (typeof half !== 'object' || half === null) return false
   return typeof half.process === 'string' && /^[0-9a-f]{32}$/.test(half.process) && isCount(half.session)
 }

@@ -1,9 +1,9 @@
 import { type Acknowledgement, bulkLane, controlLane, type DataFrame, decodeFrame, type Frame } from './frame.ts'
-import { encodeHello, type Hello, isSameHalf, linkFormat, parseHello, type SessionHalf } from './hello.ts'
+import { encodeHello, type Hello, isSameEnd, linkFormat, parseHello, type SessionEndId } from './hello.ts'
 import { KeepAlive } from './keep-alive.ts'
 import type { LinkEffect } from './link-effect.ts'
 import type { PathKind, PeerKey, Priority } from './links.ts'
-import { isBetter, type OpenWay } from './open-way.ts'
+import { isBetter, type OpenPath } from './open-path.ts'
 import type { Sender } from './send-lane.ts'
 import { Session, type Waiting } from './session.ts'
 import { LinkViolation } from './violation.ts'
@@ -32,12 +32,12 @@ interface LinkOptions {
 export class Link {
   readonly #options: LinkOptions
   readonly #isChooser: boolean
-  readonly #ways = new Map<number, OpenWay>()
+  readonly #ways = new Map<number, OpenPath>()
   #effects: LinkEffect[] = []
-  #self: SessionHalf
+  #self: SessionEndId
   #session: Session | undefined
   #isOpen = false
-  #active: OpenWay | undefined
+  #active: OpenPath | undefined
   /** Ways chosen in this session so far. */
   #choice = 0
   #wayLostAtMs: number | undefined
@@ -211,11 +211,11 @@ export class Link {
     this.#self = { process: this.#self.process, session: this.#self.session + 1 }
   }
 
-  #hello(way: OpenWay, text: string, nowMs: number): void {
+  #hello(way: OpenPath, text: string, nowMs: number): void {
     if (way.isAttached) throw new LinkViolation('a second hello')
     const hello = parseHello(text)
     const known = this.#session?.peer
-    if (known !== undefined && !isSameHalf(known, hello.self)) {
+    if (known !== undefined && !isSameEnd(known, hello.self)) {
       const isOld = known.process === hello.self.process && hello.self.session < known.session
       if (isOld) {
         this.#close(way, 'the connection is of a session that is over')
@@ -239,7 +239,7 @@ export class Link {
     }
   }
 
-  #receive(way: OpenWay, frame: Frame, acknowledgement: Acknowledgement | undefined, nowMs: number): void {
+  #receive(way: OpenPath, frame: Frame, acknowledgement: Acknowledgement | undefined, nowMs: number): void {
     const session = this.#session!
     if (acknowledgement !== undefined) session.acknowledged(acknowledgement, nowMs)
     switch (frame.kind) {
@@ -263,7 +263,7 @@ export class Link {
     }
   }
 
-  #chosen(way: OpenWay, choice: number): void {
+  #chosen(way: OpenPath, choice: number): void {
     if (this.#isChooser) {
       if (way === this.#active && choice === this.#choice) this.#closeOthers()
       return
@@ -274,7 +274,7 @@ export class Link {
     this.#write(way, { kind: 'use', choice })
   }
 
-  #bye(way: OpenWay, reason: string): void {
+  #bye(way: OpenPath, reason: string): void {
     this.lastError = `the peer ended the session: ${reason.slice(0, 200)}`
     if (way.isAttached) this.end(this.lastError)
     else this.#close(way, this.lastError)
@@ -293,7 +293,7 @@ export class Link {
     this.#ping(best, nowMs)
   }
 
-  #use(way: OpenWay): void {
+  #use(way: OpenPath): void {
     if (way === this.#active) return
     if (this.#isOpen) this.wayChanges++
     this.#active = way
@@ -308,7 +308,7 @@ export class Link {
     this.#effects.push({ kind: 'changed' })
   }
 
-  #keepAlive(way: OpenWay, nowMs: number): void {
+  #keepAlive(way: OpenPath, nowMs: number): void {
     const due = way.keepAlive.due(nowMs, this.#session!.isOutstanding)
     if (due === 'ping') this.#ping(way, nowMs)
     if (due !== 'dead') return
@@ -318,7 +318,7 @@ export class Link {
     this.#activeLost(nowMs)
   }
 
-  #keepInReserve(way: OpenWay, nowMs: number): void {
+  #keepInReserve(way: OpenPath, nowMs: number): void {
     const due = way.keepAlive.dueInReserve(nowMs)
     if (due === 'ping') this.#ping(way, nowMs)
     else if (due === 'dead') this.#close(way, 'the peer stopped answering')
@@ -331,7 +331,7 @@ export class Link {
     this.#choose(nowMs)
   }
 
-  #ping(way: OpenWay, nowMs: number): number {
+  #ping(way: OpenPath, nowMs: number): number {
     const token = way.keepAlive.ping(nowMs)
     this.#write(way, { kind: 'ping', token, rttUs: Math.round((way.keepAlive.rttMs ?? 0) * 1000) })
     return token
@@ -351,7 +351,7 @@ export class Link {
   }
 
   /** A relayed connection is kept beside a WebSocket: it may become direct. */
-  #closeUnlessBetterLater(way: OpenWay): void {
+  #closeUnlessBetterLater(way: OpenPath): void {
     way.challengeToken = undefined
     if (way.way === 'relayed' && this.#active!.way === 'websocket') return
     this.#close(way, 'another connection is used')
@@ -366,11 +366,11 @@ export class Link {
     }
   }
 
-  #write(way: OpenWay, frame: Frame): void {
+  #write(way: OpenPath, frame: Frame): void {
     this.#effects.push({ kind: 'write', way: way.id, frame, acknowledgement: this.acknowledgement })
   }
 
-  #close(way: OpenWay, reason: string): void {
+  #close(way: OpenPath, reason: string): void {
     this.#ways.delete(way.id)
     this.#effects.push({ kind: 'close', way: way.id, reason })
   }

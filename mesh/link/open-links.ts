@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto'
 import type { Clock } from '../clock/clock.ts'
 import type { Logger } from '../logger/logger.ts'
-import { closeUnheard } from './first-to-open.ts'
+import { closeQuietly } from './first-to-open.ts'
 import type { LinkStatus, Links, PeerAddresses, PeerKey, Protocol } from './links.ts'
-import { type IsInside, outsideOnly } from './outside.ts'
 import { Peer } from './peer.ts'
 import type { Connection, LinkTransport } from './transport.ts'
+import { type IsOverlayAddress, underlayOnly } from './underlay-addresses.ts'
 
 /** A session that no way was found for in this time is given up. */
 const defaultGiveUpMs = 60_000
@@ -23,7 +23,7 @@ interface LinksOptions {
   log: Logger
   giveUpMs?: number
   /** Addresses that no peer is dialled at. */
-  isInside?: IsInside
+  isInside?: IsOverlayAddress
 }
 
 /** Starts the transports; rejects when one cannot listen. Nobody is let in before `setPeers`. */
@@ -80,7 +80,7 @@ class TransportLinks implements Links {
     const { isInside = () => false } = this.#options
     const others = new Map(
       [...peers].flatMap(([key, addresses]) =>
-        key === this.self ? [] : [[key, outsideOnly(addresses, isInside)] as const],
+        key === this.self ? [] : [[key, underlayOnly(addresses, isInside)] as const],
       ),
     )
     for (const [key, peer] of [...this.#peers]) {
@@ -151,7 +151,7 @@ class TransportLinks implements Links {
       this.#peers.get(connection.peer)!.take(connection, transport)
       return
     }
-    closeUnheard(connection.stream)
+    closeQuietly(connection.stream)
   }
 
   #changed(): void {

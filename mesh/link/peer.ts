@@ -2,7 +2,7 @@ import type { Clock } from '../clock/clock.ts'
 import type { Logger } from '../logger/logger.ts'
 import { Channels } from './channels.ts'
 import { Dialler } from './dialler.ts'
-import { closeUnheard } from './first-to-open.ts'
+import { closeQuietly } from './first-to-open.ts'
 import { Link } from './link.ts'
 import type { LinkEffect } from './link-effect.ts'
 import type { LinkStatus, PeerAddresses, PeerKey, Protocol } from './links.ts'
@@ -101,7 +101,7 @@ export class Peer {
   /** Takes over a connection, whoever dialled. */
   take(connection: Connection, transport?: LinkTransport): void {
     if (this.#isClosed) {
-      closeUnheard(connection.stream)
+      closeQuietly(connection.stream)
       return
     }
     const id = this.#nextWay++

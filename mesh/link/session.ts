@@ -8,7 +8,7 @@ import {
   lanes,
   maxPayloadBytes,
 } from './frame.ts'
-import { type Hello, isSameHalf, type SessionHalf } from './hello.ts'
+import { type Hello, isSameEnd, type SessionEndId } from './hello.ts'
 import { type Received, ReceiveLane } from './receive-lane.ts'
 import { type Sender, SendLane } from './send-lane.ts'
 import { LinkViolation } from './violation.ts'
@@ -46,7 +46,7 @@ export interface Waiting {
  */
 export class Session {
   /** The peer's half of the name; its protocols by index. */
-  readonly peer: SessionHalf
+  readonly peer: SessionEndId
   readonly peerProtocols: readonly string[]
   readonly #send = [new SendLane(controlLane, maxKeptBytes[0]), new SendLane(bulkLane, maxKeptBytes[1])] as const
   readonly #receive = [new ReceiveLane(), new ReceiveLane()] as const
@@ -55,7 +55,7 @@ export class Session {
   #dueBytes = 0
   #acknowledgeAtMs: number | undefined
 
-  constructor(peer: SessionHalf, peerProtocols: readonly string[]) {
+  constructor(peer: SessionEndId, peerProtocols: readonly string[]) {
     this.peer = peer
     this.peerProtocols = peerProtocols
   }
@@ -87,8 +87,8 @@ export class Session {
   }
 
   /** True unless the peer has what was never sent to it. */
-  fits(hello: Hello, self: SessionHalf): boolean {
-    return !isSameHalf(hello.peer, self) || lanes.every((lane) => hello.received[lane]! <= this.#send[lane].next)
+  fits(hello: Hello, self: SessionEndId): boolean {
+    return !isSameEnd(hello.peer, self) || lanes.every((lane) => hello.received[lane]! <= this.#send[lane].next)
   }
 
   send(lane: LaneIndex, sender: Sender, message: Uint8Array): void {

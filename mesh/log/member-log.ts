@@ -16,15 +16,15 @@ import type { CommittedBlock, CommittedLog } from './committed-log.ts'
 import { Delivery } from './delivery.ts'
 import { RaftDriver } from './driver/raft-driver.ts'
 import type { Durations } from './durations.ts'
-import { handOver } from './hand-over.ts'
+import { handOverLeadership } from './leadership-transfer.ts'
 import { type FeedStream, LearnerFeed } from './operations/learner-feed.ts'
 import { Operations } from './operations/operations.ts'
 import { openOperationsCoreIn } from './operations/operations-core.ts'
 import { decodeDatagram, encodeDatagram } from './proposal/datagram.ts'
+import { DeferredProposals } from './proposal/deferred-proposals.ts'
 import { ForwardedProposals } from './proposal/forwarded-proposals.ts'
-import { HeldProposals } from './proposal/held-proposals.ts'
 import { outcomeOf, Proposer } from './proposal/proposer.ts'
-import { Stamps } from './proposal/stamps.ts'
+import { Timestamps } from './proposal/timestamps.ts'
 import { RaftLog, termAt } from './raft-log/raft-log.ts'
 import { type Disk, openDisk } from './storage.ts'
 import type { Transport } from './transport.ts'
@@ -103,8 +103,8 @@ export class MemberLog implements CommittedLog {
   readonly #operations: Operations
   readonly #raftLog: RaftLog
   readonly #proposer: Proposer
-  readonly #stamps: Stamps
-  readonly #held: HeldProposals
+  readonly #stamps: Timestamps
+  readonly #held: DeferredProposals
   readonly #forwarded: ForwardedProposals
   #driver!: RaftDriver
   #leadership: Leadership = { role: 'follower', term: 0, leader: null }
@@ -119,13 +119,13 @@ export class MemberLog implements CommittedLog {
     this.#fsync = disk.fsync
     this.#operations = operations
     this.#raftLog = raftLog
-    this.#stamps = new Stamps({
+    this.#stamps = new Timestamps({
       clock: options.clock,
       newest: () => operations,
       agreedOnTime: options.agreedOnTime,
       propose: (command) => this.#driver.propose(command),
     })
-    this.#held = new HeldProposals({
+    this.#held = new DeferredProposals({
       propose: (payload) => this.#stamps.propose(payload),
       mayWait: (payload) => options.mayWait?.(payload) ?? false,
     })
@@ -310,7 +310,7 @@ export class MemberLog implements CommittedLog {
     const untilMs = this.#options.clock.monotonicMs() + handOverTimeoutMs
     this.#held.release()
     this.#feed.close()
-    await handOver(this, () => this.#failure !== undefined || this.#options.clock.monotonicMs() > untilMs)
+    await handOverLeadership(this, () => this.#failure !== undefined || this.#options.clock.monotonicMs() > untilMs)
     this.#failure ??= new StoreError('Closed', 'the log is closed')
     this.#delivery.end()
     await this.#driver.stop(this.#failure)

@@ -1,3 +1,4 @@
+import type { ComponentInterfaces } from './component-interfaces.ts'
 import {
   type Configuration,
   type ConfigurationTarget,
@@ -8,14 +9,13 @@ import {
   leaveJoint,
 } from './configuration.ts'
 import type { Entry } from './entry.ts'
-import type { Parts } from './parts.ts'
 import { Refusal } from './refusal.ts'
 
 /** Changes of who takes part, one at a time, voters by way of a joint configuration (section 6). */
 export class ConfigurationChanges {
-  readonly #parts: Parts
+  readonly #parts: ComponentInterfaces
 
-  constructor(parts: Parts) {
+  constructor(parts: ComponentInterfaces) {
     this.#parts = parts
   }
 

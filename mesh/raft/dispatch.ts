@@ -1,7 +1,7 @@
-import type { Concerns } from './concerns.ts'
+import type { Components } from './components.ts'
 import type { Message } from './message.ts'
 
-type Handlers = { [type in Message['type']]: (parts: Concerns, message: Extract<Message, { type: type }>) => void }
+type Handlers = { [type in Message['type']]: (parts: Components, message: Extract<Message, { type: type }>) => void }
 
 /** Which concern each message belongs to. */
 const handlers: Handlers = {
@@ -24,7 +24,7 @@ const handlers: Handlers = {
   'stale-term': () => {},
 }
 
-export function dispatch(parts: Concerns, message: Message): void {
-  const handle = handlers[message.type] as (parts: Concerns, message: Message) => void
+export function dispatch(parts: Components, message: Message): void {
+  const handle = handlers[message.type] as (parts: Components, message: Message) => void
   handle(parts, message)
 }

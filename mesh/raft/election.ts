@@ -1,16 +1,16 @@
+import type { ComponentInterfaces } from './component-interfaces.ts'
 import { hasMajority, isVoter, votersOf } from './configuration.ts'
 import type { NodeId, Term } from './entry.ts'
 import type { PreVote, PreVoteResponse, RequestVote, Vote } from './message.ts'
-import type { Parts } from './parts.ts'
 import { Inflight, Progress } from './progress.ts'
 
 /** Who leads: pre-votes, votes, the quorum check, and the changes of role (sections 5.2 and 5.4.1, thesis 9.6, 6.2). */
 export class Election {
-  readonly #parts: Parts
+  readonly #parts: ComponentInterfaces
   /** Answers to the present campaign. */
   readonly #votes = new Map<NodeId, boolean>()
 
-  constructor(parts: Parts) {
+  constructor(parts: ComponentInterfaces) {
     this.#parts = parts
   }
 

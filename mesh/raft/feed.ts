@@ -1,7 +1,7 @@
+import type { ComponentInterfaces } from './component-interfaces.ts'
 import { isVoter } from './configuration.ts'
 import type { LogPosition, NodeId } from './entry.ts'
 import type { Fed, Feed as FeedMessage } from './message.ts'
-import type { Parts } from './parts.ts'
 import type { Progress } from './progress.ts'
 
 /** Election timeouts after which a learner that gets entries from the leader is offered again to take them elsewhere. */
@@ -14,9 +14,9 @@ const offerTimeouts = 10
  * may be had from anybody who knows that it is, and nothing that a learner has counts for anything.
  */
 export class Feed {
-  readonly #parts: Parts
+  readonly #parts: ComponentInterfaces
 
-  constructor(parts: Parts) {
+  constructor(parts: ComponentInterfaces) {
     this.#parts = parts
   }
 

@@ -1,12 +1,12 @@
+import type { ComponentInterfaces } from './component-interfaces.ts'
 import type { Entry, NodeId } from './entry.ts'
 import type { Append, Heartbeat } from './message.ts'
-import type { Parts } from './parts.ts'
 
 /** How a node takes what its term's leader sends (AppendEntries, receiver, in figure 2). */
 export class Follower {
-  readonly #parts: Parts
+  readonly #parts: ComponentInterfaces
 
-  constructor(parts: Parts) {
+  constructor(parts: ComponentInterfaces) {
     this.#parts = parts
   }
 

@@ -1,4 +1,4 @@
-import { type Concerns, concernsOver } from './concerns.ts'
+import { type Components, createComponents } from './components.ts'
 import type { Configuration, ConfigurationTarget } from './configuration.ts'
 import { dispatch } from './dispatch.ts'
 import type { Effects, Leadership, Persist } from './effects.ts'
@@ -35,14 +35,14 @@ export interface RaftStatus extends Leadership {
  */
 export class Raft {
   /** The concerns, open to tests that break one of them on purpose. */
-  readonly parts: Concerns
+  readonly parts: Components
   #sequence = 0
   #hardState: HardState
   #hardStateWrites: { sequence: number; hardState: HardState }[] = []
   #leadership: Leadership
 
   constructor(options: RaftOptions) {
-    this.parts = concernsOver(new State(options))
+    this.parts = createComponents(new State(options))
     const { state } = this.parts
     this.#hardState = { term: state.term, votedFor: state.votedFor }
     this.#leadership = state.leadership

@@ -1,8 +1,8 @@
+import type { ComponentInterfaces } from './component-interfaces.ts'
 import { hasMajority } from './configuration.ts'
 import type { ReadyReads } from './effects.ts'
 import type { Index, NodeId } from './entry.ts'
 import type { ReadIndex, ReadIndexResponse } from './message.ts'
-import type { Parts } from './parts.ts'
 import type { Progress } from './progress.ts'
 
 /** One question to the voters "am I still the leader?", for all reads that waited when it was asked. */
@@ -19,7 +19,7 @@ interface Round {
  * waits for the next.
  */
 export class Reads {
-  readonly #parts: Parts
+  readonly #parts: ComponentInterfaces
   readonly #incarnation: number
   /** The newest ticket given out, and the newest answered. */
   #requested = 0
@@ -33,7 +33,7 @@ export class Reads {
   #round: Round | undefined
   #forwarded = new Map<NodeId, ReadIndex>()
 
-  constructor(parts: Parts) {
+  constructor(parts: ComponentInterfaces) {
     this.#parts = parts
     this.#incarnation = Math.floor(parts.state.random() * 2 ** 52)
   }

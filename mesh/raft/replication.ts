@@ -1,18 +1,18 @@
+import type { ComponentInterfaces } from './component-interfaces.ts'
 import { isVoter, majorityIndex } from './configuration.ts'
 import { type Entry, type EntryKind, type Index, type NodeId, sizeBytesOf } from './entry.ts'
 import type { AppendAccepted, AppendRejected, HeartbeatResponse } from './message.ts'
-import type { Parts } from './parts.ts'
 import type { Progress } from './progress.ts'
 
 const noData = new Uint8Array()
 
 /** How a leader spreads its log and decides what is committed (sections 5.3 and 5.4.2). */
 export class Replication {
-  readonly #parts: Parts
+  readonly #parts: ComponentInterfaces
   #heartbeatTicks = 0
   #uncommittedBytes = 0
 
-  constructor(parts: Parts) {
+  constructor(parts: ComponentInterfaces) {
     this.#parts = parts
   }
 

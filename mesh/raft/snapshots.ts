@@ -1,6 +1,6 @@
+import type { ComponentInterfaces } from './component-interfaces.ts'
 import type { NodeId } from './entry.ts'
 import type { InstallSnapshot, SnapshotMetadata } from './message.ts'
-import type { Parts } from './parts.ts'
 import type { Progress } from './progress.ts'
 
 /**
@@ -8,9 +8,9 @@ import type { Progress } from './progress.ts'
  * peer before the log begins anew behind it.
  */
 export class Snapshots {
-  readonly #parts: Parts
+  readonly #parts: ComponentInterfaces
 
-  constructor(parts: Parts) {
+  constructor(parts: ComponentInterfaces) {
     this.#parts = parts
   }
 

@@ -1,14 +1,14 @@
+import type { ComponentInterfaces } from './component-interfaces.ts'
 import type { NodeId } from './entry.ts'
-import type { Parts } from './parts.ts'
 import { Refusal } from './refusal.ts'
 
 /** Leadership given away on purpose (thesis 3.10). */
 export class Transfer {
-  readonly #parts: Parts
+  readonly #parts: ComponentInterfaces
   #to: NodeId | undefined
   #ticks = 0
 
-  constructor(parts: Parts) {
+  constructor(parts: ComponentInterfaces) {
     this.#parts = parts
   }
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'bun:test'
 import { MemoryLinkNetwork } from '../link/test/memory-links.ts'
 import { silentLogger } from '../logger/logger.ts'
-import { Checkpoints, judge } from './checksum.ts'
-import { ChecksumExchange } from './checksum-exchange.ts'
+import { Checkpoints, compareChecksums } from './checksum.ts'
+import { ChecksumExchange } from './replicated/checksum-exchange.ts'
 import { State } from './state.ts'
 import { put } from './test/put.ts'
 
@@ -63,7 +63,7 @@ test('most are right; of two the leader', () => {
     [1, {}, 'b', 'agrees'],
   ]
   for (const [own, others, leader, expected] of cases) {
-    const verdict = judge({ id: 'a', checksum: own }, new Map(Object.entries(others)), leader)
+    const verdict = compareChecksums({ id: 'a', checksum: own }, new Map(Object.entries(others)), leader)
     expect(`${own} ${JSON.stringify(others)} ${leader}: ${verdict}`).toEndWith(expected)
   }
 })

@@ -79,7 +79,7 @@ export class Checkpoints {
  * What the checksums of one checkpoint say of this node, by peer: most of those known are right, and of two equal halves
  * the leader's. `differs` only when others agree against this node.
  */
-export function judge(
+export function compareChecksums(
   own: { id: string; checksum: number },
   others: ReadonlyMap<string, number>,
   leader: string | null,

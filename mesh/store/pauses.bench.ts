@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { openLoneVoter, testVoter } from '../log/test/lone-voter.ts'
 import { silentLogger } from '../logger/logger.ts'
-import { ReplicatedStore } from './replicated.ts'
+import { ReplicatedStore } from './replicated/replicated.ts'
 import type { Transaction } from './store.ts'
 
 const keys = Number(process.argv[2] ?? 100_000)

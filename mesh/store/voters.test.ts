@@ -6,7 +6,7 @@ import { systemClock } from '../clock/clock.ts'
 import { MemoryNetwork } from '../log/test/memory-transport.ts'
 import { openVoter, voterIds } from '../log/test/three-voters.ts'
 import { silentLogger } from '../logger/logger.ts'
-import { ReplicatedStore } from './replicated.ts'
+import { ReplicatedStore } from './replicated/replicated.ts'
 import { storeContract } from './test/contract.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-store-voters-'))

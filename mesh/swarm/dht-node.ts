@@ -1,7 +1,7 @@
 import type NoiseSecretStream from '@hyperswarm/secret-stream'
 import HyperDHT, { type Address, type ConnectOptions, type Request } from 'hyperdht'
 import type { UDXStream } from '../udx/stream.ts'
-import { HandshakeGate } from './handshake-gate.ts'
+import { HandshakeLimiter } from './handshake-limiter.ts'
 
 /** Of HyperDHT's commands. */
 const peerHandshake = 0
@@ -9,14 +9,14 @@ const peerHandshake = 0
 const putCommands = [6, 8]
 
 /**
- * A HyperDHT node with bounded handshakes (`HandshakeGate`), that knows which of its streams run through a relay. HyperDHT
+ * A HyperDHT node with bounded handshakes (`HandshakeLimiter`), that knows which of its streams run through a relay. HyperDHT
  * opens a control connection to the relay first, and says nothing of it to those above; but it does so by `connect(key)`
  * without options (hyperdht 6.34), and a relayed stream has the same remote address as its control connection.
  */
 export class DhtNode extends HyperDHT {
   /** Where a relay stands, which saves the search in the DHT. */
   relayAddress: (publicKey: Buffer) => Address | undefined = () => undefined
-  readonly #gate = new HandshakeGate()
+  readonly #gate = new HandshakeLimiter()
   readonly #relayEnds = new Map<string, number>()
 
   override connect(publicKey: Buffer, options?: ConnectOptions): NoiseSecretStream {

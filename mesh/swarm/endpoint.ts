@@ -32,7 +32,7 @@ export async function resolveEndpoints(endpoints: Iterable<string>): Promise<Add
 }
 
 /** The IPv6 addresses behind them, likewise. */
-export async function resolveSix(endpoints: Iterable<string>): Promise<Endpoint[]> {
+export async function resolveIpv6(endpoints: Iterable<string>): Promise<Endpoint[]> {
   return resolveFamily(endpoints, 6)
 }
 

@@ -2,7 +2,7 @@ import { networkInterfaces } from 'node:os'
 import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
 import type { Address } from 'hyperdht'
 import { within } from '../clock/deadline.ts'
-import type { IsInside } from '../link/outside.ts'
+import type { IsOverlayAddress } from '../link/underlay-addresses.ts'
 import type { Logger } from '../logger/logger.ts'
 import { UDX } from '../udx/udx.ts'
 import { DhtNode } from './dht-node.ts'
@@ -28,7 +28,7 @@ interface OpenNodeOptions {
   /** Whose traffic a public node relays. */
   isAllowed(publicKey: Buffer): boolean
   /** Hosts that nothing is sent to and nothing taken from. */
-  isInside?: IsInside
+  isInside?: IsOverlayAddress
   log: Logger
 }
 

@@ -1,7 +1,7 @@
 import type NoiseSecretStream from '@hyperswarm/secret-stream'
 import { Server as BlindRelay } from 'blind-relay'
 import HyperDHT, { type Address, type Socket } from 'hyperdht'
-import type { IsInside } from '../link/outside.ts'
+import type { IsOverlayAddress } from '../link/underlay-addresses.ts'
 import type { Logger } from '../logger/logger.ts'
 import { UDX } from '../udx/udx.ts'
 import { DhtNode } from './dht-node.ts'
@@ -19,7 +19,7 @@ interface RendezvousOptions {
   /** Whose traffic is relayed; everybody's when left out. */
   isAllowed?(publicKey: Buffer): boolean
   /** Hosts that nothing is sent to and nothing taken from. */
-  isInside?: IsInside
+  isInside?: IsOverlayAddress
   log: Logger
 }
 

@@ -1,6 +1,6 @@
 import type NoiseSecretStream from '@hyperswarm/secret-stream'
 import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
-import type { IsInside } from '../link/outside.ts'
+import type { IsOverlayAddress } from '../link/underlay-addresses.ts'
 import type { Logger } from '../logger/logger.ts'
 
 /** Which DHT beside the cluster's own public hosts: Holepunch's, none, or one at `HOST:PORT`. */
@@ -24,7 +24,7 @@ export interface SwarmOptions {
   /** Those who are no peers yet, such as joining nodes, and what becomes of their connections. */
   guests?: Guests
   /** Hosts that nothing is sent to and nothing taken from. */
-  isInside?: IsInside
+  isInside?: IsOverlayAddress
   log: Logger
 }
 

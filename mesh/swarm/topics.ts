@@ -3,7 +3,7 @@ import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
 import type { Server } from 'hyperdht'
 import Hyperswarm, { type Discovery, type HyperswarmOptions } from 'hyperswarm'
 import { Signal } from '../concurrency/signal.ts'
-import { closeUnheard, type Dial, firstToOpen } from '../link/first-to-open.ts'
+import { closeQuietly, type Dial, firstToOpen } from '../link/first-to-open.ts'
 import type { DhtNode } from './dht-node.ts'
 import { headStartMs } from './dial.ts'
 import type { RelayDirectory } from './relay-directory.ts'
@@ -90,7 +90,7 @@ async function search(
   const swarm = openSwarm({ dht: node, keyPair, relayThrough, maxParallel: maxParallelDials })
   let isOver = false
   swarm.on('connection', (stream) => {
-    if (isOver) return closeUnheard(stream)
+    if (isOver) return closeQuietly(stream)
     isOver = true
     // Until its owner listens: an error that nobody hears would end the process.
     stream.on('error', () => {})

@@ -4,7 +4,7 @@ import { keyPair } from 'hypercore-crypto'
 import { heldBytes } from '../../test/memory/held-bytes.ts'
 import { clusterKeyPair } from '../identity/cluster-key.ts'
 import { silentLogger } from '../logger/logger.ts'
-import { guestPath, WebSocketListener } from './listener.ts'
+import { joinPath, WebSocketListener } from './listener.ts'
 
 const cluster = clusterKeyPair({ clusterSeed: '07'.repeat(32) })
 let accepted: number
@@ -37,7 +37,7 @@ function listen(handshakeTimeoutMs: number): void {
 
 /** `open` or `refused`, and when it ends. */
 function dial() {
-  const socket = new WebSocket(`ws://127.0.0.1:${listener.port}${guestPath}`)
+  const socket = new WebSocket(`ws://127.0.0.1:${listener.port}${joinPath}`)
   socket.binaryType = 'arraybuffer'
   sockets.push(socket)
   const closed = new Promise<void>((resolve) => socket.addEventListener('close', () => resolve()))

@@ -3,7 +3,7 @@ import { type JoinDialler, TokenNotKnown } from '../identity/join.ts'
 import type { JoinToken, tokenKeyPair } from '../identity/token.ts'
 import { type Dial, firstToOpen } from '../link/first-to-open.ts'
 import { dialWebSocket, HandshakeClosed } from './dial.ts'
-import { guestPath } from './listener.ts'
+import { joinPath } from './listener.ts'
 
 const dialTimeoutMs = 10_000
 
@@ -19,7 +19,7 @@ export class WebSocketJoinDialler implements JoinDialler {
     const clusterKey = Buffer.from(token.clusterKey, 'hex')
     const endpoints = new Set([...token.ways.members, ...this.#more()])
     const dials = [...endpoints].map((endpoint): Dial<NoiseSecretStream> => {
-      return (given) => dialWebSocket(`ws://${endpoint}${guestPath}`, keys, clusterKey, dialTimeoutMs, given)
+      return (given) => dialWebSocket(`ws://${endpoint}${joinPath}`, keys, clusterKey, dialTimeoutMs, given)
     })
     return firstToOpen({
       dials,

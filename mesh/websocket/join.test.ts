@@ -1,7 +1,7 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'bun:test'
 import { keyPair } from 'hypercore-crypto'
 import { systemClock } from '../clock/clock.ts'
-import { expel } from '../identity/admission.ts'
+import { removeMember } from '../identity/admission.ts'
 import { clusterKeyPair } from '../identity/cluster-key.ts'
 import { JoinRefused, joinCluster } from '../identity/join.ts'
 import { createKeyring, type Keyring } from '../identity/keyring.ts'
@@ -242,7 +242,7 @@ test('a removed member leaves its name and number to others', async () => {
   const token = await member.token(60_000, 5)
   await join(token, 'node-2', 2)
   await join(token, 'node-3', 3)
-  await member.membership.change('removed', () => expel(member.membership, 'node-2'))
+  await member.membership.change('removed', () => removeMember(member.membership, 'node-2'))
   await join(token, 'node-2', 4)
   expect(names()).toEqual(['node-2 0', 'node-3 1'])
 })

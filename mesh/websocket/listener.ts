@@ -1,12 +1,12 @@
 import NoiseSecretStream, { type NoiseKeyPair } from '@hyperswarm/secret-stream'
 import type { Server, ServerWebSocket } from 'bun'
 import { FairSlots } from '../concurrency/fair-slots.ts'
-import type { IsInside } from '../link/outside.ts'
+import type { IsOverlayAddress } from '../link/underlay-addresses.ts'
 import type { Logger } from '../logger/logger.ts'
 import { maxMessageBytes, WebSocketStream } from './websocket-stream.ts'
 
 /** Who answers at one path. */
-export interface Door {
+export interface PathHandler {
   keyPair: NoiseKeyPair
   /** Asked after the handshake has proved the key and before any byte of the peer is handed on. */
   isAllowed(publicKey: Buffer): boolean
@@ -14,15 +14,15 @@ export interface Door {
   accept(connection: NoiseSecretStream, from: string): void
 }
 
-interface ListenerOptions extends Door {
+interface ListenerOptions extends PathHandler {
   host: string
   /** 0 for any free one. */
   port: number
   tls?: { certificatePem: string; keyPem: string }
-  /** For those who are no peers yet, at `guestPath`. */
-  guests?: Door
+  /** For those who are no peers yet, at `joinPath`. */
+  guests?: PathHandler
   /** Peers that come from there are refused. */
-  isInside?: IsInside
+  isInside?: IsOverlayAddress
   log: Logger
   /** How long a handshake may take. Default 5 s. */
   handshakeTimeoutMs?: number
@@ -35,7 +35,7 @@ interface ListenerOptions extends Door {
 }
 
 const peerPath = '/skein'
-export const guestPath = '/skein/join'
+export const joinPath = '/skein/join'
 
 /** What waits in one WebSocket for its peer; writing waits long before. */
 const maxUnsentBytes = 32 * 1024 * 1024
@@ -48,7 +48,7 @@ const maxHandshakeBytes = 4096
 interface SocketData {
   /** The address it came from. */
   from: string
-  door: Door
+  door: PathHandler
   stream?: WebSocketStream
   /** What came before the handshake was done. */
   handshakeBytes: number
@@ -98,7 +98,7 @@ export class WebSocketListener {
 
   #upgrade(request: Request, server: Server<SocketData>): Response | undefined {
     const { pathname } = new URL(request.url)
-    const door = { [peerPath]: this.#options, [guestPath]: this.#options.guests }[pathname]
+    const door = { [peerPath]: this.#options, [joinPath]: this.#options.guests }[pathname]
     if (door === undefined) return refusal(404, 'not found')
     const from = server.requestIP(request)?.address ?? ''
     if (door === this.#options && this.#options.isInside?.(from)) {
@@ -147,7 +147,7 @@ export class WebSocketListener {
     stream.received(message)
   }
 
-  #admit(noise: NoiseSecretStream, door: Door, from: string): void {
+  #admit(noise: NoiseSecretStream, door: PathHandler, from: string): void {
     if (door.isAllowed(noise.remotePublicKey)) {
       door.accept(noise, from)
       return

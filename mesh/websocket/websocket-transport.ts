@@ -1,13 +1,13 @@
 import { isIP } from 'node:net'
 import type NoiseSecretStream from '@hyperswarm/secret-stream'
 import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
-import { closeUnheard, type Dial, firstToOpen } from '../link/first-to-open.ts'
+import { closeQuietly, type Dial, firstToOpen } from '../link/first-to-open.ts'
 import type { PeerAddresses, PeerKey } from '../link/links.ts'
-import type { IsInside } from '../link/outside.ts'
 import type { Connection, LinkTransport, LinkTransportOwner } from '../link/transport.ts'
+import type { IsOverlayAddress } from '../link/underlay-addresses.ts'
 import type { Logger } from '../logger/logger.ts'
 import { dialWebSocket } from './dial.ts'
-import { type Door, WebSocketListener } from './listener.ts'
+import { type PathHandler, WebSocketListener } from './listener.ts'
 
 const dialTimeoutMs = 10_000
 /** URLs of one peer that are tried at once; more are not tried. */
@@ -19,9 +19,9 @@ interface WebSocketTransportOptions {
   /** Where peers may dial to; undefined for a node that only dials. Port 0 takes any free one. */
   listen?: { host: string; port: number; tls?: { certificatePem: string; keyPem: string } }
   /** For those who are no peers yet; needs `listen`. */
-  guests?: Door
+  guests?: PathHandler
   /** Peers that come from there are refused. */
-  isInside?: IsInside
+  isInside?: IsOverlayAddress
   log: Logger
 }
 
@@ -90,7 +90,7 @@ export class WebSocketTransport implements LinkTransport {
   async #dial(url: string, peer: Buffer, signal: AbortSignal): Promise<Connection> {
     const stream = await dialWebSocket(url, this.#options.keyPair, peer, dialTimeoutMs, signal)
     if (!this.#isClosed) return this.#connection(stream, url, addressIn(url))
-    closeUnheard(stream)
+    closeQuietly(stream)
     throw new Error('the transport is closed')
   }
 

@@ -3,7 +3,7 @@
 import { loadavg } from 'node:os'
 import { configmaps, deployments, namespaces } from '../../api/schema/generated/resources.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
-import { ViewDatabase } from '../../mesh/store/view-database.ts'
+import { ViewDatabase } from '../../mesh/store/view/database.ts'
 import { startHistoryCluster } from '../kubectl/history-cluster.ts'
 
 const older = Number(process.argv[2] ?? 10_000_000)

@@ -74,7 +74,7 @@ const apiOrder = [
   'server',
 ].map((name) => `api/${name}`)
 
-const ofApi = [...common, 'mesh/store/store.ts', 'mesh/store/follower.ts', 'mesh/identity', 'mesh/tunnel']
+const ofApi = [...common, 'mesh/store/store.ts', 'mesh/store/prefix-mirror.ts', 'mesh/identity', 'mesh/tunnel']
 
 /** The architecture's arrows: agent -> api -> mesh/store (its interface), agent -> mesh. */
 export const importRules: readonly ImportRule[] = [
@@ -94,7 +94,7 @@ export const importRules: readonly ImportRule[] = [
       'api/server/stream/spdy',
       // What the API does with a pod that is given to it, the node does with those of its own folder.
       'api/codec/body.ts',
-      'api/kind/pod-qos.ts',
+      'api/kind/pod/qos.ts',
       'agent/framework',
     ],
   },

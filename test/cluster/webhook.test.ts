@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { createAuthority, issueCertificate } from '../../mesh/identity/certificate.ts'
+import { createCa, issueCertificate } from '../../mesh/identity/certificate.ts'
 import { Lab } from '../lab/lab.ts'
 import { manifest } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
@@ -51,7 +51,7 @@ server.serve_forever()
 async function installWebhook(): Promise<void> {
   const nowMs = Date.now()
   const lifetimeMs = 24 * 3600_000
-  const authority = await createAuthority('webhook', nowMs, lifetimeMs)
+  const authority = await createCa('webhook', nowMs, lifetimeMs)
   const { certificatePem, keyPem } = await issueCertificate(authority, {
     commonName: 'hook',
     dnsNames: ['hook.hooks.svc'],

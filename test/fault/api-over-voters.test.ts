@@ -10,7 +10,7 @@ import type { MemberLog } from '../../mesh/log/member-log.ts'
 import { MemoryNetwork } from '../../mesh/log/test/memory-transport.ts'
 import { openVoter, voterIds } from '../../mesh/log/test/three-voters.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
-import { ReplicatedStore } from '../../mesh/store/replicated.ts'
+import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
 
 // The API's promises where they are hardest to keep: requests through three nodes at once, over three voters.
 

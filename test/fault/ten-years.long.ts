@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { openLoneVoter, testVoter } from '../../mesh/log/test/lone-voter.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
-import { ReplicatedStore } from '../../mesh/store/replicated.ts'
+import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
 import type { Transaction } from '../../mesh/store/store.ts'
 
 /**

@@ -14,7 +14,7 @@ import type { ApiServerOptions } from '../../api/server/server.ts'
 import { type Clock, systemClock } from '../../mesh/clock/clock.ts'
 import { openLoneVoter, testVoter } from '../../mesh/log/test/lone-voter.ts'
 import { silentLogger as logger } from '../../mesh/logger/logger.ts'
-import { ReplicatedStore } from '../../mesh/store/replicated.ts'
+import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
 import { startTestServer, type TestServer } from './test-server.ts'
 
 interface Options extends Partial<ApiServerOptions> {

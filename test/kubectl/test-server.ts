@@ -9,7 +9,7 @@ import { namespaces } from '../../api/schema/generated/resources.ts'
 import type { PodStreams } from '../../api/server/pod/pod-streams.ts'
 import { type ApiServer, type ApiServerOptions, startApiServer } from '../../api/server/server.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
-import { createAuthority, issueCertificate, type KeyedCertificate } from '../../mesh/identity/certificate.ts'
+import { createCa, issueCertificate, type KeyedCertificate } from '../../mesh/identity/certificate.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
 import type { Store } from '../../mesh/store/store.ts'
 import { MemoryStore } from '../../mesh/store/test/memory.ts'
@@ -80,7 +80,7 @@ export async function startTestServer(
   }
   await ensureBootstrapRoles(client)
   const nowMs = Date.now()
-  const authority = await createAuthority('test', nowMs, dayMs)
+  const authority = await createCa('test', nowMs, dayMs)
   const issue = (
     request: Pick<Parameters<typeof issueCertificate>[1], 'commonName' | 'organizations' | 'uses' | 'addresses'>,
   ) => issueCertificate(authority, { ...request, nowMs, lifetimeMs: dayMs })

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { apiservices, clusterrolebindings, clusterroles, nodes, pods } from '../../api/schema/generated/resources.ts'
-import { podmetrics } from '../../api/schema/measured.ts'
+import { podmetrics } from '../../api/schema/metrics-resources.ts'
 import type { UsageReport } from '../../api/server/pod/pod-streams.ts'
 import { until } from '../lab/until.ts'
 import { noPodStreams, startTestServer, type TestServer } from './test-server.ts'

@@ -5,11 +5,11 @@ import HyperDHT from 'hyperdht'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import type { Channel, PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
 import { openLinks } from '../../mesh/link/open-links.ts'
-import { PeerRelayTransport } from '../../mesh/link/peer-relay.ts'
+import { PeerRelayTransport } from '../../mesh/link/relay/peer-relay.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { watchAddresses } from '../../mesh/swarm/address-watch.ts'
-import { Multicast } from '../../mesh/swarm/multicast.ts'
-import { SixTransport } from '../../mesh/swarm/six-transport.ts'
+import { Ipv6Transport } from '../../mesh/swarm/ipv6-transport.ts'
+import { Multicast } from '../../mesh/swarm/lan/multicast.ts'
 import { SwarmTransport } from '../../mesh/swarm/swarm-transport.ts'
 import { openTunnels } from '../../mesh/tunnel/open-tunnels.ts'
 import { WebSocketTransport } from '../../mesh/websocket/websocket-transport.ts'
@@ -63,7 +63,7 @@ const keyPair = HyperDHT.keyPair()
 const self = keyPair.publicKey.toString('hex')
 const { bootstrap, udpPort, webSocketPort } = options
 const swarm = new SwarmTransport({ keyPair, bootstrap, dht: 'none', port: udpPort, log })
-const six = new SixTransport({ keyPair, port: udpPort ?? 0, log })
+const six = new Ipv6Transport({ keyPair, port: udpPort ?? 0, log })
 const listen = webSocketPort === undefined ? undefined : { host: '0.0.0.0', port: webSocketPort }
 const peerRelay = new PeerRelayTransport({ keyPair, log })
 const links = await openLinks({

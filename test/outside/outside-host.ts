@@ -2,7 +2,7 @@ import { mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Subprocess } from 'bun'
-import { createAuthority, issueCertificate } from '../../mesh/identity/certificate.ts'
+import { createCa, issueCertificate } from '../../mesh/identity/certificate.ts'
 import type { Finished } from '../lab/command.ts'
 import type { Host } from '../lab/host.ts'
 import type { Lab } from '../lab/lab.ts'
@@ -49,7 +49,7 @@ export class OutsideHost {
   /** Writes `tls.crt` and `tls.key` for this host's address, and `ca.crt` of an authority of its own. */
   async certify(): Promise<void> {
     const [nowMs, lifetimeMs] = [Date.now(), 24 * 3600_000]
-    const authority = await createAuthority('outside', nowMs, lifetimeMs)
+    const authority = await createCa('outside', nowMs, lifetimeMs)
     const own = await issueCertificate(authority, {
       commonName: 'host',
       addresses: [this.address],

@@ -1,4 +1,4 @@
-import type { KeptHistory } from '../../../mesh/store/retention.ts'
+import type { KeptHistory } from '../../../mesh/store/replicated/retention.ts'
 import { statusRow } from '../../feature/backup/scheduled/report.ts'
 import type { ComponentStatus, NamedLink, NodeStatus, QuorumStatus } from '../../framework/status.ts'
 import type { Upkeep } from '../../node/status/upkeep.ts'

@@ -1,6 +1,6 @@
 import { createPrivateKey } from 'node:crypto'
 import { writeYaml } from '../../../api/codec/yaml/write.ts'
-import { issueCertificate, type KeyedCertificate, validAuthority } from '../../../mesh/identity/certificate.ts'
+import { issueCertificate, type KeyedCertificate, validCa } from '../../../mesh/identity/certificate.ts'
 
 export interface KubeconfigRequest {
   authority: KeyedCertificate
@@ -21,7 +21,7 @@ function ecKeyPem(keyPem: string): string {
 /** A kubeconfig (v1 Config) with a client certificate of its own; holds a private key. */
 export async function makeKubeconfig(request: KubeconfigRequest): Promise<string> {
   const { clusterName, user } = request
-  const authority = await validAuthority(request.authority, request.nowMs)
+  const authority = await validCa(request.authority, request.nowMs)
   const certificate = await issueCertificate(authority, {
     commonName: user,
     organizations: request.groups,

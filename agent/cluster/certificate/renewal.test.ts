@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect, type TLSSocket } from 'node:tls'
 import { systemClock } from '../../../mesh/clock/clock.ts'
-import { createAuthority } from '../../../mesh/identity/certificate.ts'
+import { createCa } from '../../../mesh/identity/certificate.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { startTestServer, type TestServer } from '../../../test/kubectl/test-server.ts'
 import { CertificateRenewal } from './renewal.ts'
@@ -102,7 +102,7 @@ test('a board whose clock is set by years serves a certificate of that time, and
   let nowMs = Date.parse('1970-01-01T00:01:00Z')
   const clock = { ...systemClock, nowMs: () => nowMs }
   // Made by that clock: it is over in the year 2000.
-  const authority = await createAuthority('home', nowMs, 30 * 365 * 24 * 60 * minuteMs)
+  const authority = await createCa('home', nowMs, 30 * 365 * 24 * 60 * minuteMs)
   const options = { path: join(directory, 'serving.json'), authority, names, clock, log: silentLogger, lookMs: 1 }
   const first = await openServingCertificate(options.path, authority, names, nowMs)
   const served: string[] = []

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { issueCertificate, type KeyedCertificate, validAuthority } from '../../../mesh/identity/certificate.ts'
+import { issueCertificate, type KeyedCertificate, validCa } from '../../../mesh/identity/certificate.ts'
 import { readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
 
 const yearMs = 365 * 24 * 3600_000
@@ -34,7 +34,7 @@ export async function openServingCertificate(
     const certificate = parse(stored)
     if (certificate !== undefined && serves(certificate, { authority, names, nowMs, lifetimeMs })) return certificate
   }
-  const certificate = await issueCertificate(await validAuthority(authority, nowMs), {
+  const certificate = await issueCertificate(await validCa(authority, nowMs), {
     commonName: 'skein',
     ...names,
     uses: ['server'],

@@ -3,7 +3,7 @@ import { copyFile, cp, lstat, readdir, rename, rm, stat } from 'node:fs/promises
 import { basename, dirname, join } from 'node:path'
 import { type Keyring, writeKeyring } from '../../../mesh/identity/keyring.ts'
 import {
-  makePrivateDirectory,
+  createPrivateDirectory,
   readPrivateFile,
   syncDirectory,
   writePrivateFile,
@@ -47,7 +47,7 @@ export async function makeNextState(
   const own = new OwnDirectory(directory.root)
   // Left by one that was cut short.
   await own.remove(making)
-  await makePrivateDirectory(making)
+  await createPrivateDirectory(making)
   try {
     await makeView(join(making, basename(directory.view)))
     const file: LifeFile = { format: 1, ...life, before: new Date().toISOString().replace(/[:.]/g, '-') }
@@ -97,7 +97,7 @@ export async function takeNextState(directory: DataDirectory, logger: Logger): P
 async function setAside({ operationsLog, view, keyring, place }: DataDirectory, kept: string): Promise<void> {
   const old = [operationsLog, view, `${view}-wal`, `${view}-shm`].filter((path) => existsSync(path))
   if (old.length === 0) return
-  await makePrivateDirectory(kept)
+  await createPrivateDirectory(kept)
   for (const path of [keyring, place]) if (existsSync(path)) await copyFile(path, join(kept, basename(path)))
   for (const path of old) await move(path, join(kept, basename(path)))
   await syncDirectory(kept)

@@ -5,15 +5,15 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { createKeyring, type Keyring, writeKeyring } from '../../../mesh/identity/keyring.ts'
-import { makePrivateDirectory } from '../../../mesh/identity/private-file.ts'
+import { createPrivateDirectory } from '../../../mesh/identity/private-file.ts'
 import { openKeyring } from '../../../mesh/identity/test/open-keyring.ts'
 import { openLoneVoter } from '../../../mesh/log/test/lone-voter.ts'
 import { MemoryNetwork } from '../../../mesh/log/test/memory-transport.ts'
 import { openVoter, secretOf, voterIds } from '../../../mesh/log/test/three-voters.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
-import { encodeImage } from '../../../mesh/store/image-file.ts'
-import { revisionGap } from '../../../mesh/store/import-image.ts'
-import { ReplicatedStore } from '../../../mesh/store/replicated.ts'
+import { encodeImage } from '../../../mesh/store/image/image-file.ts'
+import { revisionGap } from '../../../mesh/store/image/import-image.ts'
+import { ReplicatedStore } from '../../../mesh/store/replicated/replicated.ts'
 import { put } from '../../../mesh/store/test/put.ts'
 import { messageOf } from '../../../test/lab/failure.ts'
 import { placeOf } from '../../feature/backup/test/place.ts'
@@ -35,7 +35,7 @@ let cases = 0
 beforeEach(async () => {
   directory = dataDirectoryAt(join(root, `${++cases}`))
   keyring = await createKeyring('home', Date.now())
-  await makePrivateDirectory(dirname(directory.view))
+  await createPrivateDirectory(dirname(directory.view))
   await writeKeyring(directory.keyring, keyring)
 })
 

@@ -2,16 +2,16 @@ import { constants, existsSync } from 'node:fs'
 import { copyFile, rm, stat } from 'node:fs/promises'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import { stateKeys } from '../../../mesh/identity/member.ts'
-import { readPrivateFile, removeForGood, writePrivateFile } from '../../../mesh/identity/private-file.ts'
+import { readPrivateFile, removeDurably, writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import type { MemberLogOptions } from '../../../mesh/log/member-log.ts'
 import { assertStateIsHere } from '../../../mesh/log/open-member-log.ts'
 import { openStoredLog } from '../../../mesh/log/stored-log.ts'
 import { type Logger, silentLogger } from '../../../mesh/logger/logger.ts'
 import { votersOf } from '../../../mesh/raft/configuration.ts'
-import { encodeImage } from '../../../mesh/store/image-file.ts'
-import { importImage } from '../../../mesh/store/import-image.ts'
-import { LocalState } from '../../../mesh/store/local-state.ts'
-import { ReplicatedStore } from '../../../mesh/store/replicated.ts'
+import { encodeImage } from '../../../mesh/store/image/image-file.ts'
+import { importImage } from '../../../mesh/store/image/import-image.ts'
+import { LocalState } from '../../../mesh/store/replicated/local-state.ts'
+import { ReplicatedStore } from '../../../mesh/store/replicated/replicated.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { NodePlace } from '../place/node-place.ts'
@@ -63,7 +63,7 @@ async function withdraw(path: string, outlook: () => Promise<RecoveryOutlook>, l
   while (existsSync(path)) {
     try {
       if ((await outlook()).majorityAnswers) {
-        await removeForGood(path)
+        await removeDurably(path)
         log.warn(isVoid, { reason: majorityIsBack })
       }
     } catch (error) {
@@ -108,7 +108,7 @@ export async function recoverIfAsked(options: RecoveryOptions): Promise<NextLife
   if (order === undefined) return undefined
   const { generation } = order
   if (keyring.operations.generation >= generation) {
-    await removeForGood(directory.recoveryOrder)
+    await removeDurably(directory.recoveryOrder)
     return undefined
   }
   // Of a build that removed the old state before the new one was in its place: this is all that there is.
@@ -116,7 +116,7 @@ export async function recoverIfAsked(options: RecoveryOptions): Promise<NextLife
   const isBegun = await saved.exists()
   const reason = isBegun ? undefined : await faultOf(options)
   if (reason !== undefined) {
-    await removeForGood(directory.recoveryOrder)
+    await removeDurably(directory.recoveryOrder)
     logger.warn(isVoid, { reason })
     return undefined
   }

@@ -1,5 +1,5 @@
-import { deviceClaimName } from '../../../api/schema/device-claims.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { podClaimName } from '../../../api/schema/resource-claims.ts'
 import { backoffMs } from '../../../mesh/clock/backoff.ts'
 import { keyOf, uidOf } from '../object/meta.ts'
 import { Heap } from './heap.ts'
@@ -78,7 +78,7 @@ export class SchedulingQueue {
   set(pod: Pod, nowMs: number): void {
     const uid = uidOf(pod)
     // Its claims are about to be made: an attempt would only earn it a back-off.
-    const lacksClaims = pod.spec?.resourceClaims?.some((entry) => deviceClaimName(pod, entry) === undefined)
+    const lacksClaims = pod.spec?.resourceClaims?.some((entry) => podClaimName(pod, entry) === undefined)
     const isGated = (pod.spec?.schedulingGates?.length ?? 0) > 0 || lacksClaims
     const known = this.#entries.get(uid)
     if (!known) {

@@ -5,7 +5,7 @@
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
-import { openSealed, type RecoveryKey, sealFor } from '../../../mesh/identity/recovery-key.ts'
+import { decryptWith, encryptFor, type RecoveryKey } from '../../../mesh/identity/recovery-key.ts'
 import { Damaged } from '../../../mesh/log/codec/damaged.ts'
 
 /** People open a snapshot by the recovery key; nodes, which try it each week, by their keyring. */
@@ -33,7 +33,7 @@ export async function* seal(image: AsyncIterable<Uint8Array>, keyring: Keyring):
   const head: Head = { salt: randomBytes(32).toString('base64') }
   const key = keyOf(head, keyring)
   if (keyring.recoveryPublicKey)
-    head.forRecovery = Buffer.from(sealFor(keyring.recoveryPublicKey, key)).toString('base64')
+    head.forRecovery = Buffer.from(encryptFor(keyring.recoveryPublicKey, key)).toString('base64')
   const headBytes = Buffer.from(JSON.stringify(head))
   let count = 0
   const sealed = (piece: Uint8Array) => {
@@ -76,7 +76,7 @@ function keyOf({ salt, forRecovery }: Head, opener: Opener): Uint8Array {
   if ('clusterSeed' in opener) {
     return new Uint8Array(hkdfSync('sha256', Buffer.from(opener.clusterSeed, 'hex'), salt, 'skein snapshot', 32))
   }
-  if (forRecovery !== undefined) return openSealed(opener, Buffer.from(forRecovery, 'base64'))
+  if (forRecovery !== undefined) return decryptWith(opener, Buffer.from(forRecovery, 'base64'))
   throw new Error(
     "this snapshot's cluster has no recovery key: give a node's identity/keyring.json as --recovery-key-file",
   )

@@ -1,16 +1,16 @@
 import { existsSync } from 'node:fs'
 import { open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { DirectoryLock } from '../../../mesh/hypercore-store/directory-lock.ts'
+import { DirectoryLock } from '../../../mesh/hypercore-store/engine/directory-lock.ts'
 import { type Keyring, parseKeyring } from '../../../mesh/identity/keyring.ts'
 import { stateKeys } from '../../../mesh/identity/member.ts'
-import { makePrivateDirectory } from '../../../mesh/identity/private-file.ts'
-import { openSealed, parseRecoveryKey, sealFor } from '../../../mesh/identity/recovery-key.ts'
+import { createPrivateDirectory } from '../../../mesh/identity/private-file.ts'
+import { decryptWith, encryptFor, parseRecoveryKey } from '../../../mesh/identity/recovery-key.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { decodeHeader, type ImageHeader } from '../../../mesh/store/image.ts'
-import { decodeImage, encodeImage, type Section } from '../../../mesh/store/image-file.ts'
-import { importImage } from '../../../mesh/store/import-image.ts'
-import type { ReplicatedStore } from '../../../mesh/store/replicated.ts'
+import { decodeHeader, type ImageHeader } from '../../../mesh/store/image/image.ts'
+import { decodeImage, encodeImage, type Section } from '../../../mesh/store/image/image-file.ts'
+import { importImage } from '../../../mesh/store/image/import-image.ts'
+import type { ReplicatedStore } from '../../../mesh/store/replicated/replicated.ts'
 import { firstNodeNumber } from '../../cluster/place/cluster-addresses.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { makeNextState, takeNextState } from '../../cluster/recovery/next-state.ts'
@@ -57,7 +57,7 @@ async function* sections({ store, keyring, place }: SnapshotSources, plain: bool
       ? { format: 1, plain: keyring }
       : {
           format: 1,
-          sealed: Buffer.from(sealFor(recoveryPublicKey!, Buffer.from(JSON.stringify(keyring)))).toString('base64'),
+          sealed: Buffer.from(encryptFor(recoveryPublicKey!, Buffer.from(JSON.stringify(keyring)))).toString('base64'),
         }
     yield { kind: 'keyring', payload: Buffer.from(JSON.stringify(content)) }
   }
@@ -121,7 +121,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
   await assertNoNode(directory)
   const { header, keyring } = await readSecrets(options)
   const place = placeOf(header, nodeName)
-  for (const path of [directory.root, dirname(directory.view)]) await makePrivateDirectory(path)
+  for (const path of [directory.root, dirname(directory.view)]) await createPrivateDirectory(path)
   const lock = await DirectoryLock.take(dirname(directory.view))
   try {
     const operations = { ...keyring.operations, generation: keyring.operations.generation + 1 }
@@ -180,7 +180,7 @@ function keyringOf({ payload }: Section, key: string | undefined): Keyring {
   const content = JSON.parse(Buffer.from(payload).toString()) as KeyringSection
   if ('plain' in content) return content.plain
   if (key === undefined) throw new Error('the keyring in this snapshot is sealed: give --recovery-key-file FILE')
-  return JSON.parse(Buffer.from(openSealed(parseRecoveryKey(key), Buffer.from(content.sealed, 'base64'))).toString())
+  return JSON.parse(Buffer.from(decryptWith(parseRecoveryKey(key), Buffer.from(content.sealed, 'base64'))).toString())
 }
 
 function placeOf({ about }: ImageHeader, nodeName: string): NodePlace {

@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import type { Gateway } from '../../../api/server/gateway.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { KeyedCertificate } from '../../../mesh/identity/certificate.ts'
-import { readPrivateFile, removeForGood, writePrivateFile } from '../../../mesh/identity/private-file.ts'
+import { readPrivateFile, removeDurably, writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { type Endpoint, parseEndpoint } from '../../../mesh/swarm/endpoint.ts'
 import { CertificateRenewal } from '../../cluster/certificate/renewal.ts'
@@ -71,7 +71,7 @@ export class Page {
   /** For good: every session ends. */
   async close(): Promise<void> {
     await this.stop()
-    await removeForGood(this.sources.directory.page)
+    await removeDurably(this.sources.directory.page)
   }
 
   async stop(): Promise<void> {

@@ -1,11 +1,11 @@
-import type { Past, PastOperation } from '../../../mesh/store/past.ts'
+import type { PastOperation, TransactionHistory } from '../../../mesh/store/replicated/transaction-history.ts'
 import type { Revision } from '../../../mesh/store/store.ts'
-import type { OperationPlace } from '../../../mesh/store/view-rows.ts'
+import type { OperationPosition } from '../../../mesh/store/view/rows.ts'
 import { reasonsIn } from './reason.ts'
 import { nameOf } from './stored-object.ts'
 
 /** What is asked of the past here. */
-export type PastReader = Pick<Past, 'read' | 'behind'>
+export type PastReader = Pick<TransactionHistory, 'read' | 'behind'>
 
 const ownParts = /^system:(node:|kube-|apiserver$)/
 
@@ -62,7 +62,7 @@ export class Origins {
     this.#past = past
   }
 
-  read(place: OperationPlace): Promise<Outline | undefined> {
+  read(place: OperationPosition): Promise<Outline | undefined> {
     let reading = this.#read.get(place.revision)
     if (reading === undefined) {
       reading = this.#past.read(place).then((operation) => operation && outlineOf(operation))

@@ -1,4 +1,4 @@
-import type { PastOperation } from '../../../mesh/store/past.ts'
+import type { PastOperation } from '../../../mesh/store/replicated/transaction-history.ts'
 import type { Revision } from '../../../mesh/store/store.ts'
 import { isDeletion, subjectOf, valueIn } from './behind.ts'
 import type { Inquiry } from './inquiry.ts'

@@ -1,6 +1,6 @@
 import type { Registry } from '../../../api/resource/registry.ts'
-import type { Past } from '../../../mesh/store/past.ts'
-import type { ReplicatedStore } from '../../../mesh/store/replicated.ts'
+import type { ReplicatedStore } from '../../../mesh/store/replicated/replicated.ts'
+import type { TransactionHistory } from '../../../mesh/store/replicated/transaction-history.ts'
 import type { Rights } from './rights.ts'
 
 export interface Sources {
@@ -10,7 +10,7 @@ export interface Sources {
 
 /** What one question is answered from, and for whom: the same for root's commands and for the API. */
 export interface Inquiry extends Sources {
-  past: Past
+  past: TransactionHistory
   rights: Rights
 }
 

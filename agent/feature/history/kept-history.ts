@@ -1,4 +1,4 @@
-import type { KeptHistory } from '../../../mesh/store/retention.ts'
+import type { KeptHistory } from '../../../mesh/store/replicated/retention.ts'
 
 const minPauseMs = 10_000
 const patienceMs = 200

@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import type { PastOperation } from '../../../mesh/store/past.ts'
+import type { PastOperation } from '../../../mesh/store/replicated/transaction-history.ts'
 import { type LogQuery, logOf } from './log.ts'
 
 interface Written {

@@ -1,6 +1,6 @@
-import type { Past } from '../../../mesh/store/past.ts'
+import type { TransactionHistory } from '../../../mesh/store/replicated/transaction-history.ts'
 import type { Revision } from '../../../mesh/store/store.ts'
-import type { KeyRange, OperationPlace } from '../../../mesh/store/view-rows.ts'
+import type { KeyRange, OperationPosition } from '../../../mesh/store/view/rows.ts'
 import { Origins, type Outline, type PastReader } from './behind.ts'
 import { slicesOf } from './inquiry.ts'
 
@@ -36,7 +36,7 @@ interface Log {
 /** So much a command may take from the node, and as much again to follow loops back: some seconds of work, and about 10 MB. */
 export const maxReadOperations = 10_000
 
-export type LogPast = PastReader & Pick<Past, 'before'>
+export type LogPast = PastReader & Pick<TransactionHistory, 'before'>
 
 export async function logOf(past: LogPast, query: LogQuery, maxRead = maxReadOperations): Promise<Log> {
   const { before, after = 0, ranges, sinceMs = 0, limit, author, isAll = false, mayRead = async () => true } = query
@@ -44,7 +44,7 @@ export async function logOf(past: LogPast, query: LogQuery, maxRead = maxReadOpe
   const found = new Map<Revision, Line>()
   const isAsked = ({ author: { user }, timeMs, revision }: Outline) =>
     (author === undefined || user === author) && timeMs >= sinceMs && revision > after && revision < before
-  const take = async (place: OperationPlace) => {
+  const take = async (place: OperationPosition) => {
     const operation = await origins.read(place)
     if (operation === undefined || (after > 0 && !isWithin(operation, ranges)) || !(await mayRead(operation))) return
     const cause = isAll ? operation : await origins.of(operation)

@@ -1,6 +1,6 @@
 import { parseMessage } from '../../../api/object/trailers.ts'
-import type { PastOperation } from '../../../mesh/store/past.ts'
-import type { ReplicatedStore } from '../../../mesh/store/replicated.ts'
+import type { ReplicatedStore } from '../../../mesh/store/replicated/replicated.ts'
+import type { PastOperation } from '../../../mesh/store/replicated/transaction-history.ts'
 import type { Revision } from '../../../mesh/store/store.ts'
 import { AdminRefusal } from '../../framework/admin-rpc.ts'
 import type { Moment, ObjectDiff, ShownOperation } from './api/kinds.ts'

@@ -3,9 +3,9 @@ import { objectKey, registryPrefix, resourcePrefix } from '../../../api/resource
 import type { ServedResource } from '../../../api/resource/definitions.ts'
 import { parseLabelSelector } from '../../../api/resource/selection/label-selector.ts'
 import { matchesLabels } from '../../../api/resource/selection/selector.ts'
-import type { Past } from '../../../mesh/store/past.ts'
-import { rangeBelow } from '../../../mesh/store/view-operations.ts'
-import type { KeyRange } from '../../../mesh/store/view-rows.ts'
+import type { TransactionHistory } from '../../../mesh/store/replicated/transaction-history.ts'
+import { rangeBelow } from '../../../mesh/store/view/operations.ts'
+import type { KeyRange } from '../../../mesh/store/view/rows.ts'
 import { AdminRefusal } from '../../framework/admin-rpc.ts'
 import type { Scope } from './api/kinds.ts'
 import type { Inquiry } from './inquiry.ts'
@@ -74,14 +74,17 @@ function isCalled({ resource, singular, shortNames, kind, group }: ServedResourc
 }
 
 /** All that is, or was, in a namespace, and itself. */
-export async function rangesOfNamespace(past: Pick<Past, 'prefixesBelow'>, namespace: string): Promise<KeyRange[]> {
+export async function rangesOfNamespace(
+  past: Pick<TransactionHistory, 'prefixesBelow'>,
+  namespace: string,
+): Promise<KeyRange[]> {
   const own = `${resourcePrefix({ group: '', resource: 'namespaces' })}${namespace}`
   const prefixes = await past.prefixesBelow(registryPrefix, 2)
   return [{ from: own, to: own }, ...prefixes.map((prefix) => rangeBelow(`${prefix}${namespace}/`))]
 }
 
 /** All objects, a kind at a time. */
-export async function rangesOfCluster(past: Pick<Past, 'prefixesBelow'>): Promise<KeyRange[]> {
+export async function rangesOfCluster(past: Pick<TransactionHistory, 'prefixesBelow'>): Promise<KeyRange[]> {
   return (await past.prefixesBelow(registryPrefix, 2)).map(rangeBelow)
 }
 

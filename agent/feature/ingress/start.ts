@@ -1,5 +1,5 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
-import { createAuthority, issueCertificate } from '../../../mesh/identity/certificate.ts'
+import { createCa, issueCertificate } from '../../../mesh/identity/certificate.ts'
 import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import { handle } from '../../framework/admin-rpc.ts'
@@ -52,7 +52,7 @@ export async function start({
 /** Of an authority that is thrown away: its key is worth nothing to who gets it out of the proxy. */
 async function standInCertificate(nowMs: number): Promise<string> {
   const [commonName, lifetimeMs] = ['Skein: no certificate for this host', 3650 * 86_400_000]
-  const authority = await createAuthority('Skein stand-in', nowMs, lifetimeMs)
+  const authority = await createCa('Skein stand-in', nowMs, lifetimeMs)
   const made = await issueCertificate(authority, {
     commonName,
     dnsNames: ['skein.invalid'],

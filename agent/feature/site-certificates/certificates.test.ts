@@ -4,7 +4,7 @@ import { connect } from 'node:tls'
 import { closeMemoryApi, type MemoryApi, openMemoryApi } from '../../../api/local/test/memory-api.ts'
 import { events, ingresses, namespaces, secrets } from '../../../api/schema/generated/resources.ts'
 import { systemClock } from '../../../mesh/clock/clock.ts'
-import { createAuthority } from '../../../mesh/identity/certificate.ts'
+import { createCa } from '../../../mesh/identity/certificate.ts'
 import { silentLogger as log } from '../../../mesh/logger/logger.ts'
 import { until } from '../../../test/lab/until.ts'
 import { linesOf } from '../../../test/lab/warning-lines.ts'
@@ -15,7 +15,7 @@ import { SiteAuthority } from './site-authority.ts'
 import { SiteKey } from './site-key.ts'
 
 const dayMs = 24 * 3600_000
-const authority = await createAuthority('skein shop', Date.now(), 3650 * dayMs)
+const authority = await createCa('skein shop', Date.now(), 3650 * dayMs)
 let aheadMs = 0
 const clock = { ...systemClock, nowMs: () => Date.now() + aheadMs }
 const optionsOf = () => ({

@@ -3,11 +3,11 @@ import 'reflect-metadata'
 import * as x509 from '@peculiar/x509'
 import {
   algorithm,
-  derivedAuthority,
+  deriveCa,
   importKeyPem,
   type KeyedCertificate,
   randomSerial,
-  validAuthority,
+  validCa,
 } from '../../../mesh/identity/certificate.ts'
 import { type NamePolicy, privateDomains } from './names.ts'
 import type { Issued } from './secret.ts'
@@ -35,7 +35,7 @@ export class SiteAuthority {
     policy: Omit<NamePolicy, 'nodeNames'>,
     nowMs: number,
   ): Promise<SiteAuthority> {
-    const derived = await derivedAuthority(await validAuthority(cluster, nowMs), 'skein-sites')
+    const derived = await deriveCa(await validCa(cluster, nowMs), 'skein-sites')
     const { publicKey, notBefore, notAfter } = new x509.X509Certificate(derived.certificatePem)
     const identifier = await x509.SubjectKeyIdentifierExtension.create(publicKey)
     // Two clusters of one name may be trusted by one browser.

@@ -1,7 +1,7 @@
 /** Who owns an (address, protocol, port). Pure: the leader's controller and every node's rules get the same answer. */
 import type { Service } from '../../../api/schema/generated/types/core-v1.ts'
 import { ClaimStamps, claimNames } from '../../../api/schema/service/port-claims.ts'
-import { maxPortsTimesAddresses, sizeFault } from '../../../api/schema/service/service-size.ts'
+import { maxPortsTimesAddresses, serviceSizeError } from '../../../api/schema/service/service-size.ts'
 import {
   type Claim,
   everyAddressOf,
@@ -203,7 +203,7 @@ export class PortOwners {
     const namespace = service.metadata!.namespace!
     const total = (this.#placeCounts.get(namespace) ?? 0) + places
     const full = `with it, the Services of its namespace have ${total} combinations of port and outside address, and the limit is ${maxPlacesPerNamespace}: use fewer ports or addresses`
-    const fault = sizeFault(service) ?? (total > maxPlacesPerNamespace ? full : undefined)
+    const fault = serviceSizeError(service) ?? (total > maxPlacesPerNamespace ? full : undefined)
     if (fault) this.#sizeFaults.set(service, fault)
     else this.#placeCounts.set(namespace, total)
     return fault === undefined

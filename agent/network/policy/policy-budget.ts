@@ -1,5 +1,5 @@
 import type { NetworkPolicy } from '../../../api/schema/generated/types/networking-v1.ts'
-import { policyLists, policySets, policySizeFault } from '../../../api/schema/service/policy-size.ts'
+import { policyLists, policySets, policySizeError } from '../../../api/schema/service/policy-size.ts'
 import { OwnerCounts } from '../../../mesh/concurrency/owner-counts.ts'
 
 /** Different peer selectors and named ports in all policies of a namespace. */
@@ -58,7 +58,7 @@ export class PolicyBudget {
 
   #fault(namespace: string, policy: NetworkPolicy): string | undefined {
     const uses = this.#uses.get(namespace) ?? new Map()
-    const own = policySizeFault(policy)
+    const own = policySizeError(policy)
     if (own) return own
     if (uses.size + policySets(policy).difference(uses).size > maxSetsPerNamespace)
       return `the policies of its namespace have more than ${maxSetsPerNamespace} different peer selectors and named ports`

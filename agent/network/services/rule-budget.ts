@@ -1,6 +1,6 @@
 import type { Service } from '../../../api/schema/generated/types/core-v1.ts'
 import type { EndpointSlice } from '../../../api/schema/generated/types/discovery-v1.ts'
-import { sizeFault } from '../../../api/schema/service/service-size.ts'
+import { serviceSizeError } from '../../../api/schema/service/service-size.ts'
 
 /** A rule is a port at an address, or one endpoint behind it. Each costs every node a few kilobytes. */
 export const maxRulesPerService = 50_000
@@ -37,7 +37,7 @@ export class RuleBudget {
       count > maxRulesPerService
         ? `its ports, addresses and endpoints multiply to ${count} rules, and the limit is ${maxRulesPerService}: use fewer`
         : undefined
-    const fault = (service && sizeFault(service)) ?? own
+    const fault = (service && serviceSizeError(service)) ?? own
     const isWaiting = !fault && others + count > maxRulesPerNamespace
     const used = fault || isWaiting ? 0 : count
     put(this.#counts, key, used)

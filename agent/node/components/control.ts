@@ -1,6 +1,6 @@
-import { ensureServiceRange } from '../../../api/kind/service-range.ts'
+import { ensureServiceCidr } from '../../../api/kind/service/service-cidr.ts'
 import type { LocalApi } from '../../../api/local/local-api.ts'
-import { validAuthority } from '../../../mesh/identity/certificate.ts'
+import { validCa } from '../../../mesh/identity/certificate.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import { customObjectsLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
@@ -29,7 +29,7 @@ interface Needs {
 export async function start({ keyring, addresses, place, mesh, localApi, podStreams, log }: Needs): Promise<Started> {
   const { consensus, leadership } = mesh
   const client = localApi.client('system:kube-controller-manager')
-  const { certificatePem: clusterCaPem } = await validAuthority(keyring.authority, consensus.clock.nowMs())
+  const { certificatePem: clusterCaPem } = await validCa(keyring.authority, consensus.clock.nowMs())
   const authority = clusterAuthority(keyring.authority, localApi, podStreams, consensus.clock)
   const heard = () => new Map([...consensus.alive].map(([key, atMs]) => [mesh.nameOf(key) ?? key, atMs]))
   const readyForCustomObjects = async () =>
@@ -39,7 +39,7 @@ export async function start({ keyring, addresses, place, mesh, localApi, podStre
     const bootstrapped = bootstrapCluster(apiServer, addresses)
     // Nothing waits for it: after an upgrade it is one write for each service.
     bootstrapped
-      .then(() => ensureServiceRange(apiServer, place.serviceCidr, consensus.clock.nowMs()))
+      .then(() => ensureServiceCidr(apiServer, place.serviceCidr, consensus.clock.nowMs()))
       .catch((error: unknown) =>
         log.info('addresses of services are not all told by objects yet', { error: String(error) }),
       )

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { decodeBody } from '../../../api/codec/body.ts'
-import { qosClassOf } from '../../../api/kind/pod-qos.ts'
+import { qosClassOf } from '../../../api/kind/pod/qos.ts'
 import type { JsonObject } from '../../../api/object/json-value.ts'
 import { applyDefaults } from '../../../api/schema/default/default.ts'
 import { completePodResources } from '../../../api/schema/default/pod-resources.ts'

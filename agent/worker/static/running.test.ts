@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pods } from '../../../api/schema/generated/resources.ts'
 import type { Pod, PodSpec } from '../../../api/schema/generated/types/core-v1.ts'
-import { type UsageReport, usagePage } from '../../../api/server/pod/pod-streams.ts'
+import { type UsageReport, usageEndpoint } from '../../../api/server/pod/pod-streams.ts'
 import { until } from '../../../test/lab/until.ts'
 import { linesOf } from '../../../test/lab/warning-lines.ts'
 import { testOnNode } from '../test/namespace.ts'
@@ -43,7 +43,7 @@ testOnNode(title, import.meta.path, { images: ['busybox'] }, (node) => {
     expect(containerOf(again)).toBe(containerOf(first))
     expect(await node.logs(again, 'main')).toBe('first\n')
     await until('its use is told by the name of the mirror', async () => {
-      const page = await node.worker.podStreams.nodePage('', usagePage)
+      const page = await node.worker.podStreams.nodePage('', usageEndpoint)
       const { pods: measured } = (await new Response(page).json()) as UsageReport
       return measured.some(({ uid }) => uid === again.metadata!.uid)
     })

@@ -1,7 +1,7 @@
 import type { Informer } from '../../../api/client/informer.ts'
 import { formatMetrics, type MetricSample, secondsSince } from '../../../api/resource/metrics.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import { usagePage } from '../../../api/server/pod/pod-streams.ts'
+import { usageEndpoint } from '../../../api/server/pod/pod-streams.ts'
 import { countEviction, kubeletMetrics, podStarts } from '../metrics/kubelet-metrics.ts'
 import { probeMetrics } from '../metrics/probe-metrics.ts'
 import { volumeMetrics } from '../metrics/volume-metrics.ts'
@@ -53,7 +53,7 @@ export class StatsEndpoints {
     const actors = this.#podSet.all()
     const node = () => readNodeUsage(this.#dataDirectory, parts.clock.nowMs())
     switch (path) {
-      case usagePage:
+      case usageEndpoint:
         return JSON.stringify(this.#meter.report())
       case 'metrics': {
         const volumes = await volumeMetrics(actors.filter(({ claim }) => claim).map(({ pod }) => pod))

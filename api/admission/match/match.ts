@@ -7,7 +7,7 @@ import { namespaces } from '../../schema/generated/resources.ts'
 import type { RuleWithOperations } from '../../schema/generated/types/admissionregistration-v1.ts'
 import type { GroupVersionKind } from '../../schema/schema.ts'
 import { type Attributes, kindOf, labelsOf } from './attributes.ts'
-import { fitsRule } from './rule.ts'
+import { matchesRule } from './rule.ts'
 
 /** What webhooks and policies say alike of the requests they are for. */
 export interface Constraints {
@@ -69,12 +69,12 @@ function matchingRule(
   registry: Registry,
 ): Match | undefined {
   const { definition, kind, subresource } = attributes
-  if (rules.some((rule) => fitsRule(rule, attributes, definition))) return { definition, kind }
+  if (rules.some((rule) => matchesRule(rule, attributes, definition))) return { definition, kind }
   if (!isForEquivalent) return undefined
   const others = equivalents(definition, registry)
   // The first rule decides in which version, whichever of them is preferred otherwise.
   for (const rule of others.length > 0 ? rules : []) {
-    const found = others.find((other) => fitsRule(rule, attributes, other))
+    const found = others.find((other) => matchesRule(rule, attributes, other))
     if (found) return { definition: found, kind: kindOf(found, subresource) }
   }
   return undefined

@@ -4,7 +4,7 @@ import type { Attributes } from './attributes.ts'
 type Place = Pick<Attributes['definition'], 'group' | 'version' | 'resource'>
 
 /** Upstream: Matcher of k8s.io/apiserver/pkg/admission/plugin/webhook/predicates/rules. */
-export function fitsRule(
+export function matchesRule(
   { operations, apiGroups, apiVersions, resources, scope }: RuleWithOperations,
   { operation, namespace, subresource }: Pick<Attributes, 'operation' | 'namespace' | 'subresource'>,
   place: Place,

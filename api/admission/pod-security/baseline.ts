@@ -1,10 +1,10 @@
 import type { Container, LifecycleHandler, Probe, SELinuxOptions } from '../../schema/generated/types/core-v1.ts'
-import { type Finding, type Judged, named, plural, quoted, setters, sorted, withContext } from './finding.ts'
+import { type CheckedPod, named, plural, quoted, setters, sorted, type Violation, withContext } from './violation.ts'
 
 /** Of Kubernetes 1.x, whose rules are asked for. */
 type Minor = number
 
-export function appArmorProfile(pod: Judged): Finding | undefined {
+export function appArmorProfile(pod: CheckedPod): Violation | undefined {
   const isBad = (profile: { type: string } | undefined): profile is { type: string } =>
     profile !== undefined && profile.type !== 'RuntimeDefault' && profile.type !== 'Localhost'
   const ofPod = pod.spec.securityContext?.appArmorProfile
@@ -43,7 +43,7 @@ const defaultCapabilities = new Set([
   'SYS_CHROOT',
 ])
 
-export function addedCapabilities(pod: Judged): Finding | undefined {
+export function addedCapabilities(pod: CheckedPod): Violation | undefined {
   const others = ({ securityContext }: Container) =>
     (securityContext?.capabilities?.add ?? []).filter((name) => !defaultCapabilities.has(name))
   const containers = pod.containers.filter((container) => others(container).length > 0)
@@ -55,19 +55,19 @@ export function addedCapabilities(pod: Judged): Finding | undefined {
   }
 }
 
-export function hostNamespaces({ spec }: Judged): Finding | undefined {
+export function hostNamespaces({ spec }: CheckedPod): Violation | undefined {
   const shared = (['hostNetwork', 'hostPID', 'hostIPC'] as const).filter((name) => spec[name])
   if (shared.length === 0) return undefined
   return { reason: 'host namespaces', detail: shared.map((name) => `${name}=true`).join(', ') }
 }
 
-export function hostPathVolumes({ spec }: Judged): Finding | undefined {
+export function hostPathVolumes({ spec }: CheckedPod): Violation | undefined {
   const names = (spec.volumes ?? []).filter(({ hostPath }) => hostPath).map(({ name }) => name)
   if (names.length === 0) return undefined
   return { reason: 'hostPath volumes', detail: `${plural('volume', names)} ${quoted(names)}` }
 }
 
-export function hostPorts(pod: Judged): Finding | undefined {
+export function hostPorts(pod: CheckedPod): Violation | undefined {
   const portsOf = ({ ports = [] }: Container) => ports.flatMap(({ hostPort }) => (hostPort ? [String(hostPort)] : []))
   const containers = pod.containers.filter((container) => portsOf(container).length > 0)
   if (containers.length === 0) return undefined
@@ -76,7 +76,7 @@ export function hostPorts(pod: Judged): Finding | undefined {
   return { reason: 'hostPort', detail: `${named(containers)} ${use} ${plural('hostPort', ports)} ${ports.join(', ')}` }
 }
 
-export function hostsOfProbes(pod: Judged): Finding | undefined {
+export function hostsOfProbes(pod: CheckedPod): Violation | undefined {
   const hostsIn = (handler: Probe | LifecycleHandler | undefined) => [handler?.httpGet?.host, handler?.tcpSocket?.host]
   const hostsOf = ({ livenessProbe, readinessProbe, startupProbe, lifecycle }: Container) =>
     [livenessProbe, readinessProbe, startupProbe, lifecycle?.postStart, lifecycle?.preStop]
@@ -93,13 +93,13 @@ export function hostsOfProbes(pod: Judged): Finding | undefined {
   }
 }
 
-export function privileged(pod: Judged): Finding | undefined {
+export function privileged(pod: CheckedPod): Violation | undefined {
   const containers = withContext(pod, (context) => context.privileged)
   if (containers.length === 0) return undefined
   return { reason: 'privileged', detail: `${named(containers)} must not set securityContext.privileged=true` }
 }
 
-export function procMount(pod: Judged): Finding | undefined {
+export function procMount(pod: CheckedPod): Violation | undefined {
   const containers = withContext(pod, (context) => (context.procMount ?? 'Default') !== 'Default')
   if (containers.length === 0) return undefined
   const types = sorted(containers.map(({ securityContext }) => securityContext?.procMount ?? ''))
@@ -109,7 +109,7 @@ export function procMount(pod: Judged): Finding | undefined {
   }
 }
 
-export function seLinuxOptions(pod: Judged, minor: Minor): Finding | undefined {
+export function seLinuxOptions(pod: CheckedPod, minor: Minor): Violation | undefined {
   const types = [
     '',
     'container_t',
@@ -139,7 +139,7 @@ export function isSafeSeccomp({ type }: { type: string }): boolean {
 }
 
 /** Before 1.19 annotations said it. */
-export function seccompAnnotations({ annotations, containers }: Judged): Finding | undefined {
+export function seccompAnnotations({ annotations, containers }: CheckedPod): Violation | undefined {
   const prefix = 'seccomp.security.alpha.kubernetes.io/'
   const keys = [`${prefix}pod`, ...containers.map(({ name }) => `container.${prefix}${name}`)]
   const bad = keys.flatMap((key) => {
@@ -153,7 +153,7 @@ export function seccompAnnotations({ annotations, containers }: Judged): Finding
   return { reason: 'seccompProfile', detail: `forbidden ${plural('annotation', notes)} ${notes.join(', ')}` }
 }
 
-export function seccompProfile(pod: Judged): Finding | undefined {
+export function seccompProfile(pod: CheckedPod): Violation | undefined {
   const ofPod = pod.spec.securityContext?.seccompProfile
   const containers = withContext(pod, ({ seccompProfile: own }) => own && !isSafeSeccomp(own))
   const by = setters(ofPod && !isSafeSeccomp(ofPod), containers)
@@ -182,13 +182,13 @@ const safeSysctls = new Map<string, Minor>([
   ['net.ipv4.tcp_notsent_lowat', 37],
 ])
 
-export function sysctls({ spec }: Judged, minor: Minor): Finding | undefined {
+export function sysctls({ spec }: CheckedPod, minor: Minor): Violation | undefined {
   const names = (spec.securityContext?.sysctls ?? []).map(({ name }) => name)
   const bad = names.filter((name) => !((safeSysctls.get(name) ?? Number.NaN) <= minor))
   return bad.length === 0 ? undefined : { reason: 'forbidden sysctls', detail: bad.join(', ') }
 }
 
-export function windowsHostProcess(pod: Judged): Finding | undefined {
+export function windowsHostProcess(pod: CheckedPod): Violation | undefined {
   const containers = withContext(pod, (context) => context.windowsOptions?.hostProcess)
   const by = setters(pod.spec.securityContext?.windowsOptions?.hostProcess, containers)
   if (by === '') return undefined

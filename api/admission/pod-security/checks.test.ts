@@ -1,9 +1,9 @@
 import { expect, test } from 'bun:test'
 import { join } from 'node:path'
 import type { PodSpec } from '../../schema/generated/types/core-v1.ts'
-import { findingsOf, textOf } from './checks.ts'
-import { judged } from './finding.ts'
+import { textOf, violationsOf } from './checks.ts'
 import type { Level } from './policy.ts'
+import { checkedPod } from './violation.ts'
 
 /** By judge.go beside it: what upstream says, from which release on. */
 interface Line extends Record<Exclude<Level, 'privileged'>, (number | string)[]> {
@@ -22,11 +22,11 @@ test("the pods of upstream's tests are judged as there, at each level of each re
     .map((line) => JSON.parse(line) as Line)
   expect(lines.length).toBeGreaterThan(300)
   for (const { annotations, spec, ...said } of lines) {
-    const pod = judged({ annotations }, spec)
+    const pod = checkedPod({ annotations }, spec)
     for (const level of ['baseline', 'restricted'] as const) {
       const spans: (number | string)[] = []
       for (const minor of [...Array(newest + 1).keys(), Number.POSITIVE_INFINITY]) {
-        const found = textOf(findingsOf(pod, { level, minor }))
+        const found = textOf(violationsOf(pod, { level, minor }))
         if (found !== spans.at(-1)) spans.push(minor, found)
       }
       expect({ spec, level, spans }).toEqual({ spec, level, spans: said[level] })

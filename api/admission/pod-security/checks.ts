@@ -1,10 +1,10 @@
 import * as baseline from './baseline.ts'
-import type { Finding, Judged } from './finding.ts'
 import type { LevelAndVersion } from './policy.ts'
 import * as restricted from './restricted.ts'
+import type { CheckedPod, Violation } from './violation.ts'
 
 interface Check {
-  find(pod: Judged, minor: number): Finding | undefined
+  find(pod: CheckedPod, minor: number): Violation | undefined
   /** The releases 1.x of Kubernetes that have this check: from, and before. Default: all. */
   since?: number
   until?: number
@@ -12,13 +12,13 @@ interface Check {
   stricterSince?: number
 }
 
-const isOfWindows = ({ spec }: Judged) => spec.os?.name === 'windows'
+const isOfWindows = ({ spec }: CheckedPod) => spec.os?.name === 'windows'
 /** Root of a user namespace is nobody outside. */
-const hasOwnUsers = ({ spec }: Judged) => spec.hostUsers === false
+const hasOwnUsers = ({ spec }: CheckedPod) => spec.hostUsers === false
 
 /** The check, but for pods like this from that release on. */
 const exceptFor =
-  (isExempt: (pod: Judged) => boolean, from: number, find: Check['find']): Check['find'] =>
+  (isExempt: (pod: CheckedPod) => boolean, from: number, find: Check['find']): Check['find'] =>
   (pod, minor) =>
     minor >= from && isExempt(pod) ? undefined : find(pod, minor)
 
@@ -46,11 +46,11 @@ const ofRestricted: Check[] = [
   { find: restricted.restrictedVolumes },
   { find: exceptFor(hasOwnUsers, 35, restricted.runAsNonRoot) },
   { find: exceptFor(hasOwnUsers, 35, restricted.runAsUser), since: 23 },
-  { find: exceptFor(isOfWindows, 25, restricted.seccompDemanded), since: 19 },
+  { find: exceptFor(isOfWindows, 25, restricted.seccompRequired), since: 19 },
 ]
 
 /** All that keeps the pod from the level, as of that release. */
-export function findingsOf(pod: Judged, { level, minor }: LevelAndVersion): Finding[] {
+export function violationsOf(pod: CheckedPod, { level, minor }: LevelAndVersion): Violation[] {
   if (level === 'privileged') return []
   const isRestricted = level === 'restricted'
   const isStricter = ({ stricterSince }: Check) => isRestricted && stricterSince !== undefined && minor >= stricterSince
@@ -62,6 +62,6 @@ export function findingsOf(pod: Judged, { level, minor }: LevelAndVersion): Find
   })
 }
 
-export function textOf(findings: Finding[]): string {
+export function textOf(findings: Violation[]): string {
   return findings.map(({ reason, detail }) => (detail === '' ? reason : `${reason} (${detail})`)).join(', ')
 }

@@ -1,5 +1,5 @@
 import { fieldsOf, PluginConfiguration, textsOf } from '../configuration/plugin-configuration.ts'
-import { freePolicy, isLevel, isVersion, type Policy, policyOf, prefix } from './policy.ts'
+import { isLevel, isVersion, type Policy, policyOf, prefix, privilegedPolicy } from './policy.ts'
 
 /** Source: k8s.io/pod-security-admission/admission/api/types.go. */
 export interface PodSecurityConfiguration {
@@ -12,7 +12,7 @@ export interface PodSecurityConfiguration {
 const modes = ['enforce', 'audit', 'warn'] as const
 
 export const podSecurityConfiguration = new PluginConfiguration<PodSecurityConfiguration>('PodSecurity', read, {
-  defaults: freePolicy,
+  defaults: privilegedPolicy,
   exemptions: { usernames: [], runtimeClasses: [], namespaces: [] },
 })
 
@@ -30,7 +30,7 @@ function read(value: unknown): PodSecurityConfiguration {
   }
   const exempt = fieldsOf(exemptions, 'exemptions', ['usernames', 'runtimeClasses', 'namespaces'])
   return {
-    defaults: policyOf(labels, freePolicy),
+    defaults: policyOf(labels, privilegedPolicy),
     exemptions: {
       usernames: textsOf(exempt.usernames, 'exemptions.usernames'),
       runtimeClasses: textsOf(exempt.runtimeClasses, 'exemptions.runtimeClasses'),

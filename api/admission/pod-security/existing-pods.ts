@@ -1,7 +1,7 @@
 import type { Pod } from '../../schema/generated/types/core-v1.ts'
-import { findingsOf } from './checks.ts'
-import { judged } from './finding.ts'
+import { violationsOf } from './checks.ts'
 import { type LevelAndVersion, nameOf } from './policy.ts'
+import { checkedPod } from './violation.ts'
 
 /** More are not looked at, nor for longer: upstream's bounds. */
 const mostPods = 3000
@@ -19,7 +19,7 @@ export async function warningsOf(namespace: string, all: Pod[], level: LevelAndV
   const endMs = performance.now() + longestMs
   let checked = 0
   for (const { metadata, spec } of pods) {
-    const reason = findingsOf(judged(metadata as never, spec!), level)
+    const reason = violationsOf(checkedPod(metadata as never, spec!), level)
       .map((finding) => finding.reason)
       .join(', ')
     if (reason !== '') byReason.set(reason, [...(byReason.get(reason) ?? []), metadata?.name ?? ''])

@@ -4,13 +4,12 @@ import { forbidden, qualifiedResource } from '../../object/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../resource/admission.ts'
 import { namespaces, pods } from '../../schema/generated/resources.ts'
 import type { Container, Pod, PodSpec } from '../../schema/generated/types/core-v1.ts'
-import { findingsOf, textOf } from './checks.ts'
+import { textOf, violationsOf } from './checks.ts'
 import { podSecurityConfiguration } from './configuration.ts'
 import { warningsOf } from './existing-pods.ts'
-import { type Judged, judged } from './finding.ts'
 import { podSpecs } from './pod-specs.ts'
 import {
-  isFree,
+  isFullyPrivileged,
   isStricter,
   type LevelAndVersion,
   labelledModes,
@@ -19,6 +18,7 @@ import {
   policyOf,
   prefix,
 } from './policy.ts'
+import { type CheckedPod, checkedPod } from './violation.ts'
 
 /** Of the object and what is not done to its containers. */
 const judgedSubresources = new Set(['', 'ephemeralcontainers', 'resize'])
@@ -50,7 +50,7 @@ export function podSecurity(log: Logger): AdmissionPlugin {
         context.annotate?.(`${prefix}exempt`, isSpared ? 'namespace' : 'user')
         return undefined
       }
-      if (isFree(policy)) {
+      if (isFullyPrivileged(policy)) {
         if (isPod) context.annotate?.(`${prefix}enforce-policy`, nameOf(policy.enforce))
         return undefined
       }
@@ -64,16 +64,16 @@ export function podSecurity(log: Logger): AdmissionPlugin {
       // Labels that change meanwhile hold for this pod too.
       if (isPod && namespace) draft.preconditions.push({ key: namespace.key, revision: namespace.revision })
       const metadata = valueAt(object, [...path.slice(0, -1), 'metadata']) as ObjectMeta | undefined
-      judge(request, policy, judged(metadata, spec), log)
+      judge(request, policy, checkedPod(metadata, spec), log)
       return undefined
     },
   }
 }
 
-function judge(request: AdmissionRequest, policy: Policy, pod: Judged, log: Logger): void {
+function judge(request: AdmissionRequest, policy: Policy, pod: CheckedPod, log: Logger): void {
   const { definition, namespace, name, context } = request
   const said = (level: LevelAndVersion) => {
-    const text = textOf(findingsOf(pod, level))
+    const text = textOf(violationsOf(pod, level))
     return text && `violate PodSecurity "${nameOf(level)}": ${text}`
   }
   const isPod = definition.resource === 'pods'

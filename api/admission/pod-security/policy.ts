@@ -17,9 +17,9 @@ export interface Policy {
 }
 
 const free: LevelAndVersion = { level: 'privileged', minor: Number.POSITIVE_INFINITY }
-export const freePolicy: Policy = { enforce: free, audit: free, warn: free }
+export const privilegedPolicy: Policy = { enforce: free, audit: free, warn: free }
 
-export function isFree({ enforce, audit, warn }: Policy): boolean {
+export function isFullyPrivileged({ enforce, audit, warn }: Policy): boolean {
   return enforce.level === 'privileged' && audit.level === 'privileged' && warn.level === 'privileged'
 }
 

@@ -1,8 +1,8 @@
 import type { Container, Volume } from '../../schema/generated/types/core-v1.ts'
 import { isSafeSeccomp, seccompProfile } from './baseline.ts'
-import { type Finding, type Judged, named, plural, quoted, setters, sorted, withContext } from './finding.ts'
+import { type CheckedPod, named, plural, quoted, setters, sorted, type Violation, withContext } from './violation.ts'
 
-export function privilegeEscalation({ containers }: Judged): Finding | undefined {
+export function privilegeEscalation({ containers }: CheckedPod): Violation | undefined {
   const bad = containers.filter(({ securityContext }) => securityContext?.allowPrivilegeEscalation !== false)
   if (bad.length === 0) return undefined
   return {
@@ -11,7 +11,7 @@ export function privilegeEscalation({ containers }: Judged): Finding | undefined
   }
 }
 
-export function droppedCapabilities({ containers }: Judged): Finding | undefined {
+export function droppedCapabilities({ containers }: CheckedPod): Violation | undefined {
   const others = ({ securityContext }: Container) =>
     (securityContext?.capabilities?.add ?? []).filter((name) => name !== 'NET_BIND_SERVICE')
   const keeping = containers.filter((one) => !one.securityContext?.capabilities?.drop?.includes('ALL'))
@@ -37,7 +37,7 @@ const freeVolumes = [
   'secret',
 ] as const satisfies (keyof Volume)[]
 
-export function restrictedVolumes({ spec }: Judged): Finding | undefined {
+export function restrictedVolumes({ spec }: CheckedPod): Violation | undefined {
   const bad = (spec.volumes ?? []).filter((volume) => freeVolumes.every((type) => volume[type] === undefined))
   if (bad.length === 0) return undefined
   const typeOf = (volume: Volume) => Object.keys(volume).find((key) => key !== 'name') ?? 'unknown'
@@ -48,7 +48,7 @@ export function restrictedVolumes({ spec }: Judged): Finding | undefined {
   return { reason: 'restricted volume types', detail: `${plural('volume', bad)} ${names} ${use} ${what}` }
 }
 
-export function runAsNonRoot(pod: Judged): Finding | undefined {
+export function runAsNonRoot(pod: CheckedPod): Violation | undefined {
   const reason = 'runAsNonRoot != true'
   const ofPod = pod.spec.securityContext?.runAsNonRoot
   const by = setters(
@@ -61,13 +61,13 @@ export function runAsNonRoot(pod: Judged): Finding | undefined {
   return { reason, detail: `pod or ${named(silent)} must set securityContext.runAsNonRoot=true` }
 }
 
-export function runAsUser(pod: Judged): Finding | undefined {
+export function runAsUser(pod: CheckedPod): Violation | undefined {
   const containers = withContext(pod, (context) => context.runAsUser === 0)
   const by = setters(pod.spec.securityContext?.runAsUser === 0, containers)
   return by === '' ? undefined : { reason: 'runAsUser=0', detail: `${by} must not set runAsUser=0` }
 }
 
-export function seccompDemanded(pod: Judged): Finding | undefined {
+export function seccompRequired(pod: CheckedPod): Violation | undefined {
   const found = seccompProfile(pod)
   const ofPod = pod.spec.securityContext?.seccompProfile
   if (found || (ofPod && isSafeSeccomp(ofPod))) return found

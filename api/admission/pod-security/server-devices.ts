@@ -6,7 +6,7 @@ import type { PodSpec } from '../../schema/generated/types/core-v1.ts'
 import { serverDeviceRefusal, serverDevicesOf } from '../../schema/server-devices.ts'
 import { podSecurityConfiguration } from './configuration.ts'
 import { podSpecs } from './pod-specs.ts'
-import { freePolicy, policyOf } from './policy.ts'
+import { policyOf, privilegedPolicy } from './policy.ts'
 
 /** Refuses pods that ask for a server's camera, scanner or port where they may not, and warns who writes their template. */
 export const serverDevices: AdmissionPlugin = {
@@ -20,7 +20,8 @@ export const serverDevices: AdmissionPlugin = {
     if (device === undefined) return
     const { defaults, exemptions } = podSecurityConfiguration.in(view)
     const labels = view.get(namespaces, '', namespace)?.object.metadata.labels
-    const level = policyOf(labels, exemptions.namespaces.includes(namespace) ? freePolicy : defaults).enforce.level
+    const level = policyOf(labels, exemptions.namespaces.includes(namespace) ? privilegedPolicy : defaults).enforce
+      .level
     const refusal = serverDeviceRefusal(namespace, labels, level === 'privileged')
     if (refusal === undefined) return
     if (resource !== 'pods') context.warn(`${device}: ${refusal}`)

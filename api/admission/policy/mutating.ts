@@ -8,7 +8,7 @@ import { PatchError } from '../../patch/patch-error.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
 import type { Registry } from '../../resource/registry.ts'
 import { admissionScope } from '../../schema/cel/admission.ts'
-import type { Judge } from '../../schema/cel/library/authorizer.ts'
+import type { Authorize } from '../../schema/cel/library/authorizer.ts'
 import { compileCel } from '../../schema/cel/run/program.ts'
 import { CelError } from '../../schema/cel/value/value.ts'
 import type {
@@ -27,7 +27,7 @@ import {
 import { newVersion, takeVersion } from '../webhook/versioned.ts'
 import { boundPolicies, type Items } from './bound.ts'
 import { compileVariables, LazyVariables, type NamedExpression } from './compiled.ts'
-import { type Case, Hearing } from './hearing.ts'
+import { PolicyEvaluation, type PolicyInvocation } from './evaluation.ts'
 import type { PolicyMetrics } from './metrics.ts'
 import { withConfiguration, withOperations } from './patching.ts'
 
@@ -35,7 +35,7 @@ const mutationBudget = 10_000_000
 
 interface Policies {
   registry: Registry
-  judge: Judge
+  judge: Authorize
   metrics: PolicyMetrics
   policies: Items
   bindings: Items
@@ -88,7 +88,7 @@ export async function mutateByPolicies(request: AdmissionRequest, all: Policies)
   const rounds = roundsOf.get(request) ?? { asked: new Set(), again: new Set(), left: undefined }
   roundsOf.set(request, rounds)
   if (request.isReinvoked && !isEqualJson(rounds.left, request.object)) askAgain(rounds)
-  const hearing = new Hearing(request, all.registry, all.judge)
+  const hearing = new PolicyEvaluation(request, all.registry, all.judge)
   const failures: string[] = []
   for (const { name, policy, bindings } of boundPolicies<CompiledMutations, Binding>(
     all.policies,
@@ -130,8 +130,8 @@ function refusal({ definition, name }: AdmissionRequest, failures: string[]): Ap
 
 async function mutate(
   policy: CompiledMutations,
-  one: Case<Binding>,
-  hearing: Hearing,
+  one: PolicyInvocation<Binding>,
+  hearing: PolicyEvaluation,
   /** How each mutation went. */
   told: (error?: string) => void,
 ): Promise<{ isChanged: boolean; errors: string[] }> {

@@ -1,7 +1,7 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../resource/admission.ts'
 import type { Registry } from '../../resource/registry.ts'
-import type { Judge } from '../../schema/cel/library/authorizer.ts'
+import type { Authorize } from '../../schema/cel/library/authorizer.ts'
 import {
   mutatingadmissionpolicies,
   mutatingadmissionpolicybindings,
@@ -9,14 +9,14 @@ import {
   validatingadmissionpolicybindings,
 } from '../../schema/generated/resources.ts'
 import { isExempt } from '../match/match.ts'
-import { isOwnState } from '../webhook/own-state.ts'
+import { isExemptWrite } from '../webhook/exempt-writes.ts'
 import { PolicyMetrics } from './metrics.ts'
 
 /**
  * Holds requests to the policies that people bind. While nothing is bound, nothing is loaded and a write costs the look
  * at a number. Upstream: plugin/policy of k8s.io/apiserver/pkg/admission.
  */
-export function policies(registry: Registry, judge: Judge, log: Logger): AdmissionPlugin {
+export function policies(registry: Registry, judge: Authorize, log: Logger): AdmissionPlugin {
   const cacheOf = (ref: Parameters<Registry['definitionOf']>[0]) => registry.cacheOf(registry.definitionOf(ref))
   const validating = {
     policies: cacheOf(validatingadmissionpolicies),
@@ -24,7 +24,7 @@ export function policies(registry: Registry, judge: Judge, log: Logger): Admissi
   }
   const mutating = { policies: cacheOf(mutatingadmissionpolicies), bindings: cacheOf(mutatingadmissionpolicybindings) }
   const metrics = new PolicyMetrics()
-  const isSpared = (request: AdmissionRequest) => isExempt(request.definition) || isOwnState(request)
+  const isSpared = (request: AdmissionRequest) => isExempt(request.definition) || isExemptWrite(request)
   const mutate = async (request: AdmissionRequest) => {
     const { mutateByPolicies } = await import('./mutating.ts')
     await mutateByPolicies(request, { registry, judge, metrics, ...mutating })
@@ -34,8 +34,8 @@ export function policies(registry: Registry, judge: Judge, log: Logger): Admissi
     await validateByPolicies(request, { registry, judge, log, metrics, ...validating })
   }
   const checkRights = async (request: AdmissionRequest) => {
-    const { checkParamRights } = await import('./param-rights.ts')
-    checkParamRights(request, registry, judge)
+    const { checkParamPermissions } = await import('./param-permissions.ts')
+    checkParamPermissions(request, registry, judge)
   }
   return {
     name: 'AdmissionPolicy',

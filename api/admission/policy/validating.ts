@@ -6,7 +6,7 @@ import type { ApiObject } from '../../object/object.ts'
 import { forbidden } from '../../object/status.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
 import type { Registry } from '../../resource/registry.ts'
-import type { Judge } from '../../schema/cel/library/authorizer.ts'
+import type { Authorize } from '../../schema/cel/library/authorizer.ts'
 import { CelError, type Value } from '../../schema/cel/value/value.ts'
 import type {
   ValidatingAdmissionPolicyBindingSpec,
@@ -16,7 +16,7 @@ import { Budget, type ExpressionInput, evaluate, OutOfBudget, variablesOf } from
 import { PolicyAnnotations } from './annotations.ts'
 import { boundPolicies, type Items } from './bound.ts'
 import { type CompiledPolicy, compilePolicy, LazyVariables } from './compiled.ts'
-import { type Case, Hearing } from './hearing.ts'
+import { PolicyEvaluation, type PolicyInvocation } from './evaluation.ts'
 import type { PolicyMetrics } from './metrics.ts'
 
 /** For the expressions of a policy with one binding and one parameter. */
@@ -25,7 +25,7 @@ const maxMessageBytes = 5 * 1024
 
 interface Policies {
   registry: Registry
-  judge: Judge
+  judge: Authorize
   log: Logger
   metrics: PolicyMetrics
   policies: Items
@@ -54,7 +54,7 @@ interface Binding {
 
 /** All policies are asked; the first denial is told. Throws ApiError. */
 export async function validateByPolicies(request: AdmissionRequest, all: Policies): Promise<void> {
-  const hearing = new Hearing(request, all.registry, all.judge)
+  const hearing = new PolicyEvaluation(request, all.registry, all.judge)
   const compile = (object: ApiObject) => compilePolicy((object as { spec?: ValidatingAdmissionPolicySpec }).spec ?? {})
   let first: Denial | undefined
   for (const bound of boundPolicies<CompiledPolicy, Binding>(all.policies, all.bindings, compile)) {
@@ -89,7 +89,7 @@ function refusal({ definition, name, object }: AdmissionRequest, { message, reas
 /** Whether the request is refused for it. */
 function act(
   policy: string,
-  { binding, name }: Case<Binding>,
+  { binding, name }: PolicyInvocation<Binding>,
   { message, index, seconds, isIgnored, isOfAnnotation }: Verdict,
   { context }: AdmissionRequest,
   { metrics, log }: Policies,

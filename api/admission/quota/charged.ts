@@ -4,8 +4,8 @@ import { deviceclasses, pods } from '../../schema/generated/resources.ts'
 import type { Pod, ResourceQuota } from '../../schema/generated/types/core-v1.ts'
 import type { DeviceClass } from '../../schema/generated/types/resource-v1.ts'
 import { type Amounts, addTo, amountsOf, growth, textsOf } from '../../schema/quota/amounts.ts'
-import type { Measure } from '../../schema/quota/measure.ts'
-import { isCountedBy } from '../../schema/quota/measures.ts'
+import type { Evaluator } from '../../schema/quota/evaluator.ts'
+import { isCountedBy } from '../../schema/quota/evaluators.ts'
 import { limitedResources, uncovered } from './limited-resources.ts'
 
 export interface Charged {
@@ -15,7 +15,7 @@ export interface Charged {
 }
 
 /** Throws ApiError 403 for what is more than there is. */
-export function chargedQuotas(request: AdmissionRequest, measure: Measure, quotas: ResourceQuota[]): Charged[] {
+export function chargedQuotas(request: AdmissionRequest, measure: Evaluator, quotas: ResourceQuota[]): Charged[] {
   const { definition, subresource, name, object, current, view } = request
   const refuse = (why: string) => forbidden(definition, name, why)
   const counting = quotas.filter(({ spec }) => isCountedBy(spec, measure, object!))

@@ -2,8 +2,8 @@ import type { ApiObject } from '../../object/object.ts'
 import type { ResourceRef } from '../../object/resource-ref.ts'
 import type { ResourceQuota, ScopedResourceSelectorRequirement } from '../../schema/generated/types/core-v1.ts'
 import type { Amounts } from '../../schema/quota/amounts.ts'
-import type { Measure } from '../../schema/quota/measure.ts'
-import { scopesOf } from '../../schema/quota/measures.ts'
+import type { Evaluator } from '../../schema/quota/evaluator.ts'
+import { scopesOf } from '../../schema/quota/evaluators.ts'
 import { fieldsOf, PluginConfiguration, textsOf } from '../configuration/plugin-configuration.ts'
 
 /** What nobody uses without a quota that grants it. Source: k8s.io/apiserver/pkg/admission/plugin/resourcequota/apis. */
@@ -50,7 +50,7 @@ function listOf(value: unknown, path: string): unknown[] {
 export function uncovered(
   all: LimitedResource[],
   { group, resource }: Pick<ResourceRef, 'group' | 'resource'>,
-  { measure, object, more }: { measure: Measure; object: ApiObject; more: Amounts },
+  { measure, object, more }: { measure: Evaluator; object: ApiObject; more: Amounts },
   quotas: ResourceQuota[],
   covered: ReadonlySet<string>,
 ): string {

@@ -2,10 +2,10 @@ import { modified } from '../../object/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../resource/admission.ts'
 import type { Registry } from '../../resource/registry.ts'
 import { resourcequotas } from '../../schema/generated/resources.ts'
-import { measureOf } from '../../schema/quota/measures.ts'
+import { evaluatorOf } from '../../schema/quota/evaluators.ts'
 import { limitedResources } from './limited-resources.ts'
 import { mark, markOf } from './marks.ts'
-import { QuotaLines } from './quota-lines.ts'
+import { QuotaQueues } from './quota-queues.ts'
 
 /**
  * Nobody uses more of a namespace than its quotas grant. What a write uses is added to their status in the transaction
@@ -13,7 +13,7 @@ import { QuotaLines } from './quota-lines.ts'
  * leader's loop gives back. Source: k8s.io/apiserver/pkg/admission/plugin/resourcequota/controller.go.
  */
 export function resourceQuota(registry: Registry): AdmissionPlugin {
-  const lines = new QuotaLines(registry)
+  const lines = new QuotaQueues(registry)
   return {
     name: 'ResourceQuota',
     validate(request) {
@@ -22,7 +22,7 @@ export function resourceQuota(registry: Registry): AdmissionPlugin {
       limitedResources.check(request)
       if (definition.resource === 'resourcequotas' && subresource === 'status') return recount(registry, request)
       if (view.list(resourcequotas, namespace).length === 0 && limitedResources.in(view).length === 0) return undefined
-      const measure = measureOf(definition)
+      const measure = evaluatorOf(definition)
       if (!measure?.concerns({ subresource, object, current })) return undefined
       return lines.charge(request, measure)
     },

@@ -1,6 +1,6 @@
 import { forbidden } from '../../object/status.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
-import type { Judge } from '../../schema/cel/library/authorizer.ts'
+import type { Authorize } from '../../schema/cel/library/authorizer.ts'
 import { compileConditions } from '../expression/conditions.ts'
 import type { Attributes } from '../match/attributes.ts'
 import type { Match } from '../match/match.ts'
@@ -19,7 +19,7 @@ export async function meetsConditions(
   request: AdmissionRequest,
   attributes: Attributes,
   match: Match,
-  judge: Judge,
+  judge: Authorize,
 ): Promise<boolean> {
   const { matchConditions = [], failurePolicy } = hook.webhook
   const evaluate = compiled.get(hook) ?? compileConditions(matchConditions)

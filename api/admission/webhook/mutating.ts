@@ -8,7 +8,7 @@ import { PatchError } from '../../patch/patch-error.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
 import { WebhookCallError } from '../../resource/call-webhook.ts'
 import type { Match } from '../match/match.ts'
-import { type Asking, askWebhook, attributesFor, heard, internalError, matchedBy } from './ask.ts'
+import { attributesFor, type CallContext, callWithFailurePolicy, internalError, matchedBy, sendReview } from './call.ts'
 import { type Hook, hooksOf } from './configured.ts'
 import { newVersion, takeVersion } from './versioned.ts'
 
@@ -24,7 +24,7 @@ interface Rounds {
 const roundsOf = new WeakMap<AdmissionRequest, Rounds>()
 
 /** Asks one after the other; each sees what those before it made. Upstream: plugin/webhook/mutating/dispatcher.go. */
-export async function mutateByWebhooks(request: AdmissionRequest, asking: Asking): Promise<void> {
+export async function mutateByWebhooks(request: AdmissionRequest, asking: CallContext): Promise<void> {
   const rounds = roundsOf.get(request) ?? { asked: new Set(), again: new Set(), left: undefined }
   roundsOf.set(request, rounds)
   if (request.isReinvoked && !isEqualJson(rounds.left, request.object)) askAgain(rounds)
@@ -35,11 +35,11 @@ export async function mutateByWebhooks(request: AdmissionRequest, asking: Asking
     const place = `round_${request.isReinvoked ? 1 : 0}_index_${index}`
     let isChanged = false
     const ask = async () => {
-      const { patch } = await askWebhook(hook, match, request, attributes, asking, true)
+      const { patch } = await sendReview(hook, match, request, attributes, asking, true)
       isChanged = patch !== '' && (await patched(hook, match, request, patch, place))
     }
     try {
-      await heard(hook, request, asking, { type: 'admit', place }, ask)
+      await callWithFailurePolicy(hook, request, asking, { type: 'admit', place }, ask)
     } finally {
       const told = { configuration: hook.configuration, webhook: hook.webhook.name, mutated: isChanged }
       request.context.annotate?.(`mutation.webhook.admission.k8s.io/${place}`, goJson(told))

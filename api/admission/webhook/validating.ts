@@ -1,9 +1,9 @@
 import type { AdmissionRequest } from '../../resource/admission.ts'
-import { type Asking, askWebhook, attributesFor, heard, matchedBy } from './ask.ts'
+import { attributesFor, type CallContext, callWithFailurePolicy, matchedBy, sendReview } from './call.ts'
 import { hooksOf } from './configured.ts'
 
 /** Asks all at once, and throws the first refusal. Upstream: plugin/webhook/validating/dispatcher.go. */
-export async function validateByWebhooks(request: AdmissionRequest, asking: Asking): Promise<void> {
+export async function validateByWebhooks(request: AdmissionRequest, asking: CallContext): Promise<void> {
   const attributes = attributesFor(request, asking)
   const questions = []
   for (const hook of hooksOf(asking.configurations)) {
@@ -11,8 +11,8 @@ export async function validateByWebhooks(request: AdmissionRequest, asking: Aski
     if (match) questions.push({ hook, match })
   }
   const answers = questions.map(({ hook, match }, index) =>
-    heard(hook, request, asking, { type: 'validating', place: `round_0_index_${index}` }, () =>
-      askWebhook(hook, match, request, attributes, asking, false),
+    callWithFailurePolicy(hook, request, asking, { type: 'validating', place: `round_0_index_${index}` }, () =>
+      sendReview(hook, match, request, attributes, asking, false),
     ),
   )
   // All are heard out: what a refused request has begun somewhere is over when its client is told.

@@ -1,23 +1,23 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../resource/admission.ts'
 import type { Registry } from '../../resource/registry.ts'
-import type { Judge } from '../../schema/cel/library/authorizer.ts'
+import type { Authorize } from '../../schema/cel/library/authorizer.ts'
 import { mutatingwebhookconfigurations, validatingwebhookconfigurations } from '../../schema/generated/resources.ts'
 import { isExempt } from '../match/match.ts'
+import { isExemptWrite } from './exempt-writes.ts'
 import { WebhookMetrics } from './metrics.ts'
-import { isOwnState } from './own-state.ts'
 
 /**
  * Asks the webhooks that people configured. While there are none, nothing is loaded and a write costs the look at a
  * number. Upstream: plugin/webhook/mutating and validating of k8s.io/apiserver/pkg/admission.
  */
-export function webhooks(registry: Registry, judge: Judge, log: Logger): AdmissionPlugin {
+export function webhooks(registry: Registry, judge: Authorize, log: Logger): AdmissionPlugin {
   const [mutating, validating] = [mutatingwebhookconfigurations, validatingwebhookconfigurations].map((ref) =>
     registry.cacheOf(registry.definitionOf(ref)),
   )
   const metrics = new WebhookMetrics()
   const common = { registry, judge, log, metrics }
-  const isSpared = (request: AdmissionRequest) => isExempt(request.definition) || isOwnState(request)
+  const isSpared = (request: AdmissionRequest) => isExempt(request.definition) || isExemptWrite(request)
   const mutate = async (request: AdmissionRequest) => {
     const { mutateByWebhooks } = await import('./mutating.ts')
     await mutateByWebhooks(request, { ...common, configurations: mutating! })

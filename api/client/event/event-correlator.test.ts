@@ -1,10 +1,10 @@
 import { expect, test } from 'bun:test'
 import { EventCorrelator } from './event-correlator.ts'
-import type { Happening } from './event-sink.ts'
+import type { EventInput } from './event-sink.ts'
 
 const beginMs = Date.parse('2026-01-01T00:00:00Z')
 const minutes = (count: number) => beginMs + count * 60_000
-const said = (name: string, message = 'it is here'): Happening => ({
+const said = (name: string, message = 'it is here'): EventInput => ({
   object: { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: 'default', uid: name } },
   type: 'Normal',
   reason: 'Pulled',

@@ -1,6 +1,6 @@
 import { timestamp } from '../../object/time.ts'
 import type { Event } from '../../schema/generated/types/core-v1.ts'
-import type { Happening } from './event-sink.ts'
+import type { EventInput } from './event-sink.ts'
 import { hashOf, NumberRows } from './number-rows.ts'
 
 /** Source of all figures: k8s.io/client-go/tools/record/events_cache.go. */
@@ -43,7 +43,7 @@ export class EventCorrelator {
   #serial = 0
 
   /** What to write, or undefined when the source said too much. */
-  correlate(happening: Happening, nowMs: number): EventWrite | undefined {
+  correlate(happening: EventInput, nowMs: number): EventWrite | undefined {
     const { object, component, host = '', type, reason, fieldPath = '' } = happening
     const { namespace = '', name, uid } = object.metadata ?? {}
     const source = `${component}/${host}/${object.kind}/${namespace}/${name}/${uid}`
@@ -84,7 +84,7 @@ export class EventCorrelator {
 }
 
 function eventOf(
-  { object, fieldPath, type, reason, component, host }: Happening,
+  { object, fieldPath, type, reason, component, host }: EventInput,
   message: string,
   { count, firstMs, serial }: Said,
   nowMs: number,

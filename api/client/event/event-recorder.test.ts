@@ -7,7 +7,7 @@ import { closeMemoryApi, openMemoryApi } from '../../local/test/memory-api.ts'
 import { events, namespaces } from '../../schema/generated/resources.ts'
 import type { Client } from '../client.ts'
 import { EventRecorder } from './event-recorder.ts'
-import type { Happening } from './event-sink.ts'
+import type { EventInput } from './event-sink.ts'
 
 let store: MemoryStore
 let api: LocalApi
@@ -19,7 +19,7 @@ beforeEach(async () => {
 afterEach(() => closeMemoryApi({ store, api, client }))
 
 const metadata = { name: 'web', namespace: 'default', uid: '7' }
-const pulled: Happening = {
+const pulled: EventInput = {
   object: { apiVersion: 'v1', kind: 'Pod', metadata },
   fieldPath: 'spec.containers{web}',
   type: 'Normal',

@@ -5,7 +5,7 @@ import { events } from '../../schema/generated/resources.ts'
 import type { Event } from '../../schema/generated/types/core-v1.ts'
 import type { Client } from '../client.ts'
 import { EventCorrelator, type EventWrite } from './event-correlator.ts'
-import type { EventSink, Happening } from './event-sink.ts'
+import type { EventInput, EventSink } from './event-sink.ts'
 
 /** Events that wait to be written; more are dropped and counted. Source: client-go's record, maxQueuedEvents. */
 const maxWaiting = 1000
@@ -30,7 +30,7 @@ export class EventRecorder implements EventSink {
     this.#log = log.child('events')
   }
 
-  record(happening: Happening): void {
+  record(happening: EventInput): void {
     if (this.#isStopped) return
     if (this.#waiting.length >= maxWaiting) {
       if (this.#dropped++ % maxWaiting === 0) this.#log.warn('too many events wait, some are dropped')

@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../object/object.ts'
 export type EventType = 'Normal' | 'Warning'
 
 /** One thing that happened to an object, in upstream's words. */
-export interface Happening {
+export interface EventInput {
   object: KubernetesObject
   /** The part of the object that it is about, e.g. `spec.containers{web}`. */
   fieldPath?: string
@@ -18,5 +18,5 @@ export interface Happening {
 
 /** Takes happenings and never fails: events are hints, nobody waits for them. */
 export interface EventSink {
-  record(happening: Happening): void
+  record(happening: EventInput): void
 }

@@ -5,7 +5,7 @@ import { conform } from '../../schema/conform.ts'
 import { resourcesServed } from '../../schema/resource.ts'
 import { schemaFor } from '../../schema/schema.ts'
 import { ObjectMaker } from '../test/random-object.ts'
-import { makeTable, printerFor, tableRow } from './table.ts'
+import { createTable, printerFor, tableRow } from './table.ts'
 import { humanDuration } from './text.ts'
 
 const now = Date.parse('2026-01-10T00:00:00Z')
@@ -199,7 +199,7 @@ describe('pods', () => {
   }
 
   test('a finished pod has a row condition', () => {
-    const table = makeTable(
+    const table = createTable(
       [{ metadata: { name: 'p' }, status: { phase: 'Succeeded' } } as KubernetesObject],
       printerFor('', 'v1', 'Pod'),
       { include: 'Metadata', nowMs: now },

@@ -70,7 +70,7 @@ export function tableRow(object: KubernetesObject, shown: Printer, include: Incl
 }
 
 /** `withColumns` false: for the events of a watch after the first. */
-export function makeTable(
+export function createTable(
   objects: readonly KubernetesObject[],
   shown: Printer,
   options: {

@@ -1,9 +1,9 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { Follower } from '../../../mesh/store/follower.ts'
+import { PrefixMirror } from '../../../mesh/store/prefix-mirror.ts'
 import type { Revision, Store, StoreEvent } from '../../../mesh/store/store.ts'
 import { tooLargeRevision, unavailable } from '../../object/status.ts'
-import { EventRing, type RingLimits, RingRoom } from './event-ring.ts'
-import { Horizon } from './horizon.ts'
+import { CompactionWindow } from './compaction-window.ts'
+import { EventRing, RingBudget, type RingLimits } from './event-ring.ts'
 import { Item } from './item.ts'
 import { parseKey, registryPrefix, resourcePrefix } from './key.ts'
 import { SortedKeys } from './sorted-keys.ts'
@@ -27,7 +27,7 @@ export class ResourceCache {
     owner: Cache,
     readonly prefix: string,
     completeAfter: Revision,
-    room: RingRoom,
+    room: RingBudget,
   ) {
     this.#owner = owner
     this.ring = new EventRing(completeAfter, room)
@@ -147,20 +147,20 @@ export class ResourceCache {
 export class Cache {
   #store: Store
   #log: Logger
-  #room: RingRoom
+  #room: RingBudget
   #resources = new Map<string, ResourceCache>()
   #revision: Revision = 0
-  #horizon = new Horizon()
+  #horizon = new CompactionWindow()
   #newestMs = 0
   #waiters = new Set<{ revision: Revision; resolve: () => void }>()
-  #follower: Follower | undefined
+  #follower: PrefixMirror | undefined
   #loadedAt: Revision = 0
   #closed = false
 
   constructor(store: Store, log: Logger, limits: RingLimits = defaultLimits) {
     this.#store = store
     this.#log = log
-    this.#room = new RingRoom(limits)
+    this.#room = new RingBudget(limits)
   }
 
   get revision(): Revision {
@@ -179,7 +179,7 @@ export class Cache {
 
   /** Loads everything and follows from there; resolves once loaded. */
   async start(): Promise<void> {
-    this.#follower = await Follower.start({
+    this.#follower = await PrefixMirror.start({
       store: this.#store,
       prefix: registryPrefix,
       load: () => this.#load(),

@@ -1,9 +1,9 @@
 import { expect, test } from 'bun:test'
-import { EventRing, RingRoom } from './event-ring.ts'
+import { EventRing, RingBudget } from './event-ring.ts'
 import { Item } from './item.ts'
 
 test('old events go, but for the last 64 of them; the others keep their numbers', () => {
-  const ring = new EventRing(0, new RingRoom({ maxEvents: 1000, maxBytes: 1e6 }))
+  const ring = new EventRing(0, new RingBudget({ maxEvents: 1000, maxBytes: 1e6 }))
   for (let revision = 1; revision <= 300; revision++) {
     ring.push({ type: 'ADDED', revision, item: new Item('key', '', 'name', new Uint8Array(1), revision) })
   }
@@ -17,7 +17,7 @@ test('old events go, but for the last 64 of them; the others keep their numbers'
 
 test('busy resources share a bound, and a quiet one keeps its events', () => {
   const maxBytes = 1_000_000
-  const room = new RingRoom({ maxEvents: 8192, maxBytes })
+  const room = new RingBudget({ maxEvents: 8192, maxBytes })
   const [quiet, ...busy] = Array.from({ length: 6 }, () => new EventRing(0, room))
   let revision = 0
   const push = (ring: EventRing) =>
@@ -33,7 +33,7 @@ test('busy resources share a bound, and a quiet one keeps its events', () => {
 })
 
 test('a few huge objects, which no ring gives up, take nothing from the others', () => {
-  const room = new RingRoom({ maxEvents: 8192, maxBytes: 1_000_000 })
+  const room = new RingBudget({ maxEvents: 8192, maxBytes: 1_000_000 })
   const [huge, small] = [new EventRing(0, room), new EventRing(0, room)]
   for (let revision = 1; revision <= 110; revision++) {
     const [ring, sizeBytes] = revision <= 10 ? [huge, 200_000] : [small, 100]

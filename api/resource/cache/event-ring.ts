@@ -27,7 +27,7 @@ const eventBytes = 400
 const sizeOf = ({ item }: ResourceEvent) => item.value.byteLength + eventBytes
 
 /** The memory that the rings of all resources share. The largest gives way, so a busy one takes nothing from a quiet one. */
-export class RingRoom {
+export class RingBudget {
   readonly rings = new Set<EventRing>()
   usedBytes = 0
 
@@ -56,11 +56,11 @@ export class EventRing {
   #events: ResourceEvent[] = []
   #first = 0
   #sizeBytes = 0
-  readonly #room: RingRoom
+  readonly #room: RingBudget
   /** Everything after this revision is in the ring. */
   completeAfter: Revision
 
-  constructor(completeAfter: Revision, room: RingRoom) {
+  constructor(completeAfter: Revision, room: RingBudget) {
     this.completeAfter = completeAfter
     this.#room = room
     room.rings.add(this)

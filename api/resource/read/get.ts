@@ -3,7 +3,7 @@ import type { Item } from '../cache/item.ts'
 import type { ResourceDefinition } from '../definition.ts'
 import type { Registry } from '../registry.ts'
 import { parseRevision } from './list.ts'
-import { type Behind, readNewest } from './newest.ts'
+import { type OnStaleRead, readNewest } from './newest.ts'
 
 /** One object; linearizable without a resourceVersion, at least as new as it otherwise. Throws NotFound. */
 export async function getObject(
@@ -12,7 +12,7 @@ export async function getObject(
   namespace: string,
   name: string,
   resourceVersion?: string,
-  behind?: Behind,
+  behind?: OnStaleRead,
 ): Promise<Item> {
   const revision = parseRevision(resourceVersion)
   if (revision === undefined) await readNewest(registry, behind)

@@ -3,11 +3,11 @@ import { badRequest, expired, expiredPage, invalid } from '../../object/status.t
 import { Item } from '../cache/item.ts'
 import { parseKey } from '../cache/key.ts'
 import type { ResourceDefinition } from '../definition.ts'
-import type { Looker } from '../looker.ts'
 import type { Registry } from '../registry.ts'
 import type { ItemFilter } from '../selection/filter.ts'
-import { type Behind, readNewest } from './newest.ts'
-import { mayLookBack } from './past.ts'
+import type { Yielder } from '../yielder.ts'
+import { type OnStaleRead, readNewest } from './newest.ts'
+import { mayReadPast } from './past-access.ts'
 import { filterOf, selected } from './selected.ts'
 
 /** The query of a list request, as the API names its parts. */
@@ -42,8 +42,8 @@ export function parseRevision(text: string | undefined): Revision | undefined {
 
 /** Who lists. */
 interface Lister {
-  warnBehind: Behind
-  seat?: Looker
+  warnBehind: OnStaleRead
+  seat?: Yielder
 }
 
 /** Revision semantics: https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-get-and-list */
@@ -138,7 +138,7 @@ async function listAt(
     return page(await listCached(registry, definition, filter, from), revision, query)
   }
   if (isTooOld) throw tooOld()
-  if (!mayLookBack(cache, filter, revision)) throw tooOld()
+  if (!mayReadPast(cache, filter, revision)) throw tooOld()
   const below = query.namespace === '' ? cache.prefix : `${cache.prefix}${query.namespace}/`
   const items: Item[] = []
   const limit = query.limit || Number.POSITIVE_INFINITY

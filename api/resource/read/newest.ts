@@ -5,7 +5,7 @@ import type { Registry } from '../registry.ts'
  * Told when no majority of the voters answers, so that what is read is what this node knows: for how long it has heard
  * nothing new.
  */
-export type Behind = (ageMs: number) => void
+export type OnStaleRead = (ageMs: number) => void
 
 /** Who reads again this soon after no majority answered waits a moment only. */
 const memoryMs = 10_000
@@ -18,7 +18,7 @@ const unansweredMs = new WeakMap<Registry, number>()
  * Brings the cache to everything committed before the call. Without a majority it stays as it is, and `behind` is told;
  * who gives none wants nothing older, and gets StoreError.
  */
-export async function readNewest(registry: Registry, behind?: Behind): Promise<void> {
+export async function readNewest(registry: Registry, behind?: OnStaleRead): Promise<void> {
   if (!behind) {
     await registry.refresh()
     return

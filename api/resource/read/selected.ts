@@ -1,8 +1,8 @@
 import type { Item } from '../cache/item.ts'
 import { prepareItems, shownItem } from '../conversion.ts'
 import type { ResourceDefinition } from '../definition.ts'
-import type { Looker } from '../looker.ts'
 import { ItemFilter, type Selection } from '../selection/filter.ts'
+import type { Yielder } from '../yielder.ts'
 import { type SeenEvent, seenThrough } from './watch.ts'
 
 /** Selectors are about objects as this version of their kind has them. */
@@ -19,7 +19,7 @@ export function selected(
   items: Item[],
   definition: ResourceDefinition,
   filter: ItemFilter,
-  looker?: Looker,
+  looker?: Yielder,
 ): Item[] | Promise<Item[]> {
   const fitting = () =>
     looker && items.length > lookedAt ? foundBy(looker, items, filter) : items.filter((item) => filter.matches(item))
@@ -31,7 +31,7 @@ export function selected(
   return preparing ? preparing.then(fitting) : fitting()
 }
 
-async function foundBy(looker: Looker, items: Item[], filter: ItemFilter): Promise<Item[]> {
+async function foundBy(looker: Yielder, items: Item[], filter: ItemFilter): Promise<Item[]> {
   const found: Item[] = []
   for (let from = 0; from < items.length; from += lookedAt) {
     if (from > 0) await looker.goOn(lookingUs)

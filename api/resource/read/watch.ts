@@ -6,7 +6,7 @@ import type { Item } from '../cache/item.ts'
 import type { ResourceDefinition } from '../definition.ts'
 import type { Registry } from '../registry.ts'
 import type { ItemFilter } from '../selection/filter.ts'
-import { mayLookBack, SameNamespace } from './past.ts'
+import { mayReadPast, SameNamespace } from './past-access.ts'
 
 /** An event as one watch sees it: with a selector, MODIFIED may become ADDED or DELETED. */
 export interface SeenEvent {
@@ -87,7 +87,7 @@ export class ResourceWatch {
     let next = ring.at(sequence)
     while (next && !this.#see(next)) next = ring.at(++sequence)
     if (!next) return sequence
-    const isOpen = next.revision > oldest && mayLookBack(this.#cache, this.#filter, next.revision - 1)
+    const isOpen = next.revision > oldest && mayReadPast(this.#cache, this.#filter, next.revision - 1)
     if (!isOpen) throw tooOldRevision(revision, this.#cache.revision)
     return sequence
   }

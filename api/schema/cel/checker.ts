@@ -1,7 +1,7 @@
 /** Whether an expression fits together, and of what type it is. Upstream: checker/checker.go of cel-go. */
 import { functionOf, type Overload } from './functions.ts'
-import { literalFaults } from './literal.ts'
-import { type CelFault, CelSyntaxError, type Fold, faultText, type Node } from './node.ts'
+import { literalIssues } from './literal.ts'
+import { type CelIssue, CelSyntaxError, type Fold, issueText, type Node } from './node.ts'
 import { parseCel } from './parser.ts'
 import {
   Bindings,
@@ -63,13 +63,13 @@ export function checkCel(source: string, scope: CelScope): Checked {
     const { faults, names, types, wholeNames, calls } = checker
     if (faults.length === 0) return { type, names, tree: { node, types, wholeNames, calls } }
     return {
-      error: faultText(
+      error: issueText(
         source,
         faults.toSorted((a, b) => a.at - b.at),
       ),
     }
   } catch (error) {
-    if (error instanceof CelSyntaxError) return { error: faultText(source, [error]) }
+    if (error instanceof CelSyntaxError) return { error: issueText(source, [error]) }
     throw error
   }
 }
@@ -96,7 +96,7 @@ const typeNames = new Set([
 export const isTypeName = (name: string) => typeNames.has(name)
 
 class Checker {
-  readonly faults: CelFault[] = []
+  readonly faults: CelIssue[] = []
   readonly names = new Set<string>()
   private readonly bindings = new Bindings()
   /** Macros use a part in several places: it is looked at once. */
@@ -114,7 +114,7 @@ class Checker {
     const type = this.bindings.resolve(this.check(node), true)
     if (this.faults.length > 0) return type
     for (const [part, its] of this.types) this.types.set(part, this.bindings.resolve(its, true))
-    this.faults.push(...literalFaults(this.types))
+    this.faults.push(...literalIssues(this.types))
     return type
   }
 

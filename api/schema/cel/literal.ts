@@ -1,16 +1,16 @@
 /** What can be told of constants before anybody evaluates them. Upstream: cel/validator.go and ext/formatting.go of cel-go. */
 import { parseDuration } from '../form.ts'
-import type { CelFault, Node } from './node.ts'
+import type { CelIssue, Node } from './node.ts'
 import { compilePattern } from './pattern.ts'
 import { type CelType, dynType, isSameType, shownType } from './type.ts'
-import { momentFromText, momentOf } from './value/time.ts'
-import { Moment } from './value/value.ts'
+import { timestampFromText, timestampOf } from './value/time.ts'
+import { Timestamp } from './value/value.ts'
 
 type Call = Extract<Node, { kind: 'call' }>
 
 /** `types`: of all parts of an expression without other faults. */
-export function literalFaults(types: ReadonlyMap<Node, CelType>): CelFault[] {
-  const faults: CelFault[] = []
+export function literalIssues(types: ReadonlyMap<Node, CelType>): CelIssue[] {
+  const faults: CelIssue[] = []
   const typeOf = (node: Node) => types.get(node)!
   const formatted = insideFormats(types.keys())
   for (const node of types.keys()) {
@@ -25,7 +25,7 @@ export function literalFaults(types: ReadonlyMap<Node, CelType>): CelFault[] {
   return faults
 }
 
-function callFaults({ at, name, target, args }: Call, typeOf: (node: Node) => CelType): CelFault[] {
+function callFaults({ at, name, target, args }: Call, typeOf: (node: Node) => CelType): CelIssue[] {
   const [first] = args
   if (first?.kind === 'literal' && isWrong(name, first.value)) {
     return [{ at: first.at, message: `invalid ${name} argument` }]
@@ -41,8 +41,8 @@ function isWrong(name: string, value: unknown): boolean {
   if (name === 'matches') return typeof value === 'string' && typeof compilePattern(value) === 'string'
   if (name === 'duration') return typeof value !== 'string' || parseDuration(value) === undefined
   if (name !== 'timestamp') return false
-  const time = typeof value === 'bigint' ? momentOf(value * 1_000_000_000n) : momentFromText(String(value))
-  return !(time instanceof Moment)
+  const time = typeof value === 'bigint' ? timestampOf(value * 1_000_000_000n) : timestampFromText(String(value))
+  return !(time instanceof Timestamp)
 }
 
 /** All that stands anywhere in a call of format(), which takes what it is given. */
@@ -77,7 +77,7 @@ function childrenOf(node: Node): Node[] {
 }
 
 /** The first item that is not like the others. */
-function mixed(items: { value: Node; isOptional: boolean }[], typeOf: (node: Node) => CelType): CelFault[] {
+function mixed(items: { value: Node; isOptional: boolean }[], typeOf: (node: Node) => CelType): CelIssue[] {
   let first: CelType | undefined
   for (const { value, isOptional } of items) {
     const whole = typeOf(value)

@@ -37,7 +37,7 @@ export interface Fold {
   result: Node
 }
 
-export interface CelFault {
+export interface CelIssue {
   at: number
   message: string
 }
@@ -57,7 +57,7 @@ const maxFaults = 100
 const maxShown = 16_384
 
 /** Each fault with its line and a mark below, in cel-go's form. */
-export function faultText(source: string, faults: readonly CelFault[]): string {
+export function issueText(source: string, faults: readonly CelIssue[]): string {
   const lines = source.split('\n')
   const texts = faults.slice(0, maxFaults).map(({ at, message }) => {
     const before = source.slice(0, at).split('\n')

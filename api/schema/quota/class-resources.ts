@@ -1,12 +1,13 @@
 /** Devices of claims count towards the extended resource of their class too, or a claim would be a way around its quota. */
-import { classResourcePrefix, deviceClaimName, isExtendedClaim } from '../device-claims.ts'
+
 import type { ResourceClaim } from '../generated/types/resource-v1.ts'
+import { classResourcePrefix, isExtendedClaim, podClaimName } from '../resource-claims.ts'
 import { type Amounts, addTo, growth, type Sum } from './amounts.ts'
-import type { Surroundings } from './measure.ts'
+import type { EvaluatorContext } from './evaluator.ts'
 import { podRequests } from './pod-resources.ts'
 
 /** @param byClass how many devices the claim may come to */
-export function classResourceUsage(claim: ResourceClaim, byClass: Amounts, around: Surroundings): Amounts {
+export function classResourceUsage(claim: ResourceClaim, byClass: Amounts, around: EvaluatorContext): Amounts {
   const asked: Sum = new Map()
   for (const [name, amount] of byClass) {
     const resources = [classResourcePrefix + name, around.deviceClass(name)?.spec.extendedResourceName ?? []].flat()
@@ -16,11 +17,11 @@ export function classResourceUsage(claim: ResourceClaim, byClass: Amounts, aroun
 }
 
 /** Anybody can write the annotation: it counts only while the claim serves nothing but its owner's extended resources. */
-function paidByPod(claim: ResourceClaim, around: Surroundings): Amounts {
+function paidByPod(claim: ResourceClaim, around: EvaluatorContext): Amounts {
   const { namespace = '', name, ownerReferences } = claim.metadata!
   const owner = isExtendedClaim(claim) ? ownerReferences?.find(({ controller }) => controller) : undefined
   const pod = owner && around.pod(namespace, owner.name)
   if (!pod || pod.metadata!.uid !== owner.uid) return new Map()
-  const isNamed = pod.spec?.resourceClaims?.some((entry) => deviceClaimName(pod, entry) === name)
+  const isNamed = pod.spec?.resourceClaims?.some((entry) => podClaimName(pod, entry) === name)
   return isNamed || claim.status?.reservedFor?.some(({ uid }) => uid !== owner.uid) ? new Map() : podRequests(pod)
 }

@@ -4,12 +4,12 @@ import type { ResourceClaim } from '../generated/types/resource-v1.ts'
 import { parseQuantity, type Quantity } from '../quantity.ts'
 import { type Amounts, addTo, count, raiseTo, type Sum } from './amounts.ts'
 import { classResourceUsage } from './class-resources.ts'
-import { type Measure, selects } from './measure.ts'
+import { type Evaluator, selects } from './evaluator.ts'
 
-const isWrittenItself: Measure['concerns'] = ({ subresource }) => subresource === ''
+const isWrittenItself: Evaluator['concerns'] = ({ subresource }) => subresource === ''
 
 /** Source: k8s.io/kubernetes/pkg/quota/v1/evaluator/core/services.go. */
-export const serviceMeasure: Measure = {
+export const serviceEvaluator: Evaluator = {
   tracks: (limit) => ['count/services', 'services', 'services.nodeports', 'services.loadbalancers'].includes(limit),
   concerns: isWrittenItself,
   changesByItself: (before, object) => before.spec?.type !== object.spec?.type,
@@ -32,7 +32,7 @@ const claimLimits = ['persistentvolumeclaims', 'requests.storage']
 const asClaim = (object: ApiObject | undefined) => object as unknown as PersistentVolumeClaim | undefined
 
 /** Source: k8s.io/kubernetes/pkg/quota/v1/evaluator/core/persistent_volume_claims.go. */
-export const volumeClaimMeasure: Measure = {
+export const pvcEvaluator: Evaluator = {
   tracks: (limit) =>
     limit === 'count/persistentvolumeclaims' ||
     claimLimits.some((name) => limit === name || limit.endsWith(ofClass + name)),
@@ -85,7 +85,7 @@ const devices = '.deviceclass.resource.k8s.io/devices'
 const mostDevices = 32
 
 /** Source: k8s.io/kubernetes/pkg/quota/v1/evaluator/core/resource_claims.go. */
-export const deviceClaimMeasure: Measure = {
+export const resourceClaimEvaluator: Evaluator = {
   tracks: (limit) =>
     limit === 'count/resourceclaims.resource.k8s.io' ||
     limit.endsWith(devices) ||

@@ -1,7 +1,7 @@
 import type { ApiObject } from '../../object/object.ts'
 import type { Container, Pod, PodAffinityTerm, ScopedResourceSelectorRequirement } from '../generated/types/core-v1.ts'
 import { type Amounts, addTo, count, type Sum } from './amounts.ts'
-import { type Measure, selects } from './measure.ts'
+import { type Evaluator, selects } from './evaluator.ts'
 import { hasOwnResources, podLimits, podRequests } from './pod-resources.ts'
 
 /** Resources whose requests count under their own name, under `requests.` and, of limits, under `limits.` */
@@ -19,7 +19,7 @@ const ofDeviceClass = 'deviceclass.resource.kubernetes.io/'
 const asPod = (object: ApiObject) => object as unknown as Pod
 
 /** Source: k8s.io/kubernetes/pkg/quota/v1/evaluator/core/pods.go. */
-export const podMeasure: Measure = {
+export const podEvaluator: Evaluator = {
   tracks: (limit) =>
     tracked.has(limit) ||
     limit.startsWith('hugepages-') ||

@@ -33,7 +33,7 @@ export function policyLists({ spec }: NetworkPolicy): number {
 }
 
 /** With `before`, only a size that grows counts, so that a stored policy can be updated. */
-export function policySizeFault(policy: NetworkPolicy, before: NetworkPolicy = {}): string | undefined {
+export function policySizeError(policy: NetworkPolicy, before: NetworkPolicy = {}): string | undefined {
   const lists = policyLists(policy)
   if (lists > maxListsPerPolicy && lists > policyLists(before))
     return `its rules have ${lists} lists of several ports or networks, and the limit is ${maxListsPerPolicy}: combine rules that have the same ports or peers`

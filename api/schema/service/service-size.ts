@@ -14,7 +14,7 @@ export function serviceSize({ spec, metadata }: Service): { portsTimesAddresses:
 }
 
 /** Which limit the Service exceeds. With `before`, only a size that grows counts, so that a stored Service can be updated. */
-export function sizeFault(service: Service, before: Service = {}): string | undefined {
+export function serviceSizeError(service: Service, before: Service = {}): string | undefined {
   const [now, was] = [serviceSize(service), serviceSize(before)]
   if (now.portsTimesAddresses > Math.max(maxPortsTimesAddresses, was.portsTimesAddresses)) {
     const { ports = [], externalIPs = [] } = service.spec ?? {}

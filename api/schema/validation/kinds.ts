@@ -5,7 +5,7 @@ import type { EndpointSlice } from '../generated/types/discovery-v1.ts'
 import { validateBinding, validateMutatingBinding } from './admissionregistration/binding.ts'
 import { validateMutatingPolicy, validateValidatingPolicy } from './admissionregistration/policy.ts'
 import { validateWebhooks } from './admissionregistration/webhook-configuration.ts'
-import { validateDefinition, validateDefinitionUpdate, validateNewDefinition } from './apiextensions/definition.ts'
+import { validateCrd, validateCrdUpdate, validateNewCrd } from './apiextensions/crd.ts'
 import { validateApiService } from './apiregistration/api-service.ts'
 import { validateSelectorUpdate } from './apps/controlled.ts'
 import { validateControllerRevision, validateNewRevision } from './apps/controller-revision.ts'
@@ -34,7 +34,7 @@ import { validateLimitRange } from './core/limit-range.ts'
 import { validateNamespace, validateNamespaceStatus } from './core/namespace.ts'
 import { validateNode, validateNodeStatus, validateNodeUpdate } from './core/node.ts'
 import { validateVolume, validateVolumeUpdate } from './core/persistent-volume.ts'
-import { validateClaim, validateClaimStatus, validateClaimUpdate } from './core/persistent-volume-claim.ts'
+import { validatePvc, validatePvcStatus, validatePvcUpdate } from './core/persistent-volume-claim.ts'
 import { validateReplicationController } from './core/replication-controller.ts'
 import { validateQuotaStatus, validateResourceQuota, validateResourceQuotaUpdate } from './core/resource-quota.ts'
 import { validateSecret, validateSecretUpdate } from './core/secret.ts'
@@ -46,14 +46,14 @@ import { validateFlowStatus } from './flowcontrol/status.ts'
 import { validateIngress, validateIngressStatus, validateNewIngress } from './networking/ingress.ts'
 import { validateIngressClass } from './networking/ingress-class.ts'
 import { validateNetworkPolicy } from './networking/network-policy.ts'
-import { validateIpAddress, validateServiceRange, validateServiceRangeUpdate } from './networking/service-range.ts'
+import { validateIpAddress, validateServiceCidr, validateServiceCidrUpdate } from './networking/service-cidr.ts'
 import { validateRuntimeClass } from './node/runtime-class.ts'
 import { validateNewPod, validatePod, validatePodTemplate } from './pod/pod.ts'
 import { validatePodStatus } from './pod/pod-status.ts'
 import { validatePodUpdate } from './pod/pod-update.ts'
 import { validateDisruptionBudget, validateDisruptionBudgetStatus } from './policy/disruption-budget.ts'
 import { validateClusterRole, validateRole, validateRoleBinding, validateRoleBindingUpdate } from './rbac/role.ts'
-import { validateClaimTemplate, validateClaim as validateDeviceClaim } from './resource/claim.ts'
+import { validateResourceClaim as validateDeviceClaim, validateResourceClaimTemplate } from './resource/claim.ts'
 import { validateDeviceClass } from './resource/device-class.ts'
 import { validateResourceSlice } from './resource/slice.ts'
 import { validateTaintRule, validateTaintRuleStatus } from './resource/taint-rule.ts'
@@ -106,7 +106,7 @@ export const rules: Record<string, Rules> = {
       validatePodTemplate(object.template ?? {}, 'template', errors)
     },
   },
-  '/PersistentVolumeClaim': { validate: validateClaim, update: validateClaimUpdate, status: validateClaimStatus },
+  '/PersistentVolumeClaim': { validate: validatePvc, update: validatePvcUpdate, status: validatePvcStatus },
   '/PersistentVolume': { validate: validateVolume, update: validateVolumeUpdate },
   'apps/Deployment': { validate: validateDeployment, update: validateSelectorUpdate, status: validateDeploymentStatus },
   'apps/ReplicaSet': { validate: validateReplicaSet, update: validateSelectorUpdate, status: validateReplicaSetStatus },
@@ -153,12 +153,12 @@ export const rules: Record<string, Rules> = {
     validate: validateIpAddress,
     update: immutable('spec.parentRef'),
   },
-  'networking.k8s.io/ServiceCIDR': { create: validateServiceRange, update: validateServiceRangeUpdate },
+  'networking.k8s.io/ServiceCIDR': { create: validateServiceCidr, update: validateServiceCidrUpdate },
   'node.k8s.io/RuntimeClass': { validate: validateRuntimeClass, update: immutable('handler') },
   'resource.k8s.io/DeviceClass': { validate: validateDeviceClass },
   'resource.k8s.io/DeviceTaintRule': { validate: validateTaintRule, status: validateTaintRuleStatus },
   'resource.k8s.io/ResourceClaim': { create: validateDeviceClaim, update: immutable('spec') },
-  'resource.k8s.io/ResourceClaimTemplate': { validate: validateClaimTemplate, update: immutable('spec') },
+  'resource.k8s.io/ResourceClaimTemplate': { validate: validateResourceClaimTemplate, update: immutable('spec') },
   'resource.k8s.io/ResourceSlice': {
     validate: validateResourceSlice,
     update: immutable('spec.pool.name', 'spec.driver', 'spec.nodeName'),
@@ -192,9 +192,9 @@ export const rules: Record<string, Rules> = {
   [`${admission}/MutatingAdmissionPolicyBinding`]: { validate: validateMutatingBinding },
   [`${admission}/ValidatingAdmissionPolicyBinding`]: { validate: validateBinding },
   'apiextensions.k8s.io/CustomResourceDefinition': {
-    validate: validateDefinition,
-    create: validateNewDefinition,
-    update: validateDefinitionUpdate,
+    validate: validateCrd,
+    create: validateNewCrd,
+    update: validateCrdUpdate,
   },
   'certificates.k8s.io/CertificateSigningRequest': {
     name: anyName,

@@ -3,16 +3,16 @@ import { isEqualJson, type JsonObject } from '../../object/json-value.ts'
 import type * as core from '../generated/types/core-v1.ts'
 import type { CSIDriver, CSIStorageCapacity, StorageClass } from '../generated/types/storage-v1.ts'
 import { warnOfLabel, warnOfNodeTerm } from './node-label.ts'
-import { removedSources, warnOfClaimSize } from './volume.ts'
+import { removedSources, warnOfPvcSize } from './volume.ts'
 import type { Warn } from './warn.ts'
 
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
 
-export function warnOfClaim({ metadata, spec }: core.PersistentVolumeClaim, warn: Warn): void {
+export function warnOfPvc({ metadata, spec }: core.PersistentVolumeClaim, warn: Warn): void {
   if (metadata?.annotations?.[classAnnotation] !== undefined) {
     warn(`metadata.annotations[${classAnnotation}]: deprecated since v1.8; use "storageClassName" attribute instead`)
   }
-  if (spec) warnOfClaimSize(spec, 'spec', warn)
+  if (spec) warnOfPvcSize(spec, 'spec', warn)
 }
 
 export function warnOfVolume({ metadata, spec }: core.PersistentVolume, warn: Warn): void {

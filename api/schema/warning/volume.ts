@@ -23,12 +23,12 @@ export function warnOfVolumes(volumes: core.Volume[], path: string, warn: Warn):
       if (volume[name as keyof core.Volume] !== undefined) warn(`${at}.${name}: ${why}`)
     }
     const claim = volume.ephemeral?.volumeClaimTemplate?.spec
-    if (claim) warnOfClaimSize(claim, `${at}.ephemeral.volumeClaimTemplate.spec`, warn)
+    if (claim) warnOfPvcSize(claim, `${at}.ephemeral.volumeClaimTemplate.spec`, warn)
     warnOfPaths(volume, warn)
   }
 }
 
-export function warnOfClaimSize({ resources }: core.PersistentVolumeClaimSpec, path: string, warn: Warn): void {
+export function warnOfPvcSize({ resources }: core.PersistentVolumeClaimSpec, path: string, warn: Warn): void {
   warnOfFractions(resources?.requests, `${path}.resources.requests`, warn)
   warnOfFractions(resources?.limits, `${path}.resources.limits`, warn)
 }

@@ -15,8 +15,8 @@ import { warnOfFormats, warnOfReservedName } from './extension.ts'
 import { warnOfLabel } from './node-label.ts'
 import { warnOfPod } from './pod.ts'
 import { warnOfService } from './service.ts'
-import { warnOfCapacity, warnOfClaim, warnOfClass, warnOfDriver, warnOfVolume } from './storage.ts'
-import { warnOfClaimSize } from './volume.ts'
+import { warnOfCapacity, warnOfClass, warnOfDriver, warnOfPvc, warnOfVolume } from './storage.ts'
+import { warnOfPvcSize } from './volume.ts'
 import type { Warn } from './warn.ts'
 
 type Rule = (object: never, warn: Warn, current: JsonObject | undefined) => void
@@ -41,7 +41,7 @@ function warnOfName(name: string, use: string, warn: Warn): void {
 
 const ofStatefulSet = (({ spec }: { spec?: { volumeClaimTemplates?: core.PersistentVolumeClaim[] } }, warn) => {
   for (const [i, { spec: claim }] of (spec?.volumeClaimTemplates ?? []).entries()) {
-    if (claim) warnOfClaimSize(claim, `spec.volumeClaimTemplates[${i}]`, warn)
+    if (claim) warnOfPvcSize(claim, `spec.volumeClaimTemplates[${i}]`, warn)
   }
 }) as Rule
 
@@ -151,7 +151,7 @@ const rules: Record<string, Rule[] | undefined> = {
   'apps/StatefulSet': [ofTemplate('spec.template', false), ofStatefulSet],
   'batch/Job': [ofJob('spec')],
   'batch/CronJob': [ofJob('spec.jobTemplate.spec')],
-  '/PersistentVolumeClaim': [warnOfClaim as Rule],
+  '/PersistentVolumeClaim': [warnOfPvc as Rule],
   '/PersistentVolume': [warnOfVolume as Rule],
   'storage.k8s.io/CSIDriver': [warnOfDriver as Rule],
   'storage.k8s.io/CSIStorageCapacity': [warnOfCapacity as Rule],

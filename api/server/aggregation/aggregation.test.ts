@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import type { AddressInfo } from 'node:net'
 import { connect, createServer, type Server, type TLSSocket } from 'node:tls'
-import { createAuthority, issueCertificate } from '../../../mesh/identity/certificate.ts'
+import { createCa, issueCertificate } from '../../../mesh/identity/certificate.ts'
 import { hostPodStreams } from '../../../test/kubectl/host-pod-streams.ts'
 import { startTestServer, type TestServer } from '../../../test/kubectl/test-server.ts'
 import {
@@ -12,7 +12,7 @@ import {
   pods,
   services,
 } from '../../schema/generated/resources.ts'
-import { frontProxyAuthority } from './extension-servers.ts'
+import { frontProxyCa } from './extension-servers.ts'
 
 // The server of an extension, which answers what each test wants, and keeps what it was asked. Its pod is this machine.
 const group = 'things.example.com'
@@ -53,10 +53,10 @@ beforeAll(async () => {
   ])
   t = await startTestServer({ podStreams: hostPodStreams, tokens })
   const nowMs = Date.now()
-  const own = await createAuthority('extension', nowMs, 3600_000)
+  const own = await createCa('extension', nowMs, 3600_000)
   const names = { commonName: 'things', dnsNames: ['things.default.svc'] }
   const issued = await issueCertificate(own, { ...names, uses: ['server'], nowMs, lifetimeMs: 3600_000 })
-  const { certificatePem: ca } = await frontProxyAuthority(t.authority)
+  const { certificatePem: ca } = await frontProxyCa(t.authority)
   const tls = { cert: issued.certificatePem, key: issued.keyPem, ca, requestCert: true, rejectUnauthorized: false }
   extension = createServer(tls, (socket) => {
     socket.on('error', () => {})

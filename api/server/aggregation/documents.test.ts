@@ -2,7 +2,7 @@ import { expect, test } from 'bun:test'
 import type { OpenApiV2 } from '../../discovery/openapi-v2.ts'
 import type { ExtensionServers } from './extension-servers.ts'
 import { clearNamespace } from './namespace-content.ts'
-import { withOlderDescriptions } from './older-descriptions.ts'
+import { mergeOpenApiV2 } from './openapi-v2-merge.ts'
 import type { RemoteApi, RemoteApis } from './remote-apis.ts'
 
 const api: RemoteApi = {
@@ -44,7 +44,7 @@ test('the document of OpenAPI 2 has their paths, and both forms of what both cal
     '/healthz': {},
   }
   const { servers } = answering({ 'GET /openapi/v2': { paths, definitions } })
-  const merged = await withOlderDescriptions(own, [api], servers)
+  const merged = await mergeOpenApiV2(own, [api], servers)
   expect(merged.paths).toEqual({ '/api/': {}, '/apis/example.com/v1/things': reference('Thing') })
   expect(merged.definitions).toEqual({
     Meta: { type: 'object' },
@@ -52,7 +52,7 @@ test('the document of OpenAPI 2 has their paths, and both forms of what both cal
     Meta_v2: {},
     Thing: { properties: { a: reference('Meta_v2'), b: reference('Same') } },
   })
-  expect(await withOlderDescriptions(own, [api], answering({}).servers)).toEqual(own)
+  expect(await mergeOpenApiV2(own, [api], answering({}).servers)).toEqual(own)
 })
 
 test('what others keep in a namespace is deleted, and what stays is told', async () => {

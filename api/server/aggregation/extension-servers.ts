@@ -1,11 +1,6 @@
 import type { ConnectionOptions } from 'node:tls'
 import type { Clock } from '../../../mesh/clock/clock.ts'
-import {
-  derivedAuthority,
-  issueCertificate,
-  type KeyedCertificate,
-  validAuthority,
-} from '../../../mesh/identity/certificate.ts'
+import { deriveCa, issueCertificate, type KeyedCertificate, validCa } from '../../../mesh/identity/certificate.ts'
 import type { UserInfo } from '../../object/user.ts'
 import type { Registry } from '../../resource/registry.ts'
 import { services } from '../../schema/generated/resources.ts'
@@ -14,7 +9,7 @@ import type { ByteStream, PodStreams } from '../pod/pod-streams.ts'
 import { connectTo } from '../proxy/connection.ts'
 import { exchange, type IncomingResponse, type OutgoingRequest } from '../proxy/http-exchange.ts'
 import { serviceEndpoints } from '../proxy/target.ts'
-import { KeptConnections } from './kept-connections.ts'
+import { ConnectionPool } from './connection-pool.ts'
 import type { RemoteApi } from './remote-apis.ts'
 import { userLines } from './user-headers.ts'
 
@@ -22,8 +17,8 @@ import { userLines } from './user-headers.ts'
 export const frontProxyName = 'front-proxy-client'
 
 /** Signs the certificates by which servers of extensions know ours. Nobody else gets one: the cluster's own authority signs for users. */
-export function frontProxyAuthority(authority: KeyedCertificate): Promise<KeyedCertificate> {
-  return derivedAuthority(authority, 'skein-front-proxy')
+export function frontProxyCa(authority: KeyedCertificate): Promise<KeyedCertificate> {
+  return deriveCa(authority, 'skein-front-proxy')
 }
 
 export interface ExtensionServersOptions {
@@ -41,7 +36,7 @@ const dayMs = 24 * 3600_000
 /** The API servers behind the cluster's services: every node reaches them, and speaks to them for the user who asked. */
 export class ExtensionServers {
   #options: ExtensionServersOptions
-  #kept = new KeptConnections()
+  #kept = new ConnectionPool()
   #identity: { made: Promise<KeyedCertificate>; atMs: number } | undefined
 
   constructor(options: ExtensionServersOptions) {
@@ -113,8 +108,8 @@ export class ExtensionServers {
     const nowMs = clock.nowMs()
     if (!this.#identity || Math.abs(nowMs - this.#identity.atMs) > dayMs) {
       const request = { commonName: frontProxyName, uses: ['client' as const], nowMs, lifetimeMs: 2 * dayMs }
-      const made = validAuthority(authority, nowMs)
-        .then(frontProxyAuthority)
+      const made = validCa(authority, nowMs)
+        .then(frontProxyCa)
         .then((front) => issueCertificate(front, request))
       made.catch(() => {
         this.#identity = undefined

@@ -2,7 +2,7 @@ import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { OpenApiV2 } from '../../discovery/openapi-v2.ts'
 import { apiVersionOf } from '../../schema/resource.ts'
 import type { ExtensionServers } from './extension-servers.ts'
-import { withOlderDescriptions } from './older-descriptions.ts'
+import { mergeOpenApiV2 } from './openapi-v2-merge.ts'
 import { readDocument } from './read-document.ts'
 import type { RemoteApi, RemoteApis } from './remote-apis.ts'
 import { type ApiResourceList, discoveredResources } from './resource-list.ts'
@@ -115,7 +115,7 @@ export class RemoteDocuments {
   /** The one document of OpenAPI 2. */
   async withOlderDescriptions(document: OpenApiV2): Promise<OpenApiV2> {
     const apis = this.#available
-    return apis.length === 0 ? document : await withOlderDescriptions(document, apis, this.#servers)
+    return apis.length === 0 ? document : await mergeOpenApiV2(document, apis, this.#servers)
   }
 
   /** Another text whenever others may tell something else. */

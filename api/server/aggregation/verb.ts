@@ -1,7 +1,7 @@
 import { ApiError } from '../../object/api-error.ts'
 import type { IncomingResponse } from '../proxy/http-exchange.ts'
-import { joinAnswer } from '../proxy/upgrade.ts'
-import { declaredBytes, forwardedHeaders, passedOn, unreachable } from '../proxy/verb.ts'
+import { joinUpgraded } from '../proxy/upgrade.ts'
+import { declaredBytes, forwardedHeaders, proxiedResponse, unreachable } from '../proxy/verb.ts'
 import type { Call } from '../request/call.ts'
 import type { UpgradedConnection, UpgradeTransport } from '../stream/upgraded-connection.ts'
 import type { Aggregation } from './aggregation.ts'
@@ -18,7 +18,7 @@ export async function remoteVerb(
   leave: () => void,
 ): Promise<Response> {
   call.request.signal.addEventListener('abort', leave, { once: true })
-  return await passedOn(await ask(aggregation, call, api), call, leave)
+  return await proxiedResponse(await ask(aggregation, call, api), call, leave)
 }
 
 /** One that leaves HTTP. */
@@ -29,7 +29,7 @@ export async function joinRemote(
   transport: UpgradeTransport,
 ): Promise<UpgradedConnection | Response> {
   const protocol = call.request.headers.get('upgrade')!
-  return await joinAnswer(await ask(aggregation, call, api, { protocol, signal: transport.closed }), call, transport)
+  return await joinUpgraded(await ask(aggregation, call, api, { protocol, signal: transport.closed }), call, transport)
 }
 
 /** Who sends clients elsewhere could have them show their credentials there. */

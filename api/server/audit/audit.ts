@@ -9,13 +9,13 @@ import { Counter, type MetricSample } from '../../resource/metrics.ts'
 import type { Registry } from '../../resource/registry.ts'
 import { configmaps } from '../../schema/generated/resources.ts'
 import type { ConfigMap } from '../../schema/generated/types/core-v1.ts'
+import type { AuditContext } from '../request/audit-context.ts'
 import type { RequestInfo } from '../request/request-info.ts'
-import type { Trail } from '../request/trail.ts'
 import { defaultPolicy } from './default-policy.ts'
 import { type AuditEvent, eventUser, microTime, referenceOf, shownTarget, sourceIps, userAgentOf } from './event.ts'
 import { auditLine } from './line.ts'
 import { type AuditPolicy, readPolicy, recordingOf } from './policy.ts'
-import { RequestTrail } from './trail.ts'
+import { RequestAudit } from './request-audit.ts'
 
 /** Where events go. */
 export interface AuditLog {
@@ -62,12 +62,12 @@ export class Audit {
   }
 
   /** Of a request by somebody who is known; undefined: the policy wants nothing of it. */
-  begin(request: Request, info: RequestInfo, sender: Sender): Promise<Trail> | undefined {
+  begin(request: Request, info: RequestInfo, sender: Sender): Promise<AuditContext> | undefined {
     const trail = this.trailOf(request, info, sender)
     return trail?.received().then(() => trail)
   }
 
-  trailOf({ headers }: Request, info: RequestInfo, { user, address }: Sender): RequestTrail | undefined {
+  trailOf({ headers }: Request, info: RequestInfo, { user, address }: Sender): RequestAudit | undefined {
     const recording = recordingOf(this.#policy(), info, user)
     this.#levels.add({ level: recording?.level ?? 'None' })
     if (!recording) return undefined
@@ -92,7 +92,7 @@ export class Audit {
       stageTimestamp: received,
       annotations: undefined,
     }
-    return new RequestTrail(event, { recording, clock: this.#clock, write: (told) => this.#write(told) })
+    return new RequestAudit(event, { recording, clock: this.#clock, write: (told) => this.#write(told) })
   }
 
   async #write(event: AuditEvent): Promise<void> {

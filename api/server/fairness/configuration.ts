@@ -5,15 +5,15 @@ import type { Registry } from '../../resource/registry.ts'
 import { defaultSchemas, mandatoryNames } from '../../schema/flowcontrol/default-objects.ts'
 import { flowschemas, prioritylevelconfigurations } from '../../schema/generated/resources.ts'
 import type { FlowSchema, PriorityLevelConfiguration } from '../../schema/generated/types/flowcontrol-v1.ts'
-import type { Place as RequestPlace } from '../request/seat.ts'
+import type { QueueTarget as RequestPlace } from '../request/seat.ts'
 import { Counts, Durations } from './counts.ts'
 import { Flows } from './flow.ts'
 import { Levels } from './levels.ts'
-import { type Asked, isFor, isForUser } from './match.ts'
+import { matchesFlowSchema, matchesUser, type RequestDigest } from './match.ts'
 import type { PriorityLevel } from './priority-level.ts'
 
 /** Where the requests of a FlowSchema belong. */
-export interface Place extends RequestPlace {
+export interface FlowTarget extends RequestPlace {
   schema: FlowSchema
   name: string
   level: PriorityLevel
@@ -31,9 +31,9 @@ export class Configuration {
   readonly #schemas: ResourceCache
   readonly #levelObjects: ResourceCache
   #read = -1
-  #places: Place[] = []
+  #places: FlowTarget[] = []
   /** Those that name a user, who is the same object for all requests with one token or certificate. */
-  #placesByUser = new WeakMap<UserInfo, Place[]>()
+  #placesByUser = new WeakMap<UserInfo, FlowTarget[]>()
   /** By schema and level: they go on when an object is changed. */
   #counts = new Map<string, Counts>()
 
@@ -57,18 +57,18 @@ export class Configuration {
     this.#placesByUser = new WeakMap()
   }
 
-  placeFor(user: UserInfo, asked: Asked): Place {
+  placeFor(user: UserInfo, asked: RequestDigest): FlowTarget {
     let places = this.#placesByUser.get(user)
     if (!places) {
-      places = this.#places.filter(({ schema }) => isForUser(schema, user))
+      places = this.#places.filter(({ schema }) => matchesUser(schema, user))
       this.#placesByUser.set(user, places)
     }
-    const place = places.find(({ schema }) => isFor(schema, user, asked))
+    const place = places.find(({ schema }) => matchesFlowSchema(schema, user, asked))
     return place ?? this.#places.find(({ name }) => name === 'catch-all')!
   }
 
   /** Undefined: its priority level is not there. */
-  #placeOf(schema: FlowSchema): Place | undefined {
+  #placeOf(schema: FlowSchema): FlowTarget | undefined {
     const name = nameOf(schema)
     const level = this.levels.get(schema.spec!.priorityLevelConfiguration.name)
     if (!level) return undefined

@@ -5,15 +5,15 @@ import type { MetricSample } from '../../resource/metrics.ts'
 import type { Registry } from '../../resource/registry.ts'
 import type { RequestInfo } from '../request/request-info.ts'
 import type { Seat } from '../request/seat.ts'
-import { Configuration, type Place } from './configuration.ts'
+import { Configuration, type FlowTarget } from './configuration.ts'
 import type { Refusal } from './counts.ts'
 import { dump } from './dump.ts'
-import { fairnessFigures } from './figures.ts'
+import { fairnessMetrics } from './metrics.ts'
 import { RetryAfter } from './retry-after.ts'
-import { LevelSeat, type TakeTurn } from './seat.ts'
-import type { FairTicket, Visitor } from './ticket.ts'
-import { Turns } from './turns.ts'
-import { costOf, isLong, objectsListed, seatsFor } from './width.ts'
+import { type AcquireSlice, LevelSeat } from './seat.ts'
+import type { ClassifiedRequest, FairTicket } from './ticket.ts'
+import { TimeSlicer } from './time-slicer.ts'
+import { costOf, isLong, objectsListed, seatsFor } from './work-estimate.ts'
 
 /** How long a request waits for its seat. Upstream: a quarter of the time that a request has. */
 const patienceMs = 15_000
@@ -35,7 +35,7 @@ export class Fairness {
   readonly configuration: Configuration
   readonly #registry: Registry
   readonly #clock: Clock
-  readonly #turns = new Turns()
+  readonly #turns = new TimeSlicer()
   readonly #retryAfter = new Map<string, RetryAfter>()
   #turnAt = 0
   #isArmed = false
@@ -47,14 +47,14 @@ export class Fairness {
     this.configuration = new Configuration(registry)
   }
 
-  placeFor(user: UserInfo, info: RequestInfo): Place {
+  placeFor(user: UserInfo, info: RequestInfo): FlowTarget {
     this.configuration.refresh(this.#clock.monotonicMs())
     return this.configuration.placeFor(user, info)
   }
 
   figures(): MetricSample[] {
     this.configuration.refresh(this.#clock.monotonicMs())
-    return fairnessFigures(this.configuration)
+    return fairnessMetrics(this.configuration)
   }
 
   /** A page of `/debug/api_priority_and_fairness/`; undefined: there is none of this name. */
@@ -65,9 +65,9 @@ export class Fairness {
   }
 
   /** Rejects with ApiError 429 when the queues are full, or nothing got free in time. Not a promise: it may go on now. */
-  enter(visitor: Visitor): Seat | Promise<Seat> {
+  enter(visitor: ClassifiedRequest): Seat | Promise<Seat> {
     // From `placeFor`.
-    const place = visitor.place as Place
+    const place = visitor.place as FlowTarget
     const { level, counts } = place
     const { info } = visitor
     const flow = place.flows.of(visitor.user, info)
@@ -124,7 +124,7 @@ export class Fairness {
     return this.configuration.levels.enter(ticket, this.#clock.monotonicMs()) !== 'full'
   }
 
-  #refusal({ level, counts }: Place, why: Refusal): Error {
+  #refusal({ level, counts }: FlowTarget, why: Refusal): Error {
     const retryAfter = this.#retryAfter.get(level.name) ?? new RetryAfter()
     this.#retryAfter.set(level.name, retryAfter)
     retryAfter.refuse(Math.floor(this.#clock.monotonicMs() / 1000))
@@ -144,7 +144,7 @@ export class Fairness {
     return definition ? this.#registry.cacheOf(definition).size : 0
   }
 
-  #pacedTurn({ flow: { pace }, level }: FairTicket): TakeTurn {
+  #pacedTurn({ flow: { pace }, level }: FairTicket): AcquireSlice {
     return (claimant, costUs, goesOn) => {
       // Where others wait for its seats, it is better done soon.
       const delayMs = level.waiting > pace.waiting ? 0 : pace.delayMs(costUs, this.#clock.monotonicMs())
@@ -153,7 +153,7 @@ export class Fairness {
     }
   }
 
-  #turn: TakeTurn = (claimant, costUs, goesOn) => {
+  #turn: AcquireSlice = (claimant, costUs, goesOn) => {
     const nowMs = this.#clock.monotonicMs()
     if (this.#turns.isIdle && nowMs - this.#turnAt > turnMs) {
       this.#turnAt = nowMs

@@ -1,10 +1,10 @@
 import type { UserInfo } from '../../object/user.ts'
 import type { FlowSchema } from '../../schema/generated/types/flowcontrol-v1.ts'
-import type { Asked } from './match.ts'
-import { Pace } from './pace.ts'
+import type { RequestDigest } from './match.ts'
 import type { PriorityLevel } from './priority-level.ts'
+import { ResponsePacer } from './response-pacer.ts'
 import { flowHash } from './shuffle.ts'
-import type { Claimant } from './turns.ts'
+import type { SliceOwner } from './time-slicer.ts'
 
 /** Those that are remembered: making one takes microseconds. */
 const maxFlows = 10_000
@@ -17,9 +17,9 @@ export interface Flow {
   distinguisher: string
   hash: bigint
   /** Long answers are another claimant than short ones: who reads much can still ask for little. */
-  short: Claimant
-  long: Claimant
-  pace: Pace
+  short: SliceOwner
+  long: SliceOwner
+  pace: ResponsePacer
 }
 
 export class Flows {
@@ -32,7 +32,7 @@ export class Flows {
     this.#level = level
   }
 
-  of(user: UserInfo, { namespace }: Pick<Asked, 'namespace'>): Flow {
+  of(user: UserInfo, { namespace }: Pick<RequestDigest, 'namespace'>): Flow {
     const by = this.#schema.spec?.distinguisherMethod?.type
     // Upstream does not part the exempt ones, which never wait there.
     const distinguisher = by === 'ByUser' || this.#level.isExempt ? user.name : by === 'ByNamespace' ? namespace : ''
@@ -50,7 +50,7 @@ export class Flows {
       hash,
       short: claimant('short', false),
       long: claimant('long', true),
-      pace: new Pace(),
+      pace: new ResponsePacer(),
     }
     this.#flows.set(distinguisher, flow)
     return flow

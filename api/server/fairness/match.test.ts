@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import type { PolicyRulesWithSubjects, Subject } from '../../schema/generated/types/flowcontrol-v1.ts'
 import { parseRequest } from '../request/request-info.ts'
-import { isFor } from './match.ts'
+import { matchesFlowSchema } from './match.ts'
 
 // Source: k8s.io/apiserver/pkg/util/flowcontrol/match_test.go, TestLiterals.
 
@@ -45,7 +45,7 @@ test.each<[string, string, PolicyRulesWithSubjects, boolean]>([
   ['a path with another verb', '/openapi/v2', path({ verbs: ['post'] }), false],
 ])('%s', (_, target, rules, isMeant) => {
   const schema = { spec: { priorityLevelConfiguration: { name: 'any' }, rules: [rules] } }
-  expect(isFor(schema, user, parseRequest('GET', target))).toBe(isMeant)
+  expect(matchesFlowSchema(schema, user, parseRequest('GET', target))).toBe(isMeant)
 })
 
 test('service accounts, one or all of a namespace', () => {
@@ -53,7 +53,11 @@ test('service accounts, one or all of a namespace', () => {
   const isMeant = (namespace: string, name: string) => {
     const subjects = [{ kind: 'ServiceAccount', serviceAccount: { namespace, name } }]
     const rules = [{ subjects, nonResourceRules: [{ verbs: ['*'], nonResourceURLs: ['*'] }] }]
-    return isFor({ spec: { priorityLevelConfiguration: { name: 'any' }, rules } }, account, parseRequest('GET', '/'))
+    return matchesFlowSchema(
+      { spec: { priorityLevelConfiguration: { name: 'any' }, rules } },
+      account,
+      parseRequest('GET', '/'),
+    )
   }
   expect([isMeant('kube-system', 'job'), isMeant('kube-system', '*')]).toEqual([true, true])
   expect([isMeant('kube-system', 'jo'), isMeant('kube', '*'), isMeant('default', '*')]).toEqual([false, false, false])

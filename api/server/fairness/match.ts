@@ -8,31 +8,37 @@ import type {
 import type { RequestInfo } from '../request/request-info.ts'
 
 /** What of a request decides where it belongs. */
-export type Asked = Pick<
+export type RequestDigest = Pick<
   RequestInfo,
   'isResource' | 'verb' | 'group' | 'resource' | 'subresource' | 'namespace' | 'path'
 >
 
 /** Whether a FlowSchema is for this request. Source: k8s.io/apiserver/pkg/util/flowcontrol/rule.go. */
-export function isFor({ spec }: FlowSchema, user: UserInfo, asked: Asked): boolean {
+export function matchesFlowSchema({ spec }: FlowSchema, user: UserInfo, asked: RequestDigest): boolean {
   return (spec?.rules ?? []).some(
     (rules) => rules.subjects.some((one) => isSubject(one, user)) && isRuled(rules, asked),
   )
 }
 
 /** Whether it is for any request of this user. */
-export function isForUser({ spec }: FlowSchema, user: UserInfo): boolean {
+export function matchesUser({ spec }: FlowSchema, user: UserInfo): boolean {
   return (spec?.rules ?? []).some(({ subjects }) => subjects.some((one) => isSubject(one, user)))
 }
 
-function isRuled({ resourceRules = [], nonResourceRules = [] }: PolicyRulesWithSubjects, asked: Asked): boolean {
+function isRuled(
+  { resourceRules = [], nonResourceRules = [] }: PolicyRulesWithSubjects,
+  asked: RequestDigest,
+): boolean {
   if (asked.isResource) return resourceRules.some((rule) => isResourceRuled(rule, asked))
   return nonResourceRules.some(({ verbs, nonResourceURLs }) => {
     return has(verbs, asked.verb) && nonResourceURLs.some((path) => isBelow(path, asked.path))
   })
 }
 
-function isResourceRuled(rule: ResourcePolicyRule, { verb, group, resource, subresource, namespace }: Asked): boolean {
+function isResourceRuled(
+  rule: ResourcePolicyRule,
+  { verb, group, resource, subresource, namespace }: RequestDigest,
+): boolean {
   if (!has(rule.verbs, verb) || !has(rule.apiGroups, group)) return false
   if (!has(rule.resources, subresource === '' ? resource : `${resource}/${subresource}`)) return false
   return namespace === '' ? rule.clusterScope === true : has(rule.namespaces ?? [], namespace)

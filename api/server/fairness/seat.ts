@@ -1,5 +1,5 @@
 import type { Seat } from '../request/seat.ts'
-import type { Claimant } from './turns.ts'
+import type { SliceOwner } from './time-slicer.ts'
 
 /**
  * How long a client may leave a piece of its answer unread before others get its seat. Not shorter: each list under way takes memory, and
@@ -8,19 +8,19 @@ import type { Claimant } from './turns.ts'
 const idleMs = 10_000
 
 /** Asks for the thread. Undefined: now. */
-export type TakeTurn = (claimant: Claimant, costUs: number, goesOn: boolean) => Promise<void> | undefined
+export type AcquireSlice = (claimant: SliceOwner, costUs: number, goesOn: boolean) => Promise<void> | undefined
 
 /** A seat of a priority level; a client that does not read its answer loses it, and gets the rest even so. */
 export class LevelSeat implements Seat {
-  readonly #claimant: Claimant
-  readonly #turn: TakeTurn
+  readonly #claimant: SliceOwner
+  readonly #turn: AcquireSlice
   readonly #free: () => void
   #timer: ReturnType<typeof setTimeout> | undefined
   #isFree = false
   #isWaiting = false
   #isKept = false
 
-  constructor(claimant: Claimant, turn: TakeTurn, free: () => void) {
+  constructor(claimant: SliceOwner, turn: AcquireSlice, free: () => void) {
     this.#claimant = claimant
     this.#turn = turn
     this.#free = free

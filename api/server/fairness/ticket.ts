@@ -1,12 +1,12 @@
 import type { UserInfo } from '../../object/user.ts'
 import type { RequestInfo } from '../request/request-info.ts'
-import type { Place as RequestPlace } from '../request/seat.ts'
-import type { Place } from './configuration.ts'
+import type { QueueTarget as RequestPlace } from '../request/seat.ts'
+import type { FlowTarget } from './configuration.ts'
 import type { Flow } from './flow.ts'
 import type { Ticket } from './priority-level.ts'
 
 /** A request with what it is judged by. */
-export interface Visitor {
+export interface ClassifiedRequest {
   request: Request
   info: RequestInfo
   user: UserInfo
@@ -15,8 +15,8 @@ export interface Visitor {
 
 /** As the queues have it. */
 export interface FairTicket extends Ticket {
-  place: Place
+  place: FlowTarget
   flow: Flow
-  visitor: Visitor
+  visitor: ClassifiedRequest
   arrivedMs: number
 }

@@ -5,19 +5,19 @@ import { type ClientCertificate, userAt } from '../../auth/certificate-user.ts'
 import { ApiError } from '../../object/api-error.ts'
 import type { UserInfo } from '../../object/user.ts'
 import { toApiError } from '../../resource/store-error.ts'
-import { Backends } from '../front/backends.ts'
-import { AwaitedHeads } from '../front/early-heads.ts'
-import { InputHolds } from '../front/input-holds.ts'
-import { type ServingCertificate, TlsFront } from '../front/tls-front.ts'
-import { nodePages } from '../pod/pod-streams.ts'
+import { kubeletEndpoints } from '../pod/pod-streams.ts'
 import type { Deadlines } from '../request/deadlines.ts'
 import { readRequest } from '../request/request-info.ts'
-import type { Serving } from '../request/serving.ts'
+import type { ServerContext } from '../request/server-context.ts'
 import { textResponse } from '../response/respond.ts'
-import { pageResponse, podListOf } from '../verb/node-page.ts'
-import { type Check, healthFiguresResponse } from './health-figures.ts'
+import { Backends } from '../tls/backends.ts'
+import { InputBackpressure } from '../tls/backpressure.ts'
+import { PendingHeaders } from '../tls/early-headers.ts'
+import { type ServingCertificate, TlsTerminator } from '../tls/terminator.ts'
+import { kubeletResponse, podListOf } from '../verb/node-proxy.ts'
+import { type Check, healthMetricsResponse } from './health-metrics.ts'
 
-export interface SharedWithApi extends Serving {
+export interface SharedWithApi extends ServerContext {
   clock: Clock
   log: Logger
   healthChecks: readonly Check[]
@@ -51,7 +51,7 @@ export class KubeletPort {
   readonly #api: SharedWithApi
   readonly #nodeName: string
   readonly #backends: Backends
-  readonly #front: TlsFront
+  readonly #front: TlsTerminator
 
   constructor(api: SharedWithApi, options: KubeletPortOptions) {
     this.#api = api
@@ -62,12 +62,12 @@ export class KubeletPort {
       // bun-types has no combination of unix and http2.
       return Bun.serve({ ...server, fetch } as unknown as Parameters<typeof Bun.serve>[0])
     })
-    this.#front = new TlsFront({
+    this.#front = new TlsTerminator({
       ...options,
       maxConnections,
       log: api.log,
-      holds: new InputHolds(),
-      awaitedHeads: new AwaitedHeads(),
+      holds: new InputBackpressure(),
+      awaitedHeads: new PendingHeaders(),
       backendFor: (certificate, via) => this.#backends.acquire(certificate, via, ''),
       isOfOthers: () => false,
       async upgrade(_head, _certificate, transport) {
@@ -101,9 +101,9 @@ export class KubeletPort {
     const path = names.join('/')
     if (path === 'healthz') return textResponse('ok')
     if (path === 'pods') return Response.json(podListOf(api.registry, this.#nodeName))
-    if (path === 'metrics/slis') return healthFiguresResponse(healthChecks.filter(({ live }) => live))
-    if (!Object.hasOwn(nodePages, path)) return textResponse('404 page not found\n', 404)
-    return pageResponse(request, await podStreams.nodePage(this.#nodeName, path), nodePages[path]!)
+    if (path === 'metrics/slis') return healthMetricsResponse(healthChecks.filter(({ live }) => live))
+    if (!Object.hasOwn(kubeletEndpoints, path)) return textResponse('404 page not found\n', 404)
+    return kubeletResponse(request, await podStreams.nodePage(this.#nodeName, path), kubeletEndpoints[path]!)
   }
 
   #authorize(user: UserInfo, subresources: string[]): void {

@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto'
 import type { ClientCertificate } from '../../auth/certificate-user.ts'
 import { Histogram, type MetricSample } from '../../resource/metrics.ts'
-import type { ServingCertificate } from '../front/tls-front.ts'
-import { ExtensionFigures } from './extension-figures.ts'
+import type { ServingCertificate } from '../tls/terminator.ts'
+import { ApiServiceMetrics } from './api-service-metrics.ts'
 import { KubeletPort, type KubeletPortOptions, type SharedWithApi } from './kubelet-port.ts'
 
 interface Api extends SharedWithApi {
@@ -30,7 +30,7 @@ export class ApiMonitoring {
       hoursLeft.map((hours) => hours * 3600),
     )
     this.#observeCertificate = certificates.observerOf({})
-    const extensions = new ExtensionFigures(api.api.registry)
+    const extensions = new ApiServiceMetrics(api.api.registry)
     api.metrics.addSource(() => [...certificates.figures(), ...extensions.figures()])
   }
 

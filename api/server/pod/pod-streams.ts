@@ -56,7 +56,7 @@ export interface ByteStream {
 }
 
 /** What a node says of itself under these paths, as a kubelet does. */
-export const nodePages: Readonly<Record<string, string>> = {
+export const kubeletEndpoints: Readonly<Record<string, string>> = {
   'stats/summary': 'application/json',
   runningpods: 'application/json',
   metrics: metricsContentType,
@@ -71,7 +71,7 @@ export const nodePages: Readonly<Record<string, string>> = {
 }
 
 /** The page with what a node measured, a `UsageReport` in JSON: for the API servers of the cluster alone. */
-export const usagePage = 'skein/usage'
+export const usageEndpoint = 'skein/usage'
 
 /** When it was measured: `endMs` is cluster time. */
 export interface Window {
@@ -109,7 +109,7 @@ export interface PodStreams {
    * address. What it has on loopback (for a pod of the host's network: the node) is for port-forward alone.
    */
   portForward(pod: PodRef, port: number, byAddress?: boolean): Promise<ByteStream>
-  /** One of `nodePages`, or `usagePage`. */
+  /** One of `kubeletEndpoints`, or `usageEndpoint`. */
   nodePage(nodeName: string, path: string): Promise<ReadableStream<Uint8Array>>
   /** `configz`, or what lies below `logs/` of the host. */
   nodeFile?(nodeName: string, path: string): Promise<ReadableStream<Uint8Array>>

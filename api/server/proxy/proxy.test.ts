@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { createAuthority, issueCertificate } from '../../../mesh/identity/certificate.ts'
+import { createCa, issueCertificate } from '../../../mesh/identity/certificate.ts'
 import { hostPodStreams } from '../../../test/kubectl/host-pod-streams.ts'
 import { startTestServer, type TestServer } from '../../../test/kubectl/test-server.ts'
 import { endpointslices, pods, services } from '../../schema/generated/resources.ts'
@@ -42,7 +42,7 @@ beforeAll(async () => {
   }
   const options = { hostname: '127.0.0.1', port: 0, fetch: answer, websocket }
   http = Bun.serve(options as unknown as Parameters<typeof Bun.serve>[0])
-  const authority = await createAuthority('pod', Date.now(), 3600_000)
+  const authority = await createCa('pod', Date.now(), 3600_000)
   const issued = await issueCertificate(authority, {
     commonName: 'pod',
     uses: ['server'],

@@ -1,7 +1,7 @@
 import { badRequest, unavailable } from '../../object/status.ts'
 import type { ResourceDefinition } from '../../resource/definition.ts'
 import { getObject } from '../../resource/read/get.ts'
-import type { Behind } from '../../resource/read/newest.ts'
+import type { OnStaleRead } from '../../resource/read/newest.ts'
 import type { Registry } from '../../resource/registry.ts'
 import { endpointslices, pods } from '../../schema/generated/resources.ts'
 import type { Pod, Service } from '../../schema/generated/types/core-v1.ts'
@@ -39,7 +39,7 @@ export async function podTarget(
   definition: ResourceDefinition,
   namespace: string,
   id: string,
-  behind: Behind,
+  behind: OnStaleRead,
 ): Promise<ProxyTarget> {
   const parsed = parseProxyName(id)
   if (!parsed) throw badRequest(`invalid pod request ${JSON.stringify(id)}`)
@@ -65,7 +65,7 @@ export async function serviceTarget(
   namespace: string,
   id: string,
   chance: number,
-  behind: Behind,
+  behind: OnStaleRead,
 ): Promise<ProxyTarget> {
   const parsed = parseProxyName(id)
   if (!parsed) throw badRequest(`invalid service request ${JSON.stringify(id)}`)

@@ -2,10 +2,10 @@ import { headText } from '../../codec/http-head.ts'
 import type { ByteStream } from '../pod/pod-streams.ts'
 import type { Call } from '../request/call.ts'
 import { definitionFor } from '../request/route.ts'
-import type { Serving } from '../request/serving.ts'
+import type { ServerContext } from '../request/server-context.ts'
 import type { UpgradedConnection, UpgradeTransport } from '../stream/upgraded-connection.ts'
 import type { IncomingResponse } from './http-exchange.ts'
-import { ask, passedOn, proxyTarget } from './verb.ts'
+import { proxiedResponse, proxyTarget, sendProxyRequest } from './verb.ts'
 
 /**
  * A request that leaves HTTP through a proxy (WebSocket and the like). Only when the pod agrees (101) are the two
@@ -13,24 +13,28 @@ import { ask, passedOn, proxyTarget } from './verb.ts'
  * client's, and the last. Upstream: tryUpgrade of k8s.io/apimachinery/pkg/util/proxy.
  */
 export async function joinProxied(
-  serving: Serving,
+  serving: ServerContext,
   call: Call,
   transport: UpgradeTransport,
 ): Promise<UpgradedConnection | Response> {
   const definition = definitionFor(serving.api.registry, call.info)
   const target = await proxyTarget(serving, call, definition)
   const protocol = call.request.headers.get('upgrade')!
-  return await joinAnswer(await ask(serving, call, target, { protocol, signal: transport.closed }), call, transport)
+  return await joinUpgraded(
+    await sendProxyRequest(serving, call, target, { protocol, signal: transport.closed }),
+    call,
+    transport,
+  )
 }
 
 /** Joins the client to who answered, if that was 101. */
-export async function joinAnswer(
+export async function joinUpgraded(
   incoming: IncomingResponse,
   call: Call,
   transport: UpgradeTransport,
 ): Promise<UpgradedConnection | Response> {
   const { status, headers, upgraded } = incoming
-  if (!upgraded) return await passedOn(incoming, call, () => {})
+  if (!upgraded) return await proxiedResponse(incoming, call, () => {})
   await transport.send(Buffer.from(headText(`HTTP/1.1 ${status} Switching Protocols`, headers, [])))
   return joined(upgraded, transport)
 }

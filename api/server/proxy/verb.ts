@@ -3,8 +3,8 @@ import type { ResourceDefinition } from '../../resource/definition.ts'
 import type { Call } from '../request/call.ts'
 import { admitConnection } from '../request/connect.ts'
 import { namespaceOf } from '../request/route.ts'
-import type { Serving } from '../request/serving.ts'
-import { endTold } from '../response/end-told.ts'
+import type { ServerContext } from '../request/server-context.ts'
+import { onStreamEnd } from '../response/on-stream-end.ts'
 import { offeredProtocols } from '../stream/channel-protocol.ts'
 import { connectTo } from './connection.ts'
 import { exchange, type IncomingResponse } from './http-exchange.ts'
@@ -37,7 +37,7 @@ const cors = ['allow-credentials', 'allow-headers', 'allow-methods', 'allow-orig
  * another node. Upstream: UpgradeAwareHandler of k8s.io/apimachinery/pkg/util/proxy.
  */
 export async function proxyVerb(
-  serving: Serving,
+  serving: ServerContext,
   call: Call,
   definition: ResourceDefinition,
   leave: () => void,
@@ -49,13 +49,13 @@ export async function proxyVerb(
     return new Response(null, { status: 301, headers: { location: `${base}/${search}` } })
   }
   request.signal.addEventListener('abort', leave, { once: true })
-  const incoming = await ask(serving, call, target)
-  return await passedOn(incoming, call, leave)
+  const incoming = await sendProxyRequest(serving, call, target)
+  return await proxiedResponse(incoming, call, leave)
 }
 
 /** Puts the request to the pod; with `upgrade` one that asks to leave HTTP. Throws ApiError 503. */
-export async function ask(
-  serving: Serving,
+export async function sendProxyRequest(
+  serving: ServerContext,
   call: Call,
   target: ProxyTarget,
   upgrade?: { protocol: string; signal: AbortSignal },
@@ -88,7 +88,11 @@ export function unreachable(error: unknown): ApiError {
   return new ApiError(503, 'ServiceUnavailable', `error trying to reach service: ${why}`)
 }
 
-export async function proxyTarget(serving: Serving, call: Call, definition: ResourceDefinition): Promise<ProxyTarget> {
+export async function proxyTarget(
+  serving: ServerContext,
+  call: Call,
+  definition: ResourceDefinition,
+): Promise<ProxyTarget> {
   await admitConnection(serving, call, definition)
   const { registry } = serving.api
   const namespace = namespaceOf(call.info, definition)
@@ -119,7 +123,7 @@ export function forwardedHeaders(request: Request, path: string, to = ''): Heade
 }
 
 /** What was answered, for the client; `leave` is called when all of it was read. Links are led through a pod's proxy. */
-export async function passedOn(
+export async function proxiedResponse(
   { status, headers, body, sizeBytes }: IncomingResponse,
   { request, info, firstBytes }: Call,
   leave: () => void,
@@ -143,9 +147,9 @@ export async function passedOn(
     // What begins like a body that was marked has to be marked itself.
     const marked =
       firstBytes && bytes[0] === firstBytes[0]
-        ? endTold(new Blob([bytes]).stream(), () => {}, undefined, firstBytes)
+        ? onStreamEnd(new Blob([bytes]).stream(), () => {}, undefined, firstBytes)
         : bytes
     return shown(new Response(marked, { status, headers }))
   }
-  return shown(new Response(endTold(body, leave, undefined, firstBytes), { status, headers }))
+  return shown(new Response(onStreamEnd(body, leave, undefined, firstBytes), { status, headers }))
 }

@@ -6,12 +6,12 @@ import { maxReasonLength, trailersText } from '../../object/trailers.ts'
 import type { UserInfo } from '../../object/user.ts'
 import type { WriteContext } from '../../resource/definition.ts'
 import { checkWriteOptions, isDryRun } from '../../resource/write/write-options.ts'
+import { firstByte, type HttpVersion } from './http-version.ts'
 import { type Format, negotiate } from './negotiation.ts'
 import { isTrue } from './query.ts'
 import type { RequestInfo } from './request-info.ts'
-import type { Place, Seat } from './seat.ts'
+import type { QueueTarget, Seat } from './seat.ts'
 import type { Upload } from './uploads.ts'
-import { firstByte, type Via } from './via.ts'
 
 /** Warnings of a response, and characters of each: less than upstream allows, so that headers stay small. */
 const maxWarnings = 20
@@ -30,7 +30,7 @@ function percentDecoded(text: string): string {
 export class Call {
   readonly warnings: string[] = []
   /** Where it waits for its turn; absent for what stays open, but watches. */
-  place?: Place
+  place?: QueueTarget
   /** Its answer says where that was. */
   hasPlaceHeaders = false
   /** Since its turn came. */
@@ -47,7 +47,7 @@ export class Call {
     readonly user: UserInfo,
     /** Cluster time of the request. */
     readonly nowMs: number,
-    readonly via?: Via,
+    readonly via?: HttpVersion,
   ) {}
 
   /** What a body begins with that may be silent for long: the TLS front takes it off. */

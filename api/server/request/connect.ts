@@ -5,13 +5,17 @@ import { apiVersionOf } from '../../schema/resource.ts'
 import type { Call } from './call.ts'
 import { isTrue } from './query.ts'
 import { namespaceOf } from './route.ts'
-import type { Serving } from './serving.ts'
+import type { ServerContext } from './server-context.ts'
 
 /**
  * Whether webhooks and policies let somebody exec, attach, forward a port or pass through a proxy. Upstream:
  * ConnectResource of k8s.io/apiserver/pkg/endpoints/handlers. Throws ApiError.
  */
-export async function admitConnection({ api }: Serving, call: Call, definition: ResourceDefinition): Promise<void> {
+export async function admitConnection(
+  { api }: ServerContext,
+  call: Call,
+  definition: ResourceDefinition,
+): Promise<void> {
   const { info } = call
   const { group, version, kind } = definition.subresources.find(({ name }) => name === info.subresource)!
   const options = { kind, apiVersion: apiVersionOf(group, version), ...optionsOf(call) }

@@ -1,5 +1,5 @@
+import type { AuditContext } from './audit-context.ts'
 import { isTrue, parseQuery, selectedName } from './query.ts'
-import type { Trail } from './trail.ts'
 
 /**
  * What a request asks for. Method and URL are read here, once and nowhere else: rights, routes, proxies and logs go by
@@ -36,7 +36,7 @@ export interface RequestInfo {
   /** Path and query as they came. */
   target: string
   /** Of a request that the audit log tells of, once it is known who asks. */
-  trail: Trail | undefined
+  trail: AuditContext | undefined
 }
 
 /** Exec, attach and port-forward: they need more than HTTP. */

@@ -1,5 +1,5 @@
 /** Where a request waits for its turn. */
-export interface Place {
+export interface QueueTarget {
   /** What every answer says of it: names and values. */
   headers: readonly (readonly [string, string])[]
 }

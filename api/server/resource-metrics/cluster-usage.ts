@@ -1,6 +1,6 @@
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
-import { type PodStreams, type PodUsage, type UsageReport, usagePage } from '../pod/pod-streams.ts'
+import { type PodStreams, type PodUsage, type UsageReport, usageEndpoint } from '../pod/pod-streams.ts'
 
 /** A node that does not answer: its last report is told for so long. */
 const keptMs = 60_000
@@ -105,7 +105,7 @@ export class ClusterUsage {
   }
 
   async #readPage(name: string, signal: AbortSignal): Promise<string> {
-    const reader = (await this.#podStreams.nodePage(name, usagePage)).getReader()
+    const reader = (await this.#podStreams.nodePage(name, usageEndpoint)).getReader()
     const cancel = () => void reader.cancel().catch(() => {})
     if (signal.aborted) cancel()
     signal.addEventListener('abort', cancel)

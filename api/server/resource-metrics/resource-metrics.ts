@@ -4,16 +4,16 @@ import type { ResourceRef } from '../../object/resource-ref.ts'
 import { notFound } from '../../object/status.ts'
 import { timestamp } from '../../object/time.ts'
 import type { Item } from '../../resource/cache/item.ts'
-import type { Looker } from '../../resource/looker.ts'
-import type { MadeObjects } from '../../resource/made-objects.ts'
+import type { ComputedObjects } from '../../resource/computed-objects.ts'
 import { selected } from '../../resource/read/selected.ts'
 import type { Registry } from '../../resource/registry.ts'
 import { ItemFilter, type Selection } from '../../resource/selection/filter.ts'
+import type { Yielder } from '../../resource/yielder.ts'
 import { formatDuration } from '../../schema/form.ts'
 import { nodes, pods } from '../../schema/generated/resources.ts'
 import type { Pod } from '../../schema/generated/types/core-v1.ts'
 import type { NodeMetrics, PodMetrics } from '../../schema/generated/types/metrics-v1beta1.ts'
-import { nodemetrics, podmetrics } from '../../schema/measured.ts'
+import { nodemetrics, podmetrics } from '../../schema/metrics-resources.ts'
 import { formatQuantity } from '../../schema/quantity.ts'
 import { apiVersionOf } from '../../schema/resource.ts'
 import type { PodStreams, Usage, Window } from '../pod/pod-streams.ts'
@@ -42,7 +42,7 @@ interface Source {
 const [learntInARow, learningUs] = [64, 1000]
 
 /** One object for each of those that were measured. */
-class Measured implements MadeObjects {
+class Measured implements ComputedObjects {
   readonly #registry: Registry
   readonly #of: ResourceRef
   readonly #shown: ResourceRef
@@ -66,7 +66,7 @@ class Measured implements MadeObjects {
     return { kind, apiVersion: apiVersionOf(group, version), ...measured } as unknown as ApiObject
   }
 
-  async list(selection: Selection, looker?: Looker): Promise<ApiObject[]> {
+  async list(selection: Selection, looker?: Yielder): Promise<ApiObject[]> {
     const definition = this.#registry.definitionOf(this.#of)
     const filter = new ItemFilter(selection, { namespaced: this.#of.namespaced, strategy: {} })
     const items = this.#registry.cacheOf(definition).list(selection.namespace)

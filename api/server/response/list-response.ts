@@ -12,12 +12,12 @@ import { contentTypes, type MediaType } from '../request/negotiation.ts'
 import {
   bodyOf,
   chunkUs,
+  computedItems,
+  computedPerChunk,
   type ItemWriter,
   joined,
   type ListParts,
   listChunks,
-  madeItems,
-  madePerChunk,
   wholeItems,
 } from './list-stream.ts'
 import { partialMetadata } from './partial-metadata.ts'
@@ -79,14 +79,14 @@ function jsonList(call: Call, definition: ResourceDefinition, { items }: ListRes
     return inJson(
       call,
       parts,
-      madeItems((item) => partialMetadata(item.object)),
+      computedItems((item) => partialMetadata(item.object)),
     )
   }
   if (isShownAsItIs(definition)) return inJson(call, parts, definition.schema && wholeItems)
   return inJson(
     call,
     parts,
-    madeItems((item) => convert(item.object, definition)),
+    computedItems((item) => convert(item.object, definition)),
   )
 }
 
@@ -99,14 +99,14 @@ function tableResponse(
   const empty = tableOf(call, definition, [], metadata)
   const { group, version, kind, printer = printerFor(group, version, kind) } = definition
   const include = includedObject(call)
-  const row = madeItems(({ object }) => tableRow(convert(object, definition), printer, include, call.nowMs))
+  const row = computedItems(({ object }) => tableRow(convert(object, definition), printer, include, call.nowMs))
   // The rows are last of what a Table says.
   return inJson(call, { head: JSON.stringify(empty).slice(0, -2), items, tail: ']}\n' }, row)
 }
 
 function yamlList(call: Call, definition: ResourceDefinition, { items }: ListResult, head: Head): Response {
   const begin = `${writeYaml(head)}\nitems:${items.length === 0 ? ' []' : '\n'}`
-  const shown = madeItems(
+  const shown = computedItems(
     ({ object }) => (call.format.as ? partialMetadata(convert(object, definition)) : convert(object, definition)),
     (made) => `- ${writeYaml(made, '  ')}`,
   )
@@ -126,9 +126,9 @@ async function protobufList(
     return call.format.as ? objects.map(partialMetadata) : objects
   }
   const message = [encodePart({ metadata: head.metadata }, schema)]
-  for (let from = 0; from < items.length; from += madePerChunk) {
+  for (let from = 0; from < items.length; from += computedPerChunk) {
     if (from > 0) await call.seat?.goOn(chunkUs)
-    message.push(encodePart({ items: shown(items.slice(from, from + madePerChunk)) }, schema))
+    message.push(encodePart({ items: shown(items.slice(from, from + computedPerChunk)) }, schema))
   }
   const length = message.reduce((sum, part) => sum + part.length, 0)
   const [before, after] = envelopeAround({ ...head }, length)

@@ -1,10 +1,10 @@
 import type { Item } from '../../resource/cache/item.ts'
 import type { Call } from '../request/call.ts'
-import { giveBack } from '../stream/give-back.ts'
+import { releaseBuffer } from '../stream/release-buffer.ts'
 
 /** What others wait for when it is made and sent, about a millisecond. */
 const chunkBytes = 128 * 1024
-export const madePerChunk = 16
+export const computedPerChunk = 16
 export const chunkUs = 1000
 /** Bodies from this size on are compressed; for smaller ones that costs more than it saves. */
 export const gzipAboveBytes = 128 * 1024
@@ -44,10 +44,13 @@ export const wholeItems: ItemWriter = {
 }
 
 /** Items that have to be made anew, each serialised once. */
-export function madeItems(make: (item: Item) => object, encode: (made: object) => string = JSON.stringify): ItemWriter {
+export function computedItems(
+  make: (item: Item) => object,
+  encode: (made: object) => string = JSON.stringify,
+): ItemWriter {
   const waiting: Buffer[] = []
   return {
-    most: madePerChunk,
+    most: computedPerChunk,
     roomOf(item) {
       const bytes = Buffer.from(encode(make(item)))
       waiting.push(bytes)
@@ -113,7 +116,7 @@ export function bodyOf(
   const isCopied = via !== undefined && !isPretty
   let sent: Buffer | undefined
   const send = (controller: ReadableStreamDefaultController<Uint8Array>) => {
-    if (sent && isCopied) giveBack(sent)
+    if (sent && isCopied) releaseBuffer(sent)
     const chunk = waiting.shift() ?? chunks.next().value
     sent = chunk
     if (chunk !== undefined) controller.enqueue(isGzip ? gzip(chunk) : bytes(chunk))

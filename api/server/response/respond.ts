@@ -1,4 +1,4 @@
-import { type IncludeObject, makeTable, printerFor } from '../../codec/printer/table.ts'
+import { createTable, type IncludeObject, printerFor } from '../../codec/printer/table.ts'
 import { encodeProtobuf } from '../../codec/protobuf/protobuf.ts'
 import { writeYaml } from '../../codec/yaml/write.ts'
 import type { ApiError } from '../../object/api-error.ts'
@@ -113,7 +113,7 @@ export function tableOf(
   nowMs = call.nowMs,
 ): object {
   const options = { include: includedObject(call), nowMs, metadata, withColumns, apiVersion: call.format.tableVersion }
-  return makeTable(objects, printer, options)
+  return createTable(objects, printer, options)
 }
 
 /** A refusal as a Status; Retry-After where it helps. */

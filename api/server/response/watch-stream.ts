@@ -3,7 +3,7 @@ import { ApiError } from '../../object/api-error.ts'
 import { statusOf } from '../../object/status.ts'
 import type { ResourceWatch, SeenEvent } from '../../resource/read/watch.ts'
 import { toApiError } from '../../resource/store-error.ts'
-import { nextTurn } from './end-told.ts'
+import { nextTurn } from './on-stream-end.ts'
 
 const eventsPerPull = 256
 /** How often a watch without events writes something: TCP notices a dead peer only by what it sends. */

@@ -1,6 +1,6 @@
 import { badRequest } from '../../object/status.ts'
 import type { Call } from '../request/call.ts'
-import type { Serving } from '../request/serving.ts'
+import type { ServerContext } from '../request/server-context.ts'
 import { PortForward } from './port-forward.ts'
 import type { SpdyTransport } from './spdy/connection.ts'
 import { remoteCommandProtocols, SpdyExec } from './spdy-exec.ts'
@@ -13,7 +13,11 @@ const portForwardStreams = 'portforward.k8s.io'
  * Exec, attach and port-forward of clients that upgrade the connection itself to SPDY (kubectl before 1.31 and
  * `KUBECTL_REMOTE_COMMAND_WEBSOCKETS=false`). Throws ApiError before anything was answered.
  */
-export async function beginSpdy(serving: Serving, call: Call, transport: SpdyTransport): Promise<UpgradedConnection> {
+export async function beginSpdy(
+  serving: ServerContext,
+  call: Call,
+  transport: SpdyTransport,
+): Promise<UpgradedConnection> {
   const { protocol, open } = await prepare(serving, call)
   const lines = ['HTTP/1.1 101 Switching Protocols', 'Upgrade: SPDY/3.1', 'Connection: Upgrade']
   await transport.send(Buffer.from(`${[...lines, `X-Stream-Protocol-Version: ${protocol}`].join('\r\n')}\r\n\r\n`))
@@ -21,7 +25,7 @@ export async function beginSpdy(serving: Serving, call: Call, transport: SpdyTra
   return { receive: (bytes) => upgraded.connection.receive(bytes), close: () => upgraded.close() }
 }
 
-async function prepare(serving: Serving, call: Call) {
+async function prepare(serving: ServerContext, call: Call) {
   const { info, query, request } = call
   const { pod, ref } = await streamTarget(serving, call)
   const offered = (request.headers.get('x-stream-protocol-version') ?? '').split(',').map((name) => name.trim())

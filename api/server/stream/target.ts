@@ -8,10 +8,10 @@ import type { Call } from '../request/call.ts'
 import { admitConnection } from '../request/connect.ts'
 import { isTrue } from '../request/query.ts'
 import { definitionFor } from '../request/route.ts'
-import type { Serving } from '../request/serving.ts'
+import type { ServerContext } from '../request/server-context.ts'
 
 /** The pod that exec, attach or port-forward is about. Throws ApiError when there is none, or it has no node yet. */
-export async function streamTarget(serving: Serving, call: Call): Promise<{ pod: Pod; ref: PodRef }> {
+export async function streamTarget(serving: ServerContext, call: Call): Promise<{ pod: Pod; ref: PodRef }> {
   const { info } = call
   const { registry } = serving.api
   const definition = definitionFor(registry, info)

@@ -2,7 +2,7 @@ import { hostClaimsAnnotation } from '../../object/host-claims.ts'
 import type { JsonObject } from '../../object/json-value.ts'
 import type { ObjectMeta } from '../../schema/generated/types/meta-v1.ts'
 import { claimsAnnotation } from '../../schema/service/port-claims.ts'
-import { type Ask, removeObject } from './admin-line.ts'
+import { removeObject, type SendRequest } from './admin-connection.ts'
 
 type Stored = JsonObject & { metadata: ObjectMeta }
 
@@ -37,7 +37,7 @@ export interface Fault {
  * Creates the object, writes it back as it was read, by PUT and by server-side apply, and makes it again from its own YAML.
  * Resolves with what did not go well; with undefined when the object was refused at first. Leaves nothing behind.
  */
-export async function roundTrip(ask: Ask, collection: string, object: object): Promise<Fault[] | undefined> {
+export async function roundTrip(ask: SendRequest, collection: string, object: object): Promise<Fault[] | undefined> {
   const created = await ask('POST', collection, JSON.stringify(object))
   if (created.status !== 201) return undefined
   const made: Stored = JSON.parse(created.body)

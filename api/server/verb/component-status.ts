@@ -1,7 +1,7 @@
 import { notFound } from '../../object/status.ts'
 import type { Resource } from '../../schema/resource.ts'
 import type { Call } from '../request/call.ts'
-import { madeVerb } from './made.ts'
+import { computedVerb } from './computed.ts'
 
 /** They are parts of every node, and work where the leader is. */
 const components = ['controller-manager', 'scheduler']
@@ -19,7 +19,7 @@ export async function componentStatuses(call: Call, resource: Resource, failing:
     metadata: { name },
     conditions: [{ type: 'Healthy', ...verdict }],
   }))
-  return await madeVerb(call, resource, {
+  return await computedVerb(call, resource, {
     list: async () => all,
     async get(_, name) {
       const found = all.find(({ metadata }) => metadata.name === name)

@@ -8,13 +8,13 @@ import type { LogOptions } from '../pod/pod-streams.ts'
 import type { Call } from '../request/call.ts'
 import { isTrue, readInteger } from '../request/query.ts'
 import { namespaceOf } from '../request/route.ts'
-import type { Serving } from '../request/serving.ts'
-import { endTold } from '../response/end-told.ts'
+import type { ServerContext } from '../request/server-context.ts'
+import { onStreamEnd } from '../response/on-stream-end.ts'
 import { headersFor } from '../response/respond.ts'
 
 /** GET pods/x/log. The stream is the worker's; what it refuses comes as a Status before any byte. */
 export async function logVerb(
-  { api, podStreams }: Serving,
+  { api, podStreams }: ServerContext,
   call: Call,
   definition: ResourceDefinition,
   leave: () => void,
@@ -30,7 +30,7 @@ export async function logVerb(
     return new Response('', { headers: { 'content-type': 'text/plain' } })
   }
   const source = await podStreams.logs(ref, options)
-  return new Response(endTold(source, leave, call.request.signal, call.firstBytes), {
+  return new Response(onStreamEnd(source, leave, call.request.signal, call.firstBytes), {
     headers: headersFor(call, 'text/plain'),
   })
 }

@@ -10,9 +10,9 @@ import type { Registry } from '../../resource/registry.ts'
 import type { Call } from '../request/call.ts'
 import { isTrue, readInteger } from '../request/query.ts'
 import { namespaceOf } from '../request/route.ts'
-import { endTold } from '../response/end-told.ts'
 import { eventWriterFor } from '../response/event-writers.ts'
 import { listResponse } from '../response/list-response.ts'
+import { onStreamEnd } from '../response/on-stream-end.ts'
 import { headersFor, itemResponse } from '../response/respond.ts'
 import { watchStream } from '../response/watch-stream.ts'
 
@@ -73,7 +73,7 @@ export async function watchVerb(
   const watch = begunWatch(registry, definition, isConverted ? filter.withoutSelectors : filter, start)
   if (watch instanceof ApiError) {
     const told = new Blob([writer.error(statusOf(watch)) as Buffer<ArrayBuffer>]).stream()
-    return new Response(endTold(told, release, undefined, call.firstBytes), { headers })
+    return new Response(onStreamEnd(told, release, undefined, call.firstBytes), { headers })
   }
   const seconds = integer(call, 'timeoutSeconds') || Math.round(1800 * (1 + Math.random()))
   const { seat } = call

@@ -11,11 +11,11 @@ import type { Call } from '../request/call.ts'
 import { parsePatch } from '../request/patch-body.ts'
 import { isPodStream, type RequestInfo } from '../request/request-info.ts'
 import { namespaceOf } from '../request/route.ts'
-import type { Serving } from '../request/serving.ts'
+import type { ServerContext } from '../request/server-context.ts'
 import { objectResponse } from '../response/respond.ts'
 import { execOptions, streamTarget } from '../stream/target.ts'
 import { logVerb } from './log.ts'
-import { nodePageVerb } from './node-page.ts'
+import { nodeProxyVerb } from './node-proxy.ts'
 import { getVerb } from './read.ts'
 import { patchVerb, targetOf, updateVerb } from './write.ts'
 
@@ -28,7 +28,7 @@ export function isStreaming(info: RequestInfo): boolean {
 }
 
 export async function subresourceVerb(
-  serving: Serving,
+  serving: ServerContext,
   call: Call,
   definition: ResourceDefinition,
   leave: () => void,
@@ -48,7 +48,7 @@ export async function subresourceVerb(
     throw streamsWithoutUpgrade(name)
   }
   if (name === 'proxy' && definition.group === '') {
-    if (definition.resource === 'nodes') return await nodePageVerb(serving, call, definition, leave)
+    if (definition.resource === 'nodes') return await nodeProxyVerb(serving, call, definition, leave)
     return await proxyVerb(serving, call, definition, leave)
   }
   throw notSupportedYet(`${definition.resource}/${name}`)
@@ -58,13 +58,13 @@ function streamsWithoutUpgrade(name: string): Error {
   return badRequest(`${name} needs an upgrade of the connection to WebSocket or SPDY/3.1`)
 }
 
-async function objectVerb({ api }: Serving, call: Call, definition: ResourceDefinition): Promise<Response> {
+async function objectVerb({ api }: ServerContext, call: Call, definition: ResourceDefinition): Promise<Response> {
   if (call.info.verb === 'get') return await getVerb(api.registry, call, definition)
   if (call.info.verb === 'update') return await updateVerb(api.registry, call, definition)
   return await patchVerb(api.registry, call, definition)
 }
 
-async function scaleVerb({ api }: Serving, call: Call, definition: ResourceDefinition): Promise<Response> {
+async function scaleVerb({ api }: ServerContext, call: Call, definition: ResourceDefinition): Promise<Response> {
   const { registry } = api
   const { verb, name } = call.info
   if (verb === 'get') {
@@ -98,7 +98,7 @@ async function scaleVerb({ api }: Serving, call: Call, definition: ResourceDefin
 const olderEvictions = 'policy/v1beta1'
 
 async function actionVerb(
-  { api }: Serving,
+  { api }: ServerContext,
   call: Call,
   definition: ResourceDefinition,
   { group, version, kind, name }: Subresource,

@@ -5,10 +5,10 @@ import { notSupportedYet, qualifiedResource } from '../../object/status.ts'
 import type { Resource } from '../../schema/resource.ts'
 import { readObject } from '../request/body.ts'
 import type { Call } from '../request/call.ts'
-import type { Serving } from '../request/serving.ts'
+import type { ServerContext } from '../request/server-context.ts'
 import { objectResponse } from '../response/respond.ts'
 
-type Answer = (serving: Serving, call: Call, body: ApiObject) => ApiObject | Promise<ApiObject>
+type Answer = (serving: ServerContext, call: Call, body: ApiObject) => ApiObject | Promise<ApiObject>
 
 /** Kinds that are answered and never stored, by `<group>/<resource>`. */
 const answers: Record<string, Answer> = {
@@ -27,16 +27,16 @@ const answers: Record<string, Answer> = {
 }
 
 /** A resource that is defined from outside api/ and answers for itself. */
-export interface AnsweringResource extends Resource {
+export interface VirtualResource extends Resource {
   /** `leave`: to be called at the end of a watch that has begun. */
-  answer(serving: Serving, call: Call, leave: () => void): Promise<Response>
+  answer(serving: ServerContext, call: Call, leave: () => void): Promise<Response>
 }
 
 /** Answers for a resource that is not stored. Its route is known to exist. */
 export async function virtualResource(
-  serving: Serving,
+  serving: ServerContext,
   call: Call,
-  resource: Resource | AnsweringResource,
+  resource: Resource | VirtualResource,
   leave: () => void,
 ): Promise<Response> {
   if ('answer' in resource) return await resource.answer(serving, call, leave)
@@ -51,7 +51,7 @@ export async function virtualResource(
 }
 
 /** POST /api/v1/namespaces/x/bindings: the older way to bind a pod. */
-async function bindByCollection({ api }: Serving, call: Call, body: ApiObject): Promise<Response> {
+async function bindByCollection({ api }: ServerContext, call: Call, body: ApiObject): Promise<Response> {
   const definition = api.registry.find('', 'v1', 'pods')!
   const name = body.metadata?.name ?? ''
   const target = { definition, namespace: call.info.namespace, name, context: call.writeContext() }

@@ -1,6 +1,6 @@
 import { connect } from 'node:net'
 import { Duplex } from 'node:stream'
-import { createAuthority, issueCertificate } from '../../../mesh/identity/certificate.ts'
+import { createCa, issueCertificate } from '../../../mesh/identity/certificate.ts'
 import type { WebhookClientConfig } from '../../resource/call-webhook.ts'
 import type { ServiceDialer } from '../destination.ts'
 
@@ -36,7 +36,7 @@ const dayMs = 24 * 3600_000
 /** A webhook as people write them: an HTTPS server with a certificate for `hook.default.svc` and 127.0.0.1. */
 export async function startWebhookServer(): Promise<WebhookServer> {
   const nowMs = Date.now()
-  const authority = await createAuthority('webhooks', nowMs, dayMs)
+  const authority = await createCa('webhooks', nowMs, dayMs)
   const { certificatePem: cert, keyPem: key } = await issueCertificate(authority, {
     commonName: 'hook',
     uses: ['server'],

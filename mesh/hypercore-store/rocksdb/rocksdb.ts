@@ -1,5 +1,5 @@
 import type { Backend } from '../backend.ts'
-import { LogStore, type LogStoreOptions } from '../log-store.ts'
+import { LogStore, type LogStoreOptions } from '../engine/log-store.ts'
 import { type BatchOptions, ReadBatch, WriteBatch } from './batch.ts'
 import { ColumnFamily } from './column-family.ts'
 import { Iterator, type IteratorOptions } from './iterator.ts'

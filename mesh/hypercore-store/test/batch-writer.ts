@@ -4,7 +4,7 @@
 import { ftruncateSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { Random } from '../../../test/random/random.ts'
-import { LogStore } from '../log-store.ts'
+import { LogStore } from '../engine/log-store.ts'
 import { batchOf } from './batches.ts'
 import { smallSizes } from './fuzz.ts'
 

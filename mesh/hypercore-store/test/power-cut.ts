@@ -1,7 +1,7 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { Random } from '../../../test/random/random.ts'
-import { LogStore } from '../log-store.ts'
+import { LogStore } from '../engine/log-store.ts'
 import { batchOf, contentAfter } from './batches.ts'
 import { contentOf } from './content.ts'
 import { smallSizes } from './fuzz.ts'

@@ -1,7 +1,7 @@
 // slow-writer.ts DIRECTORY COUNT: appends to a core, some at once, while it watches its own loop; prints the order in which
 // the appends were acknowledged, how often the loop turned, and the longest time that it did not, as JSON.
 
-import { LogStore } from '../log-store.ts'
+import { LogStore } from '../engine/log-store.ts'
 import { batchOf } from './batches.ts'
 
 const [directory = '', count = '0'] = process.argv.slice(2)

@@ -9,7 +9,7 @@ import { Raft, type RaftStatus } from '../../raft/raft.ts'
 import { Refusal } from '../../raft/refusal.ts'
 import { Durations } from '../durations.ts'
 import type { RaftLog } from '../raft-log/raft-log.ts'
-import { KeptEntries } from './kept-entries.ts'
+import { EntryRetention } from './entry-retention.ts'
 import { mergeWrites } from './write-queue.ts'
 
 interface RaftDriverOptions {
@@ -41,7 +41,7 @@ interface RaftDriverOptions {
 }
 
 /** What became of a proposal: `lost` is known not to be committed, `unknown` may be. */
-export type Fate = LogPosition | Refusal | 'lost' | 'unknown'
+export type ProposalOutcome = LogPosition | Refusal | 'lost' | 'unknown'
 
 const defaultTickMs = 100
 const minElectionTicks = defaultLimits.electionTicks
@@ -54,7 +54,7 @@ const maxGatheringMs = 5
 export class RaftDriver {
   readonly #options: RaftDriverOptions
   readonly #raft: Raft
-  readonly #kept: KeptEntries
+  readonly #kept: EntryRetention
   /** Of writes to the Raft log, until they are on the disk. */
   readonly writeDurations = new Durations()
   readonly #timer: ReturnType<typeof setInterval>
@@ -69,7 +69,7 @@ export class RaftDriver {
   #committed: Index = 0
   #toldCommittedMs = Number.NEGATIVE_INFINITY
   #applying: Promise<void> = Promise.resolve()
-  readonly #proposals = new Map<Index, { term: number; settle: (fate: Fate) => void }>()
+  readonly #proposals = new Map<Index, { term: number; settle: (fate: ProposalOutcome) => void }>()
   #reads: { ticket: number; resolve: (index: Index) => void; reject: (error: Error) => void }[] = []
   #unasked: PromiseWithResolvers<Index> | undefined
   #stopped: Error | undefined
@@ -79,7 +79,7 @@ export class RaftDriver {
     this.#options = options
     const { base, hardState, committed } = log
     this.#raft = new Raft({ id, base, entries, hardState, applied, committed, random, limits })
-    this.#kept = new KeptEntries(options.maxKeptBytes)
+    this.#kept = new EntryRetention(options.maxKeptBytes)
     this.#lastTickMs = clock.monotonicMs()
     this.#electionTicks = limits?.electionTicks ?? minElectionTicks
     this.#timer = setInterval(() => this.#tick(tickMs), tickMs)
@@ -104,7 +104,7 @@ export class RaftDriver {
   }
 
   /** Resolves once the command is committed and applied here, or it is clear that it is not. */
-  propose(data: Uint8Array): Promise<Fate> {
+  propose(data: Uint8Array): Promise<ProposalOutcome> {
     return new Promise((resolve) => {
       this.#run(() => {
         const proposed = this.#raft.propose(data)

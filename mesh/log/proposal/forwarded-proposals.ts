@@ -1,11 +1,11 @@
 import type { NodeId } from '../../raft/entry.ts'
-import type { Fate } from '../driver/raft-driver.ts'
+import type { ProposalOutcome } from '../driver/raft-driver.ts'
 import type { Outcome } from './datagram.ts'
 import { outcomeOf } from './proposer.ts'
 
 interface ForwardedProposalsOptions {
   /** At this node, which leads, or says that it does not. */
-  propose(payload: Uint8Array): Promise<Fate>
+  propose(payload: Uint8Array): Promise<ProposalOutcome>
   answer(to: NodeId, number: number, outcome: Outcome): void
 }
 

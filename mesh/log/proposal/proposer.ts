@@ -5,7 +5,7 @@ import type { NodeId } from '../../raft/entry.ts'
 import { Refusal } from '../../raft/refusal.ts'
 import { StoreError } from '../../store/store.ts'
 import { maxWaitingBytes, maxWaitingProposals } from '../committed-log.ts'
-import type { Fate } from '../driver/raft-driver.ts'
+import type { ProposalOutcome } from '../driver/raft-driver.ts'
 import type { Datagram, Outcome } from './datagram.ts'
 import { Outbox } from './outbox.ts'
 
@@ -16,7 +16,7 @@ interface ProposerOptions {
   /** What waits in the link to a node; absent: nothing ever does. */
   queuedBytes?(to: NodeId): number
   /** At this node itself, which leads. */
-  proposeHere(payload: Uint8Array): Promise<Fate>
+  proposeHere(payload: Uint8Array): Promise<ProposalOutcome>
   /** Throws when the log is closed or has failed. */
   assertOpen(): void
   /** Default 2 s: a leader that has not answered is asked again. */
@@ -146,7 +146,7 @@ const isInVain = (outcome: Outcome): boolean => outcome === 'not committed' || o
 
 const mayBeCommitted = () => new StoreError('Unknown', 'the write may or may not have been committed')
 
-export function outcomeOf(fate: Fate): Outcome {
+export function outcomeOf(fate: ProposalOutcome): Outcome {
   if (fate === 'unknown') return 'unknown'
   if (fate === 'lost') return 'not committed'
   if (!(fate instanceof Refusal)) return 'committed'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { systemClock } from '../../clock/clock.ts'
 import { openLoneVoter, testVoter } from '../../log/test/lone-voter.ts'
 import { silentLogger } from '../../logger/logger.ts'
-import { ReplicatedStore } from '../replicated.ts'
+import { ReplicatedStore } from '../replicated/replicated.ts'
 
 const directory = process.argv[2]!
 const shared = { clock: systemClock, logger: silentLogger }

@@ -15,7 +15,7 @@ import {
   type StoreWatch,
   type Transaction,
 } from '../store.ts'
-import { assertValid } from '../valid.ts'
+import { assertValid } from '../validation.ts'
 
 /** History of transient transactions is shown this long (see `TransactionClass`). */
 const transientHistoryMs = 5 * 60_000

@@ -7,8 +7,8 @@ import { MemoryLinkNetwork } from '../../link/test/memory-links.ts'
 import type { MemberLog } from '../../log/member-log.ts'
 import { silentLogger } from '../../logger/logger.ts'
 import { openTunnels } from '../../tunnel/open-tunnels.ts'
-import { LocalState } from '../local-state.ts'
-import { ReplicatedStore } from '../replicated.ts'
+import { LocalState } from '../replicated/local-state.ts'
+import { ReplicatedStore } from '../replicated/replicated.ts'
 
 const nowhere: PeerAddresses = { udp: [], webSocket: [] }
 const ids = ['1', '2', '3', '4', '5', '6']

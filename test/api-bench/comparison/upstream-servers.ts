@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createAuthority, issueCertificate } from '../../../mesh/identity/certificate.ts'
+import { createCa, issueCertificate } from '../../../mesh/identity/certificate.ts'
 import { apiServerProgram } from '../../conformance/programs.ts'
 import { Host } from '../../lab/host.ts'
 import { until } from '../../lab/until.ts'
@@ -43,7 +43,7 @@ export async function startUpstreamServers(count: number): Promise<Contender> {
 
 async function writeCertificates(directory: string): Promise<void> {
   const dates = { nowMs: Date.now(), lifetimeMs }
-  const ca = await createAuthority('bench', dates.nowMs, lifetimeMs)
+  const ca = await createCa('bench', dates.nowMs, lifetimeMs)
   const [server, client] = await Promise.all([
     issueCertificate(ca, { ...dates, commonName: 'server', addresses: ['127.0.0.1'], uses: ['server'] }),
     issueCertificate(ca, { ...dates, commonName: 'admin', organizations: ['system:masters'], uses: ['client'] }),

@@ -6,7 +6,7 @@ import type {
   CrossVersionObjectReference,
   MetricIdentifier,
 } from '../../../../api/schema/generated/types/autoscaling-v2.ts'
-import { podmetrics } from '../../../../api/schema/measured.ts'
+import { podmetrics } from '../../../../api/schema/metrics-resources.ts'
 import type { ClusterAuthority } from '../../controller-runtime/cluster-authority.ts'
 import { messageOf } from '../../controller-runtime/writer.ts'
 import type { ResourceRef } from '../../object/types.ts'

@@ -1,13 +1,13 @@
-import {
-  deviceClaimName,
-  deviceClaimNames,
-  isReservedFor,
-  podClaimAnnotation,
-  reservedFor,
-} from '../../../../api/schema/device-claims.ts'
 import { pods as podsRef, resourceclaims, resourceclaimtemplates } from '../../../../api/schema/generated/resources.ts'
 import type { Pod, PodResourceClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ResourceClaim } from '../../../../api/schema/generated/types/resource-v1.ts'
+import {
+  isReservedFor,
+  podClaimAnnotation,
+  podClaimName,
+  podClaimNames,
+  reservedFor,
+} from '../../../../api/schema/resource-claims.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { isNamespaceTerminating, messageOf, type Writer } from '../../controller-runtime/writer.ts'
@@ -23,7 +23,7 @@ import {
 import { isFinished } from '../../object/pod.ts'
 
 /** Of the ResourceClaims that a pod names. */
-export const claimKeysOf = (pod: Pod): string[] => deviceClaimNames(pod).map((name) => keyFor(namespaceOf(pod), name))
+export const claimKeysOf = (pod: Pod): string[] => podClaimNames(pod).map((name) => keyFor(namespaceOf(pod), name))
 
 /** Both names stay recognisable in the 57 letters that are kept of a generated name. */
 function prefixOf(podName: string, claimName: string): string {
@@ -39,7 +39,7 @@ export function podDeviceClaimsController({ informers }: ControlContext): Contro
   const templates = informers.of(resourceclaimtemplates)
   const hasClaims = (pod: Pod) => pod.spec?.resourceClaims !== undefined
   const isMissing = (pod: Pod, entry: PodResourceClaim) => {
-    const name = deviceClaimName(pod, entry)
+    const name = podClaimName(pod, entry)
     if (!entry.resourceClaimTemplateName || name === null) return false
     const claim = name && claims.get(keyFor(namespaceOf(pod), name))
     return !claim || !isControlledBy(claim, pod)

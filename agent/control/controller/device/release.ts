@@ -1,8 +1,8 @@
 import { isReason } from '../../../../api/object/api-error.ts'
-import { claimFinalizer } from '../../../../api/schema/device-claims.ts'
 import { pods as podsRef, resourceclaims } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ResourceClaim } from '../../../../api/schema/generated/types/resource-v1.ts'
+import { claimFinalizer } from '../../../../api/schema/resource-claims.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import {

@@ -1,5 +1,4 @@
 import type { Informer } from '../../../../api/client/informer.ts'
-import { deviceKey, isReservedFor } from '../../../../api/schema/device-claims.ts'
 import {
   devicetaintrules,
   pods as podsRef,
@@ -14,6 +13,7 @@ import type {
   ResourceClaim,
   ResourceSlice,
 } from '../../../../api/schema/generated/types/resource-v1.ts'
+import { deviceKey, isReservedFor } from '../../../../api/schema/resource-claims.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { selectsDevice, taintsByRules } from '../../object/device-taints.ts'

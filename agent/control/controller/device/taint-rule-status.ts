@@ -1,4 +1,3 @@
-import { deviceKey } from '../../../../api/schema/device-claims.ts'
 import {
   devicetaintrules,
   pods as podsRef,
@@ -7,6 +6,7 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { DeviceTaintRule } from '../../../../api/schema/generated/types/resource-v1.ts'
+import { deviceKey } from '../../../../api/schema/resource-claims.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, reads, watch } from '../../controller-runtime/controller.ts'
 import { putCondition } from '../../object/condition.ts'

@@ -10,8 +10,8 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { ResourceQuota } from '../../../../api/schema/generated/types/core-v1.ts'
 import { type Amounts, addTo, amountsOf, count, type Sum, textsOf } from '../../../../api/schema/quota/amounts.ts'
-import type { Measure } from '../../../../api/schema/quota/measure.ts'
-import { isCountedBy, measureOf } from '../../../../api/schema/quota/measures.ts'
+import type { Evaluator } from '../../../../api/schema/quota/evaluator.ts'
+import { evaluatorOf, isCountedBy } from '../../../../api/schema/quota/evaluators.ts'
 import type { ControlContext, Runnable } from '../../controller-runtime/context.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { keyOf, namespaceOf } from '../../object/meta.ts'
@@ -35,7 +35,7 @@ const resyncMs = 60_000
 export class QuotaUsage implements Runnable {
   readonly name = 'resourcequota-controller'
   readonly #context: ControlContext
-  readonly #counted = new Map<string, { ref: ResourceRef; measure: Measure }>()
+  readonly #counted = new Map<string, { ref: ResourceRef; measure: Evaluator }>()
   /** By the object itself, which its informer keeps. */
   readonly #usages = new WeakMap<KubernetesObject, Amounts>()
   #queue: WorkQueue | undefined
@@ -72,7 +72,7 @@ export class QuotaUsage implements Runnable {
   }
 
   #follow(ref: ResourceRef | undefined): void {
-    const measure = ref?.namespaced ? measureOf(ref) : undefined
+    const measure = ref?.namespaced ? evaluatorOf(ref) : undefined
     const name = `${ref?.group}/${ref?.resource}`
     // A definition may serve its objects in another version by now.
     if (!ref || !measure || this.#counted.get(name)?.ref.version === ref.version) return
@@ -143,7 +143,7 @@ export class QuotaUsage implements Runnable {
     return { sum, revision }
   }
 
-  #usageOf(measure: Measure, object: ApiObject, nowMs: number): Amounts {
+  #usageOf(measure: Evaluator, object: ApiObject, nowMs: number): Amounts {
     if (measure.looksAround) {
       const { informers } = this.#context
       return measure.usageOf(object, nowMs, {

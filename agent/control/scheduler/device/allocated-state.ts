@@ -1,5 +1,5 @@
-import { deviceKey } from '../../../../api/schema/device-claims.ts'
 import type { DeviceRequestAllocationResult } from '../../../../api/schema/generated/types/resource-v1.ts'
+import { deviceKey } from '../../../../api/schema/resource-claims.ts'
 import { nanosOf } from './consumed-capacity.ts'
 import type { Pool, PoolDevice } from './pools.ts'
 

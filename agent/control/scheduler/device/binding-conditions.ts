@@ -1,6 +1,6 @@
 import { millisOf } from '../../../../api/object/time.ts'
-import { deviceKey } from '../../../../api/schema/device-claims.ts'
 import type { ResourceClaim } from '../../../../api/schema/generated/types/resource-v1.ts'
+import { deviceKey } from '../../../../api/schema/resource-claims.ts'
 
 /** How long a driver may take to attach a device, as in Kubernetes. */
 const timeoutMs = 600_000

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isReason } from '../../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
-import { claimFinalizer, isReservedFor, reservedFor } from '../../../../api/schema/device-claims.ts'
 import { pods, resourceclaims } from '../../../../api/schema/generated/resources.ts'
 import type { ContainerExtendedResourceRequest, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { AllocationResult, ResourceClaim } from '../../../../api/schema/generated/types/resource-v1.ts'
+import { claimFinalizer, isReservedFor, reservedFor } from '../../../../api/schema/resource-claims.ts'
 import { KeyedMutex } from '../../../../mesh/concurrency/keyed-mutex.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import {

@@ -1,6 +1,5 @@
 import type { Informer } from '../../../../api/client/informer.ts'
 import { timestamp } from '../../../../api/object/time.ts'
-import { isExtendedClaim } from '../../../../api/schema/device-claims.ts'
 import {
   deviceclasses,
   devicetaintrules,
@@ -14,6 +13,7 @@ import type {
   ResourceClaim,
   ResourceSlice,
 } from '../../../../api/schema/generated/types/resource-v1.ts'
+import { isExtendedClaim } from '../../../../api/schema/resource-claims.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { isControlledBy, namespaceOf, uidOf } from '../../object/meta.ts'
 import type { NodeInfo, PodInfo } from '../model/node-info.ts'

@@ -1,9 +1,10 @@
 /** `example.com/gpu: 1` in a container, where a DeviceClass stands for that name: the scheduler writes the claim itself. */
-import { classResourcePrefix, extendedClaimAnnotation } from '../../../../api/schema/device-claims.ts'
+
 import { pods } from '../../../../api/schema/generated/resources.ts'
 import type { ContainerExtendedResourceRequest, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { DeviceClass, ResourceClaim } from '../../../../api/schema/generated/types/resource-v1.ts'
 import { quantityValue } from '../../../../api/schema/quantity.ts'
+import { classResourcePrefix, extendedClaimAnnotation } from '../../../../api/schema/resource-claims.ts'
 import { controllerReference, nameOf, namespaceOf } from '../../object/meta.ts'
 
 export interface ExtendedClaim {

@@ -1,6 +1,6 @@
-import { deviceClaimName, isExtendedClaim, isReservedFor } from '../../../../api/schema/device-claims.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ResourceClaim } from '../../../../api/schema/generated/types/resource-v1.ts'
+import { isExtendedClaim, isReservedFor, podClaimName } from '../../../../api/schema/resource-claims.ts'
 import { isControlledBy, isDeleting, keyFor, keyOf, nameOf, namespaceOf } from '../../object/meta.ts'
 import { matchesNodeSelector } from '../../object/node-selector.ts'
 import type { NodeInfo } from '../model/node-info.ts'
@@ -51,7 +51,7 @@ export class PodClaims {
   #readClaims(): string | undefined {
     const { pod, state } = this
     for (const entry of pod.spec?.resourceClaims ?? []) {
-      const name = deviceClaimName(pod, entry)
+      const name = podClaimName(pod, entry)
       if (name === null) continue
       if (name === undefined) return `pod "${keyOf(pod)}": ResourceClaim not created yet`
       const key = keyFor(namespaceOf(pod), name)

@@ -1,6 +1,6 @@
-import { deviceKey } from '../../../../api/schema/device-claims.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Device, DeviceTaintRule, ResourceSlice } from '../../../../api/schema/generated/types/resource-v1.ts'
+import { deviceKey } from '../../../../api/schema/resource-claims.ts'
 import { taintsByRules } from '../../object/device-taints.ts'
 import { nameOf } from '../../object/meta.ts'
 import { matchesNodeSelector } from '../../object/node-selector.ts'

@@ -3,7 +3,7 @@ import { statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
 import { within } from '../../../../mesh/clock/deadline.ts'
-import { makePrivateDirectory, readPrivateFile, writePrivateFile } from '../../../../mesh/identity/private-file.ts'
+import { createPrivateDirectory, readPrivateFile, writePrivateFile } from '../../../../mesh/identity/private-file.ts'
 import { Damaged } from '../../../../mesh/log/codec/damaged.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Address } from '../destination/address.ts'
@@ -179,7 +179,7 @@ export class Stock {
   }
 
   async #add(name: string, file: AsyncIterable<Uint8Array>): Promise<void> {
-    await makePrivateDirectory(this.#options.folder)
+    await createPrivateDirectory(this.#options.folder)
     const before = await this.#current()
     await this.#folder.write(name, file)
     if (name !== this.#extra) this.#ownPruner.added(before)

@@ -1,9 +1,9 @@
 import type { Keyring } from '../../../../mesh/identity/keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import { decodeHeader, decodeRows, type ImageHeader } from '../../../../mesh/store/image.ts'
-import { decodeImage } from '../../../../mesh/store/image-file.ts'
+import { decodeHeader, decodeRows, type ImageHeader } from '../../../../mesh/store/image/image.ts'
+import { decodeImage } from '../../../../mesh/store/image/image-file.ts'
 import type { Store } from '../../../../mesh/store/store.ts'
-import { View } from '../../../../mesh/store/view.ts'
+import { View } from '../../../../mesh/store/view/view.ts'
 import { unseal } from '../seal.ts'
 
 interface Cluster {

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
-import { maxHeadBytes } from '../../../../api/server/front/request-head.ts'
 import type { ByteStream } from '../../../../api/server/pod/pod-streams.ts'
 import { joinWithPod } from '../../../../api/server/stream/join.ts'
+import { maxHeadBytes } from '../../../../api/server/tls/request-head.ts'
 import { type Gate, judge, plainAnswer } from './forward-gate.ts'
 
 const headTimeoutMs = 30_000

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { connect } from 'node:net'
 import { Duplex } from 'node:stream'
 import type { ByteStream } from '../../../../api/server/pod/pod-streams.ts'
-import { createAuthority, issueCertificate, type KeyedCertificate } from '../../../../mesh/identity/certificate.ts'
+import { createCa, issueCertificate, type KeyedCertificate } from '../../../../mesh/identity/certificate.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
 import { noPodStreams, startTestServer, type TestServer } from '../../../../test/kubectl/test-server.ts'
 import { until } from '../../../../test/lab/until.ts'
@@ -205,7 +205,7 @@ describe('signing in', () => {
       return { certificate: certificatePem, challenge, signature: await signWith(keyPem, provenText(site, challenge)) }
     }
     const own = await issue(api.authority)
-    const foreign = await issue(await createAuthority('test', clock.nowMs(), 7200_000))
+    const foreign = await issue(await createCa('test', clock.nowMs(), 7200_000))
     const proof = await prove(own)
     const secret = await signIn(proof)
     expect(await (await ask('/session', secret)).json()).toMatchObject({ user: 'bo' })

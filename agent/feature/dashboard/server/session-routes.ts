@@ -1,6 +1,6 @@
 import { Elysia, t } from 'elysia'
 import { badRequest } from '../../../../api/object/status.ts'
-import type { Gateway, Visitor } from '../../../../api/server/gateway.ts'
+import type { Gateway, GatewayCaller } from '../../../../api/server/gateway.ts'
 import { parseRequest } from '../../../../api/server/request/request-info.ts'
 import { maxStreams, type SessionFacts, sessionHeader } from '../protocol.ts'
 import type { Forwards } from './forwards.ts'
@@ -90,7 +90,12 @@ function only(headers: Headers, names: string[]): Record<string, string> {
 }
 
 /** Asks the API in the visitor's name. Few headers cross: extensions, which are pods, answer some of these requests. */
-export async function passOn(gateway: Gateway, visitor: Visitor, request: Request, prefix = ''): Promise<Response> {
+export async function passOn(
+  gateway: Gateway,
+  visitor: GatewayCaller,
+  request: Request,
+  prefix = '',
+): Promise<Response> {
   const { pathname, search } = new URL(request.url)
   const { method, body, signal } = request
   const path = `${pathname.slice(prefix.length)}${search}`

@@ -1,7 +1,7 @@
 import { ApiError } from '../../../../api/object/api-error.ts'
 import { tooManyRequests } from '../../../../api/object/status.ts'
 import { tenantOf, type UserInfo } from '../../../../api/object/user.ts'
-import type { Gateway, Visitor } from '../../../../api/server/gateway.ts'
+import type { Gateway, GatewayCaller } from '../../../../api/server/gateway.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
 import { FairSlots } from '../../../../mesh/concurrency/fair-slots.ts'
 import type { SignIn } from '../protocol.ts'
@@ -22,7 +22,7 @@ export const reviewMs = 1000
 
 export interface Session {
   readonly digest: string
-  readonly credentials: Omit<Visitor, 'address'>
+  readonly credentials: Omit<GatewayCaller, 'address'>
   readonly user: UserInfo
   /** By the monotonic clock. */
   readonly endMs: number
@@ -31,7 +31,7 @@ export interface Session {
 /** A session, as it comes with one request. */
 export interface SignedIn {
   session: Session
-  visitor: Visitor
+  visitor: GatewayCaller
 }
 
 const refused = (message: string) => new ApiError(401, 'Unauthorized', message)

@@ -8,7 +8,7 @@ import { readNewest } from '../../../../api/resource/read/newest.ts'
 import type { Resource } from '../../../../api/schema/resource.ts'
 import { bodyBytes } from '../../../../api/server/request/body.ts'
 import type { Call } from '../../../../api/server/request/call.ts'
-import type { Serving } from '../../../../api/server/request/serving.ts'
+import type { ServerContext } from '../../../../api/server/request/server-context.ts'
 import { FairSemaphore } from '../../../../mesh/concurrency/fair-semaphore.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { type Inquiry, inquiryOf, type Sources } from '../inquiry.ts'
@@ -40,7 +40,7 @@ function inTurn<T>(room: FairSemaphore, { user, seat }: Call, task: () => Promis
 export async function answer(
   sources: Sources,
   resource: Resource,
-  { authorizer }: Serving,
+  { authorizer }: ServerContext,
   call: Call,
   leave: () => void,
 ): Promise<Response> {

@@ -1,6 +1,6 @@
 import { listSchema, versionSchema } from '../../../../api/custom/version-schema.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
-import type { AnsweringResource } from '../../../../api/server/verb/virtual.ts'
+import type { VirtualResource } from '../../../../api/server/verb/virtual.ts'
 import type { Sources } from '../inquiry.ts'
 import { historyGroup } from './kinds.ts'
 import { schemas } from './schemas.ts'
@@ -14,7 +14,7 @@ export function serveHistory(sources: Sources): void {
     const definition = { spec: { versions: [{ name: 'v1', schema: { openAPIV3Schema } }] } } as CustomResourceDefinition
     const schema = versionSchema(() => definition, historyGroup, 'v1', kind)
     const singular = kind.toLowerCase()
-    const resource: AnsweringResource = {
+    const resource: VirtualResource = {
       group: historyGroup,
       version: 'v1',
       resource: `${singular}s`,

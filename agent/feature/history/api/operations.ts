@@ -1,5 +1,5 @@
 import { ageOf, columnsOf, printer } from '../../../../api/codec/printer/column.ts'
-import { makeTable } from '../../../../api/codec/printer/table.ts'
+import { createTable } from '../../../../api/codec/printer/table.ts'
 import { ApiError, isReason } from '../../../../api/object/api-error.ts'
 import type { ApiObject } from '../../../../api/object/object.ts'
 import type { Call } from '../../../../api/server/request/call.ts'
@@ -44,7 +44,7 @@ export function operationOf(spec: Operation['spec']): Operation {
 export function presented(call: Call, operation: Operation, nowMs = call.nowMs): object {
   const { as } = call.format
   const metadata = { resourceVersion: operation.metadata.resourceVersion }
-  if (as === 'Table') return makeTable([operation], columns, { include: includedObject(call), nowMs, metadata })
+  if (as === 'Table') return createTable([operation], columns, { include: includedObject(call), nowMs, metadata })
   return as ? partialMetadata(operation as unknown as ApiObject) : operation
 }
 
@@ -91,7 +91,7 @@ export async function listOperations(inquiry: Inquiry, call: Call): Promise<Resp
       call.warn('these are the newest: --field-selector spec.since=7d shows all since then')
     return unauditedResponse(
       call,
-      makeTable(operations, columns, { include: includedObject(call), nowMs: call.nowMs, metadata }),
+      createTable(operations, columns, { include: includedObject(call), nowMs: call.nowMs, metadata }),
     )
   }
   const [apiVersion, kind] = as ? ['meta.k8s.io/v1', 'PartialObjectMetadataList'] : [historyApiVersion, 'OperationList']

@@ -2,7 +2,7 @@ import { badRequest, expired, statusOf, tooOldRevision } from '../../../../api/o
 import { toApiError } from '../../../../api/resource/store-error.ts'
 import type { Call } from '../../../../api/server/request/call.ts'
 import { isTrue } from '../../../../api/server/request/query.ts'
-import { endTold } from '../../../../api/server/response/end-told.ts'
+import { onStreamEnd } from '../../../../api/server/response/on-stream-end.ts'
 import { headersFor } from '../../../../api/server/response/respond.ts'
 import { jsonNothing } from '../../../../api/server/response/watch-stream.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
@@ -49,7 +49,7 @@ export async function watchOperations(inquire: () => Inquiry, call: Call, leave:
     ending.abort()
     leave()
   }
-  return new Response(endTold(body, over, call.request.signal, call.firstBytes), {
+  return new Response(onStreamEnd(body, over, call.request.signal, call.firstBytes), {
     headers: headersFor(call, 'application/json'),
   })
 }

@@ -1,6 +1,6 @@
-import type { Past } from '../../../../mesh/store/past.ts'
+import type { TransactionHistory } from '../../../../mesh/store/replicated/transaction-history.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
-import type { KeyRange } from '../../../../mesh/store/view-rows.ts'
+import type { KeyRange } from '../../../../mesh/store/view/rows.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { ObjectDiff } from '../api/kinds.ts'
 import { type Inquiry, slicesOf } from '../inquiry.ts'
@@ -21,7 +21,12 @@ interface Asked {
 const maxChangedObjects = 200_000
 
 /** The keys of the objects that were changed after one revision and until another. Throws AdminRefusal for too many. */
-export async function changedObjects(past: Past, ranges: readonly KeyRange[], after: Revision, until: Revision) {
+export async function changedObjects(
+  past: TransactionHistory,
+  ranges: readonly KeyRange[],
+  after: Revision,
+  until: Revision,
+) {
   const keys = await past.changedKeys(ranges, after, until, maxChangedObjects + 1)
   if (keys.length <= maxChangedObjects) return keys.filter((key) => nameOf(key) !== undefined)
   throw new AdminRefusal(`more than ${maxChangedObjects} objects were changed: name a namespace, or objects`)

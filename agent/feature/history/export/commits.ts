@@ -1,6 +1,6 @@
 import { writeYaml } from '../../../../api/codec/yaml/write.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
-import type { KeyRange } from '../../../../mesh/store/view-rows.ts'
+import type { KeyRange } from '../../../../mesh/store/view/rows.ts'
 import type { ObjectName, Scope, ShownOperation } from '../api/kinds.ts'
 import { isOfStatus, outlineOf } from '../behind.ts'
 import { changedObjects } from '../diff/differences.ts'

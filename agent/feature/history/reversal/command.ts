@@ -1,6 +1,6 @@
 import { parseMessage } from '../../../../api/object/trailers.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
-import type { OperationPlace } from '../../../../mesh/store/view-rows.ts'
+import type { OperationPosition } from '../../../../mesh/store/view/rows.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { isByLoop, isOfStatus, isReversal, type Outline, outlineOf, subjectOf } from '../behind.ts'
 import { type Inquiry, readAtOnce, slicesOf } from '../inquiry.ts'
@@ -15,7 +15,7 @@ const maxPauseMs = 60_000
 const maxOthers = 2000
 
 /** Those that this node has, in the order of the places. */
-export async function* outlinesAt({ past }: Inquiry, places: readonly OperationPlace[]): AsyncGenerator<Outline> {
+export async function* outlinesAt({ past }: Inquiry, places: readonly OperationPosition[]): AsyncGenerator<Outline> {
   for (const slice of slicesOf(places)) {
     for (const operation of await Promise.all(slice.map((place) => past.read(place)))) {
       if (operation !== undefined) yield outlineOf(operation)

@@ -1,7 +1,7 @@
 import { ApiError } from '../../../../api/object/api-error.ts'
 import type { ApiObject } from '../../../../api/object/object.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
-import { rangeBelow } from '../../../../mesh/store/view-operations.ts'
+import { rangeBelow } from '../../../../mesh/store/view/operations.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { ReversalSpec } from '../api/kinds.ts'
 import { isByLoop, isOfStatus, isReversal, type Outline, outlineOf } from '../behind.ts'

@@ -1,6 +1,6 @@
-import type { PastOperation, PastValue } from '../../../../mesh/store/past.ts'
+import type { PastOperation, PastValue } from '../../../../mesh/store/replicated/transaction-history.ts'
 import type { Revision, Store } from '../../../../mesh/store/store.ts'
-import type { KeyRange, OperationPlace } from '../../../../mesh/store/view-rows.ts'
+import type { KeyRange, OperationPosition } from '../../../../mesh/store/view/rows.ts'
 
 const isIn = (key: string, ranges: readonly KeyRange[]) => ranges.some(({ from, to }) => key >= from && key <= to)
 
@@ -22,12 +22,12 @@ export class MemoryPast {
     }
   }
 
-  read = async ({ block }: OperationPlace) => this.operations[block]
+  read = async ({ block }: OperationPosition) => this.operations[block]
   at = async (revision: Revision) => this.operations.find((one) => one.revision === revision)
   first = async (revision: Revision) => this.operations.find((one) => one.revision >= revision)
   after = async (revision: Revision, limit: number) => this.#between(revision, Infinity).slice(0, limit)
 
-  async before(before: Revision, limit: number, ranges?: readonly KeyRange[], after = 0): Promise<OperationPlace[]> {
+  async before(before: Revision, limit: number, ranges?: readonly KeyRange[], after = 0): Promise<OperationPosition[]> {
     return this.#between(after, before - 1)
       .filter(({ changes }) => !ranges || changes.some(({ key }) => isIn(key, ranges)))
       .reverse()

@@ -13,8 +13,8 @@ import {
   storageclasses,
 } from '../../../../api/schema/generated/resources.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
-import type { Past } from '../../../../mesh/store/past.ts'
-import type { ReplicatedStore } from '../../../../mesh/store/replicated.ts'
+import type { ReplicatedStore } from '../../../../mesh/store/replicated/replicated.ts'
+import type { TransactionHistory } from '../../../../mesh/store/replicated/transaction-history.ts'
 import { seededRandom } from '../../../../test/random/random.ts'
 import { SimulatedCluster } from '../../../control/test/cluster.ts'
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
@@ -96,7 +96,7 @@ export class VolumeCluster {
   /** Undoes or restores, and waits for the controllers. Without an authorizer everything is allowed. */
   async reverse(spec: ReversalSpec, authorizer?: Authorizer): Promise<ReversalStatus> {
     const { store, api } = this.cluster
-    const past = this.past as unknown as Past
+    const past = this.past as unknown as TransactionHistory
     const inquiry = {
       past,
       registry: api.registry,

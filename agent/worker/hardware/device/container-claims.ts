@@ -1,5 +1,5 @@
-import { deviceClaimName } from '../../../../api/schema/device-claims.ts'
 import type { Container, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { podClaimName } from '../../../../api/schema/resource-claims.ts'
 import type { AllocationCheckpoint, ClaimedDevice, ClaimInfo } from '../allocation/checkpoint.ts'
 
 export interface ContainerClaim {
@@ -20,7 +20,7 @@ export function claimsOfContainer(pod: Pod, container: Container, holdings: Allo
   }
   const named = (container.resources?.claims ?? []).flatMap(({ name, request }) => {
     const entry = pod.spec!.resourceClaims?.find((one) => one.name === name)
-    return part(entry && deviceClaimName(pod, entry), request, request ? `claim:${name}/${request}` : `claim:${name}`)
+    return part(entry && podClaimName(pod, entry), request, request ? `claim:${name}/${request}` : `claim:${name}`)
   })
   const { resourceClaimName, requestMappings = [] } = pod.status?.extendedResourceClaimStatus ?? {}
   const mapped = requestMappings.filter(({ containerName }) => containerName === container.name)

@@ -1,6 +1,6 @@
-import { deviceKey } from '../../../../api/schema/device-claims.ts'
 import { namespaces } from '../../../../api/schema/generated/resources.ts'
 import type { Container, Pod, ResourceStatus } from '../../../../api/schema/generated/types/core-v1.ts'
+import { deviceKey } from '../../../../api/schema/resource-claims.ts'
 import { serverDevicePrefix, serverDeviceRefusal, serverDevicesOf } from '../../../../api/schema/server-devices.ts'
 import type { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import { wholeUnits } from '../../model/resources.ts'

@@ -1,7 +1,7 @@
 import type { Client } from '../../../../api/client/client.ts'
-import { deviceClaimName, deviceClaimNames, deviceKey, isReservedFor } from '../../../../api/schema/device-claims.ts'
 import { resourceclaims } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { deviceKey, isReservedFor, podClaimName, podClaimNames } from '../../../../api/schema/resource-claims.ts'
 import { KeyedMutex } from '../../../../mesh/concurrency/keyed-mutex.ts'
 import { readText } from '../../host/kernel-files.ts'
 import type { AllocationCheckpoint, ClaimInfo } from '../allocation/checkpoint.ts'
@@ -23,9 +23,9 @@ export class PreparedClaims {
 
   /** Throws why the pod has to wait. */
   async prepare(pod: Pod): Promise<void> {
-    const missing = pod.spec!.resourceClaims?.find((entry) => deviceClaimName(pod, entry) === undefined)
+    const missing = pod.spec!.resourceClaims?.find((entry) => podClaimName(pod, entry) === undefined)
     if (missing) throw new Error(`the ResourceClaim for ${missing.name} is not created yet`)
-    const claims = await Promise.all(deviceClaimNames(pod).map((name) => this.#read(pod, name)))
+    const claims = await Promise.all(podClaimNames(pod).map((name) => this.#read(pod, name)))
     for (const claim of claims) await this.#turns.run(claim.uid, () => this.#prepare(pod.metadata!.uid!, claim))
   }
 

@@ -3,7 +3,7 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import type { Happening } from '../../../../api/client/event/event-sink.ts'
+import type { EventInput } from '../../../../api/client/event/event-sink.ts'
 import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
 import { output, run } from '../../../../test/lab/command.ts'
 import { messageOf } from '../../../../test/lab/failure.ts'
@@ -24,7 +24,7 @@ testInNamespace('a local volume on a device', import.meta.path, {}, () => {
   const directory = mkdtempSync(join(tmpdir(), 'skein-device-'))
   const devices: string[] = []
   const targetOf = (uid: string) => join(localDeviceFolder(directory, uid), 'volume')
-  const happened: Happening[] = []
+  const happened: EventInput[] = []
   const reasons = () => happened.splice(0).map(({ object, reason }) => `${object.kind} ${reason}`)
   /** Each call is a node that remembers nothing, as after an upgrade from a release that kept no records. */
   const newNode = () =>

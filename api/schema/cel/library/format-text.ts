@@ -2,7 +2,7 @@
 import { takeSteps } from '../value/budget.ts'
 import { toText } from '../value/convert.ts'
 import { doubleFromText, doubleText, scientificText } from '../value/number.ts'
-import { CelError, Dictionary, List, Moment, Span, typeOf, Uint, type Value } from '../value/value.ts'
+import { CelError, Dictionary, Duration, List, Timestamp, typeOf, Uint, type Value } from '../value/value.ts'
 
 const kinds = 'strings, bools, bytes, ints, doubles, maps, lists, types, durations, and timestamps'
 
@@ -153,6 +153,6 @@ function quoted(value: Value): string {
   }
   if (value instanceof Uint8Array) return `b${quoted(plain(value))}`
   if (typeof value === 'number') return Number.isFinite(value) ? value.toFixed(6) : `"${doubleText(value)}"`
-  if (value instanceof Moment) return `timestamp("${plain(value)}")`
-  return value instanceof Span ? `duration("${plain(value)}")` : plain(value)
+  if (value instanceof Timestamp) return `timestamp("${plain(value)}")`
+  return value instanceof Duration ? `duration("${plain(value)}")` : plain(value)
 }

@@ -6,14 +6,14 @@ import { timePart, timeParts } from '../value/time.ts'
 import {
   CelError,
   Dictionary,
+  Duration,
   type EntryMap,
   List,
   lengthOf,
-  Moment,
   none,
   noSuchOverload,
   Optional,
-  Span,
+  Timestamp,
   type Value,
 } from '../value/value.ts'
 import { addressFunctions } from './address.ts'
@@ -42,8 +42,8 @@ function isZero(value: Value): boolean {
   if (value === null || value === false || value === '') return true
   if (value instanceof List || value instanceof Dictionary) return value.size === 0
   if (value instanceof Uint8Array) return value.length === 0
-  if (value instanceof Moment) return value.nanos === firstNanos
-  return value instanceof Span ? value.nanos === 0n : isEqual(value, 0n)
+  if (value instanceof Timestamp) return value.nanos === firstNanos
+  return value instanceof Duration ? value.nanos === 0n : isEqual(value, 0n)
 }
 
 /** Into the map that a macro makes; nobody else has it. */

@@ -5,12 +5,12 @@ import { compare, isEqual } from '../value/compare.ts'
 import {
   CelError,
   Dictionary,
+  Duration,
   ItemList,
   List,
   none,
   noSuchOverload,
   Optional,
-  Span,
   typeOf,
   Uint,
   type Value,
@@ -45,7 +45,7 @@ const zeros: Record<string, Value> = {
   int: 0n,
   uint: new Uint(0n),
   double: 0,
-  'google.protobuf.Duration': new Span(0n),
+  'google.protobuf.Duration': new Duration(0n),
 }
 
 /** `type`: of the items, as declared; a list of none has none to tell. */

@@ -6,11 +6,11 @@ import { jsonValue } from '../value/json.ts'
 import {
   CelError,
   Dictionary,
+  Duration,
   List,
-  Moment,
   Opaque,
   Optional,
-  Span,
+  Timestamp,
   TypeName,
   Uint,
   type Value,
@@ -43,7 +43,7 @@ function show(value: Value): string {
   }
   if (value instanceof Optional) return value.value === undefined ? 'none' : `optional ${show(value.value)}`
   if (value instanceof TypeName) return `type ${value.name}`
-  if (value instanceof Moment || value instanceof Span) return String(toText(value))
+  if (value instanceof Timestamp || value instanceof Duration) return String(toText(value))
   return value instanceof Opaque ? value.type : String(value)
 }
 

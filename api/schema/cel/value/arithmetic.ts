@@ -1,8 +1,8 @@
 /** Operators of numbers, times, texts and lists. Upstream: common/types of cel-go. */
 import { takeSteps } from './budget.ts'
 import { isInt, isUint } from './number.ts'
-import { momentOf, spanOf } from './time.ts'
-import { CelError, ItemList, List, Moment, noSuchOverload, Span, Uint, type Value } from './value.ts'
+import { durationOf, timestampOf } from './time.ts'
+import { CelError, Duration, ItemList, List, noSuchOverload, Timestamp, Uint, type Value } from './value.ts'
 
 const intOverflow = new CelError('integer overflow')
 const uintOverflow = new CelError('unsigned integer overflow')
@@ -21,9 +21,9 @@ function plus(a: Value, b: Value): Value {
   if (typeof a === 'number' && typeof b === 'number') return a + b
   if (a instanceof List && b instanceof List) return a.join?.(b) ?? joined(a, b)
   if (a instanceof Uint && b instanceof Uint) return uint(a.value + b.value)
-  if (a instanceof Span && b instanceof Span) return spanOf(a.nanos + b.nanos)
-  if (a instanceof Moment && b instanceof Span) return momentOf(a.nanos + b.nanos, a.zone)
-  if (a instanceof Span && b instanceof Moment) return momentOf(a.nanos + b.nanos, b.zone)
+  if (a instanceof Duration && b instanceof Duration) return durationOf(a.nanos + b.nanos)
+  if (a instanceof Timestamp && b instanceof Duration) return timestampOf(a.nanos + b.nanos, a.zone)
+  if (a instanceof Duration && b instanceof Timestamp) return timestampOf(a.nanos + b.nanos, b.zone)
   return a instanceof Uint8Array && b instanceof Uint8Array ? Buffer.concat([a, b]) : noSuchOverload
 }
 
@@ -36,9 +36,9 @@ function minus(a: Value, b: Value): Value {
   if (typeof a === 'bigint' && typeof b === 'bigint') return int(a - b)
   if (typeof a === 'number' && typeof b === 'number') return a - b
   if (a instanceof Uint && b instanceof Uint) return uint(a.value - b.value)
-  if (a instanceof Span && b instanceof Span) return spanOf(a.nanos - b.nanos)
-  if (a instanceof Moment && b instanceof Span) return momentOf(a.nanos - b.nanos, a.zone)
-  return a instanceof Moment && b instanceof Moment ? spanOf(a.nanos - b.nanos) : noSuchOverload
+  if (a instanceof Duration && b instanceof Duration) return durationOf(a.nanos - b.nanos)
+  if (a instanceof Timestamp && b instanceof Duration) return timestampOf(a.nanos - b.nanos, a.zone)
+  return a instanceof Timestamp && b instanceof Timestamp ? durationOf(a.nanos - b.nanos) : noSuchOverload
 }
 
 function times(a: Value, b: Value): Value {
@@ -70,5 +70,5 @@ export const operators: Record<string, Operator> = {
 export function negated(value: Value): Value {
   if (typeof value === 'bigint') return int(-value)
   if (typeof value === 'number') return -value
-  return value instanceof Span ? spanOf(-value.nanos) : noSuchOverload
+  return value instanceof Duration ? durationOf(-value.nanos) : noSuchOverload
 }

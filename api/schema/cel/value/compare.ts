@@ -3,12 +3,12 @@ import { takeCharacters, takeSteps } from './budget.ts'
 import {
   CelError,
   Dictionary,
+  Duration,
   List,
-  Moment,
   noSuchOverload,
   Opaque,
   Optional,
-  Span,
+  Timestamp,
   TypeName,
   Uint,
   type Value,
@@ -24,8 +24,8 @@ export function isEqual(a: Value, b: Value): boolean {
   if (a instanceof List) return b instanceof List && isEqualList(a, b)
   if (a instanceof Dictionary) return b instanceof Dictionary && isEqualMap(a, b)
   if (a instanceof Uint8Array) return b instanceof Uint8Array && Buffer.compare(a, b) === 0
-  if (a instanceof Moment) return b instanceof Moment && a.nanos === b.nanos
-  if (a instanceof Span) return b instanceof Span && a.nanos === b.nanos
+  if (a instanceof Timestamp) return b instanceof Timestamp && a.nanos === b.nanos
+  if (a instanceof Duration) return b instanceof Duration && a.nanos === b.nanos
   if (a instanceof TypeName) return b instanceof TypeName && a.name === b.name
   if (a instanceof Opaque) return a.equals(b)
   if (!(a instanceof Optional && b instanceof Optional)) return false
@@ -72,8 +72,8 @@ export function compare(a: Value, b: Value): number | CelError {
     return Number.isNaN(order) ? new CelError('NaN values cannot be ordered') : order
   }
   if (typeof a === 'boolean' && typeof b === 'boolean') return Number(a) - Number(b)
-  if (a instanceof Moment && b instanceof Moment) return sign(a.nanos, b.nanos)
-  if (a instanceof Span && b instanceof Span) return sign(a.nanos, b.nanos)
+  if (a instanceof Timestamp && b instanceof Timestamp) return sign(a.nanos, b.nanos)
+  if (a instanceof Duration && b instanceof Duration) return sign(a.nanos, b.nanos)
   if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b)
   return noSuchOverload
 }

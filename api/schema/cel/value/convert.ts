@@ -1,8 +1,19 @@
 /** From one type to another: `int('5')`. Upstream: ConvertToType in common/types of cel-go. */
 import { takeCharacters } from './budget.ts'
 import { doubleFromText, doubleText, isInt, isUint } from './number.ts'
-import { momentFromText, momentOf, momentText, secondsOf, spanFromText, spanText } from './time.ts'
-import { bytesOf, CelError, Moment, noSuchOverload, Opaque, Span, TypeName, typeOf, Uint, type Value } from './value.ts'
+import { durationFromText, durationText, secondsOf, timestampFromText, timestampOf, timestampText } from './time.ts'
+import {
+  bytesOf,
+  CelError,
+  Duration,
+  noSuchOverload,
+  Opaque,
+  Timestamp,
+  TypeName,
+  typeOf,
+  Uint,
+  type Value,
+} from './value.ts'
 
 const shown: Record<string, string> = {
   'google.protobuf.Timestamp': 'timestamp',
@@ -21,8 +32,8 @@ function toInt(value: Value): Value {
   if (typeof value === 'bigint') return value
   if (typeof value === 'number') return Math.abs(value) < 2 ** 63 ? BigInt(Math.trunc(value)) : overflow
   if (value instanceof Uint) return isInt(value.value) ? value.value : overflow
-  if (value instanceof Span) return value.nanos
-  if (value instanceof Moment) return secondsOf(value.nanos)
+  if (value instanceof Duration) return value.nanos
+  if (value instanceof Timestamp) return secondsOf(value.nanos)
   if (typeof value !== 'string' || !/^[+-]?\d{1,30}$/.test(value)) return wrong(value, 'int')
   const whole = BigInt(value.replace('+', ''))
   return isInt(whole) ? whole : wrong(value, 'int')
@@ -52,8 +63,8 @@ export function toText(value: Value): Value {
   if (typeof value === 'bigint' || typeof value === 'boolean') return String(value)
   if (typeof value === 'number') return doubleText(value)
   if (value instanceof Uint) return String(value.value)
-  if (value instanceof Moment) return momentText(value)
-  if (value instanceof Span) return spanText(value)
+  if (value instanceof Timestamp) return timestampText(value)
+  if (value instanceof Duration) return durationText(value)
   if (value instanceof TypeName) return value.name
   if (value instanceof Opaque && value.text !== undefined) return value.text
   if (!(value instanceof Uint8Array)) return wrong(value, 'string')
@@ -97,14 +108,14 @@ export const conversions: Record<string, (value: Value) => Value> = {
     return bytesOf(value)
   },
   duration: (value) => {
-    if (value instanceof Span) return value
-    if (typeof value === 'bigint') return new Span(value)
-    return (typeof value === 'string' ? spanFromText(value) : undefined) ?? wrong(value, 'duration')
+    if (value instanceof Duration) return value
+    if (typeof value === 'bigint') return new Duration(value)
+    return (typeof value === 'string' ? durationFromText(value) : undefined) ?? wrong(value, 'duration')
   },
   timestamp: (value) => {
-    if (value instanceof Moment) return value
-    if (typeof value === 'bigint') return momentOf(value * 1_000_000_000n)
-    return (typeof value === 'string' ? momentFromText(value) : undefined) ?? wrong(value, 'timestamp')
+    if (value instanceof Timestamp) return value
+    if (typeof value === 'bigint') return timestampOf(value * 1_000_000_000n)
+    return (typeof value === 'string' ? timestampFromText(value) : undefined) ?? wrong(value, 'timestamp')
   },
   dyn: (value) => value,
   type: (value) => (value instanceof CelError ? noSuchOverload : new TypeName(typeOf(value))),

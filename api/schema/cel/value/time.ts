@@ -1,6 +1,6 @@
 /** Timestamps and durations. Upstream: common/types/timestamp.go and duration.go of cel-go. */
 import { parseDuration } from '../../form.ts'
-import { CelError, Moment, Span, type Value } from './value.ts'
+import { CelError, Duration, Timestamp, type Value } from './value.ts'
 
 const second = 1_000_000_000n
 /** Of the years 1 to 9999. */
@@ -11,23 +11,23 @@ export function secondsOf(nanos: bigint): bigint {
   return (nanos - (((nanos % second) + second) % second)) / second
 }
 
-export function momentOf(nanos: bigint, zone?: string): Moment | CelError {
+export function timestampOf(nanos: bigint, zone?: string): Timestamp | CelError {
   const seconds = secondsOf(nanos)
   if (seconds < firstSecond || seconds > lastSecond) return new CelError('timestamp overflow')
-  return new Moment(nanos, zone)
+  return new Timestamp(nanos, zone)
 }
 
-export function spanOf(nanos: bigint): Span | CelError {
-  return BigInt.asIntN(64, nanos) === nanos ? new Span(nanos) : new CelError('duration overflow')
+export function durationOf(nanos: bigint): Duration | CelError {
+  return BigInt.asIntN(64, nanos) === nanos ? new Duration(nanos) : new CelError('duration overflow')
 }
 
-export function spanFromText(text: string): Span | undefined {
+export function durationFromText(text: string): Duration | undefined {
   const nanos = parseDuration(text)
-  return nanos === undefined ? undefined : new Span(BigInt(Math.round(nanos)))
+  return nanos === undefined ? undefined : new Duration(BigInt(Math.round(nanos)))
 }
 
 /** RFC 3339. */
-export function momentFromText(text: string): Moment | CelError | undefined {
+export function timestampFromText(text: string): Timestamp | CelError | undefined {
   const match = /^(\d{4}-\d\d-\d\dT(\d\d):(\d\d):(\d\d))(?:[.,](\d+))?(Z|[+-]\d\d:\d\d)$/.exec(text)
   if (!match) return undefined
   const [, date, hours, minutes, seconds, fraction = '', zone] = match
@@ -37,7 +37,7 @@ export function momentFromText(text: string): Moment | CelError | undefined {
   if (!new Date(ms).toISOString().startsWith(date!)) return undefined
   const offset = zone === 'Z' ? 0 : offsetOf(zone!)!
   const nanos = BigInt(ms) * 1_000_000n + BigInt(fraction.slice(0, 9).padEnd(9, '0')) - BigInt(offset) * 60n * second
-  return momentOf(nanos, offset === 0 ? undefined : zone)
+  return timestampOf(nanos, offset === 0 ? undefined : zone)
 }
 
 /** Minutes east of Greenwich; undefined too where they would lead out of all calendars. */
@@ -55,14 +55,14 @@ const fractionOf = (nanos: bigint) => {
   return end === 0 ? '' : `.${digits.slice(0, end)}`
 }
 
-export function momentText({ nanos, zone }: Moment): string {
+export function timestampText({ nanos, zone }: Timestamp): string {
   const local = nanos + BigInt(zone === undefined ? 0 : offsetOf(zone)!) * 60n * second
   const seconds = secondsOf(local)
   const date = new Date(Number(seconds) * 1000).toISOString().slice(0, 19)
   return `${date}${fractionOf(local - seconds * second)}${zone ?? 'Z'}`
 }
 
-export function spanText({ nanos }: Span): string {
+export function durationText({ nanos }: Duration): string {
   const size = nanos < 0n ? -nanos : nanos
   return `${nanos < 0n ? '-' : ''}${size / second}${fractionOf(size % second)}s`
 }
@@ -95,8 +95,8 @@ const divisors: Record<string, bigint> = {
 export const timeParts = Object.keys(parts)
 
 export function timePart(name: string, value: Value, zone?: Value): Value {
-  if (value instanceof Span) return value.nanos / divisors[name]!
-  const { nanos } = value as Moment
+  if (value instanceof Duration) return value.nanos / divisors[name]!
+  const { nanos } = value as Timestamp
   const ms = Number(secondsOf(nanos)) * 1000 + Number((((nanos % second) + second) % second) / 1_000_000n)
   if (zone === undefined) return BigInt(parts[name]!(new Date(ms)))
   const offset = zoneOffset(zone as string, ms)

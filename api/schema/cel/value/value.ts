@@ -10,8 +10,8 @@ export type Value =
   | string
   | Uint8Array
   | Uint
-  | Moment
-  | Span
+  | Timestamp
+  | Duration
   | List
   | Dictionary
   | Optional
@@ -39,7 +39,7 @@ export class Uint {
 }
 
 /** A timestamp. */
-export class Moment {
+export class Timestamp {
   /** Since 1970. */
   readonly nanos: bigint
   /** How far from Greenwich it was written, `+02:00`: its text keeps that. */
@@ -52,7 +52,7 @@ export class Moment {
 }
 
 /** A duration. */
-export class Span {
+export class Duration {
   readonly nanos: bigint
 
   constructor(nanos: bigint) {
@@ -189,8 +189,8 @@ export function typeOf(value: Value): string {
   if (value instanceof Dictionary || value instanceof Opaque) return value.type
   if (value instanceof Uint8Array) return 'bytes'
   if (value instanceof Uint) return 'uint'
-  if (value instanceof Moment) return 'google.protobuf.Timestamp'
-  if (value instanceof Span) return 'google.protobuf.Duration'
+  if (value instanceof Timestamp) return 'google.protobuf.Timestamp'
+  if (value instanceof Duration) return 'google.protobuf.Duration'
   if (value instanceof Optional) return 'optional_type'
   return value instanceof TypeName ? 'type' : 'error'
 }

@@ -55,10 +55,10 @@ export function validateControlled(spec: Controlled, owner: string, detail: stri
 /** A template whose pods are restarted for ever. */
 export function validateRestartedTemplate(template: PodTemplateSpec, kind: string, errors: FieldErrors): void {
   validatePodTemplate(template, 'spec.template', errors)
-  refuseEnding(template, kind, errors)
+  forbidActiveDeadline(template, kind, errors)
 }
 
-export function refuseEnding({ spec }: PodTemplateSpec, kind: string, errors: FieldErrors): void {
+export function forbidActiveDeadline({ spec }: PodTemplateSpec, kind: string, errors: FieldErrors): void {
   const policy = spec?.restartPolicy ?? ''
   if (policy !== 'Always') errors.notSupported('spec.template.spec.restartPolicy', policy, ['Always'])
   if (spec?.activeDeadlineSeconds !== undefined) {
@@ -73,12 +73,12 @@ export function amountOf(share: number | string | undefined): number {
 }
 
 /** A count or a percentage. */
-export function validateShare(share: number | string | undefined, path: string, errors: FieldErrors): void {
+export function validateIntOrPercent(share: number | string | undefined, path: string, errors: FieldErrors): void {
   if (typeof share === 'number') errors.nonNegative(path, share)
   else if (share !== undefined) errors.invalidAll(path, share, percent(share))
 }
 
-export function atMostAll(share: number | string | undefined, path: string, errors: FieldErrors): void {
+export function validateAtMost100Percent(share: number | string | undefined, path: string, errors: FieldErrors): void {
   const isMore = typeof share === 'string' && share.endsWith('%') && amountOf(share) > 100
   if (isMore) errors.invalid(path, share, 'must not be greater than 100%')
 }

@@ -2,12 +2,12 @@ import type * as apps from '../../generated/types/apps-v1.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 import {
   amountOf,
-  atMostAll,
   refuseEmpty,
+  validateAtMost100Percent,
+  validateIntOrPercent,
   validateReadable,
   validateRestartedTemplate,
   validateSelected,
-  validateShare,
 } from './controlled.ts'
 
 export function validateDaemonSet({ spec }: apps.DaemonSet, errors: FieldErrors): void {
@@ -38,8 +38,8 @@ function validateStrategy({ type = '', rollingUpdate }: apps.DaemonSetUpdateStra
   }
   const { maxUnavailable, maxSurge } = rollingUpdate
   for (const [name, share] of Object.entries({ maxUnavailable, maxSurge })) {
-    validateShare(share, `${at}.${name}`, errors)
-    atMostAll(share, `${at}.${name}`, errors)
+    validateIntOrPercent(share, `${at}.${name}`, errors)
+    validateAtMost100Percent(share, `${at}.${name}`, errors)
   }
   const [hasUnavailable, hasSurge] = [amountOf(maxUnavailable) !== 0, amountOf(maxSurge) !== 0]
   if (hasUnavailable && hasSurge) {

@@ -1,6 +1,12 @@
 import type * as apps from '../../generated/types/apps-v1.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
-import { amountOf, atMostAll, validateControlled, validateRestartedTemplate, validateShare } from './controlled.ts'
+import {
+  amountOf,
+  validateAtMost100Percent,
+  validateControlled,
+  validateIntOrPercent,
+  validateRestartedTemplate,
+} from './controlled.ts'
 
 export function validateDeployment({ spec }: apps.Deployment, errors: FieldErrors): void {
   if (!spec) {
@@ -30,11 +36,11 @@ function validateStrategy({ type = '', rollingUpdate }: apps.DeploymentStrategy,
   else if (!rollingUpdate) errors.required(at, 'this should be defaulted and never be nil')
   else {
     const { maxUnavailable, maxSurge } = rollingUpdate
-    validateShare(maxUnavailable, `${at}.maxUnavailable`, errors)
-    validateShare(maxSurge, `${at}.maxSurge`, errors)
+    validateIntOrPercent(maxUnavailable, `${at}.maxUnavailable`, errors)
+    validateIntOrPercent(maxSurge, `${at}.maxSurge`, errors)
     if (amountOf(maxUnavailable) === 0 && amountOf(maxSurge) === 0) {
       errors.invalid(`${at}.maxUnavailable`, maxUnavailable ?? 0, 'may not be 0 when `maxSurge` is 0')
     }
-    atMostAll(maxUnavailable, `${at}.maxUnavailable`, errors)
+    validateAtMost100Percent(maxUnavailable, `${at}.maxUnavailable`, errors)
   }
 }

@@ -5,8 +5,14 @@ import type { PodTemplateSpec } from '../../generated/types/core-v1.ts'
 import { validatePodTemplate } from '../pod/pod.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 import { dnsLabel } from '../rule/format.ts'
-import { validateClaimSpec } from '../volume/claim-spec.ts'
-import { amountOf, atMostAll, refuseEnding, validateControlled, validateShare } from './controlled.ts'
+import { validatePvcSpec } from '../volume/pvc-spec.ts'
+import {
+  amountOf,
+  forbidActiveDeadline,
+  validateAtMost100Percent,
+  validateControlled,
+  validateIntOrPercent,
+} from './controlled.ts'
 
 export function validateStatefulSet({ spec }: apps.StatefulSet, errors: FieldErrors): void {
   if (!spec) {
@@ -30,7 +36,7 @@ export function validateStatefulSet({ spec }: apps.StatefulSet, errors: FieldErr
   if (validateControlled(spec, 'statefulset', '', errors)) {
     validatePodTemplate(asMade(spec), 'spec.template', errors)
   }
-  refuseEnding(spec.template ?? {}, 'StatefulSet', errors)
+  forbidActiveDeadline(spec.template ?? {}, 'StatefulSet', errors)
 }
 
 /** What never changes: an older build took in others. */
@@ -38,7 +44,7 @@ export function validateNewStatefulSet({ spec }: apps.StatefulSet, errors: Field
   const name = spec?.serviceName
   if (name) errors.invalidAll('spec.serviceName', name, dnsLabel(name))
   for (const [i, claim] of (spec?.volumeClaimTemplates ?? []).entries()) {
-    validateClaimSpec(claim.spec ?? {}, `spec.volumeClaimTemplates[${i}].spec`, errors)
+    validatePvcSpec(claim.spec ?? {}, `spec.volumeClaimTemplates[${i}].spec`, errors)
   }
 }
 
@@ -54,9 +60,9 @@ function validateStrategy(strategy: apps.StatefulSetUpdateStrategy, errors: Fiel
     const { partition, maxUnavailable } = rollingUpdate
     errors.nonNegative(`${at}.partition`, partition)
     if (maxUnavailable === undefined) return
-    validateShare(maxUnavailable, `${at}.maxUnavailable`, errors)
+    validateIntOrPercent(maxUnavailable, `${at}.maxUnavailable`, errors)
     if (amountOf(maxUnavailable) === 0) errors.invalid(`${at}.maxUnavailable`, maxUnavailable, 'cannot be 0')
-    atMostAll(maxUnavailable, `${at}.maxUnavailable`, errors)
+    validateAtMost100Percent(maxUnavailable, `${at}.maxUnavailable`, errors)
   }
 }
 

@@ -16,7 +16,7 @@ const algorithms: Record<string, { hash: string | undefined }> = {
 }
 
 /** What is wrong with a request in PEM. */
-export function wrongRequest(text: string): string | undefined {
+export function csrError(text: string): string | undefined {
   const [block] = pemBlocks(text)
   if (block?.type !== 'CERTIFICATE REQUEST') return 'PEM block type must be CERTIFICATE REQUEST'
   const key = requestedKey(block.bytes)

@@ -4,7 +4,7 @@ import type { CertificateSigningRequest } from '../../generated/types/certificat
 import type { FieldErrors } from '../rule/field-error.ts'
 import { dnsLabel, dnsSubdomain } from '../rule/format.ts'
 import { pemBlocks } from './pem.ts'
-import { wrongRequest } from './signed-request.ts'
+import { csrError } from './signed-request.ts'
 
 const usageNames = [
   'any',
@@ -38,7 +38,7 @@ const shortestSeconds = 600
 
 export function validateSigningRequest({ spec }: CertificateSigningRequest, errors: FieldErrors): void {
   const { request = '', usages = [], signerName = '', expirationSeconds } = spec
-  const wrong = wrongRequest(Buffer.from(request, 'base64').toString('latin1'))
+  const wrong = csrError(Buffer.from(request, 'base64').toString('latin1'))
   if (wrong) errors.invalid('spec.request', request === '' ? null : request, wrong)
   if (usages.length === 0) errors.required('spec.usages')
   const seen = new Set<string>()

@@ -5,10 +5,10 @@ import type { PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../../gen
 import { compareQuantities } from '../../quantity.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 import { qualifiedName } from '../rule/format.ts'
-import { validateClaimSpec } from '../volume/claim-spec.ts'
+import { validatePvcSpec } from '../volume/pvc-spec.ts'
 
-export function validateClaim({ spec }: PersistentVolumeClaim, errors: FieldErrors): void {
-  validateClaimSpec(withDataSources(spec), 'spec', errors)
+export function validatePvc({ spec }: PersistentVolumeClaim, errors: FieldErrors): void {
+  validatePvcSpec(withDataSources(spec), 'spec', errors)
 }
 
 /** An older build stored claims with one of the two. */
@@ -21,7 +21,7 @@ function withDataSources(spec: PersistentVolumeClaimSpec | undefined): Persisten
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
 
 /** Whoever could turn a bound claim to another volume would read what lies there. */
-export function validateClaimUpdate(
+export function validatePvcUpdate(
   claim: PersistentVolumeClaim,
   current: PersistentVolumeClaim,
   errors: FieldErrors,
@@ -95,7 +95,7 @@ const growthStatuses = [
 ]
 
 /** Of a write to its status. Upstream: ValidatePersistentVolumeClaimStatusUpdate. */
-export function validateClaimStatus({ status = {} }: PersistentVolumeClaim, errors: FieldErrors): void {
+export function validatePvcStatus({ status = {} }: PersistentVolumeClaim, errors: FieldErrors): void {
   const checkAmounts = (amounts: Record<string, string> | undefined, path: string) => {
     for (const [name, amount] of Object.entries(amounts ?? {})) {
       if (amount.startsWith('-')) errors.invalid(`${path}[${name}]`, amount, 'must be a valid resource quantity')

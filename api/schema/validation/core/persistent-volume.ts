@@ -7,7 +7,7 @@ import { validateDriverName } from '../rule/driver-name.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 import { dnsLabel, dnsSubdomain, withoutBacksteps } from '../rule/format.ts'
 import { validateReference } from '../rule/metadata.ts'
-import { validateAccessModes, validateClassName, validateSize, volumeModes } from '../volume/claim-spec.ts'
+import { validateAccessModes, validateClassName, validateSize, volumeModes } from '../volume/pvc-spec.ts'
 import { type SourceRules, sharedSources, validateIscsi, validateSources, validateStorageOs } from '../volume/source.ts'
 
 const reclaimPolicies = ['Delete', 'Recycle', 'Retain']

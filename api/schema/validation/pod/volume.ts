@@ -5,7 +5,7 @@ import { validateDriverName } from '../rule/driver-name.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 import { dnsLabel, dnsSubdomain, relativePath, unreservedPath } from '../rule/format.ts'
 import { validateReference } from '../rule/metadata.ts'
-import { validateClaimTemplate } from '../volume/claim-spec.ts'
+import { validatePvcTemplate } from '../volume/pvc-spec.ts'
 import {
   naming,
   type SourceRules,
@@ -167,7 +167,7 @@ function validateCsi({ driver, nodePublishSecretRef }: core.CSIVolumeSource, pat
 
 function validateEphemeral(source: core.EphemeralVolumeSource, path: string, errors: FieldErrors): void {
   const at = `${path}.volumeClaimTemplate`
-  if (source.volumeClaimTemplate) validateClaimTemplate(source.volumeClaimTemplate, at, errors)
+  if (source.volumeClaimTemplate) validatePvcTemplate(source.volumeClaimTemplate, at, errors)
   else errors.required(at)
 }
 

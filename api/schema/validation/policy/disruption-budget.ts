@@ -1,5 +1,5 @@
 import type { PodDisruptionBudget } from '../../generated/types/policy-v1.ts'
-import { validateShare } from '../apps/controlled.ts'
+import { validateIntOrPercent } from '../apps/controlled.ts'
 import { validateConditions } from '../rule/condition.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 import { percent } from '../rule/format.ts'
@@ -11,7 +11,7 @@ export function validateDisruptionBudget({ spec }: PodDisruptionBudget, errors: 
   }
   for (const name of ['minAvailable', 'maxUnavailable'] as const) {
     const share = spec?.[name]
-    validateShare(share, `spec.${name}`, errors)
+    validateIntOrPercent(share, `spec.${name}`, errors)
     const isTooMuch = typeof share === 'string' && percent(share).length === 0 && Number.parseInt(share, 10) > 100
     if (isTooMuch) errors.invalid(`spec.${name}`, share, 'must not be greater than 100%')
   }

@@ -20,7 +20,10 @@ const maxAddresses = 16
 const maxInterfaceNameBytes = 256
 const maxHardwareAddressBytes = 128
 
-export function validateClaimStatus(claim: resource.ResourceClaim, current: resource.ResourceClaim): FieldCause[] {
+export function validateResourceClaimStatus(
+  claim: resource.ResourceClaim,
+  current: resource.ResourceClaim,
+): FieldCause[] {
   const errors = new FieldErrors()
   const { allocation, devices } = claim.status ?? {}
   const before = current.status ?? {}

@@ -10,11 +10,11 @@ import { validateConfiguration, validateSelectors, validateTolerations } from '.
 const maxItems = 32
 const maxAlternatives = 8
 
-export function validateClaim({ spec }: resource.ResourceClaim, errors: FieldErrors): void {
+export function validateResourceClaim({ spec }: resource.ResourceClaim, errors: FieldErrors): void {
   validateClaimSpec(spec, 'spec', errors)
 }
 
-export function validateClaimTemplate({ spec }: resource.ResourceClaimTemplate, errors: FieldErrors): void {
+export function validateResourceClaimTemplate({ spec }: resource.ResourceClaimTemplate, errors: FieldErrors): void {
   validateTemplateMetadata(spec.metadata ?? {}, 'spec.metadata', errors)
   validateClaimSpec(spec.spec, 'spec.spec', errors)
 }

@@ -3,7 +3,7 @@ import { isEqualJson } from '../../../object/json-value.ts'
 import { isEqual } from '../../cel/value/compare.ts'
 import { conversions, toText } from '../../cel/value/convert.ts'
 import { JsonList, JsonMap, jsonValue } from '../../cel/value/json.ts'
-import { momentFromText } from '../../cel/value/time.ts'
+import { timestampFromText } from '../../cel/value/time.ts'
 import { CelError, Dictionary, ItemList, List, Opaque, type Value } from '../../cel/value/value.ts'
 import { writtenName } from '../structural/cel-type.ts'
 import { isEmbedded, isIntOrString, isPreserving, itemsOf, type JsonSchema, valuesOf } from '../structural/schema.ts'
@@ -59,9 +59,9 @@ function textValue(text: string, format: string | undefined): Value {
     case 'duration':
       return conversions.duration!(text)
     case 'date':
-      return momentFromText(`${text}T00:00:00Z`) ?? new CelError(`Invalid date formatted string ${text}`)
+      return timestampFromText(`${text}T00:00:00Z`) ?? new CelError(`Invalid date formatted string ${text}`)
     case 'date-time':
-      return momentFromText(text.toUpperCase()) ?? new CelError(`Invalid date-time formatted string ${text}`)
+      return timestampFromText(text.toUpperCase()) ?? new CelError(`Invalid date-time formatted string ${text}`)
     case 'byte':
       return new Uint8Array(Buffer.from(text, 'base64'))
     default:

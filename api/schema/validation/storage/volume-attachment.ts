@@ -5,7 +5,7 @@ import { validateVolumeSource } from '../core/persistent-volume.ts'
 import { validateDriverName } from '../rule/driver-name.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 import { dnsSubdomain } from '../rule/format.ts'
-import { validateAccessModes } from '../volume/claim-spec.ts'
+import { validateAccessModes } from '../volume/pvc-spec.ts'
 import { sizeBytesOf } from './class-parameters.ts'
 
 export function validateAttachment({ spec }: VolumeAttachment, errors: FieldErrors): void {

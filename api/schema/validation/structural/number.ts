@@ -1,13 +1,14 @@
 /** Bounds of numbers in schemas, as upstream holds values to them: numberValidator of k8s.io/kube-openapi. */
-import { type Fault, invalid } from './fault.ts'
+
 import type { JsonSchema } from './schema.ts'
+import { invalid, type SchemaError } from './schema-error.ts'
 
 const integerLimits: Record<string, number> = { int32: 2 ** 31, int64: 2 ** 63 }
 const maxFloat32 = 3.4028235677973366e38
 
-export function numberFaults(value: number, schema: JsonSchema, at: string): Fault[] {
+export function numberErrors(value: number, schema: JsonSchema, at: string): SchemaError[] {
   const { multipleOf, minimum, maximum, exclusiveMinimum = false, exclusiveMaximum = false } = schema
-  const faults: Fault[] = []
+  const faults: SchemaError[] = []
   /** Bounds that no value of the type could have are told of, and hold all the same. */
   const checkRange = (number: number, what: string) => {
     const isWithin = fitsType(number, schema)

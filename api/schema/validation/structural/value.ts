@@ -7,13 +7,13 @@ import { LongNumber } from '../../../object/long-number.ts'
 import { compilePattern } from '../../cel/pattern.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 import { stringFormat } from '../rule/string-format.ts'
-import { type Fault, invalid } from './fault.ts'
-import { numberFaults } from './number.ts'
+import { numberErrors } from './number.ts'
 import { isIntOrString, itemsOf, type JsonSchema, propertyOf, valuesOf } from './schema.ts'
+import { invalid, type SchemaError } from './schema-error.ts'
 
 /** What is wrong, and how much was right: of several schemas that might have fitted, the nearest is told of. */
 interface Result {
-  faults: Fault[]
+  faults: SchemaError[]
   matches: number
 }
 
@@ -44,7 +44,7 @@ export function validateValue(
 const inBody = (at: string, text: string) => `${at} in body ${text}`
 
 function check(value: unknown, schema: JsonSchema, at: string, purpose: Purpose, current: unknown): Result {
-  const faults: Fault[] = []
+  const faults: SchemaError[] = []
   const wrongType = typeFault(value, schema, at, purpose)
   if (wrongType) faults.push(wrongType)
   const result = { faults, matches: wrongType ? 1 : 2 }
@@ -52,7 +52,7 @@ function check(value: unknown, schema: JsonSchema, at: string, purpose: Purpose,
     checkJunctors(value, schema, at, purpose, current, result)
     if (typeof value === 'string') faults.push(...textFaults(value, schema, at))
     else if (typeof value === 'number' || value instanceof LongNumber) {
-      faults.push(...numberFaults(Number(value), schema, at))
+      faults.push(...numberErrors(Number(value), schema, at))
     } else if (Array.isArray(value)) checkItems(value, schema, at, purpose, current, result)
     else if (isObject(value)) checkFields(value, schema, at, purpose, current, result)
   }
@@ -73,7 +73,7 @@ function typeOf(value: unknown): string {
   return typeof value
 }
 
-function typeFault(value: unknown, schema: JsonSchema, at: string, purpose: Purpose): Fault | undefined {
+function typeFault(value: unknown, schema: JsonSchema, at: string, purpose: Purpose): SchemaError | undefined {
   const { format = '', nullable = false } = schema
   const type = isIntOrString(schema) && purpose === 'object' ? 'integer,string' : (schema.type ?? '')
   const actual = typeOf(value)
@@ -87,9 +87,9 @@ function typeFault(value: unknown, schema: JsonSchema, at: string, purpose: Purp
   return { at, report: (errors, path) => errors.typeInvalid(path, actual, detail) }
 }
 
-function textFaults(value: string, schema: JsonSchema, at: string): Fault[] {
+function textFaults(value: string, schema: JsonSchema, at: string): SchemaError[] {
   const { maxLength, minLength, pattern, format } = schema
-  const faults: Fault[] = []
+  const faults: SchemaError[] = []
   const hasFormat = format ? stringFormat(format) : undefined
   if (hasFormat && !hasFormat(value)) {
     const detail = inBody(at, `must be of type ${format}: ${JSON.stringify(value)}`)

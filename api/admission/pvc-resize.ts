@@ -1,0 +1,32 @@
+import { forbidden } from '../object/status.ts'
+import type { AdmissionPlugin } from '../resource/admission.ts'
+import { storageclasses } from '../schema/generated/resources.ts'
+import type { PersistentVolumeClaim } from '../schema/generated/types/core-v1.ts'
+import { compareQuantities } from '../schema/quantity.ts'
+
+/**
+ * A claim grows only where somebody makes its volume grow: else it would say more than there is.
+ * Upstream: plugin/pkg/admission/storage/persistentvolume/resize.
+ */
+export const pvcResize: AdmissionPlugin = {
+  name: 'PersistentVolumeClaimResize',
+  validate({ operation, definition, subresource, object, current, name, view }) {
+    if (operation !== 'UPDATE' || definition.resource !== 'persistentvolumeclaims' || subresource !== '') return
+    const [claim, before] = [object, current] as (PersistentVolumeClaim | undefined)[]
+    const [size = '0', was = '0'] = [claim, before].map((one) => one?.spec?.resources?.requests?.storage)
+    if (compareQuantities(size, was) <= 0) return
+    if (before?.status?.phase !== 'Bound') {
+      throw forbidden(definition, name, 'Only bound persistent volume claims can be expanded')
+    }
+    const [own, old] = [claim, before].map(classOf)
+    const found = own && own === old ? view.get(storageclasses, '', own) : undefined
+    if (found?.object.allowVolumeExpansion === true) return
+    const why =
+      'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize'
+    throw forbidden(definition, name, why)
+  },
+}
+
+function classOf(claim: PersistentVolumeClaim | undefined): string | undefined {
+  return claim?.metadata?.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? claim?.spec?.storageClassName
+}

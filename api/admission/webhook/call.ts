@@ -1,0 +1,155 @@
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import { ApiError } from '../../object/api-error.ts'
+import { badRequest } from '../../object/status.ts'
+import type { AdmissionRequest } from '../../resource/admission.ts'
+import { WebhookCallError } from '../../resource/call-webhook.ts'
+import type { WriteContext } from '../../resource/definition.ts'
+import type { Registry } from '../../resource/registry.ts'
+import type { Authorize } from '../../schema/cel/library/authorizer.ts'
+import { type Attributes, attributesOf } from '../match/attributes.ts'
+import { type Match, matchOf } from '../match/match.ts'
+import { reviewOf } from '../match/review.ts'
+import type { Hook, hooksOf } from './configured.ts'
+import type { WebhookMetrics } from './metrics.ts'
+import { type AdmissionResponse, readResponse, rejection, WebhookRejection } from './response.ts'
+import { newVersion, oldVersion } from './versioned.ts'
+
+export interface CallContext {
+  registry: Registry
+  log: Logger
+  metrics: WebhookMetrics
+  /** Of what matchConditions ask of rights. */
+  judge: Authorize
+  configurations: Parameters<typeof hooksOf>[0]
+}
+
+/** All webhooks of a request together, as upstream's requests have it. */
+const requestTimeoutMs = 60_000
+const beganMs = new WeakMap<WriteContext, number>()
+
+/** How this webhook is asked about this request; undefined: not at all. Throws ApiError. */
+export async function matchedBy(
+  hook: Hook,
+  request: AdmissionRequest,
+  attributes: Attributes,
+  { registry, judge }: CallContext,
+): Promise<Match | undefined> {
+  const objects = { object: request.object, oldObject: request.current }
+  const match = matchOf(attributes, hook.webhook, objects, registry)
+  if (!match || !hook.webhook.matchConditions?.length) return match
+  const { meetsConditions } = await import('./conditions.ts')
+  return (await meetsConditions(hook, request, attributes, match, judge)) ? match : undefined
+}
+
+export function attributesFor(request: AdmissionRequest, { registry }: CallContext): Attributes {
+  if (!beganMs.has(request.context)) beganMs.set(request.context, registry.clock.monotonicMs())
+  return attributesOf(request)
+}
+
+/** One question. Throws WebhookCallError when it cannot be asked, and ApiError when it refuses. */
+export async function sendReview(
+  hook: Hook,
+  match: Match,
+  request: AdmissionRequest,
+  attributes: Attributes,
+  asking: CallContext,
+  isMutating: boolean,
+): Promise<AdmissionResponse> {
+  const { webhook } = hook
+  const { name } = webhook
+  const { context } = request
+  if (attributes.isDryRun && webhook.sideEffects !== 'None' && webhook.sideEffects !== 'NoneOnDryRun') {
+    throw badRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`)
+  }
+  const response = await answerOf(hook, match, request, attributes, asking, isMutating)
+  for (const [key, value] of Object.entries(response.auditAnnotations)) context.annotate?.(`${name}/${key}`, value)
+  for (const warning of response.warnings) context.warn(warning)
+  if (!response.isAllowed) throw rejection(name, response.result)
+  return response
+}
+
+async function answerOf(
+  { webhook }: Hook,
+  match: Match,
+  request: AdmissionRequest,
+  attributes: Attributes,
+  { registry }: CallContext,
+  isMutating: boolean,
+): Promise<AdmissionResponse> {
+  const { admissionReviewVersions, clientConfig, timeoutSeconds = 10 } = webhook
+  const version = admissionReviewVersions.find((known) => known === 'v1' || known === 'v1beta1')
+  if (!version) {
+    const why = 'webhook does not accept known AdmissionReview versions (v1, v1beta1)'
+    throw new WebhookCallError(`could not create admission objects: ${why}`)
+  }
+  const leftMs = beganMs.get(request.context)! + requestTimeoutMs - registry.clock.monotonicMs()
+  if (leftMs <= 0) throw new ApiError(504, 'Timeout', 'Timeout: request did not complete within requested timeout')
+  const apiVersion = `admission.k8s.io/${version}`
+  const [object = null, oldObject = null] = [await newVersion(request, match), await oldVersion(request, match)]
+  const asked = { ...reviewOf(attributes, match), object, oldObject }
+  const review = { kind: 'AdmissionReview', apiVersion, request: asked }
+  const timeoutMs = Math.min(timeoutSeconds * 1000, leftMs)
+  const uid = String((asked as { uid?: unknown }).uid)
+  const answer = await registry
+    .callWebhook(clientConfig, review, { timeoutMs, tellsTimeout: true })
+    .catch((error: unknown) => {
+      throw error instanceof WebhookCallError
+        ? new WebhookCallError(`failed to call webhook: ${error.message}`, error.status)
+        : error
+    })
+  return readResponse(answer, { uid, apiVersion, isMutating })
+}
+
+/** Which question it is, for figures and the audit log. */
+export interface CallInfo {
+  type: 'admit' | 'validating'
+  /** `round_0_index_0`. */
+  place: string
+}
+
+/**
+ * Puts a question, and tells how that went. Undefined: it could not be asked, which its failurePolicy makes nothing of.
+ * Throws ApiError when the webhook refuses, or cannot be asked and must be.
+ */
+export async function callWithFailurePolicy<Answer>(
+  hook: Hook,
+  { operation, context }: AdmissionRequest,
+  { registry, metrics, log }: CallContext,
+  { type, place }: CallInfo,
+  ask: () => Promise<Answer>,
+): Promise<Answer | undefined> {
+  const { name, failurePolicy } = hook.webhook
+  const startMs = registry.clock.monotonicMs()
+  const tell = (outcome: Parameters<WebhookMetrics['observe']>[1]) =>
+    metrics.observe({ name, type, operation }, outcome, (registry.clock.monotonicMs() - startMs) / 1000)
+  try {
+    const answer = await ask()
+    tell({ code: 200 })
+    return answer
+  } catch (error) {
+    if (!(error instanceof WebhookCallError)) {
+      const isRefusal = error instanceof WebhookRejection
+      tell(
+        isRefusal ? { code: error.code, rejectedBy: 'no_error' } : { code: 0, rejectedBy: 'apiserver_internal_error' },
+      )
+      throw error
+    }
+    const message = `failed calling webhook ${JSON.stringify(name)}: ${error.message}`
+    if (failurePolicy === 'Ignore') {
+      tell({ code: error.status, isIgnored: true })
+      const kind = type === 'admit' ? 'mutation' : 'validating'
+      context.annotate?.(`failed-open.${kind}.webhook.admission.k8s.io/${place}`, name)
+      log.warn('a webhook is left out: its failurePolicy is Ignore', { error: message })
+      return undefined
+    }
+    tell({ code: error.status, rejectedBy: 'calling_webhook_error' })
+    const until = 'for as long as its webhook does not answer; whoever may delete it can end that'
+    context.warn(`${hook.source} refuses this ${until}`)
+    throw internalError(message)
+  }
+}
+
+/** Upstream: errors.NewInternalError. */
+export function internalError(message: string): ApiError {
+  return new ApiError(500, 'InternalError', `Internal error occurred: ${message}`, { causes: [{ message }] })
+}

@@ -1,0 +1,113 @@
+import type { Revision } from '../../mesh/store/store.ts'
+import type { Item } from '../resource/cache/item.ts'
+import { resourcePrefix } from '../resource/cache/key.ts'
+import type { ResourceDefinition } from '../resource/definition.ts'
+import type { Registry } from '../resource/registry.ts'
+import type { CustomResourceDefinition } from '../schema/generated/types/apiextensions-v1.ts'
+import { type ConvertByWebhook, type CrdLifecycle, servedVersions } from './served.ts'
+import { withoutSchemas } from './without-schemas.ts'
+
+const decoder = new TextDecoder()
+const definitionsRef = { group: 'apiextensions.k8s.io', resource: 'customresourcedefinitions' }
+
+/** A stored definition as it was last seen here. */
+interface Followed {
+  seen: Revision
+  revision: string
+  life: CrdLifecycle
+  served: ResourceDefinition[]
+}
+
+/**
+ * Serves what the stored CustomResourceDefinitions say, on this node, from its own cache: also while nobody else can be
+ * reached. What a definition may be called, and when it is established, the leader writes into its status.
+ */
+export class CustomResources {
+  readonly #registry: Registry
+  readonly #followed = new Map<string, Followed>()
+  readonly #stop: () => void
+
+  constructor(registry: Registry) {
+    this.#registry = registry
+    const cache = registry.cache.of(resourcePrefix(definitionsRef))
+    const look = () => {
+      for (const item of cache.values()) {
+        if (this.#followed.get(item.name)?.seen !== item.revision) this.#tryFollow(item, (key) => cache.get(key))
+      }
+      for (const name of this.#followed.keys()) {
+        if (!cache.get(cache.prefix + name)) this.#forget(name)
+      }
+    }
+    this.#stop = cache.listen(look)
+    look()
+  }
+
+  readonly #convert: ConvertByWebhook = async (...conversion) => {
+    // Few definitions have a webhook.
+    const { convertByWebhook } = await import('../webhook/conversion.ts')
+    return await convertByWebhook(this.#registry, ...conversion)
+  }
+
+  stop(): void {
+    this.#stop()
+  }
+
+  /** Nodes of older releases store what cannot be served: nothing else may suffer from it. */
+  #tryFollow(item: Item, newest: (key: string) => Item | undefined): void {
+    try {
+      this.#follow(item, newest)
+    } catch (error) {
+      const known = this.#followed.get(item.name) ?? { revision: '', life: { isTerminating: false }, served: [] }
+      this.#followed.set(item.name, { ...known, seen: item.revision })
+      this.#registry.log.warn('a definition cannot be served as it is now', {
+        definition: item.name,
+        error: String(error),
+      })
+    }
+  }
+
+  #follow(item: Item, newest: (key: string) => Item | undefined): void {
+    // Long numbers, which need a look of their own, are in schemas alone.
+    const definition = JSON.parse(decoder.decode(withoutSchemas(item.value))) as CustomResourceDefinition
+    const { metadata = {}, status } = definition
+    const isEstablished = status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True')
+    if (!isEstablished) {
+      this.#forget(item.name)
+      this.#followed.set(item.name, { seen: item.revision, revision: '', life: { isTerminating: false }, served: [] })
+      return
+    }
+    const isTerminating = metadata.deletionTimestamp !== undefined
+    // A deletion counts as a change of what is wanted, and changes nothing of how the objects are served.
+    const generation = (metadata.generation ?? 0) - (isTerminating ? 1 : 0)
+    const names = Bun.hash(JSON.stringify(status?.acceptedNames)).toString(36)
+    const revision = `${metadata.uid}-${generation}-${names}`
+    const known = this.#followed.get(item.name)
+    if (known?.revision === revision) {
+      known.seen = item.revision
+      known.life.isTerminating = isTerminating
+      return
+    }
+    const life = { isTerminating }
+    const read = () => (newest(item.key) ?? item).object as unknown as CustomResourceDefinition
+    const served = servedVersions(definition, { read, revision, since: item.revision, life, convert: this.#convert })
+    this.#replace(known?.served ?? [], served)
+    this.#followed.set(item.name, { seen: item.revision, revision, life, served })
+  }
+
+  #forget(name: string): void {
+    this.#replace(this.#followed.get(name)?.served ?? [], [])
+    this.#followed.delete(name)
+  }
+
+  #replace(before: ResourceDefinition[], now: ResourceDefinition[]): void {
+    const registry = this.#registry
+    for (const resource of now) {
+      const present = registry.resource(resource.group, resource.version, resource.resource)
+      // What is built in is served by nobody else.
+      if (!present || before.includes(present as ResourceDefinition)) registry.define(resource)
+    }
+    for (const resource of before) {
+      if (registry.serves(resource)) registry.remove(resource.group, resource.version, resource.resource)
+    }
+  }
+}

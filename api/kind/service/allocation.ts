@@ -1,0 +1,220 @@
+import type { ApiObject } from '../../object/object.ts'
+import { type FieldCause, invalid } from '../../object/status.ts'
+import type { ClusterView, TransactionDraft } from '../../resource/definition.ts'
+import { AddressRange } from '../../schema/address-range.ts'
+import type { Service, ServiceSpec } from '../../schema/generated/types/core-v1.ts'
+import { validateServiceAddresses } from '../../schema/validation/core/service-address.ts'
+import { FieldErrors, newCauses } from '../../schema/validation/rule/field-error.ts'
+import { type ExtraCidr, extraCidrs } from './extra-cidrs.ts'
+import { exchangeIpAddress, isReserved } from './ip-address.ts'
+import { defaultIpFamilies } from './ip-families.ts'
+import { choosesNodePorts, mayHaveNodePorts, nodePortsOf, takesClusterIp, takesHealthPort } from './type.ts'
+
+export interface ServiceRanges {
+  /** e.g. `10.43.0.0/16`. */
+  clusterCidr: string
+  /** Both ends belong to it. */
+  nodePorts: { from: number; to: number }
+}
+
+const services = { group: '', resource: 'services', kind: 'Service' }
+
+const clusterIpKey = (address: string) => `allocations/clusterip/${address}`
+const nodePortKey = (port: number) => `allocations/nodeport/${port}`
+
+const specOf = (object: ApiObject | undefined) => (object as Service | undefined)?.spec
+
+export function addressOf(spec: ServiceSpec | undefined): string | undefined {
+  if (!spec?.clusterIP || spec.clusterIP === 'None' || !takesClusterIp(spec)) return undefined
+  return spec.clusterIP
+}
+
+function portsOf(spec: ServiceSpec | undefined): Set<number> {
+  if (!spec || !mayHaveNodePorts(spec)) return new Set()
+  const ports = nodePortsOf(spec)
+  if (spec.healthCheckNodePort && takesHealthPort(spec)) ports.add(spec.healthCheckNodePort)
+  return ports
+}
+
+const outsidePortKey = (port: number) => `outside/${port}`
+
+/** What a service has to itself, as the keys of its claims; and its ports at outside addresses, which no node port is picked from. */
+function claimsOf(object: ApiObject): string[] {
+  const spec = specOf(object)
+  const address = addressOf(spec)
+  const outside = spec?.type === 'LoadBalancer' || spec?.externalIPs?.length ? (spec.ports ?? []) : []
+  const ports = [...[...portsOf(spec)].map(nodePortKey), ...new Set(outside.map(({ port }) => outsidePortKey(port)))]
+  return address === undefined ? ports : [clusterIpKey(address), ...ports]
+}
+
+/**
+ * Addresses and node ports are keys of their own, absent before, in the transaction that writes the service; which
+ * ones are free is read from the services themselves, by an index. Upstream: pkg/registry/core/service/storage/alloc.go.
+ */
+export class ServiceAllocation {
+  readonly #range: AddressRange
+  readonly #ranges: ServiceRanges
+
+  constructor(ranges: ServiceRanges) {
+    this.#ranges = ranges
+    const range = AddressRange.parse(ranges.clusterCidr)
+    if (!range) throw new RangeError(`${ranges.clusterCidr} is not an IPv4 range of 8 to 30 bits, e.g. 10.43.0.0/16`)
+    this.#range = range
+  }
+
+  /** `object` undefined: deleted. Writes what it chose into the object, and its claims into the draft. */
+  allocate(
+    object: ApiObject | undefined,
+    current: ApiObject | undefined,
+    draft: TransactionDraft,
+    view: ClusterView,
+  ): void {
+    const { namespace, name = '' } = (object ?? current)!.metadata
+    const before = specOf(current)
+    if (object) {
+      object.spec ??= {}
+      const spec = object.spec as ServiceSpec
+      if (spec.clusterIP && !spec.clusterIPs?.length) spec.clusterIPs = [spec.clusterIP]
+      // What an older build took in stays as it is.
+      refuseAll(
+        name,
+        newCauses(addressCauses(spec), () => (before ? addressCauses(before) : [])),
+      )
+      refuseAll(name, defaultIpFamilies(spec, before))
+      const claims = view.index(services, claimsOf)
+      const isUsed = (address: string) => claims.has(clusterIpKey(address)) || isReserved(view, address)
+      const further = this.#chooseAddress(name, spec, before, { isUsed, further: () => extraCidrs(view) })
+      // Nobody has an address of a range that was deleted meanwhile.
+      if (further) draft.preconditions.push({ key: further.key, revision: further.revision })
+      this.#choosePorts(name, spec, before, {
+        isClaimed: (port) => claims.has(nodePortKey(port)),
+        isAvoided: (port) => claims.has(outsidePortKey(port)),
+      })
+    }
+    const after = specOf(object)
+    const value = Buffer.from(JSON.stringify({ service: `${namespace}/${name}` }))
+    exchange(draft, value, addressOf(before), addressOf(after), clusterIpKey)
+    exchangeIpAddress(draft, view, (object ?? current)!.metadata, addressOf(before), addressOf(after))
+    const [oldPorts, newPorts] = [portsOf(before), portsOf(after)]
+    for (const port of newPorts) if (!oldPorts.has(port)) exchange(draft, value, undefined, port, nodePortKey)
+    for (const port of oldPorts) if (!newPorts.has(port)) exchange(draft, value, port, undefined, nodePortKey)
+  }
+
+  #chooseAddress(
+    name: string,
+    spec: ServiceSpec,
+    before: ServiceSpec | undefined,
+    { isUsed, further }: { isUsed(address: string): boolean; further(): ExtraCidr[] },
+  ): ExtraCidr | undefined {
+    if (!takesClusterIp(spec)) return undefined
+    // What does not fit together is refused by the rules of the kind, which come later.
+    if (spec.clusterIP === 'None' || (!spec.clusterIP && spec.clusterIPs?.length)) return undefined
+    const asked = spec.clusterIP
+    if (asked && asked === addressOf(before)) return undefined
+    const field = 'spec.clusterIPs'
+    if (asked) {
+      const fail = (why: string) => refuse(name, field, spec.clusterIPs, `failed to allocate IP ${asked}: ${why}`)
+      const { cidr } = this.#range
+      const found = this.#range.contains(asked) ? undefined : further().find(({ range }) => range.contains(asked))
+      if (!found && !this.#range.contains(asked))
+        fail(`the provided IP (${asked}) is not in the valid range. The range of valid IPs is ${cidr}`)
+      if (isUsed(asked)) fail('provided IP is already allocated')
+      return found
+    }
+    // As upstream, the others give addresses once the default range is full.
+    spec.clusterIP = this.#range.pick(isUsed, Math.random)
+    const found = spec.clusterIP
+      ? undefined
+      : further().find(({ range }) => {
+          spec.clusterIP = range.pick(isUsed, Math.random)
+          return spec.clusterIP !== undefined
+        })
+    if (!spec.clusterIP) refuse(name, field, [], `failed to allocate a serviceIP: range ${this.#range.cidr} is full`)
+    spec.clusterIPs = [spec.clusterIP]
+    return found
+  }
+
+  #choosePorts(
+    name: string,
+    spec: ServiceSpec,
+    before: ServiceSpec | undefined,
+    { isClaimed, isAvoided }: Record<'isClaimed' | 'isAvoided', (port: number) => boolean>,
+  ): void {
+    if (!mayHaveNodePorts(spec)) return
+    const { from, to } = this.#ranges.nodePorts
+    const own = portsOf(before)
+    const chosen = portsOf(spec)
+    const check = (port: number, field: string) => {
+      if (own.has(port)) return
+      if (port < from || port > to) {
+        refuse(name, field, port, `provided port is not in the valid range. The range of valid ports is ${from}-${to}`)
+      }
+      if (isClaimed(port)) refuse(name, field, port, 'provided port is already allocated')
+    }
+    const choose = (field: string): number => {
+      const isTaken = (candidate: number) => chosen.has(candidate) || own.has(candidate) || isClaimed(candidate)
+      const port = pickPort(from, to, (one) => isTaken(one) || isAvoided(one)) || pickPort(from, to, isTaken)
+      if (!port) refuse(name, field, 0, 'failed to allocate a nodePort: range is full')
+      chosen.add(port)
+      return port
+    }
+    // A TCP and a UDP port of the same number share one node port, as DNS services expect.
+    const shared = new Map<number, number>()
+    const ports = spec.ports ?? []
+    for (const { port, nodePort } of ports) if (nodePort && !shared.has(port)) shared.set(port, nodePort)
+    for (const [i, port] of ports.entries()) {
+      const field = `spec.ports[${i}].nodePort`
+      if (port.nodePort) check(port.nodePort, field)
+      else if (choosesNodePorts(spec)) {
+        port.nodePort = shared.get(port.port) ?? choose(field)
+        shared.set(port.port, port.nodePort)
+      }
+    }
+    const field = 'spec.healthCheckNodePort'
+    if (!takesHealthPort(spec)) return
+    // One that is there stays: the rules of the kind refuse another.
+    if (before?.healthCheckNodePort && takesHealthPort(before) && spec.healthCheckNodePort) return
+    if (spec.healthCheckNodePort) check(spec.healthCheckNodePort, field)
+    else spec.healthCheckNodePort = choose(field)
+  }
+}
+
+function addressCauses(spec: ServiceSpec): FieldCause[] {
+  const errors = new FieldErrors()
+  validateServiceAddresses(spec, errors)
+  return errors.causes
+}
+
+function refuseAll(name: string, causes: FieldCause[]): void {
+  if (causes.length > 0) throw invalid(services, name, causes)
+}
+
+function refuse(name: string, field: string, value: unknown, why: string): never {
+  const message = `Invalid value: ${JSON.stringify(value)}: ${why}`
+  const cause: FieldCause = { reason: 'FieldValueInvalid', message, field }
+  throw invalid(services, name, [cause])
+}
+
+function pickPort(from: number, to: number, isUsed: (port: number) => boolean): number | undefined {
+  const count = to - from + 1
+  const start = Math.floor(Math.random() * count)
+  for (let step = 0; step < count; step++) {
+    const port = from + ((start + step) % count)
+    if (!isUsed(port)) return port
+  }
+  return undefined
+}
+
+function exchange<K extends string | number>(
+  draft: TransactionDraft,
+  value: Uint8Array,
+  before: K | undefined,
+  after: K | undefined,
+  keyOf: (of: K) => string,
+): void {
+  if (before === after) return
+  if (before !== undefined) draft.changes.push({ key: keyOf(before), value: null })
+  if (after === undefined) return
+  draft.preconditions.push({ key: keyOf(after), revision: 0 })
+  draft.changes.push({ key: keyOf(after), value })
+}

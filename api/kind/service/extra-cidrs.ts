@@ -1,0 +1,30 @@
+import type { Revision } from '../../../mesh/store/store.ts'
+import type { ClusterView } from '../../resource/definition.ts'
+import { AddressRange } from '../../schema/address-range.ts'
+import { servicecidrs } from '../../schema/generated/resources.ts'
+import type { ServiceCIDR } from '../../schema/generated/types/networking-v1.ts'
+
+/** A range for services beside the default one, with the object that says so. */
+export interface ExtraCidr {
+  range: AddressRange
+  key: string
+  revision: Revision
+}
+
+/**
+ * Ranges of IPv4 that the leader has found ready, the default one perhaps among them. Upstream:
+ * pkg/registry/core/service/ipallocator/cidrallocator.go.
+ */
+export function extraCidrs(view: ClusterView): ExtraCidr[] {
+  return view.list(servicecidrs).flatMap(({ metadata, spec, status }) => {
+    const isReady = (status as ServiceCIDR['status'])?.conditions?.some(
+      (condition) => condition.type === 'Ready' && condition.status === 'True',
+    )
+    const seen = isReady && !metadata.deletionTimestamp && view.get(servicecidrs, '', metadata.name!)
+    if (!seen) return []
+    return ((spec as ServiceCIDR['spec'])?.cidrs ?? []).flatMap((cidr) => {
+      const range = AddressRange.parse(cidr)
+      return range ? [{ range, key: seen.key, revision: seen.revision }] : []
+    })
+  })
+}

@@ -1,0 +1,65 @@
+/**
+ * IPv4 or IPv6 for a service's address. Skein's service network is IPv4: who asks for anything else is told so.
+ * Upstream: pkg/registry/core/service/storage/alloc.go, initIPFamilyFields, as on a cluster of one family.
+ */
+import { isEqualJson } from '../../object/json-value.ts'
+import type { FieldCause } from '../../object/status.ts'
+import type { ServiceSpec } from '../../schema/generated/types/core-v1.ts'
+import { familyOf } from '../../schema/validation/rule/address.ts'
+import { FieldErrors } from '../../schema/validation/rule/field-error.ts'
+import { takesClusterIp } from './type.ts'
+
+const family = 'IPv4'
+const absent = 'not configured on this cluster'
+
+/** Fills in the family and the policy; returns what cannot be had. */
+export function defaultIpFamilies(spec: ServiceSpec, before: ServiceSpec | undefined): FieldCause[] {
+  if (!takesClusterIp(spec) || (before && isKept(spec, before))) return []
+  const isFree = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0
+  spec.ipFamilyPolicy ??= before?.ipFamilyPolicy ?? (isFree ? 'RequireDualStack' : 'SingleStack')
+  const isSingle = spec.ipFamilyPolicy === 'SingleStack'
+  const errors = new FieldErrors()
+  const { clusterIPs = [], ipFamilies = [] } = spec
+  if (isSingle) refuseSecond(spec, errors)
+  for (const [i, address] of clusterIPs.entries()) {
+    if (familyOf(address) === 'IPv6' && i >= ipFamilies.length) {
+      errors.invalid(`spec.clusterIPs[${i}]`, clusterIPs, `IPv6 is ${absent}`)
+    }
+  }
+  if (errors.causes.length > 0) return errors.causes
+  spec.ipFamilies = ipFamilies.length > 0 ? ipFamilies : [family]
+  if (isFree) {
+    // Whoever writes its endpoints may write some of either family.
+    const [first] = spec.ipFamilies
+    if (!isSingle && spec.ipFamilies.length === 1) spec.ipFamilies = [first!, first === family ? 'IPv6' : family]
+    return []
+  }
+  if (spec.ipFamilyPolicy === 'RequireDualStack') {
+    const detail = 'this cluster is not configured for dual-stack services'
+    errors.invalid('spec.ipFamilyPolicy', spec.ipFamilyPolicy, detail)
+  }
+  for (const [i, name] of ipFamilies.entries()) {
+    if (name !== family) errors.invalid(`spec.ipFamilies[${i}]`, name, absent)
+  }
+  return errors.causes
+}
+
+/** Also of a service that an older build took in with a family that there is not: it can still be changed elsewhere. */
+function isKept(spec: ServiceSpec, before: ServiceSpec): boolean {
+  if (!takesClusterIp(before) || !before.ipFamilies?.length) return false
+  const { ipFamilyPolicy = before.ipFamilyPolicy, ipFamilies = before.ipFamilies } = spec
+  if (!isEqualJson(ipFamilies, before.ipFamilies) || !isEqualJson(spec.clusterIPs, before.clusterIPs)) return false
+  if (ipFamilyPolicy !== before.ipFamilyPolicy) {
+    // To ask for one family is to give up the second.
+    if (ipFamilyPolicy === 'SingleStack') spec.ipFamilies = ipFamilies.slice(0, 1)
+    return false
+  }
+  Object.assign(spec, { ipFamilyPolicy, ipFamilies })
+  return true
+}
+
+function refuseSecond({ clusterIPs = [], ipFamilies = [] }: ServiceSpec, errors: FieldErrors): void {
+  const text = "must be 'RequireDualStack' or 'PreferDualStack' when multiple"
+  if (clusterIPs.length > 1) errors.invalid('spec.ipFamilyPolicy', 'SingleStack', `${text} cluster IPs are specified`)
+  if (ipFamilies.length > 1) errors.invalid('spec.ipFamilyPolicy', 'SingleStack', `${text} IP families are specified`)
+}

@@ -1,0 +1,54 @@
+import type { Client } from '../../client/client.ts'
+import { isReason } from '../../object/api-error.ts'
+import { timestamp } from '../../object/time.ts'
+import { ipaddresses, servicecidrs, services } from '../../schema/generated/resources.ts'
+import { addressOf } from './allocation.ts'
+import { ipAddressOf, isOfAllocation } from './ip-address.ts'
+
+/** The range that services have their addresses from. Upstream: pkg/controlplane/controller/defaultservicecidr. */
+const defaultRangeName = 'kubernetes'
+
+/**
+ * Makes the object of the default range, and what services of an older version lack: an IPAddress for each address. Safe to
+ * repeat, by each leader.
+ */
+export async function ensureServiceCidr(client: Client, cidr: string, nowMs: number): Promise<void> {
+  const ranges = client.resource(servicecidrs)
+  const made = await ranges.get(defaultRangeName).catch(async (error: unknown) => {
+    if (!isReason(error, 'NotFound')) throw error
+    return await ranges.create({ metadata: { name: defaultRangeName }, spec: { cidrs: [cidr] } })
+  })
+  if (!made.status?.conditions?.some(({ type }) => type === 'Ready')) {
+    const message = 'Kubernetes default Service CIDR is ready'
+    const ready = { type: 'Ready', status: 'True', reason: '', message, lastTransitionTime: timestamp(nowMs) }
+    await ranges.updateStatus({ ...made, status: { conditions: [ready] } })
+  }
+  await ensureIpAddresses(client)
+}
+
+async function ensureIpAddresses(client: Client): Promise<void> {
+  const addresses = client.resource(ipaddresses)
+  const [present, all] = await Promise.all([addresses.list(), client.resource(services).list()])
+  const owners = new Map(
+    all.items.flatMap(({ metadata, spec }) => {
+      const address = addressOf(spec)
+      return address === undefined ? [] : [[address, metadata!] as const]
+    }),
+  )
+  for (const one of present.items) {
+    const { parentRef } = one.spec ?? {}
+    const owner = owners.get(one.metadata!.name!)
+    const isRight = owner?.name === parentRef?.name && owner?.namespace === parentRef?.namespace
+    if (isRight || !isOfAllocation(one)) owners.delete(one.metadata!.name!)
+    else await addresses.delete(one.metadata!.name!).catch(ignore('NotFound'))
+  }
+  for (const [address, owner] of owners) {
+    await addresses.create(ipAddressOf(address, owner)).catch(ignore('AlreadyExists'))
+  }
+}
+
+function ignore(reason: string): (error: unknown) => void {
+  return (error) => {
+    if (!isReason(error, reason)) throw error
+  }
+}

@@ -1,0 +1,58 @@
+import type { OpenApiV2 } from '../../discovery/openapi-v2.ts'
+import type { ExtensionServers } from './extension-servers.ts'
+import { readDocument } from './read-document.ts'
+import type { RemoteApi } from './remote-apis.ts'
+
+const reference = /"#\/definitions\/([^"]+)"/g
+
+/**
+ * The document of OpenAPI 2 with the paths of others and what these refer to. What is called as something of ours and is not the
+ * same gets a name of its own. A server that does not tell is left out. Upstream: k8s.io/kube-aggregator/pkg/controllers/openapi.
+ */
+export async function mergeOpenApiV2(
+  own: OpenApiV2,
+  apis: readonly RemoteApi[],
+  servers: ExtensionServers,
+): Promise<OpenApiV2> {
+  const ofServer = Map.groupBy(apis, ({ service }) => JSON.stringify(service))
+  const told = await Promise.all(
+    [...ofServer.values()].map(async (served) => {
+      const document = await readDocument<OpenApiV2>(servers, served[0]!, '/openapi/v2').catch(() => undefined)
+      return { served, document }
+    }),
+  )
+  return told.reduce((all, { served, document }) => (document ? merged(all, document, served) : all), own)
+}
+
+function merged(own: OpenApiV2, other: OpenApiV2, served: readonly RemoteApi[]): OpenApiV2 {
+  const isServed = (path: string) =>
+    served.some(({ group, version }) => `${path}/`.startsWith(`/apis/${group}/${version}/`))
+  const paths = JSON.stringify(Object.fromEntries(Object.entries(other.paths).filter(([path]) => isServed(path))))
+  const needed = definitionsOf(paths, other)
+  const names = new Map<string, string>()
+  for (const [name, text] of needed) {
+    let free = name
+    for (let n = 2; own.definitions[free] && JSON.stringify(own.definitions[free]) !== text; n++) free = `${name}_v${n}`
+    names.set(name, free)
+  }
+  const renamed = (text: string) =>
+    JSON.parse(text.replace(reference, (_, name: string) => `"#/definitions/${names.get(name) ?? name}"`))
+  const definitions = { ...own.definitions }
+  for (const [name, text] of needed) definitions[names.get(name)!] ??= renamed(text)
+  return { ...own, paths: { ...own.paths, ...renamed(paths) }, definitions }
+}
+
+/** All that a text refers to, also by way of others: each as text. */
+function definitionsOf(text: string, { definitions }: OpenApiV2): Map<string, string> {
+  const found = new Map<string, string>()
+  const todo = [text]
+  for (let next = todo.pop(); next !== undefined; next = todo.pop()) {
+    for (const [, name = ''] of next.matchAll(reference)) {
+      const definition = definitions[name]
+      if (found.has(name) || !definition) continue
+      found.set(name, JSON.stringify(definition))
+      todo.push(found.get(name)!)
+    }
+  }
+  return found
+}

@@ -1,0 +1,44 @@
+import type { MetricSample } from '../../resource/metrics.ts'
+import type { Configuration } from './configuration.ts'
+import type { Counts } from './counts.ts'
+
+type Labels = Record<string, string>
+
+const figure = (
+  name: string,
+  help: string,
+  type: MetricSample['type'],
+  labels: Labels,
+  value: number,
+): MetricSample => {
+  return { name: `apiserver_flowcontrol_${name}`, help, type, labels, value }
+}
+
+/** Upstream's figures, without those of its own way to lend seats. Source: util/flowcontrol/metrics/metrics.go. */
+export function fairnessMetrics({ counts, levels, durations }: Configuration): MetricSample[] {
+  const all = [...counts]
+  const ofSchemas = (name: string, help: string, type: MetricSample['type'], read: (one: Counts) => number) =>
+    all.map((one) => figure(name, help, type, one.labels, read(one)))
+  const ofLevels = (name: string, help: string, read: (level: (typeof levels.all)[number]) => number) =>
+    levels.all.map((level) => figure(name, help, 'gauge', { priority_level: level.name }, read(level)))
+  const rejected = all.flatMap((one) =>
+    [...one.refused].map(([reason, count]) => {
+      const labels = { ...one.labels, reason }
+      return figure('rejected_requests_total', 'Requests that were refused.', 'counter', labels, count)
+    }),
+  )
+  return [
+    ...rejected,
+    ...ofSchemas('dispatched_requests_total', 'Requests that were served.', 'counter', (one) => one.dispatched),
+    ...ofSchemas('current_inqueue_requests', 'Requests that wait in queues.', 'gauge', (one) => one.waiting),
+    ...ofSchemas('current_inqueue_seats', 'Seats that they wait for.', 'gauge', (one) => one.seatsWaiting),
+    ...ofSchemas('current_executing_requests', 'Requests that are being served.', 'gauge', (one) => one.executing),
+    ...ofSchemas('current_executing_seats', 'Seats that they have.', 'gauge', (one) => one.seatsInUse),
+    ...ofLevels('nominal_limit_seats', 'Seats of each priority level.', ({ seats }) => seats.nominal),
+    ...ofLevels('lower_limit_seats', 'Seats that it never lends.', ({ seats }) => seats.least),
+    ...ofLevels('upper_limit_seats', 'Seats with those that it may borrow.', ({ seats }) => seats.most),
+    ...ofLevels('current_limit_seats', 'Seats with those that others would lend it now.', (one) => levels.limitOf(one)),
+    ...durations.waited.figures(),
+    ...durations.executed.figures(),
+  ]
+}

@@ -1,0 +1,12 @@
+import type { Authenticator } from '../../auth/authenticator.ts'
+import type { Authorizer } from '../../auth/authorizer.ts'
+import type { LocalApi } from '../../local/local-api.ts'
+import type { PodStreams } from '../pod/pod-streams.ts'
+
+/** What requests are answered with. */
+export interface ServerContext {
+  api: LocalApi
+  authenticator: Authenticator
+  authorizer: Authorizer
+  podStreams: PodStreams
+}

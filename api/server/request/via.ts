@@ -1,5 +1,0 @@
-/** What brought a request to the server behind the TLS front. */
-export type Via = 'http1' | 'http2'
-
-/** Stands before each body over HTTP/2 that may be silent for long, and is taken off by the front; no other begins so. */
-export const firstByte = Buffer.of(0)

@@ -1,0 +1,43 @@
+import { parseHead } from '../../codec/http-head.ts'
+import { isPodStream, parseRequest, type RequestInfo } from '../request/request-info.ts'
+
+/** The head of an HTTP/1.1 request that leaves HTTP: for SPDY, or for whatever a proxied client and a pod agree on. */
+export interface RequestHead {
+  info: RequestInfo
+  headers: Headers
+  /** Bytes of the head with its empty line. */
+  length: number
+}
+
+/** Bytes of a head that is looked at; a larger one is left to the HTTP server to judge. */
+export const maxHeadBytes = 32 * 1024
+
+/**
+ * Reads the first bytes of a connection. Undefined for all that stays HTTP, or is none: a server of HTTP answers it.
+ * 'incomplete': more bytes are needed to know. `isOfOthers` tells requests that another API server answers.
+ */
+export function parseUpgradeHead(
+  bytes: Buffer,
+  isOfOthers: (info: RequestInfo) => boolean = () => false,
+): RequestHead | 'incomplete' | undefined {
+  const end = bytes.indexOf('\r\n\r\n')
+  if (end < 0) return bytes.length < maxHeadBytes ? 'incomplete' : undefined
+  if (end > maxHeadBytes) return undefined
+  const text = bytes.toString('latin1', 0, end)
+  if (!/\r\nupgrade:/i.test(text)) return undefined
+  const head = parseHead(text)
+  const match = head && /^([A-Z]+) (\/[\x21-\x7e\x80-\xff]*) HTTP\/1\.1$/.exec(head.first)
+  if (!match) return undefined
+  const { headers } = head
+  const info = parseRequest(match[1]!, match[2]!)
+  return isLeaving(info, headers, isOfOthers) ? { info, headers, length: end + 4 } : undefined
+}
+
+/** A request with a body is answered as if it had not asked for more than HTTP. WebSockets are the HTTP server's. */
+function isLeaving(info: RequestInfo, headers: Headers, isOfOthers: (info: RequestInfo) => boolean): boolean {
+  const hasBody = headers.has('transfer-encoding') || (headers.get('content-length') ?? '0') !== '0'
+  if (hasBody || !/\bupgrade\b/i.test(headers.get('connection') ?? '')) return false
+  if (info.proxy) return info.resource !== 'nodes'
+  if (isOfOthers(info)) return true
+  return isPodStream(info) && headers.get('upgrade')?.toLowerCase() === 'spdy/3.1'
+}

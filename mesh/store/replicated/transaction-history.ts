@@ -1,0 +1,119 @@
+import type { CommittedLog } from '../../log/committed-log.ts'
+import { decodeTransaction } from '../operation.ts'
+import type { Revision, Transaction } from '../store.ts'
+import { newestOf } from '../view/newest-changes.ts'
+import type { Version } from '../view/operations.ts'
+import type { KeyRange, OperationPosition } from '../view/rows.ts'
+import type { View } from '../view/view.ts'
+
+/** A transaction of the past, as it was committed. */
+export interface PastOperation extends OperationPosition, Omit<Transaction, 'id' | 'preconditions'> {}
+
+/** A key's value of then. */
+export interface PastValue {
+  /** null: it was absent. */
+  value: Uint8Array | null
+  /** False: transient changes of it came later, which are no longer kept. */
+  isWhole: boolean
+}
+
+const recentOperations = 8
+
+/**
+ * What was done, by whom and why: the durable transactions of the history, found by the view and read from the log. It
+ * needs no majority. Blocks that are no longer kept are undefined.
+ */
+export class TransactionHistory {
+  readonly #view: View
+  readonly #log: CommittedLog
+  /** By block, those that values were read from last: one operation may hold a thousand of them. */
+  readonly #recent = new Map<number, Promise<PastOperation | undefined>>()
+
+  constructor(view: View, log: CommittedLog) {
+    this.#view = view
+    this.#log = log
+  }
+
+  /** Newest first, before a revision and after another: all, or those that changed a key in the ranges. */
+  async before(before: Revision, limit: number, ranges?: readonly KeyRange[], after = 0): Promise<OperationPosition[]> {
+    if (ranges === undefined) return this.#view.past('operationsBetween', { after, before }, limit)
+    let found: OperationPosition[] = []
+    // One range after the other: the view's thread has writes to do in between.
+    for (const range of ranges) {
+      const between = { after: found[limit - 1]?.revision ?? after, before }
+      const more = await this.#view.past('operationsBetween', between, limit, range)
+      if (more.length > 0) found = newestOf([...found, ...more], limit)
+    }
+    return found
+  }
+
+  /** Oldest first. */
+  after(revision: Revision, limit: number): Promise<OperationPosition[]> {
+    return this.#view.past('operationsAfter', revision, limit)
+  }
+
+  /** Transient ones too, as long as they are kept. */
+  at(revision: Revision): Promise<OperationPosition | undefined> {
+    return this.#view.past('operationAt', revision)
+  }
+
+  /** The newest one until a time. */
+  until(timeMs: number): Promise<OperationPosition | undefined> {
+    return this.#view.past('operationUntil', timeMs)
+  }
+
+  /** The oldest one that is kept of those from a revision on. */
+  first(revision: Revision): Promise<OperationPosition | undefined> {
+    return this.#view.past('operationFrom', revision)
+  }
+
+  /** The one that led to this one, as far as it is known: its cause, else the one that changed this key of it before. */
+  behind({ revision, cause }: PastOperation, key: string): Promise<OperationPosition | undefined> {
+    return this.#view.past('operationBehind', key, revision, cause)
+  }
+
+  /** The keys in the ranges that were changed after one revision and until another, in the order of the ranges. */
+  async changedKeys(ranges: readonly KeyRange[], after: Revision, until: Revision, limit: number): Promise<string[]> {
+    const keys = new Set<string>()
+    for (const range of ranges) {
+      if (keys.size >= limit) break
+      for (const key of await this.#view.past('changedKeys', range, after, until, limit - keys.size)) keys.add(key)
+    }
+    return [...keys]
+  }
+
+  /** All beginnings of keys that go on from the prefix by so many parts, each of which ends with a slash. */
+  prefixesBelow(prefix: string, parts: number): Promise<string[]> {
+    return this.#view.past('prefixesBelow', prefix, parts)
+  }
+
+  async read({ block, revision, timeMs }: OperationPosition): Promise<PastOperation | undefined> {
+    const found = await this.#log.get(block)
+    if (found === undefined) return undefined
+    const { id: _id, preconditions: _, ...transaction } = decodeTransaction(found.payload)
+    return { ...transaction, block, revision, timeMs }
+  }
+
+  /** Undefined when it is no longer kept. */
+  async valueAt(key: string, revision: Revision): Promise<PastValue | undefined> {
+    return (await this.valuesAt([key], revision))[0]
+  }
+
+  /** The same of several keys, which are all read at once. */
+  async valuesAt(keys: readonly string[], revision: Revision): Promise<(PastValue | undefined)[]> {
+    const versions = await this.#view.past('versionsAt', keys, revision)
+    return Promise.all(versions.map((version, at) => this.#valueOf(keys[at]!, version)))
+  }
+
+  async #valueOf(key: string, version: Version): Promise<PastValue | undefined> {
+    if (version === 'unknown') return undefined
+    if (version === 'absent') return { value: null, isWhole: true }
+    if ('present' in version) return { value: version.present, isWhole: true }
+    const reading = this.#recent.get(version.block) ?? this.read(version)
+    this.#recent.delete(version.block)
+    this.#recent.set(version.block, reading)
+    if (this.#recent.size > recentOperations) this.#recent.delete(this.#recent.keys().next().value!)
+    const value = (await reading)?.changes.findLast((one) => one.key === key)?.value
+    return value ? { value, isWhole: version.isWhole } : undefined
+  }
+}
