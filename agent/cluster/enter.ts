@@ -16,7 +16,7 @@ import { WebSocketJoinDialler } from '../../mesh/websocket/join-dialler.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { assertRoom } from '../framework/disk-space.ts'
 import type { MemberOptions } from './flags.ts'
-import { removedReason } from './leave.ts'
+import { NodeRemovedError } from './leave.ts'
 import { type ClusterSettings, type NodePlace, readPlace, writePlace } from './place/node-place.ts'
 import { assertAgrees, firstPlace, wishedName } from './place/wished-place.ts'
 import { writeRemembered } from './remembered.ts'
@@ -54,7 +54,7 @@ export async function enterCluster(enter: EnterOptions): Promise<Entered> {
   const keyring = await readPrivateFile(directory.keyring)
   const named = { flag: options.join.token, env: process.env }
   if (place !== undefined && keyring !== undefined) {
-    if (place.removed === 'gone') throw new Error(removedReason)
+    if (place.removed === 'gone') throw new NodeRemovedError()
     assertAgrees(options, place)
     const present = parseKeyring(directory.keyring, keyring)
     // A token that lies about since the join does no harm; who names one now means it.

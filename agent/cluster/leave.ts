@@ -4,6 +4,13 @@ import { type NodePlace, writePlace } from './place/node-place.ts'
 export const removedReason =
   'this node was taken out of its cluster: skein uninstall --state, which keeps its volumes and images, then join it anew'
 
+/** This node is no longer a member, so restarting it cannot help. */
+export class NodeRemovedError extends Error {
+  constructor() {
+    super(removedReason)
+  }
+}
+
 /** Between two looks whether another node leads: the log's configuration can only be asked for. */
 const lookMs = 200
 

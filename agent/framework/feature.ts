@@ -8,6 +8,7 @@ import type { MetricSample } from '../../api/server/metrics.ts'
 import type { AdminHandler, AdminHandlers, AdminRegistry } from './admin-rpc.ts'
 import type { CommandEntry } from './command/command.ts'
 import type { Flags } from './flags.ts'
+import type { Runnable } from './runnable.ts'
 import type { ComponentName, NodeStatus } from './status.ts'
 import type { WarningModules } from './warning.ts'
 import type { WarningCollector, WarningSource, WarningStatus } from './warning-collector.ts'
@@ -36,6 +37,8 @@ export interface FeatureModule<Needs, Gives> {
 export type Started<Gives = unknown> = WarningSource & {
   /** What it provides to the features that start after it. */
   gives?: Gives
+  /** Its background work: on every node, on the leader, or on one node chosen without a leader. */
+  runnables?: readonly Runnable[]
   /** Features stop in the reverse order of their start. */
   stop?(): Promise<void>
   /** Its fields of `skein status`. */

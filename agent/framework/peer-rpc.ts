@@ -1,10 +1,14 @@
+/**
+ * How nodes ask each other: one tunnel for each call. Nodes of earlier releases are peers, so a call's purpose and encoding never
+ * change, and fields are only added. Raw byte streams, such as exec and port-forward, use tunnels directly.
+ */
 import { within } from '../../mesh/clock/deadline.ts'
 import type { Member } from '../../mesh/identity/member.ts'
 import type { Links, PeerKey } from '../../mesh/link/links.ts'
+import { send, TunnelReader } from '../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel, Tunnels } from '../../mesh/tunnel/tunnels.ts'
-import { FrameReader, send } from '../cluster/pod-stream/frame.ts'
 
-/** The nodes of a cluster, and the ways to them. */
+/** The members of the cluster, and the connections to them. */
 export interface Peers {
   links: Pick<Links, 'self' | 'status'>
   tunnels: Tunnels
@@ -13,9 +17,12 @@ export interface Peers {
 
 export type Peer = Pick<Member, 'key' | 'name' | 'number' | 'joinedMs'>
 
+/** The response of one member, or why there is none. */
+export type PeerResult<Response> = { peer: Peer; response: Response; error?: undefined } | { peer: Peer; error: Error }
+
 const maxJsonBytes = 4 * 1024 * 1024
 
-/** This node and those that it is linked with, by their numbers: an order that all agree on without a majority. */
+/** This node and the members linked to it, by member number: an order on which nodes agree without quorum. */
 export function linkedMembers({ links, members }: Omit<Peers, 'tunnels'>): Peer[] {
   const linked = new Set(links.status().flatMap(({ peer, state }) => (state === 'connected' ? [peer] : [])))
   return members()
@@ -23,40 +30,55 @@ export function linkedMembers({ links, members }: Omit<Peers, 'tunnels'>): Peer[
     .sort((a, b) => a.number - b.number)
 }
 
-/** What nodes ask each other, in a tunnel each time: JSON one way, then JSON or bytes the other. Fields only get added. */
-export class PeerCall<Asked, Answer = never> {
-  /** @param timeoutMs for the answer to begin, and for each further piece of it */
+/** A JSON request, answered by JSON or by bytes. */
+export class PeerCall<Request, Response = never> {
+  /** @param timeoutMs for the response to begin, and for each further chunk of it */
   constructor(
     readonly purpose: string,
     readonly timeoutMs: number,
   ) {}
 
-  /** What `answer` throws is thrown at who asked. */
-  serve(tunnels: Tunnels, answer: (asked: Asked, peer: PeerKey) => Promise<Answer>): void {
-    this.serveBytes(tunnels, async function* (asked, peer) {
-      yield Buffer.from(JSON.stringify((await answer(asked, peer)) ?? null))
+  /** The caller gets the message of what `respond` throws. */
+  serve(tunnels: Tunnels, respond: (request: Request, peer: PeerKey) => Promise<Response>): void {
+    this.serveBytes(tunnels, async function* (request, peer) {
+      yield Buffer.from(JSON.stringify((await respond(request, peer)) ?? null))
     })
   }
 
-  serveBytes(tunnels: Tunnels, answer: (asked: Asked, peer: PeerKey) => AsyncIterable<Uint8Array>): void {
-    const converse = async (tunnel: Tunnel, peer: PeerKey) => {
-      for await (const chunk of answer(await jsonOf<Asked>(this.#chunks(tunnel)), peer)) await send(tunnel, chunk)
+  serveBytes(tunnels: Tunnels, respond: (request: Request, peer: PeerKey) => AsyncIterable<Uint8Array>): void {
+    const handle = async (tunnel: Tunnel, peer: PeerKey) => {
+      for await (const chunk of respond(await readJson<Request>(this.#chunks(tunnel)), peer)) await send(tunnel, chunk)
       tunnel.end(null)
     }
     tunnels.accept(this.purpose, (tunnel, _request, peer) => {
-      converse(tunnel, peer).catch((error) => tunnel.destroy(error))
+      handle(tunnel, peer).catch((error) => tunnel.destroy(error))
     })
   }
 
-  /** Rejects when the peer is away, is late, or runs a release that does not know the question. */
-  ask(tunnels: Tunnels, peer: PeerKey, asked: Asked): Promise<Answer> {
-    return jsonOf(this.askBytes(tunnels, peer, asked))
+  /** Rejects if the peer is unreachable or late, and with `UnknownPurposeError` if its release does not know this call. */
+  ask(tunnels: Tunnels, peer: PeerKey, request: Request): Promise<Response> {
+    return readJson(this.askBytes(tunnels, peer, request))
   }
 
-  async *askBytes(tunnels: Tunnels, peer: PeerKey, asked: Asked): AsyncGenerator<Uint8Array> {
+  /**
+   * Asks all linked members at once, and returns their results by member number. This node takes part only if `respondLocally` is
+   * given. Rejects only with what that throws.
+   */
+  askAll(peers: Peers, request: Request, respondLocally?: () => Promise<Response>): Promise<PeerResult<Response>[]> {
+    const results = linkedMembers(peers).flatMap((peer): Promise<PeerResult<Response>> | [] => {
+      if (peer.key === peers.links.self) return respondLocally?.().then((response) => ({ peer, response })) ?? []
+      return this.ask(peers.tunnels, peer.key, request).then(
+        (response) => ({ peer, response }),
+        (error: Error) => ({ peer, error }),
+      )
+    })
+    return Promise.all(results)
+  }
+
+  async *askBytes(tunnels: Tunnels, peer: PeerKey, request: Request): AsyncGenerator<Uint8Array> {
     const tunnel = await tunnels.open(peer, { purpose: this.purpose })
     try {
-      tunnel.end(Buffer.from(JSON.stringify(asked)))
+      tunnel.end(Buffer.from(JSON.stringify(request)))
       yield* this.#chunks(tunnel)
     } finally {
       tunnel.destroy()
@@ -64,7 +86,7 @@ export class PeerCall<Asked, Answer = never> {
   }
 
   async *#chunks(tunnel: Tunnel): AsyncGenerator<Uint8Array> {
-    const reader = new FrameReader(tunnel)
+    const reader = new TunnelReader(tunnel)
     const late = () => new Error(`the other node said nothing for ${this.timeoutMs / 1000} s`)
     for (;;) {
       const chunk = await within(this.timeoutMs, reader.chunk(), late)
@@ -74,13 +96,93 @@ export class PeerCall<Asked, Answer = never> {
   }
 }
 
-async function jsonOf<T>(chunks: AsyncIterable<Uint8Array>): Promise<T> {
+async function readJson<T>(chunks: AsyncIterable<Uint8Array>): Promise<T> {
   const parts: Uint8Array[] = []
   let sizeBytes = 0
   for await (const chunk of chunks) {
     sizeBytes += chunk.byteLength
-    if (sizeBytes > maxJsonBytes) throw new Error(`nodes tell each other ${maxJsonBytes} bytes at a time, at most`)
+    if (sizeBytes > maxJsonBytes) throw new Error(`a message between nodes is larger than ${maxJsonBytes} bytes`)
     parts.push(chunk)
   }
   return JSON.parse(Buffer.concat(parts).toString())
+}
+
+export interface PeerStreamFormat<Request, Item> {
+  purpose: string
+  /** Default 10 s. */
+  openTimeoutMs?: number
+  /** A longer line ends the stream with an error. */
+  maxLineBytes: number
+  /** The request travels as the tunnel's metadata. What `decodeRequest` throws refuses the tunnel. */
+  encodeRequest(request: Request): Record<string, string> | undefined
+  decodeRequest(metadata: Record<string, string>): Request
+  /** One line, without its newline. */
+  encodeItem(item: Item): string
+  decodeItem(line: string): Item
+}
+
+/** A request that is answered by any number of items, one a line, with backpressure and without a deadline. */
+export class PeerStream<Request, Item> {
+  readonly #format: PeerStreamFormat<Request, Item>
+
+  constructor(format: PeerStreamFormat<Request, Item>) {
+    this.#format = format
+  }
+
+  /** Each batch that `respond` yields is one write. Its signal is aborted when the caller has gone. */
+  serve(tunnels: Tunnels, respond: (request: Request, signal: AbortSignal) => AsyncIterable<readonly Item[]>): void {
+    const { purpose, decodeRequest, encodeItem } = this.#format
+    const handle = async (tunnel: Tunnel, request: Request) => {
+      const closed = new AbortController()
+      tunnel.on('close', () => closed.abort())
+      const reader = new TunnelReader(tunnel)
+      for await (const batch of respond(request, closed.signal)) {
+        if (batch.length > 0) await send(tunnel, Buffer.from(batch.map((item) => `${encodeItem(item)}\n`).join('')))
+      }
+      tunnel.end(null)
+      // The tunnel closes only when both directions were read to their end.
+      await reader.chunk()
+    }
+    tunnels.accept(purpose, (tunnel, { metadata = {} }) => {
+      handle(tunnel, decodeRequest(metadata)).catch((error) => tunnel.destroy(error))
+    })
+  }
+
+  /** Ends without an error when the signal is aborted. Throws as `PeerCall.ask` rejects. */
+  async *ask(tunnels: Tunnels, peer: PeerKey, request: Request, signal: AbortSignal): AsyncGenerator<Item, void> {
+    const { purpose, openTimeoutMs, maxLineBytes, encodeRequest, decodeItem } = this.#format
+    const tunnel = await tunnels.open(peer, { purpose, metadata: encodeRequest(request) }, openTimeoutMs)
+    const reader = new TunnelReader(tunnel)
+    const close = () => tunnel.destroy()
+    signal.addEventListener('abort', close)
+    try {
+      if (signal.aborted) return
+      tunnel.end(null)
+      for await (const line of readLines(reader, maxLineBytes)) yield decodeItem(line)
+    } catch (error) {
+      if (!signal.aborted) throw error
+    } finally {
+      signal.removeEventListener('abort', close)
+      close()
+    }
+  }
+}
+
+async function* readLines(reader: TunnelReader, maxLineBytes: number): AsyncGenerator<string> {
+  let parts: Buffer[] = []
+  let sizeBytes = 0
+  for (let chunk = await reader.chunk(); chunk !== undefined; chunk = await reader.chunk()) {
+    for (let start = 0; start < chunk.length; ) {
+      const newline = chunk.indexOf('\n', start)
+      const end = newline < 0 ? chunk.length : newline
+      sizeBytes += end - start
+      if (sizeBytes > maxLineBytes) throw new Error(`the other node sent a line longer than ${maxLineBytes} bytes`)
+      parts.push(chunk.subarray(start, end))
+      start = end + 1
+      if (newline < 0) continue
+      yield (parts.length === 1 ? parts[0]! : Buffer.concat(parts)).toString()
+      parts = []
+      sizeBytes = 0
+    }
+  }
 }

@@ -20,7 +20,7 @@ export interface NodeCalls {
   /** Aborted when the node shall stop, also while it starts. */
   signal: AbortSignal
   /** The node can go on no further, and should stop: why, and what to do. */
-  ended(reason: string): void
+  ended(error: Error): void
 }
 
 /** What exists before the first feature starts. */

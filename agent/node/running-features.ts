@@ -2,6 +2,7 @@ import type { MetricSample } from '../../api/server/metrics.ts'
 import { AdminRegistry } from '../framework/admin-rpc.ts'
 import type { Feature, FeatureList, FeatureModule, RunningNode, Started } from '../framework/feature.ts'
 import { release } from '../framework/release.ts'
+import { type LeadershipSource, startRunnables } from '../framework/runnable.ts'
 import type { ComponentName, NodeStatus, StatusBoard } from '../framework/status.ts'
 import { WarningCollector } from '../framework/warning-collector.ts'
 
@@ -58,6 +59,10 @@ export class RunningFeatures implements RunningNode {
     let started: Started<unknown>
     try {
       started = await start(node)
+      if (started.runnables) {
+        const { mesh } = node as { mesh?: { leadership: LeadershipSource } }
+        started = { ...started, stop: await startRunnables(started.runnables, mesh?.leadership, started.stop) }
+      }
     } catch (error) {
       if (name !== undefined && !this.#isStopped) this.#board.set(name, 'failed', (error as Error).message)
       throw error

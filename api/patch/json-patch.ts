@@ -1,7 +1,8 @@
 /** JSON patch (RFC 6902). Limits as upstream's API server sets them for evanphx/json-patch. */
+
 import { copyJson, getKey, isEqualJson, isObject, type JsonObject, setKey } from '../object/json-value.ts'
 import { PatchedLists } from './long-list.ts'
-import { PatchError } from './patch-error.ts'
+import { PatchError, PatchTestError } from './patch-error.ts'
 
 /** Operations a patch may have. */
 export const maxOperations = 10_000
@@ -89,7 +90,8 @@ class Document {
       return
     }
     if (typeof expected === 'object') this.lists.settle(value)
-    if (!isEqualJson(value, expected)) throw new PatchError('Invalid', `testing value ${path.text} failed: test failed`)
+    if (!isEqualJson(value, expected))
+      throw new PatchTestError('Invalid', `testing value ${path.text} failed: test failed`)
   }
 
   private copy(from: Pointer, path: Pointer): void {

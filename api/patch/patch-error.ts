@@ -8,3 +8,6 @@ export class PatchError extends Error {
     super(message)
   }
 }
+
+/** A `test` operation of a JSON patch found another value. */
+export class PatchTestError extends PatchError {}

@@ -1,6 +1,7 @@
 import { Signal } from '../concurrency/signal.ts'
 import type { Channel, ChannelHandlers, Links, PeerKey } from '../link/links.ts'
 import type { Logger } from '../logger/logger.ts'
+import { decodeRefusal, encodeUnknownPurpose } from './refusal.ts'
 import { type SessionStream, TunnelSession } from './session.ts'
 import { TunnelStream } from './tunnel-stream.ts'
 import type { Tunnel, TunnelRequest, Tunnels } from './tunnels.ts'
@@ -38,7 +39,7 @@ class LinkTunnels implements Tunnels {
       accepted: resolve,
       data: (bytes) => tunnel.received(bytes),
       ended: () => tunnel.ended(),
-      reset: (reason) => (isOpen ? tunnel.wasReset(reason) : reject(new Error(reason))),
+      reset: (reason) => (isOpen ? tunnel.wasReset(reason) : reject(decodeRefusal(reason))),
     })
     const tunnel = new TunnelStream(stream)
     const timer = setTimeout(() => {
@@ -85,7 +86,7 @@ class LinkTunnels implements Tunnels {
     try {
       const request = parseRequest(text)
       const take = this.#purposes.get(request.purpose)
-      if (take === undefined) throw new Error(`tunnels for ${JSON.stringify(request.purpose)} are not served here`)
+      if (take === undefined) throw new Error(encodeUnknownPurpose(request.purpose))
       await take(tunnel, request, peer)
       stream.accept()
     } catch (error) {

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { startControl } from '../../agent/control/control.ts'
-import { LeaderLoops } from '../../agent/framework/leader-loops.ts'
+import { startRunnable } from '../../agent/framework/runnable.ts'
 import { type LocalApi, startLocalApi } from '../../api/local/local-api.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { MemberLog } from '../../mesh/log/member-log.ts'
@@ -38,12 +38,12 @@ export async function openVoter(options: VoterOptions): Promise<Voter> {
   const real = <T>(run: () => T): T => (time ? time.real(run) : run())
   const fast = <T>(run: () => T): T => (time ? time.fast(run) : run())
   const shared = { clock: systemClock, logger: silentLogger }
-  let loops: LeaderLoops | undefined
+  let loops: ((leadership: Leadership) => Promise<void>) | undefined
   let latest: Leadership = { role: 'follower', term: 0, leader: null }
   const follow = async (leadership: Leadership) => {
     latest = leadership
     leadershipChanged(leadership, 'changing')
-    await loops?.follow(leadership)
+    await loops?.(leadership)
     if (loops && leadership === latest)
       leadershipChanged(leadership, leadership.role === 'leader' ? 'working' : 'ended')
   }
@@ -69,9 +69,18 @@ export async function openVoter(options: VoterOptions): Promise<Voter> {
   const clock = time ?? systemClock
   const api = await startLocalApi({ store, clock, log: silentLogger, peer: id })
   const client = api.client('system:kube-controller-manager')
-  loops = new LeaderLoops(
-    (term) => startControl({ client, term, clock, log: silentLogger, clusterCaPem: 'PEM' }),
-    silentLogger,
+  const stopLoops = await startRunnable(
+    {
+      runsOn: 'leader',
+      client,
+      log: silentLogger,
+      start: (leading) => startControl({ ...leading, clock, log: silentLogger, clusterCaPem: 'PEM' }),
+    },
+    {
+      follow: async (listener) => {
+        loops = listener
+      },
+    },
   )
   void follow(latest)
   return {
@@ -79,7 +88,7 @@ export async function openVoter(options: VoterOptions): Promise<Voter> {
     store,
     api,
     async stop() {
-      await loops.stop()
+      await stopLoops()
       await api.stop()
       await opened.close()
       await real(() => log.close())

@@ -1,6 +1,6 @@
 import { raisePriority } from '../../../mesh/thread/priority.ts'
 import { isMember, otherNode, otherNodeReason, plannedEntry } from '../../cluster/first-start.ts'
-import { removedReason } from '../../cluster/leave.ts'
+import { NodeRemovedError } from '../../cluster/leave.ts'
 import { settingsOf } from '../../config/setting.ts'
 import { type CommandContext, CommandError, type CommandModule } from '../../framework/command/command.ts'
 import { untilSignal } from '../../framework/command/signal.ts'
@@ -50,7 +50,7 @@ export const command: CommandModule<NodeFlags> = {
     try {
       const node = await startNode(options, context.log, {
         signal: stopping.signal,
-        ended: (reason) => stopping.abort(new Error(reason)),
+        ended: (error) => stopping.abort(error),
       })
       notifySystemd('READY=1')
       if (node.news !== undefined) context.print(newsText(node.news))
@@ -83,8 +83,7 @@ async function startOptions(flags: NodeFlags, context: CommandContext): Promise<
 
 /** A node that is no member any more is not to be started again and again. */
 function failure(error: unknown): unknown {
-  const isRemoved = error instanceof Error && error.message === removedReason
-  return isRemoved ? new CommandError(removedReason, endedForGood) : error
+  return error instanceof NodeRemovedError ? new CommandError(error.message, endedForGood) : error
 }
 
 function newsText({ recoveryKey, joinToken }: NonNullable<Node['news']>): string {

@@ -1,6 +1,7 @@
 import type { ByteStream } from '../../../api/server/pod/pod-streams.ts'
+import { send } from '../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel } from '../../../mesh/tunnel/tunnels.ts'
-import { type FrameReader, send } from './frame.ts'
+import type { FrameReader } from './frame.ts'
 
 /** What the reader has not read yet as a stream; cancelled, it ends the tunnel. */
 export function readableOf(tunnel: Tunnel, reader: FrameReader): ReadableStream<Uint8Array> {

@@ -1,3 +1,4 @@
+import { TunnelReader } from '../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel } from '../../../mesh/tunnel/tunnels.ts'
 
 /**
@@ -61,45 +62,13 @@ export function encodeNumber(kind: FrameKind, value: number): Buffer {
   return encodeFrame(kind, content)
 }
 
-/** Resolves when the tunnel takes more; rejects when it is gone. */
-export async function send(tunnel: Tunnel, bytes: Uint8Array): Promise<void> {
-  if (tunnel.destroying) throw new Error('the tunnel is closed')
-  if (tunnel.write(bytes)) return
-  await new Promise<void>((resolve, reject) => {
-    const settle = () => {
-      tunnel.off('drain', settle)
-      tunnel.off('close', settle)
-      if (tunnel.destroying) reject(new Error('the tunnel is closed'))
-      else resolve()
-    }
-    tunnel.on('drain', settle)
-    tunnel.on('close', settle)
-  })
-}
-
 /** Reads a tunnel as frames, or as it comes; at most one read is asked for at a time. */
 export class FrameReader {
-  readonly #tunnel: Tunnel
+  readonly #reader: TunnelReader
   #rest: Buffer = Buffer.alloc(0)
-  #hasEnded = false
-  #error: Error | undefined
-  #wake: (() => void) | undefined
 
-  /** streamx 2.28: its own iterator learns of the end only when the other direction has ended too. */
   constructor(tunnel: Tunnel) {
-    this.#tunnel = tunnel
-    tunnel.on('readable', () => this.#wake?.())
-    tunnel.on('end', () => {
-      this.#hasEnded = true
-      this.#wake?.()
-    })
-    tunnel.on('error', (error: Error) => {
-      this.#error = error
-    })
-    tunnel.on('close', () => {
-      if (!this.#hasEnded) this.#error ??= new Error('the tunnel is closed')
-      this.#wake?.()
-    })
+    this.#reader = new TunnelReader(tunnel)
   }
 
   /** The next frame; undefined at the end. Rejects with the peer's reason when it reset the tunnel, and for what is no frame. */
@@ -117,14 +86,14 @@ export class FrameReader {
   async chunk(): Promise<Buffer | undefined> {
     const rest = this.#rest
     this.#rest = Buffer.alloc(0)
-    return rest.byteLength > 0 ? rest : this.#read()
+    return rest.byteLength > 0 ? rest : this.#reader.chunk()
   }
 
   async #take(sizeBytes: number): Promise<Buffer | undefined> {
     const parts = [this.#rest]
     let total = this.#rest.byteLength
     while (total < sizeBytes) {
-      const chunk = await this.#read()
+      const chunk = await this.#reader.chunk()
       if (chunk === undefined) {
         if (total === 0) return undefined
         throw new Error(endedWithinFrame)
@@ -135,17 +104,5 @@ export class FrameReader {
     const whole = parts.length === 1 ? parts[0]! : Buffer.concat(parts, total)
     this.#rest = whole.subarray(sizeBytes)
     return whole.subarray(0, sizeBytes)
-  }
-
-  async #read(): Promise<Buffer | undefined> {
-    for (;;) {
-      const chunk = this.#tunnel.read() as Buffer | null
-      if (chunk !== null) return chunk
-      if (this.#error !== undefined) throw this.#error
-      if (this.#hasEnded) return undefined
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve
-      })
-    }
   }
 }

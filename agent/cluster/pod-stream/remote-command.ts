@@ -1,6 +1,7 @@
 import type { ExecSession } from '../../../api/server/pod/pod-streams.ts'
+import { send } from '../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel } from '../../../mesh/tunnel/tunnels.ts'
-import { encodeFrame, type Frame, type FrameReader, kinds, maxChunkBytes, send } from './frame.ts'
+import { encodeFrame, type Frame, type FrameReader, kinds, maxChunkBytes } from './frame.ts'
 import { type CommandStreams, inputWindowBytes } from './request.ts'
 
 /** A command that runs on another node, as this node's API sees it. */

@@ -11,9 +11,10 @@ import type {
 } from '../../../api/server/pod/pod-streams.ts'
 import type { OwnerCounts } from '../../../mesh/concurrency/owner-counts.ts'
 import type { PeerKey } from '../../../mesh/link/links.ts'
+import { send } from '../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel, Tunnels } from '../../../mesh/tunnel/tunnels.ts'
 import { readableOf, writableOf } from './byte-stream.ts'
-import { encodeJson, FrameReader, kinds, send } from './frame.ts'
+import { encodeJson, FrameReader, kinds } from './frame.ts'
 import { remoteCommand } from './remote-command.ts'
 import { type CommandStreams, errorOf, type PodStreamRequest, podStreamPurpose } from './request.ts'
 

@@ -1,8 +1,9 @@
 import type { AttachOptions, PodStreams } from '../../../api/server/pod/pod-streams.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { send } from '../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel, Tunnels } from '../../../mesh/tunnel/tunnels.ts'
 import { copyToTunnel, joinToTunnel } from './byte-stream.ts'
-import { encodeJson, FrameReader, kinds, send } from './frame.ts'
+import { encodeJson, FrameReader, kinds } from './frame.ts'
 import { type PodStreamRequest, parseRequest, podStreamPurpose, refusalOf } from './request.ts'
 import { serveCommand } from './served-command.ts'
 

@@ -1,4 +1,5 @@
 import type { ExecSession } from '../../../api/server/pod/pod-streams.ts'
+import { send } from '../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel } from '../../../mesh/tunnel/tunnels.ts'
 import { drainFor } from './byte-stream.ts'
 import {
@@ -9,7 +10,6 @@ import {
   type FrameReader,
   kinds,
   maxChunkBytes,
-  send,
 } from './frame.ts'
 import { type CommandStreams, inputWindowBytes } from './request.ts'
 

@@ -3,8 +3,9 @@ import type { Clock } from '../../../mesh/clock/clock.ts'
 import { within } from '../../../mesh/clock/deadline.ts'
 import { readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { type Election, elect, precedesThisNode } from '../../framework/election.ts'
 import { failureText } from '../../framework/health.ts'
-import { linkedMembers, type Peer, type Peers } from '../../framework/peer-rpc.ts'
+import { linkedMembers, type Peers } from '../../framework/peer-rpc.ts'
 import type { NodeStatus } from '../../framework/status.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { type Alert, idOf, type Report, troublesOf, wrongIn } from './alert.ts'
@@ -83,12 +84,12 @@ export class Notifier {
 
   /** Gives the pause until the next; none without receivers. Messages go out beside the rounds: a slow receiver holds up no other. */
   async round(): Promise<number | undefined> {
-    const { clock, nodeName } = this.#options
+    const { clock } = this.#options
     const receivers = this.#options.receivers()
     const pauseMs = Math.min(15_000, ...receivers.map(({ afterMs }) => afterMs / 4))
     const isResting = receivers.length === 0 || clock.monotonicMs() - this.#askedMs < 2 * pauseMs
-    const reports = isResting ? [] : await this.#gather()
-    if (reports[0]?.node === nodeName) this.#tell(receivers, reports)
+    const election = isResting ? undefined : await this.#gather()
+    if (election?.isChosen) this.#tell(receivers, election.responses)
     else this.#outboxes.clear()
     return receivers.length === 0 ? undefined : pauseMs
   }
@@ -113,8 +114,7 @@ export class Notifier {
   async report(digest: string, asker: string): Promise<Answer> {
     const { peers, nodeName, clock, status } = this.#options
     const linked = linkedMembers(peers)
-    const rankOf = (peer: string) => linked.findIndex(({ key }) => key === peer)
-    if (rankOf(asker) < rankOf(peers.links.self)) this.#askedMs = clock.monotonicMs()
+    if (precedesThisNode(peers, asker)) this.#askedMs = clock.monotonicMs()
     const own = this.warnings.map(({ line }) => line)
     const { wrong, confirmed } = await within(10_000, status(), () => new Error('a part of it hangs')).then(
       (told) => ({ wrong: wrongIn(told), confirmed: told.failures?.map(failureText) }),
@@ -145,19 +145,16 @@ export class Notifier {
   }
 
   /** By the nodes' numbers. An earlier release does not answer, and is not silent as long as it has a link. */
-  async #gather(): Promise<Report[]> {
+  async #gather(): Promise<Election<Answer>> {
     const { peers } = this.#options
     const { digest } = this.#ledger
-    const ask = ({ key }: Peer) =>
-      key === peers.links.self
-        ? this.report(digest, key)
-        : reportCall.ask(peers.tunnels, key, { digest }).catch(() => [])
-    const answers = (await Promise.all(linkedMembers(peers).map(ask))).flat()
+    const election = await elect(peers, reportCall, { digest }, () => this.report(digest, peers.links.self))
+    const answers = election.responses
     if (answers.some(({ ledger }) => ledger !== undefined)) {
       void this.learn(answers.flatMap(({ ledger = [] }) => ledger))
       await this.#spread()
     }
-    return answers
+    return election
   }
 
   #tell(receivers: readonly Receiver[], reports: readonly Report[]): void {
@@ -229,11 +226,7 @@ export class Notifier {
 
   /** Who misses it is found out by its digest. */
   async #spread(): Promise<void> {
-    const { peers } = this.#options
-    const others = linkedMembers(peers).filter(({ key }) => key !== peers.links.self)
-    await Promise.allSettled(
-      others.map(({ key }) => ledgerCall.ask(peers.tunnels, key, { ledger: this.#ledger.lines })),
-    )
+    await ledgerCall.askAll(this.#options.peers, { ledger: this.#ledger.lines })
   }
 
   /** Never rejects, and does not wait long: a disk that fails is just what has to be told. */

@@ -8,7 +8,7 @@ import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
-import { Rounds } from '../../framework/reconciler.ts'
+import { Reconciler } from '../../framework/reconciler.ts'
 import type { Notifier } from './notifier.ts'
 import { servePeerCalls } from './peer-rpc.ts'
 import { receiverSecrets, targetOf } from './receiver.ts'
@@ -61,16 +61,20 @@ export async function start({
     return opened
   }
   servePeerCalls(mesh.tunnels, open)
-  const rounds = new Rounds(undefined, async () => (await open()).round(), log)
+  const reconciler = new Reconciler({
+    reconcile: async () => (await open()).round(),
+    failed: ({ message }) => log.warn('alerts were not evaluated; trying again', { error: message }),
+    retry: 60_000,
+  })
   stored.addHandler({
-    added: () => rounds.wake(),
-    updated: () => rounds.wake(),
+    added: () => reconciler.wake(),
+    updated: () => reconciler.wake(),
     deleted: ({ metadata }) => void open().then((notifier) => notifier.forget(metadata!.name!.slice(prefix.length))),
   })
   const warnings = async () => [...receiversOf(stored.list()).warnings, ...((await opened)?.warnings ?? [])]
   return {
+    runnables: [{ runsOn: 'one-node', reconciler }],
     async stop() {
-      rounds.stop()
       stored.stop()
       // A message that has just arrived is noted, and not sent again.
       if (opened) await Promise.race([(await opened).sent(), Bun.sleep(2000)])

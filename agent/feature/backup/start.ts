@@ -14,7 +14,7 @@ import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { ValueOf } from '../../framework/flags.ts'
 import { gauge } from '../../framework/metrics.ts'
-import { Rounds } from '../../framework/reconciler.ts'
+import { Reconciler } from '../../framework/reconciler.ts'
 import type { backupFlags } from './flags.ts'
 import {
   checkSnapshotsCall,
@@ -72,12 +72,16 @@ export async function start({
   servePeerCalls(mesh.tunnels, open)
   const isInUse = options.snapshots.destinations.length > 0 || existsSync(directory.snapshots)
   const situation = existsSync(directory.snapshotDue) ? 'restored' : isInUse ? 'inUse' : 'usual'
-  const rounds = new Rounds(firstPauseMs[situation], async () => (await open()).round(), log)
-  const wake = () => rounds.wake()
+  const reconciler = new Reconciler({
+    reconcile: async () => (await open()).round(),
+    failed: ({ message }) => log.warn('scheduled snapshots were not checked; trying again', { error: message }),
+    retry: 60_000,
+  })
+  const wake = () => reconciler.wake()
   schedules.addHandler({ added: wake, updated: wake, deleted: wake })
   return {
+    runnables: [{ runsOn: 'one-node', reconciler, firstDelayMs: firstPauseMs[situation] }],
     async stop() {
-      rounds.stop()
       schedules.stop()
     },
     status: () => keeper?.status ?? {},

@@ -8,7 +8,8 @@ import { handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import type { Warning } from '../../framework/warning.ts'
-import { ownReport, reportPurpose, sendReports } from './mesh/report.ts'
+import { reportStream } from './mesh/peer-rpc.ts'
+import { ownReport, reportsAndHeartbeats } from './mesh/report.ts'
 import type { Page } from './page.ts'
 import { closeDashboardCall, openDashboardCall } from './rpc.ts'
 import { dashboardNotServed } from './warnings.ts'
@@ -37,11 +38,7 @@ export async function start({ directory, place, keyring, mesh, apiGateway, parts
     members: () => mesh.membership?.members ?? [],
     ownReport: () => ownReport(parts),
   }
-  mesh.tunnels.accept(reportPurpose, (tunnel) => {
-    // It ends by being broken off, when nobody looks any more.
-    tunnel.on('error', () => {})
-    sendReports(tunnel, sources.ownReport).catch(() => tunnel.destroy())
-  })
+  reportStream.serve(mesh.tunnels, () => reportsAndHeartbeats(sources.ownReport))
   let loaded: Page | undefined
   let warnings: Warning[] = []
   let last: Promise<unknown> = Promise.resolve()

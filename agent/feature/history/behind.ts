@@ -1,6 +1,7 @@
 import type { PastOperation, TransactionHistory } from '../../../mesh/store/replicated/transaction-history.ts'
 import type { Revision } from '../../../mesh/store/store.ts'
 import type { OperationPosition } from '../../../mesh/store/view/rows.ts'
+import { decodeOperationKind } from './operation-message.ts'
 import { reasonsIn } from './reason.ts'
 import { nameOf } from './stored-object.ts'
 
@@ -28,9 +29,11 @@ export function subjectsOf(operation: PastOperation): string[] {
 /** Of several changes of one key the last one counts. */
 export const valueIn = ({ changes }: PastOperation, key: string) => changes.findLast((one) => one.key === key)?.value
 
-export const isDeletion = ({ message = '' }: PastOperation) => message.startsWith('delete ')
-export const isReversal = ({ message = '' }: PastOperation) => /^(undo|restore) /.test(message)
-export const isOfStatus = ({ message = '' }: PastOperation) => /^[a-z ]+ [a-z0-9-]+\/status /.test(message)
+export const isCreation = ({ message }: PastOperation) => decodeOperationKind(message).verb === 'create'
+export const isDeletion = ({ message }: PastOperation) => decodeOperationKind(message).verb === 'delete'
+export const isReversal = ({ message }: PastOperation) =>
+  ['undo', 'restore'].includes(decodeOperationKind(message).verb)
+export const isOfStatus = ({ message }: PastOperation) => decodeOperationKind(message).isStatus
 
 /** An operation without its values, of which thousands can be held. */
 export interface Outline extends PastOperation {

@@ -1,8 +1,9 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { Reconciler } from '../../framework/reconciler.ts'
 import { type Configuration, withEndpoints } from './haproxy/configuration.ts'
 import type { Haproxy } from './haproxy/haproxy.ts'
+import { pacing } from './pacing.ts'
 import type { Plan } from './plan/plan.ts'
-import { Rounds } from './rounds.ts'
 
 /**
  * Sends endpoint changes to the running HAProxy, independently of plans and reloads. While a new configuration loads or
@@ -11,7 +12,7 @@ import { Rounds } from './rounds.ts'
 export class EndpointUpdates {
   readonly #haproxy: Haproxy
   readonly #replan: () => void
-  readonly #rounds: Rounds
+  readonly #reconciler: Reconciler
   #served: { plan: Plan; configuration?: Configuration } | undefined
   #newestPlan: Plan | undefined
   /** Keys of Services that changed since the last round, and since the newest plan read their endpoints. */
@@ -21,10 +22,11 @@ export class EndpointUpdates {
   constructor(haproxy: Haproxy, replan: () => void, log: Logger) {
     this.#haproxy = haproxy
     this.#replan = replan
-    this.#rounds = new Rounds(
-      () => this.#send(),
-      ({ message }) => log.warn('endpoint changes were not sent to the proxy', { error: message }),
-    )
+    this.#reconciler = new Reconciler({
+      ...pacing,
+      reconcile: () => this.#send(),
+      failed: ({ message }) => log.warn('endpoint changes were not sent to the proxy', { error: message }),
+    })
   }
 
   /** What HAProxy runs with. */
@@ -36,7 +38,7 @@ export class EndpointUpdates {
     if (![this.#newestPlan, this.#served?.plan].some((plan) => plan?.used.has(`services ${key}`))) return
     this.#changed.add(key)
     this.#changedSincePlan.add(key)
-    this.#rounds.ask()
+    this.#reconciler.wake()
   }
 
   planned(plan: Plan): void {
@@ -52,7 +54,7 @@ export class EndpointUpdates {
   }
 
   stop(): Promise<void> {
-    return this.#rounds.stop()
+    return this.#reconciler.stop()
   }
 
   async #send(): Promise<void> {

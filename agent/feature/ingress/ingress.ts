@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Client } from '../../../api/client/client.ts'
 import { ingressclasses, ingresses } from '../../../api/schema/generated/resources.ts'
 import { controllerName, hasOurStatus, isOurIngress, ownClassName } from './classes.ts'
 import { FollowedObjects } from './followed-objects.ts'
@@ -14,7 +15,7 @@ export class IngressWatch {
   readonly #options: IngressOptions
   readonly #objects: FollowedObjects
   #looking: Promise<void> | undefined
-  #term: number | undefined
+  #leaderClient: Client | undefined
   #isStopped = false
 
   constructor(options: IngressOptions) {
@@ -29,10 +30,10 @@ export class IngressWatch {
     this.#looking = this.#look()
   }
 
-  /** The term in which this node leads, and so writes statuses; undefined while it does not. */
-  lead(term: number | undefined): void {
-    this.#term = term
-    this.proxy?.lead(term)
+  /** The fenced client with which this node writes statuses as the leader; undefined while it does not lead. */
+  lead(client: Client | undefined): void {
+    this.#leaderClient = client
+    this.proxy?.lead(client)
   }
 
   /** HAProxy goes on. */
@@ -52,7 +53,7 @@ export class IngressWatch {
     const { NodeProxy } = await import('./node-proxy.ts')
     if (this.#isStopped) return
     this.proxy = new NodeProxy(this.#options, this.#objects)
-    this.proxy.lead(this.#term)
+    this.proxy.lead(this.#leaderClient)
   }
 
   #isAskedFor(): boolean {

@@ -12,6 +12,7 @@ import {
 } from '../../../api/schema/generated/resources.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { Reconciler } from '../../framework/reconciler.ts'
 import type { Warning } from '../../framework/warning.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import { type ProxyState, runsProxy, stateAnnotation } from '../../network/ownership/ingress-state.ts'
@@ -22,12 +23,12 @@ import { type Configuration, configure, type Machine, withClosed } from './hapro
 import { Haproxy, NotLoaded } from './haproxy/haproxy.ts'
 import { servePasswords } from './haproxy/password-server.ts'
 import { passwordSocket, programDirectory, proxyDirectory } from './haproxy/places.ts'
+import { pacing } from './pacing.ts'
 import { readCertificates } from './plan/certificates.ts'
 import { digestOf } from './plan/model.ts'
 import { challengesName, makePlan, type Plan } from './plan/plan.ts'
 import { claimedPorts, hasIpv6, isFree, ownPods } from './ports.ts'
 import { changesPlan } from './relevance.ts'
-import { Rounds } from './rounds.ts'
 import { type Overview, overviewOf } from './status/overview.ts'
 import { Reporter } from './status/reporter.ts'
 import { Unloadable } from './unloadable.ts'
@@ -54,15 +55,16 @@ const maxThreads = 8
 const freeLooks = 10
 /** Certificates expire, and events are forgotten, without a change of any object. */
 const replanMs = 10 * 60_000
+const pollMs = 1000
 
 /** Keeps this node's HAProxy as the cluster's Ingresses and Gateways ask. */
 export class NodeProxy {
   readonly #options: IngressOptions
   readonly #objects: FollowedObjects
   readonly #haproxy: Haproxy
-  readonly #rounds: Rounds
-  /** Apart from the rounds: routes are served though no majority takes a write. */
-  readonly #telling: Rounds
+  readonly #reconciler: Reconciler
+  /** Writes to the API. It is separate so that routes are served without quorum. */
+  readonly #publisher: Reconciler
   readonly #endpoints: EndpointUpdates
   readonly #unloadable: Unloadable
   /** Ports of other programs, with how often each was found free since. */
@@ -77,7 +79,13 @@ export class NodeProxy {
   #passwords: { stop(): Promise<void> } | undefined
   /** Of the plan before too, which is served until the reload is done. */
   #passwordFiles: Plan['passwords'] = new Map()
-  #looks: ReturnType<typeof setInterval> | undefined
+  /** Runs only while the plan has ports. */
+  readonly #poller = new Reconciler({
+    reconcile: async () => (this.#isPolling ? this.#look().then(() => pollMs) : undefined),
+    failed: ({ message }) => this.#options.log.warn('the proxy was not checked', { error: message }),
+    retry: pollMs,
+  })
+  #isPolling = false
 
   constructor(options: IngressOptions, objects: FollowedObjects) {
     this.#options = options
@@ -91,18 +99,20 @@ export class NodeProxy {
     })
     this.#unloadable = new Unloadable(this.#haproxy)
     this.#endpoints = new EndpointUpdates(this.#haproxy, () => this.#replan(), log)
-    this.#rounds = new Rounds(
-      () => this.#planAndServe(),
-      ({ message }) => {
+    this.#reconciler = new Reconciler({
+      ...pacing,
+      reconcile: () => this.#planAndServe(),
+      failed: ({ message }) => {
         if (this.#failure === undefined) log.error('routes cannot be put in force', { error: message })
         this.#failure = message
-        this.#telling.ask()
+        this.#publisher.wake()
       },
-    )
-    this.#telling = new Rounds(
-      () => this.#tell(),
-      ({ message }) => log.debug('others are not told of the proxy yet', { error: message }),
-    )
+    })
+    this.#publisher = new Reconciler({
+      ...pacing,
+      reconcile: () => this.#tell(),
+      failed: ({ message }) => log.debug('others are not told of the proxy yet', { error: message }),
+    })
     for (const ref of [services, namespaces, nodes]) objects.follow(ref)
     objects.follow(secrets, { fieldSelector: 'type!=helm.sh/release.v1' })
     objects.follow(configmaps, { namespace: 'kube-system', fieldSelector: `metadata.name=${challengesName}` })
@@ -133,25 +143,25 @@ export class NodeProxy {
     return this.#plan ? overviewOf(this.#plan, this.#objects) : []
   }
 
-  lead(term: number | undefined): void {
-    if (term === this.#reporter?.term || this.#rounds.isStopped) return
+  lead(client: Client | undefined): void {
+    if (this.#reconciler.isStopped) return
     // What it still writes is refused: its term is over.
     void this.#reporter?.stop()
-    this.#reporter = term === undefined ? undefined : new Reporter(term, this.#options, this.#objects)
+    this.#reporter = client && new Reporter({ ...this.#options, client }, this.#objects)
     this.#reporter?.report(this.#plan)
   }
 
   async stop(): Promise<void> {
     // Writes are not waited for: without a majority they take long, and nothing depends on them.
-    void this.#telling.stop()
+    void this.#publisher.stop()
     void this.#reporter?.stop()
-    await Promise.all([this.#rounds.stop(), this.#endpoints.stop()])
-    clearInterval(this.#looks)
+    await Promise.all([this.#reconciler.stop(), this.#endpoints.stop()])
+    void this.#poller.stop()
     await this.#passwords?.stop()
   }
 
   #replan(): void {
-    this.#rounds.ask()
+    this.#reconciler.wake()
   }
 
   async #planAndServe(): Promise<void> {
@@ -160,7 +170,7 @@ export class NodeProxy {
     for (;;) {
       // A definition may have come meanwhile, whose objects would seem to be gone.
       await this.#objects.synced()
-      if (this.#rounds.isStopped) return
+      if (this.#reconciler.isStopped) return
       const plan = this.#makePlan()
       try {
         if (!(await this.#serve(plan))) continue
@@ -172,7 +182,7 @@ export class NodeProxy {
       }
       this.#plan = plan
       this.#failure = undefined
-      this.#telling.ask()
+      this.#publisher.wake()
       return
     }
   }
@@ -236,12 +246,9 @@ export class NodeProxy {
     const taken = wanted.flatMap(([port]) => (holders.has(port) ? { port, by: holders.get(port)! } : []))
     this.#state = { ports: [...ports.keys()], taken }
     this.#unloadable.keepOnly(plan, configuration)
-    if (plan.ports.size > 0) this.#looks ??= setInterval(() => void this.#look(), 1000)
-    else {
-      clearInterval(this.#looks)
-      this.#looks = undefined
-      this.#busy.clear()
-    }
+    this.#isPolling = plan.ports.size > 0
+    if (this.#isPolling) this.#poller.wakeAfter(pollMs)
+    else this.#busy.clear()
     return true
   }
 

@@ -4,6 +4,7 @@ import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import { handle } from '../../framework/admin-rpc.ts'
 import type { Started } from '../../framework/feature.ts'
+import type { OnLeader } from '../../framework/runnable.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import type { AgentPorts } from '../../network/ownership/agent-ports.ts'
 import { IngressWatch } from './ingress.ts'
@@ -29,6 +30,7 @@ export async function start({
   log,
 }: Needs): Promise<Started> {
   const { clock } = mesh.consensus
+  const client = localApi.client('system:skein-proxy')
   const watch = new IngressWatch({
     directory,
     payload,
@@ -36,13 +38,17 @@ export async function start({
     nodeName: place.nodeName,
     serviceCidr: place.serviceCidr,
     network: networkAccess,
-    client: localApi.client('system:skein-proxy'),
+    client,
     reservedPorts: [...[...options.listen, options.mesh.listen].map(({ port }) => port), ...Object.values(ownPorts)],
     makeStandIn: () => standInCertificate(clock.nowMs()),
     log: log.child('ingress'),
   })
-  await mesh.leadership.follow(async ({ role, term }) => watch.lead(role === 'leader' ? term : undefined))
+  const writeStatuses: OnLeader['start'] = ({ client }) => {
+    watch.lead(client)
+    return { stop: async () => watch.lead(undefined) }
+  }
   return {
+    runnables: [{ runsOn: 'leader', client, log: log.child('ingress'), start: writeStatuses }],
     stop: () => watch.stop(),
     warnings: () => watch.proxy?.warnings ?? [],
     admin: [handle(listRoutesCall, () => watch.proxy?.overview() ?? [])],

@@ -3,7 +3,7 @@ import type { Client } from '../../../api/client/client.ts'
 import { isReason } from '../../../api/object/api-error.ts'
 import { ingresses, services } from '../../../api/schema/generated/resources.ts'
 import { AdminRefusal } from '../../framework/admin-rpc.ts'
-import { publishAnnotation, reachedPrefix, statusAnnotation } from './annotations.ts'
+import { decodeStatus, publishAnnotation, statusAnnotation } from './annotations.ts'
 import { type Published, wantedOf } from './publication.ts'
 import type { PublishedList, PublishedState, PublishRequest } from './rpc.ts'
 
@@ -15,7 +15,7 @@ function stateOf({ kind, object: { metadata = {} } }: Published): PublishedState
   return {
     namespace: metadata.namespace!,
     object: `${kind.toLowerCase()}/${metadata.name}`,
-    isReached: status.startsWith(reachedPrefix),
+    isReached: decodeStatus(status).isReached,
     status,
   }
 }

@@ -9,8 +9,25 @@ export const statusAnnotation = 'skein.local/publish-status'
 /** Of a Node that is an entrance: `host:port` inside the cluster, where the others offer what they publish. */
 export const entranceAnnotation = 'skein.local/entrance'
 
-/** How a status begins when all is well. */
-export const reachedPrefix = 'reached: '
+/** What `statusAnnotation` holds. */
+export interface PublishStatus {
+  isReached: boolean
+  /** Where the object is reached, or why it is not. Empty if it is not to be published. */
+  detail: string
+}
+
+/** Stored format, which nodes of all releases write and read: do not reword it. */
+const reachedPrefix = 'reached: '
+
+export const encodeStatus = ({ isReached, detail }: PublishStatus): string =>
+  isReached ? reachedPrefix + detail : detail
+
+export function decodeStatus(stored: string): PublishStatus {
+  const isReached = stored.startsWith(reachedPrefix)
+  return { isReached, detail: isReached ? stored.slice(reachedPrefix.length) : stored }
+}
+
+export const notReached = (detail: string): PublishStatus => ({ isReached: false, detail })
 
 /** It is to be published, or still says that it is. */
 export const isOfPublishing = (object: KubernetesObject | undefined): boolean =>

@@ -4,7 +4,7 @@ import { claimsAnnotation } from '../../../api/schema/service/port-claims.ts'
 import { PortOwners } from '../../network/ownership/port-owners.ts'
 import { HostOwners } from '../ingress/plan/host-owners.ts'
 import { storedObjects } from '../ingress/test/stored-objects.ts'
-import { entranceAnnotation, publishAnnotation } from './annotations.ts'
+import { decodeStatus, encodeStatus, entranceAnnotation, publishAnnotation } from './annotations.ts'
 import type { Answer } from './line.ts'
 import { type Published, readPublications, sharedListeners, statusOf } from './publication.ts'
 
@@ -47,13 +47,15 @@ test.each<[Published[], string]>([
 
 test('one entrance is enough; a failure is told when all have answered', () => {
   const answers = new Map<string, Answer | undefined>()
-  expect(statusOf([22], answers)).toStartWith('there is no entrance')
+  expect(statusOf([22], answers)?.detail).toStartWith('there is no entrance')
   answers.set('a', { routes: [], refusal: 'down' }).set('b', undefined)
   expect(statusOf([22], answers)).toBeUndefined()
-  expect(statusOf([22], answers.set('b', { routes: [[22, 'taken']] }))).toBe(
+  expect(statusOf([22], answers.set('b', { routes: [[22, 'taken']] }))?.detail).toBe(
     'port 22 is not reached at a: down; nor at b: taken',
   )
-  expect(statusOf([22], answers.set('b', { routes: [[22, '']] }))).toBe('reached: port 22 at b')
+  const reached = statusOf([22], answers.set('b', { routes: [[22, '']] }))!
+  expect(encodeStatus(reached)).toBe('reached: port 22 at b')
+  expect(decodeStatus('reached: port 22 at b')).toEqual({ isReached: true, detail: 'port 22 at b' })
 })
 
 test('a published port goes to the oldest claim, also against a LoadBalancer on the entrance', () => {

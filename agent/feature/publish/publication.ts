@@ -1,4 +1,5 @@
 /** From annotations to what is published, and at which nodes. Pure, and the same on every node. */
+
 import { keyOf } from '../../../api/client/reflector.ts'
 import type { Service, ServicePort } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Ingress } from '../../../api/schema/generated/types/networking-v1.ts'
@@ -10,7 +11,14 @@ import type { Listener } from '../../network/ownership/node-report.ts'
 import type { PortOwners } from '../../network/ownership/port-owners.ts'
 import type { HostOwners } from '../ingress/plan/host-owners.ts'
 import { isPort, maxRoutes, type Route, routeText, wordsOf } from './allowance.ts'
-import { entranceAnnotation, isOfPublishing, nodesAnnotation, publishAnnotation, reachedPrefix } from './annotations.ts'
+import {
+  entranceAnnotation,
+  isOfPublishing,
+  nodesAnnotation,
+  notReached,
+  type PublishStatus,
+  publishAnnotation,
+} from './annotations.ts'
 import type { Answer } from './line.ts'
 
 export type Published = { kind: 'Service'; object: Service } | { kind: 'Ingress'; object: Ingress }
@@ -170,8 +178,9 @@ function nodesOf(one: Published, access: Pick<NetworkAccess, 'slices'>): string[
 export function statusOf(
   routes: readonly Route[],
   answers: ReadonlyMap<string, Answer | undefined>,
-): string | undefined {
-  if (answers.size === 0) return 'there is no entrance: start a public member, or the rendezvous, with --allow-publish'
+): PublishStatus | undefined {
+  if (answers.size === 0)
+    return notReached('there is no entrance: start a public member, or the rendezvous, with --allow-publish')
   const reached: string[] = []
   for (const route of routes) {
     const said = [...answers].map(([at, answer]) => ({
@@ -181,7 +190,10 @@ export function statusOf(
     const places = said.filter(({ fault }) => fault === '').map(({ at }) => at)
     if (places.length > 0) reached.push(`${routeText(route)} at ${places.join(' and ')}`)
     else if (said.some(({ fault }) => fault === undefined)) return undefined
-    else return `${routeText(route)} is not reached ${said.map(({ at, fault }) => `at ${at}: ${fault}`).join('; nor ')}`
+    else
+      return notReached(
+        `${routeText(route)} is not reached ${said.map(({ at, fault }) => `at ${at}: ${fault}`).join('; nor ')}`,
+      )
   }
-  return reachedPrefix + reached.join(', ')
+  return { isReached: true, detail: reached.join(', ') }
 }

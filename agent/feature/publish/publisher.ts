@@ -22,7 +22,14 @@ import { sourceRangesOf } from '../../network/services/source-ranges.ts'
 import { entrySocket } from '../ingress/haproxy/places.ts'
 import type { HostOwners } from '../ingress/plan/host-owners.ts'
 import { type Allowance, isPort, namePorts, type Route } from './allowance.ts'
-import { entranceAnnotation, nodesAnnotation, reachedPrefix, statusAnnotation } from './annotations.ts'
+import {
+  encodeStatus,
+  entranceAnnotation,
+  nodesAnnotation,
+  notReached,
+  type PublishStatus,
+  statusAnnotation,
+} from './annotations.ts'
 import type { LinesOrder, LinesReport } from './lines.worker.ts'
 import {
   type Publication,
@@ -203,13 +210,17 @@ export class Publisher {
     for (const result of results) if (result.status === 'rejected' && !isOvertaken(result.reason)) throw result.reason
   }
 
-  /** '' of what is not to be published; undefined while it is not known. */
-  #statusOf({ routes, faults }: Publication, isServed: boolean): string | undefined {
-    if (faults.length > 0 || routes.length === 0) return faults[0] ?? ''
+  /** Undefined while the status is not known. */
+  #statusOf({ routes, faults }: Publication, isServed: boolean): PublishStatus | undefined {
+    if (faults.length > 0 || routes.length === 0) return notReached(faults[0] ?? '')
     if (!isServed)
-      return `no ready node serves it: wait for a pod of it to be ready, or name nodes in ${nodesAnnotation}`
+      return notReached(
+        `no ready node serves it: wait for a pod of it to be ready, or name nodes in ${nodesAnnotation}`,
+      )
     if (this.#proxyPorts.length === 0 && routes.some(({ route }) => !isPort(route)))
-      return `Skein's proxy has neither port 80 nor 443 on ${this.#options.nodeName}: a name needs an Ingress or a Gateway that it serves`
+      return notReached(
+        `Skein's proxy has neither port 80 nor 443 on ${this.#options.nodeName}: a name needs an Ingress or a Gateway that it serves`,
+      )
     const answers = new Map(
       [...this.#entrances].map(([place, name]) => [name, this.#thread.report?.answers.get(place)]),
     )
@@ -219,13 +230,15 @@ export class Publisher {
     )
   }
 
-  async #tell({ kind, object }: Publication, message: string | undefined): Promise<void> {
+  async #tell({ kind, object }: Publication, status: PublishStatus | undefined): Promise<void> {
+    if (status === undefined) return
+    const message = encodeStatus(status)
     const { client, events, clock, nodeName } = this.#options
     const { name = '', namespace, annotations = {} } = object.metadata!
-    if (message === undefined || (message || undefined) === annotations[statusAnnotation]) return
+    if ((message || undefined) === annotations[statusAnnotation]) return
     // It is the answer to this state of the object, and to no later one.
     let { resourceVersion } = object.metadata!
-    const isReached = message.startsWith(reachedPrefix)
+    const { isReached } = status
     const reason = isReached ? 'Published' : 'NotPublished'
     if (kind === 'Service') {
       const state = {

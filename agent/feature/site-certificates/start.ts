@@ -6,9 +6,9 @@ import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
 import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { handle } from '../../framework/admin-rpc.ts'
 import type { Started } from '../../framework/feature.ts'
-import { LeaderLoops } from '../../framework/leader-loops.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { linkedMembers } from '../../framework/peer-rpc.ts'
+import type { OnLeader } from '../../framework/runnable.ts'
 import { type Certificates, startCertificates } from './certificates.ts'
 import { addIssuerCall, allowDomainCall, listCertificatesCall, removeIssuerCall, trustCall } from './rpc.ts'
 
@@ -38,18 +38,17 @@ export async function start({ keyring: { authority }, place, mesh, localApi, ...
     log,
   }
   let running: Certificates | undefined
-  const loops = new LeaderLoops((term) => {
-    running = startCertificates({ ...options, client: client.fenced(term) })
+  const startOnLeader: OnLeader['start'] = ({ client }) => {
+    running = startCertificates({ ...options, client })
     const stop = async () => {
       await running?.stop()
       running = undefined
     }
-    return { ready: async () => {}, stop }
-  }, log)
-  await mesh.leadership.follow((current) => loops.follow(current))
+    return { stop }
+  }
   const administration = async () => new (await import('./administration.ts')).Administration(options)
   return {
-    stop: () => loops.stop(),
+    runnables: [{ runsOn: 'leader', client, log, start: startOnLeader }],
     warnings: () => running?.controller?.warnings ?? [],
     figures: () =>
       [...(running?.controller?.endsMs ?? [])].map(([certificate, endMs]) =>

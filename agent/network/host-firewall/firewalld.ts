@@ -10,6 +10,12 @@ const configuration = '/etc/firewalld'
 export const unsavedSettingsMessage =
   "firewalld must be reloaded once to load Skein's policies, and its runtime settings differ from its permanent ones"
 
+export class UnsavedSettingsError extends Error {
+  constructor() {
+    super(unsavedSettingsMessage)
+  }
+}
+
 export const reloadRemedy =
   'run `firewall-cmd --runtime-to-permanent` if you want to keep the runtime settings, then `firewall-cmd --reload`'
 
@@ -42,7 +48,7 @@ export class Firewalld {
   /** Has the running firewalld load the stored policies. Throws when it cannot, or must not. */
   async load(podRange: string, table: ReadonlyMap<string, HostChain>): Promise<void> {
     if (this.#hasReloaded) return
-    if (Bun.deepEquals(table, this.#unsavedIn)) throw new Error(unsavedSettingsMessage)
+    if (Bun.deepEquals(table, this.#unsavedIn)) throw new UnsavedSettingsError()
     if (!(await isInOtherZone(podRange, zoneName(this.#mark)))) {
       // The zone is the administrator's to add to, so it is written only if it is not for this range.
       const stored = existsSync(this.#zoneFile) ? await readFile(this.#zoneFile, 'utf8') : ''
@@ -50,7 +56,7 @@ export class Firewalld {
     }
     if (await hasUnsavedSettings()) {
       this.#unsavedIn = table
-      throw new Error(unsavedSettingsMessage)
+      throw new UnsavedSettingsError()
     }
     await firewallCommand('--reload')
     this.#hasReloaded = true

@@ -21,7 +21,7 @@ import {
   type NftablesChain,
   nftablesChains,
 } from './chain-discovery.ts'
-import { Firewalld, ownerRemedy, reloadRemedy, unsavedSettingsMessage, without } from './firewalld.ts'
+import { Firewalld, ownerRemedy, reloadRemedy, UnsavedSettingsError, without } from './firewalld.ts'
 import { activeAllowRules, isLoaded } from './firewalld-policy.ts'
 import { placementCalls } from './legacy-chains.ts'
 import { conditionOf, placementScript } from './nftables-chains.ts'
@@ -233,26 +233,21 @@ export class HostFirewall {
     const wanted = { forward: asked.forward, input: [...asked.input, ...kept] }
     const add = hooks.flatMap((hook) => missingIn(table, hook))
     let reason = "firewalld does not apply Skein's policies"
+    let remedy = ownerRemedy
     try {
       await this.#firewalld.store(wanted)
       if (isLoaded(table, this.#mark, podRange)) await this.#firewalld.update(present, wanted)
       else await this.#firewalld.load(podRange, table)
     } catch (error) {
       reason = firstLine(error as Error)
+      if (error instanceof UnsavedSettingsError) remedy = reloadRemedy
       if (add.length === 0) found.push(firewalldUpdateFailed(reason))
     }
     const after = add.length === 0 ? undefined : firewalldTable(await this.#read(found))
     if (after === undefined) return
     const hook = hooks.find((one) => missingIn(after, one).length > 0)
     if (hook === undefined) this.#report('firewalld', { add, remove: [] })
-    else
-      noteRefusal(
-        found,
-        missingIn(after, hook),
-        hook,
-        reason,
-        reason === unsavedSettingsMessage ? reloadRemedy : ownerRemedy,
-      )
+    else noteRefusal(found, missingIn(after, hook), hook, reason, remedy)
   }
 
   #report(chain: string, { add }: Placement): void {

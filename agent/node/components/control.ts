@@ -13,7 +13,7 @@ import type { NodePlace } from '../../cluster/place/node-place.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import { startControl } from '../../control/control.ts'
 import type { Started } from '../../framework/feature.ts'
-import { LeaderLoops } from '../../framework/leader-loops.ts'
+import type { OnLeader } from '../../framework/runnable.ts'
 
 interface Needs {
   keyring: Keyring
@@ -27,15 +27,14 @@ interface Needs {
 
 /** The loops that run while this node leads; each leader first sees to it that the cluster has what every cluster has. */
 export async function start({ keyring, addresses, place, mesh, localApi, podStreams, log }: Needs): Promise<Started> {
-  const { consensus, leadership } = mesh
-  const client = localApi.client('system:kube-controller-manager')
+  const { consensus } = mesh
   const { certificatePem: clusterCaPem } = await validCa(keyring.authority, consensus.clock.nowMs())
   const authority = clusterAuthority(keyring.authority, localApi, podStreams, consensus.clock)
   const heard = () => new Map([...consensus.alive].map(([key, atMs]) => [mesh.nameOf(key) ?? key, atMs]))
   const readyForCustomObjects = async () =>
     customObjectsWait(await consensus.requireLevel(customObjectsLevel), (key) => mesh.nameOf(key) ?? key)
-  const start = (term: number) => {
-    const apiServer = localApi.client('system:apiserver').fenced(term)
+  const start: OnLeader['start'] = ({ client, term }) => {
+    const apiServer = client.as('system:apiserver')
     const bootstrapped = bootstrapCluster(apiServer, addresses)
     // Nothing waits for it: after an upgrade it is one write for each service.
     bootstrapped
@@ -58,7 +57,6 @@ export async function start({ keyring, addresses, place, mesh, localApi, podStre
       stop: () => loops.stop(),
     }
   }
-  const loops = new LeaderLoops(start, log.child('control'))
-  await leadership.follow((current) => loops.follow(current))
-  return { stop: () => loops.stop() }
+  const client = localApi.client('system:kube-controller-manager')
+  return { runnables: [{ runsOn: 'leader', client, log: log.child('control'), start }] }
 }

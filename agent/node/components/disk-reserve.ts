@@ -2,7 +2,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
-import { Rounds } from '../../framework/reconciler.ts'
+import { Reconciler } from '../../framework/reconciler.ts'
 import { DiskReserve } from '../disk-reserve.ts'
 import { diskReserveReleased } from '../status/warnings.ts'
 
@@ -12,26 +12,20 @@ const intervalMs = 10_000
 /** Keeps the disk reserve. It starts after the runtime is unpacked, which needs the space more; `startNode` releases it at a start. */
 export async function start({ directory, log }: { directory: DataDirectory; log: Logger }): Promise<Started> {
   const reserves = await DiskReserve.of(directory, log)
-  let looking = Promise.resolve()
-  const look = async () => {
-    for (const reserve of reserves) {
-      await reserve.releaseIfFull()
-      await reserve.restore()
-    }
-  }
-  const round = async () => {
-    looking = look()
-    await looking
-    return intervalMs
-  }
-  const rounds = new Rounds(0, round, log)
+  const reconciler = new Reconciler({
+    async reconcile() {
+      for (const reserve of reserves) {
+        await reserve.releaseIfFull()
+        await reserve.restore()
+      }
+      return intervalMs
+    },
+    failed: ({ message }) => log.warn('the disk reserve was not checked; trying again', { error: message }),
+    retry: 60_000,
+  })
   const diskOf = (reserve: DiskReserve) => (reserve.directory === directory.run ? directory.root : reserve.directory)
   return {
-    async stop() {
-      rounds.stop()
-      // Its failure is logged by the round.
-      await looking.catch(() => {})
-    },
+    runnables: [{ runsOn: 'every-node', reconciler, firstDelayMs: 0 }],
     warnings: () => reserves.filter(({ state }) => state.isReleased).map((one) => diskReserveReleased(diskOf(one))),
     figures: () =>
       reserves.map((reserve) => {

@@ -1,7 +1,9 @@
+import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
+import { Reconciler } from '../../framework/reconciler.ts'
 import type { RunningFeatures } from '../running-features.ts'
 import { StoreHealth, storeLookMs } from '../status/store-health.ts'
 
@@ -10,10 +12,12 @@ export async function start({
   parts,
   mesh: { consensus },
   cluster: { store },
+  log,
 }: {
   parts: RunningFeatures
   mesh: Mesh
   cluster: OpenCluster
+  log: Logger
 }): Promise<Started> {
   const storeHealth = new StoreHealth()
   let hasFailed = false
@@ -30,9 +34,15 @@ export async function start({
     // As a leader it could run no controller, and nobody would notice that it is not ready.
     consensus.standDown()
   }
-  const timer = setInterval(() => void look(), storeLookMs)
+  const reconciler = new Reconciler({
+    reconcile: () => look().then(() => storeLookMs),
+    failed: ({ message }) => log.warn('the health of the store was not checked', { error: message }),
+    retry: storeLookMs,
+  })
+  reconciler.wakeAfter(storeLookMs)
   return {
-    stop: async () => clearInterval(timer),
+    // A read from a failing disk may never end, so it is not waited for.
+    stop: async () => void reconciler.stop(),
     warnings: () => storeHealth.warnings,
     hasHealthChecks: true,
     figures() {

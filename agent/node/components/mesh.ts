@@ -7,12 +7,12 @@ import { logMissing } from '../status/warnings.ts'
 
 interface Needs extends MeshSources {
   /** The node can go on no further: why, and what to do. */
-  ended(reason: string): void
+  ended(error: Error): void
 }
 
 /** The way to the others; nobody is linked before the store is there. */
 export async function start(node: Needs): Promise<Started<{ mesh: Mesh }>> {
-  const failed = ({ message }: Error) => node.ended(`${message}; start it again when that is mended`)
+  const failed = ({ message }: Error) => node.ended(new Error(`${message}; start it again when that is mended`))
   const mesh = await Mesh.open(node, failed).catch((error) => {
     throw refusedAddress(error, '--mesh-listen')
   })

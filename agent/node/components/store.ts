@@ -1,7 +1,7 @@
 import { adminHandlers, whoAnswers } from '../../cluster/admin.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import { openCluster } from '../../cluster/cluster.ts'
-import { removedReason } from '../../cluster/leave.ts'
+import { NodeRemovedError } from '../../cluster/leave.ts'
 import type { Mesh, MeshSources } from '../../cluster/mesh.ts'
 import { timeHandlers } from '../../cluster/time-admin.ts'
 import type { Started } from '../../framework/feature.ts'
@@ -11,7 +11,7 @@ import { clusterWarningsOf, quorumStatus } from '../status/cluster-status.ts'
 interface Needs extends MeshSources {
   mesh: Mesh
   /** The node can go on no further: why, and what to do. */
-  ended(reason: string): void
+  ended(error: Error): void
 }
 
 /** The cluster's log and state, and this node's place among its members. */
@@ -19,8 +19,8 @@ export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster
   const { mesh, place, log, ended } = node
   const cluster = await openCluster({
     ...node,
-    failed: ({ message }) => ended(`${message}; start it again when that is mended`),
-    removed: () => ended(removedReason),
+    failed: ({ message }) => ended(new Error(`${message}; start it again when that is mended`)),
+    removed: () => ended(new NodeRemovedError()),
   })
   log.info('in the cluster', { cluster: place.clusterName, node: place.nodeName, number: place.nodeNumber })
   const { consensus, links } = mesh

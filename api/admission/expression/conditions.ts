@@ -14,7 +14,7 @@ export interface Condition {
 export interface Conditions {
   /** False as soon as one is false. With errors, and none false, the failure policy decides. */
   matches: boolean
-  errors: string[]
+  errors: CelError[]
 }
 
 export function compileConditions(
@@ -29,16 +29,16 @@ export function compileConditions(
   return (input) => {
     const variables = variablesOf(input)
     const budget = new Budget(conditionBudget)
-    const errors: string[] = []
+    const errors: CelError[] = []
     try {
       for (const one of expressions) {
         const value = evaluate(one, variables, budget)
         if (value === false) return { matches: false, errors: [] }
-        if (value instanceof CelError) errors.push(value.message)
+        if (value instanceof CelError) errors.push(value)
       }
     } catch (error) {
       if (!(error instanceof OutOfBudget)) throw error
-      return { matches: true, errors: [error.message] }
+      return { matches: true, errors: [new CelError(error.message, error.code)] }
     }
     return { matches: true, errors }
   }

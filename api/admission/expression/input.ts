@@ -41,6 +41,8 @@ export function variablesOf(input: ExpressionInput): Record<string, Value> {
 const outOfBudget = 'validation failed due to running out of cost budget, no further validation rules will be run'
 
 export class OutOfBudget extends Error {
+  readonly code = 'out-of-budget'
+
   constructor() {
     super(outOfBudget)
   }
@@ -68,7 +70,7 @@ export interface Expression {
 
 /** Throws OutOfBudget. */
 export function evaluate({ source, program }: Expression, variables: Variables, budget: Budget): Value {
-  if ('error' in program) return new CelError(`compilation error: ${program.error}`)
+  if ('error' in program) return new CelError(`compilation error: ${program.error}`, 'compile-error')
   const { value, cost } = program.evaluate(variables)
   budget.take(cost)
   return value instanceof CelError ? new CelError(`expression '${source}' resulted in error: ${value.message}`) : value

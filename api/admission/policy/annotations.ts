@@ -11,12 +11,13 @@ export class PolicyAnnotations {
   readonly #values = new Map<string, Set<string>>()
 
   /** Gives what is wrong. Throws OutOfBudget. */
-  add({ annotations }: CompiledPolicy, variables: Record<string, Value>): string[] {
+  add({ annotations }: CompiledPolicy, variables: Record<string, Value>): CelError[] {
     const budget = new Budget(annotationsBudget)
     return annotations.flatMap(({ annotation, expression }) => {
       const value = evaluate(expression, variables, budget)
-      if (value instanceof CelError) return [value.message]
-      if (value !== null && typeof value !== 'string') return ['valueExpression must evaluate to string or null']
+      if (value instanceof CelError) return [value]
+      if (value !== null && typeof value !== 'string')
+        return [new CelError('valueExpression must evaluate to string or null')]
       const text = (value ?? '').trim().slice(0, maxValueLength)
       if (text === '') return []
       const known = this.#values.get(annotation.key) ?? new Set()

@@ -1,4 +1,5 @@
 import { Counter, Histogram, type MetricSample } from '../../resource/metrics.ts'
+import type { CelErrorCode } from '../../schema/cel/value/value.ts'
 
 /** What was done for an expression that did not hold. */
 type Action = 'allow' | 'deny' | 'audit' | 'warn'
@@ -8,12 +9,16 @@ interface Checked extends Record<string, string> {
   policy_binding: string
 }
 
+interface Failure {
+  code?: CelErrorCode
+}
+
 const boundsSeconds = [5e-7, 0.001, 0.01, 0.1, 1]
 
 /** Upstream: ErrorType of k8s.io/apiserver/pkg/admission/plugin/policy/validating, which calls each refusal an error. */
-function errorType(message: string): string {
-  if (message.startsWith('compilation')) return 'compile_error'
-  return message.startsWith('validation failed due to running out of cost budget') ? 'out_of_budget' : 'invalid_error'
+function errorType({ code }: Failure): string {
+  if (code === 'compile-error') return 'compile_error'
+  return code === 'out-of-budget' ? 'out_of_budget' : 'invalid_error'
 }
 
 /** Upstream: the packages `metrics` of plugin/policy/validating and mutating. */
@@ -37,14 +42,14 @@ export class PolicyMetrics {
     boundsSeconds,
   )
 
-  checked(of: Checked, message: string, action: Action, seconds: number): void {
-    const labels = { ...of, error_type: errorType(message), enforcement_action: action }
+  checked(of: Checked, failure: Failure, action: Action, seconds: number): void {
+    const labels = { ...of, error_type: errorType(failure), enforcement_action: action }
     this.#checks.add(labels)
     this.#durations.observe(labels, seconds)
   }
 
   /** `error` undefined: it was made. */
-  mutated(of: Checked, error: string | undefined, seconds: number): void {
+  mutated(of: Checked, error: Failure | undefined, seconds: number): void {
     const labels = { ...of, error_type: error === undefined ? 'no_error' : errorType(error) }
     this.#mutations.add(labels)
     this.#mutationDurations.observe(labels, seconds)

@@ -105,13 +105,13 @@ export async function mutateByPolicies(request: AdmissionRequest, all: Policies)
       const key = `${name}/${one.name}/${one.params?.metadata.namespace ?? ''}/${one.params?.metadata.name ?? ''}`
       if (request.isReinvoked && !rounds.again.has(key)) continue
       let lastMs = all.registry.clock.monotonicMs()
-      const told = (error?: string) => {
+      const told = (error?: CelError) => {
         const beganMs = lastMs
         lastMs = all.registry.clock.monotonicMs()
         all.metrics.mutated({ policy: name, policy_binding: one.name }, error, (lastMs - beganMs) / 1000)
       }
       const { isChanged, errors } = await mutate(policy, one, hearing, told)
-      if (policy.spec.failurePolicy !== 'Ignore') for (const message of errors) fail(message)
+      if (policy.spec.failurePolicy !== 'Ignore') for (const { message } of errors) fail(message)
       if (isChanged) {
         askAgain(rounds)
         request.isChanged = true
@@ -133,8 +133,8 @@ async function mutate(
   one: PolicyInvocation<Binding>,
   hearing: PolicyEvaluation,
   /** How each mutation went. */
-  told: (error?: string) => void,
-): Promise<{ isChanged: boolean; errors: string[] }> {
+  told: (error?: CelError) => void,
+): Promise<{ isChanged: boolean; errors: CelError[] }> {
   const { request } = hearing
   const input = await hearing.input(one)
   const { matches, errors } = policy.matches(input)
@@ -144,9 +144,9 @@ async function mutate(
   const { match } = one
   const kind = match.definition.kind === match.kind.kind ? match.definition : match.kind
   let object = before
-  const failed = (message: string) => {
-    errors.push(message)
-    told(message)
+  const failed = (error: CelError) => {
+    errors.push(error)
+    told(error)
   }
   for (const { expression, isPatch } of policy.mutations) {
     const budget = new Budget(mutationBudget)
@@ -155,7 +155,7 @@ async function mutate(
     try {
       const made = evaluate(expression, variables, budget)
       if (made instanceof CelError) {
-        failed(made.message)
+        failed(made)
         continue
       }
       const patched = isPatch
@@ -165,7 +165,7 @@ async function mutate(
       told()
     } catch (error) {
       if (!(error instanceof OutOfBudget || error instanceof PatchError || error instanceof ApiError)) throw error
-      failed(error.message)
+      failed(new CelError(error.message, error instanceof OutOfBudget ? error.code : undefined))
     }
   }
   const isChanged = !isEqualJson(before, object)

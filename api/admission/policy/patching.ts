@@ -1,10 +1,11 @@
 /** What the mutations of a policy make of an object. Upstream: plugin/policy/mutating/patch of k8s.io/apiserver/pkg/admission. */
+
 import { isObject, type JsonObject } from '../../object/json-value.ts'
 import { mergeFields } from '../../patch/field-merge.ts'
 import { type FieldType, typeOfSchema } from '../../patch/field-type.ts'
 import { actualType, checkLists, typeOfKey } from '../../patch/field-walk.ts'
 import { jsonPatch } from '../../patch/json-patch.ts'
-import { PatchError } from '../../patch/patch-error.ts'
+import { PatchError, PatchTestError } from '../../patch/patch-error.ts'
 import { toText } from '../../schema/cel/value/convert.ts'
 import { CelError, Dictionary, List, Uint, type Value } from '../../schema/cel/value/value.ts'
 import { type GroupVersionKind, schemaOfKind } from '../../schema/schema.ts'
@@ -81,7 +82,7 @@ export function withOperations(object: JsonObject, made: Value): JsonObject {
   try {
     return jsonPatch(object, operations)
   } catch (error) {
-    if (error instanceof PatchError && error.message.endsWith('test failed')) return object
+    if (error instanceof PatchTestError) return object
     throw error
   }
 }

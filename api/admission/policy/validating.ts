@@ -7,7 +7,7 @@ import { forbidden } from '../../object/status.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
 import type { Registry } from '../../resource/registry.ts'
 import type { Authorize } from '../../schema/cel/library/authorizer.ts'
-import { CelError, type Value } from '../../schema/cel/value/value.ts'
+import { CelError, type CelErrorCode, type Value } from '../../schema/cel/value/value.ts'
 import type {
   ValidatingAdmissionPolicyBindingSpec,
   ValidatingAdmissionPolicySpec,
@@ -35,6 +35,8 @@ interface Policies {
 interface Denial {
   message: string
   reason?: string
+  /** Set if the expression could not be evaluated. */
+  code?: CelErrorCode
 }
 
 /** Of an expression that does not hold, or cannot be told to. */
@@ -90,12 +92,12 @@ function refusal({ definition, name, object }: AdmissionRequest, { message, reas
 function act(
   policy: string,
   { binding, name }: PolicyInvocation<Binding>,
-  { message, index, seconds, isIgnored, isOfAnnotation }: Verdict,
+  { message, code, index, seconds, isIgnored, isOfAnnotation }: Verdict,
   { context }: AdmissionRequest,
   { metrics, log }: Policies,
 ): boolean {
   const tell = (action: Parameters<PolicyMetrics['checked']>[2]) =>
-    metrics.checked({ policy, policy_binding: name }, message, action, seconds)
+    metrics.checked({ policy, policy_binding: name }, { code }, action, seconds)
   if (isIgnored) {
     tell('allow')
     return false
@@ -131,9 +133,12 @@ function verdicts(
     return { ...denial, index, seconds: (lastMs - beganMs) / 1000 }
   }
   const isIgnored = policy.spec.failurePolicy === 'Ignore'
-  const failed = (message: string, index = 0) => ({ ...verdict({ message }, index), isIgnored })
+  const failed = ({ message, code }: Denial, index = 0) => ({ ...verdict({ message, code }, index), isIgnored })
   const { matches, errors } = policy.matches(input)
-  if (errors.length > 0) return [failed(errors.length === 1 ? errors[0]! : `[${errors.join(', ')}]`)]
+  if (errors.length > 0)
+    return [
+      failed(errors.length === 1 ? errors[0]! : { message: `[${errors.map(({ message }) => message).join(', ')}]` }),
+    ]
   if (!matches) return []
   const budget = new Budget(policyBudget)
   const known = variablesOf(input)
@@ -142,15 +147,15 @@ function verdicts(
     const found = policy.validations.flatMap((one, index) => {
       const value = evaluate(one.expression, variables, budget)
       if (value === true) return []
-      if (value instanceof CelError) return [failed(value.message, index)]
-      if (value !== false) return [failed('must evaluate to bool', index)]
+      if (value instanceof CelError) return [failed(value, index)]
+      if (value !== false) return [failed({ message: 'must evaluate to bool' }, index)]
       const { reason } = one.validation
       return [verdict({ message: messageOf(one, variables, budget), ...(reason && { reason }) }, index)]
     })
     const wrong = annotations.add(policy, variables)
-    return [...found, ...wrong.map((message) => ({ ...failed(message), isOfAnnotation: true }))]
+    return [...found, ...wrong.map((error) => ({ ...failed(error), isOfAnnotation: true }))]
   } catch (error) {
-    if (error instanceof OutOfBudget) return [failed(error.message)]
+    if (error instanceof OutOfBudget) return [failed(error)]
     throw error
   }
 }

@@ -34,5 +34,6 @@ export async function meetsConditions(
   })
   if (!matches || errors.length === 0) return matches
   if (failurePolicy === 'Ignore') return false
-  throw forbidden(definition, name, errors.length === 1 ? errors[0]! : `[${errors.join(', ')}]`)
+  const messages = errors.map(({ message }) => message).join(', ')
+  throw forbidden(definition, name, errors.length === 1 ? messages : `[${messages}]`)
 }

@@ -7,6 +7,9 @@ export class DecodeError extends Error {
   override readonly name = 'DecodeError'
 }
 
+/** A JSON value is nested deeper than `maxDepth`. */
+export class MaxDepthError extends DecodeError {}
+
 /** Levels of a value; more are refused: no kind needs them, and walking them takes stack. */
 export const maxDepth = 1_000
 
@@ -53,7 +56,7 @@ function scan(text: string): number {
     if (code === quote) i = stringEnd(text, i)
     else if (code === 0x3a) colons++
     else if (code === 0x7b || code === 0x5b) {
-      if (++depth > maxDepth) throw new DecodeError('exceeded max depth')
+      if (++depth > maxDepth) throw new MaxDepthError('exceeded max depth')
     } else if (code === 0x7d || code === 0x5d) depth--
   }
   return colons

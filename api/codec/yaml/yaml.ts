@@ -1,5 +1,5 @@
 /** YAML documents to values, read as Kubernetes reads them. */
-import { countKeys, DecodeError, parseJson } from '../json/json.ts'
+import { countKeys, DecodeError, MaxDepthError, parseJson } from '../json/json.ts'
 import { type ParsedYaml, readYaml } from './read.ts'
 import { yamlError } from './source.ts'
 
@@ -34,7 +34,7 @@ function tryJson(text: string): ParsedYaml | undefined {
     return countKeys(value) === keyCount ? { value, duplicateKeys: [] } : undefined
   } catch (error) {
     // Flow mappings look like JSON; too deep ones stay refused.
-    if (error instanceof DecodeError && !error.message.includes('max depth')) return undefined
+    if (error instanceof DecodeError && !(error instanceof MaxDepthError)) return undefined
     throw error
   }
 }

@@ -49,6 +49,9 @@ export interface ExecSession {
 /** Why a direction of a port-forward breaks when the program in the pod has reset the connection. */
 export const resetByPod = 'the pod has reset the connection'
 
+/** The error may have crossed a tunnel, which carries only its message. `resetByPod` is therefore wire format: do not reword it. */
+export const isResetByPod = (error: unknown): boolean => (error instanceof Error ? error.message : error) === resetByPod
+
 /** An end of `readable` or `writable` ends that direction only; aborting `writable` resets the connection. */
 export interface ByteStream {
   readable: ReadableStream<Uint8Array>

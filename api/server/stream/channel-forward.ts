@@ -1,6 +1,6 @@
 import type { ServerWebSocket } from 'bun'
 import { badRequest } from '../../object/status.ts'
-import { type ByteStream, resetByPod } from '../pod/pod-streams.ts'
+import { type ByteStream, isResetByPod } from '../pod/pod-streams.ts'
 import type { Pausable } from './byte-pipe.ts'
 import type { ChannelProtocol } from './channel-protocol.ts'
 import { Channels } from './channels.ts'
@@ -93,7 +93,7 @@ export class ChannelForward implements StreamSession {
       await readable.cancel().catch(() => {})
       await channels.send(
         channel + 1,
-        Buffer.from(forwardFailure(port, text === resetByPod ? 'connection reset' : text)),
+        Buffer.from(forwardFailure(port, isResetByPod(reason) ? 'connection reset' : text)),
       )
     }
   }

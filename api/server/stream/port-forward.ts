@@ -1,4 +1,4 @@
-import { type ByteStream, resetByPod } from '../pod/pod-streams.ts'
+import { type ByteStream, isResetByPod } from '../pod/pod-streams.ts'
 import { joinWithPod } from './join.ts'
 import { SpdyConnection, type SpdyStream, type SpdyTransport } from './spdy/connection.ts'
 
@@ -66,7 +66,7 @@ export class PortForward {
     } catch (reason) {
       // kubectl ends all its connections when it is told an error: a reset is of this one alone.
       const text = reason instanceof Error ? reason.message : String(reason)
-      if (text !== resetByPod) await error.write(Buffer.from(forwardFailure(port, text)))
+      if (!isResetByPod(reason)) await error.write(Buffer.from(forwardFailure(port, text)))
       data.reset()
     }
     error.end()

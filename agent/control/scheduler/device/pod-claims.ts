@@ -7,7 +7,13 @@ import type { NodeInfo } from '../model/node-info.ts'
 import { type DeviceAllocation, type DeviceInventory, findDevices } from './allocator.ts'
 import { attachmentOf } from './binding-conditions.ts'
 import { type ExtendedClaim, extendedClaimOf } from './extended-claim.ts'
-import { AllocationError, alternativesOf, type ClassLookup, type RequestAlternative } from './request.ts'
+import {
+  AllocationError,
+  alternativesOf,
+  type ClassLookup,
+  type RequestAlternative,
+  SelectorRuntimeError,
+} from './request.ts'
 
 const maxUsers = 256
 
@@ -38,6 +44,8 @@ export class PodClaims {
   readonly hindering = new Set<ResourceClaim>()
   readonly #requests: RequestAlternative[][] = []
   readonly #choices = new Map<string, DeviceChoice | string>()
+  /** Names of the nodes on which a selector failed. */
+  readonly #fatalNodes = new Set<string>()
 
   /** @param classNames of the pod's extended resources for which a class stands */
   constructor(
@@ -83,9 +91,17 @@ export class PodClaims {
     if (!this.#choices.has(node.name))
       this.#choices.set(
         node.name,
-        orReason(() => this.#choose(node)),
+        orReason(
+          () => this.#choose(node),
+          () => this.#fatalNodes.add(node.name),
+        ),
       )
     return this.#choices.get(node.name)!
+  }
+
+  /** Whether the refusal that `on` returned for this node ends the attempt on all nodes. */
+  isFatalOn(node: NodeInfo): boolean {
+    return this.#fatalNodes.has(node.name)
   }
 
   #choose(info: NodeInfo): DeviceChoice | string {
@@ -105,10 +121,11 @@ export class PodClaims {
   }
 }
 
-function orReason<T>(judge: () => T): T | string {
+function orReason<T>(judge: () => T, selectorFailed?: () => void): T | string {
   try {
     return judge()
   } catch (error) {
+    if (error instanceof SelectorRuntimeError) selectorFailed?.()
     if (error instanceof AllocationError) return error.message
     throw error
   }

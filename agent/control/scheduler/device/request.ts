@@ -13,6 +13,9 @@ export class AllocationError extends Error {
   override readonly name = 'AllocationError'
 }
 
+/** A selector failed on a device. As in Kubernetes, this ends the scheduling attempt on all nodes. */
+export class SelectorRuntimeError extends AllocationError {}
+
 /** One way to meet a request of a claim. */
 export interface RequestAlternative extends ExactDeviceRequest {
   claim: ResourceClaim
@@ -68,10 +71,11 @@ export function selects(
 ): boolean {
   const passes = (whose: string, { selectors = [] }: Pick<RequestAlternative, 'selectors'>) =>
     selectors.every(({ cel }, i) => {
-      const { answer, cost } = testOf(cel?.expression ?? '', spend)(driver, device)
+      const { answer, cost, isCompileError } = testOf(cel?.expression ?? '', spend)(driver, device)
       spend(1 + cost / costOfStep)
-      if (typeof answer === 'string') throw new AllocationError(`${whose}: selector #${i}: ${answer}`)
-      return answer
+      if (typeof answer === 'boolean') return answer
+      const message = `${whose}: selector #${i}: ${answer}`
+      throw isCompileError ? new AllocationError(message) : new SelectorRuntimeError(message)
     })
   return (
     passes(`class ${nameOf(wish.deviceClass)}`, wish.deviceClass.spec) && passes(`claim ${keyOf(wish.claim)}`, wish)

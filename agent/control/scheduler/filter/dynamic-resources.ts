@@ -14,7 +14,7 @@ export const dynamicResources: Filter = {
     return (node) => {
       const choice = needs.on(node)
       if (typeof choice !== 'string') return undefined
-      return { ...unresolvable(choice), isFatal: choice.includes(': CEL runtime error: ') }
+      return { ...unresolvable(choice), isFatal: needs.isFatalOn(node) }
     }
   },
 }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { Backoff } from '../../../../mesh/clock/backoff.ts'
+import { elect } from '../../../framework/election.ts'
 import { linkedMembers, type Peers } from '../../../framework/peer-rpc.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { fileCall, type Holdings, holdingsCall, newsCall, pruneCall } from './peer-rpc.ts'
@@ -84,10 +85,8 @@ export class Keeper {
     await rm(this.#options.dueFile, { force: true })
     this.#problems.delete('take')
     log.info('a snapshot is taken', { name })
-    const others = linkedMembers(peers).filter(({ key }) => key !== peers.links.self)
     // Who misses the news finds out in its next round.
-    const spread = () =>
-      Promise.allSettled([this.tend(), ...others.map(({ key }) => newsCall.ask(peers.tunnels, key, {}))])
+    const spread = () => Promise.allSettled([this.tend(), newsCall.askAll(peers, {})])
     await spread()
     // Now each sees where the others have put it.
     await spread()
@@ -195,20 +194,15 @@ export class Keeper {
 
   async #look(afresh = false): Promise<Situation> {
     const { peers, clock } = this.#options
-    const ask = (key: string) =>
-      key === peers.links.self
-        ? this.stock.holdings(afresh)
-        : // One that does not answer keeps none: the next takes its place.
-          holdingsCall.ask(peers.tunnels, key, { afresh }).catch(() => [])
-    const linked = linkedMembers(peers)
-    const rank = linked.findIndex(({ key }) => key === peers.links.self)
-    const elders = peers.members().filter(({ number }) => number < (linked[rank]?.number ?? 0))
-    const all = (await Promise.all(linked.map(({ key }) => ask(key)))).flat()
+    // A node that does not respond holds no snapshots for this purpose: the next takes its place.
+    const { responses: all, missesEarlierMember } = await elect(peers, holdingsCall, { afresh }, () =>
+      this.stock.holdings(afresh),
+    )
     const foundedMs = Math.min(...peers.members().map(({ joinedMs }) => joinedMs))
     return {
       all,
       schedule: this.#parse(this.#options.schedule()),
-      lacksElder: elders.length > rank,
+      lacksElder: missesEarlierMember,
       // One that was founded by a clock that was ahead does not wait for that day.
       foundedMs: foundedMs > clock.nowMs() + hourMs ? 0 : foundedMs,
       nowMs: clock.nowMs(),

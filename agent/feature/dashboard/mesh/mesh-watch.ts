@@ -1,8 +1,8 @@
 import type { Member } from '../../../../mesh/identity/member.ts'
-import type { Tunnel, Tunnels } from '../../../../mesh/tunnel/tunnels.ts'
-import { FrameReader } from '../../../cluster/pod-stream/frame.ts'
+import type { Tunnels } from '../../../../mesh/tunnel/tunnels.ts'
 import { meshView } from './mesh-view.ts'
-import { beatMs, type NodeReport, reportPurpose } from './report.ts'
+import { reportStream } from './peer-rpc.ts'
+import { beatMs, type NodeReport } from './report.ts'
 
 export interface MeshSources {
   nodeName: string
@@ -12,7 +12,8 @@ export interface MeshSources {
 }
 
 interface Peer {
-  tunnel?: Tunnel
+  /** Aborted when the peer is no longer watched. */
+  dropped: AbortController
   isAsked: boolean
   report?: NodeReport
   /** Counted in looks and not in time: where this node itself stood still, the others were not silent. */
@@ -23,7 +24,6 @@ interface Peer {
 const silentLooks = 4
 /** For a node that is away, or of a release that does not tell. */
 const retryMs = 2000
-const maxLineLength = 1024 * 1024
 
 /** Hears all nodes for as long as some browser looks, once for all of them. */
 export class MeshWatch {
@@ -68,7 +68,7 @@ export class MeshWatch {
     const others = members().filter(({ name }) => name !== nodeName)
     this.#keepOnly(others.map(({ key }) => key))
     const heard = others.map(({ name, key }) => {
-      const peer = this.#peers.get(key) ?? { isAsked: false, quietLooks: 0 }
+      const peer = this.#peers.get(key) ?? { dropped: new AbortController(), isAsked: false, quietLooks: 0 }
       this.#peers.set(key, peer)
       if (!peer.isAsked) void this.#ask(key, peer)
       return { name, report: peer.report, isSilent: peer.report !== undefined && peer.quietLooks >= silentLooks }
@@ -86,34 +86,22 @@ export class MeshWatch {
     for (const [key, peer] of this.#peers) {
       if (keys.includes(key)) continue
       this.#peers.delete(key)
-      peer.tunnel?.destroy()
+      peer.dropped.abort()
     }
   }
 
   async #ask(key: string, peer: Peer): Promise<void> {
     peer.isAsked = true
     try {
-      peer.tunnel = await this.sources.tunnels.open(key, { purpose: reportPurpose })
-      const reader = new FrameReader(peer.tunnel)
-      if (this.#peers.get(key) === peer) await hear(reader, peer)
+      for await (const report of reportStream.ask(this.sources.tunnels, key, undefined, peer.dropped.signal)) {
+        peer.quietLooks = 0
+        peer.report = report ?? peer.report
+      }
     } catch {
       // Of a node that does not tell, the state of this node's link to it is shown.
     }
-    peer.tunnel?.destroy()
     peer.report = undefined
     await Bun.sleep(retryMs)
     peer.isAsked = false
-  }
-}
-
-async function hear(reader: FrameReader, peer: Peer): Promise<void> {
-  const decoder = new TextDecoder()
-  let rest = ''
-  for (let chunk = await reader.chunk(); chunk && rest.length < maxLineLength; chunk = await reader.chunk()) {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n')
-    rest = lines.pop()!
-    peer.quietLooks = 0
-    const newest = lines.findLast((line) => line !== '')
-    if (newest) peer.report = JSON.parse(newest) as NodeReport
   }
 }

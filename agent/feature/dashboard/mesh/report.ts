@@ -1,12 +1,8 @@
-import type { Tunnel } from '../../../../mesh/tunnel/tunnels.ts'
 import { hostAddresses } from '../../../cluster/own-addresses.ts'
-import { send } from '../../../cluster/pod-stream/frame.ts'
 import type { RunningNode } from '../../../framework/feature.ts'
 import type { NamedLink, QuorumStatus } from '../../../framework/status.ts'
 import { networkWaysCall } from '../../../network/rpc.ts'
 
-/** In a tunnel of this purpose come lines: a `NodeReport` in JSON, or nothing as a sign of life. Fields are only added. */
-export const reportPurpose = 'node-reports'
 export const beatMs = 500
 
 /** What a node tells of itself while somebody looks at the page of another. */
@@ -40,14 +36,14 @@ export async function ownReport(parts: RunningNode): Promise<NodeReport> {
   }
 }
 
-/** Until the tunnel is gone, which rejects. */
-export async function sendReports(tunnel: Tunnel, read: () => Promise<NodeReport>): Promise<never> {
+/** Reports, with heartbeats between them, for as long as they are read. */
+export async function* reportsAndHeartbeats(read: () => Promise<NodeReport>): AsyncGenerator<[NodeReport | undefined]> {
   for (;;) {
     const report = await read()
     // All reports together grow with the square of the nodes: of many they come less often.
     const beats = Math.max(4, report.links.length / 2)
     for (let beat = 0; beat < beats; beat++) {
-      await send(tunnel, Buffer.from(beat === 0 ? `${JSON.stringify(report)}\n` : '\n'))
+      yield [beat === 0 ? report : undefined]
       await Bun.sleep(beatMs)
     }
   }

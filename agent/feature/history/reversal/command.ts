@@ -2,13 +2,13 @@ import { parseMessage } from '../../../../api/object/trailers.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
 import type { OperationPosition } from '../../../../mesh/store/view/rows.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import { isByLoop, isOfStatus, isReversal, type Outline, outlineOf, subjectOf } from '../behind.ts'
+import { isByLoop, isOfStatus, type Outline, outlineOf, subjectOf } from '../behind.ts'
 import { type Inquiry, readAtOnce, slicesOf } from '../inquiry.ts'
 import { maxReadOperations } from '../log.ts'
+import { decodeOperationKind } from '../operation-message.ts'
 import { rootUser } from '../rights.ts'
 import { rangesOf } from '../scope.ts'
 import { nameOf } from '../stored-object.ts'
-import { retentionSuffix } from './postponement.ts'
 
 /** Between two writes of one command there is no more time than this, and no more of others' operations. */
 const maxPauseMs = 60_000
@@ -57,7 +57,7 @@ export async function lastChange(inquiry: Inquiry, namespace: string | undefined
     const { user } = operation.author
     if (isByLoop(operation) || isOfStatus(operation) || nameOf(subjectOf(operation)) === undefined) continue
     // It only prepared an undo, which a second `undo --last` is meant to finish.
-    if (isReversal(operation) && parseMessage(operation.message).message.endsWith(retentionSuffix)) continue
+    if (decodeOperationKind(operation.message).isRetention) continue
     if (isRoot ? user === 'system:admin' || !user.startsWith('system:') : user === rights.user.name) return operation
   }
   const whose = isRoot ? "a person's" : 'yours'

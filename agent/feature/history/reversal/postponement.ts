@@ -1,10 +1,8 @@
+import { retentionSuffix } from '../operation-message.ts'
 import { keyOf, nameOf } from '../stored-object.ts'
 import { claims, volumes } from './data/cluster-state.ts'
 import { lossesAfter, retain } from './data/guard.ts'
 import { Plan } from './plan.ts'
-
-/** Ends the log message of an operation that only saved data for a later undo or restore. */
-export const retentionSuffix = ' (retain data first)'
 
 /**
  * What can be done of a plan that has to wait, because objects are Terminating or a PVC has another volume: the data that

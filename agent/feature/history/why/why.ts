@@ -1,6 +1,6 @@
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ExplanationSpec, ExplanationStatus, Sentence } from '../api/kinds.ts'
-import { isByLoop, isReversal, Origins, type Outline, subjectsOf } from '../behind.ts'
+import { isByLoop, isCreation, isReversal, Origins, type Outline, subjectsOf } from '../behind.ts'
 import { pastWithCauses } from '../causes.ts'
 import type { Inquiry } from '../inquiry.ts'
 import { neverWas, rangesOf } from '../scope.ts'
@@ -28,7 +28,7 @@ async function sentencesOf(inquiry: Inquiry, key: string): Promise<Sentence[]> {
   const isPod = nameOf(key)!.resource === 'pods'
   const newest = new Map<Deed['verb'], Deed>()
   // The changes between its creation and its last one need not be compared.
-  const isWanted = (one: Outline) => !newest.has('changed') || isReversal(one) || /^create /.test(one.message ?? '')
+  const isWanted = (one: Outline) => !newest.has('changed') || isReversal(one) || isCreation(one)
   for await (const deed of deedsOf(inquiry, key, inquiry.store.revision + 1, isWanted)) {
     if (!newest.has(deed.verb)) newest.set(deed.verb, deed)
   }

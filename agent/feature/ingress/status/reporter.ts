@@ -4,11 +4,12 @@ import { isReason } from '../../../../api/object/api-error.ts'
 import { timestamp } from '../../../../api/object/time.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { Reconciler } from '../../../framework/reconciler.ts'
 import { fieldManager } from '../classes.ts'
 import type { FollowedObjects } from '../followed-objects.ts'
+import { pacing } from '../pacing.ts'
 import type { Problem } from '../plan/model.ts'
 import type { Plan } from '../plan/plan.ts'
-import { Rounds } from '../rounds.ts'
 import { Proxies } from './addresses.ts'
 import { classWrites, serviceWrites, type Write } from './own-objects.ts'
 import { Statuses } from './statuses.ts'
@@ -18,41 +19,36 @@ const writesAtOnce = 16
 /** Events are kept for an hour. */
 const repeatMs = 45 * 60_000
 
-/** Writes what a plan means into statuses and events, for one term of this node as the leader. */
+/** Writes what a plan means into statuses and events, for one term of this node as the leader, with that term's fenced client. */
 export class Reporter {
-  readonly term: number
   readonly #client: Client
   readonly #clock: Clock
   readonly #objects: FollowedObjects
   readonly #events: EventRecorder
-  readonly #rounds: Rounds
+  readonly #reconciler: Reconciler
   #plan: Plan | undefined
   /** When each problem that there still is was last told. */
   #toldMs = new Map<string, number>()
 
-  constructor(
-    term: number,
-    { client, clock, log }: { client: Client; clock: Clock; log: Logger },
-    objects: FollowedObjects,
-  ) {
-    this.term = term
-    this.#client = client.fenced(term)
+  constructor({ client, clock, log }: { client: Client; clock: Clock; log: Logger }, objects: FollowedObjects) {
+    this.#client = client
     this.#clock = clock
     this.#objects = objects
     this.#events = new EventRecorder(this.#client, clock, log)
-    this.#rounds = new Rounds(
-      () => this.#round(this.#plan!),
-      ({ message }) => log.warn('statuses of routes are not all written yet', { error: message }),
-    )
+    this.#reconciler = new Reconciler({
+      ...pacing,
+      reconcile: () => this.#round(this.#plan!),
+      failed: ({ message }) => log.warn('statuses of routes are not all written yet', { error: message }),
+    })
   }
 
   report(plan: Plan | undefined): void {
     this.#plan = plan
-    if (plan) this.#rounds.ask()
+    if (plan) this.#reconciler.wake()
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.#rounds.stop(), this.#events.stop()])
+    await Promise.all([this.#reconciler.stop(), this.#events.stop()])
   }
 
   async #round(plan: Plan): Promise<void> {
@@ -76,7 +72,7 @@ export class Reporter {
       if (!(['Conflict', 'NotFound', 'AlreadyExists'] as const).some((reason) => isReason(error, reason)))
         failure = error
     }
-    for (let at = 0; at < writes.length && !this.#rounds.isStopped; at += writesAtOnce) {
+    for (let at = 0; at < writes.length && !this.#reconciler.isStopped; at += writesAtOnce) {
       await Promise.all(writes.slice(at, at + writesAtOnce).map((write) => write(this.#client).catch(note)))
     }
     if (failure) throw failure

@@ -138,7 +138,7 @@ export class ProxyLab {
 
   startAgent(): void {
     this.watch = new IngressWatch(this.options)
-    this.watch.lead(1)
+    this.watch.lead(this.options.client.fenced(1))
   }
 
   /** Answers with what it got, never below /silent, and echoes on a WebSocket. Gives `address:port`. */

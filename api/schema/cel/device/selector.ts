@@ -6,7 +6,10 @@ import { compileCel } from '../run/program.ts'
 import { CelError, EntryMap, typeOf, type Value } from '../value/value.ts'
 
 /** `answer` is a text when the expression failed. */
-export type DeviceTest = (driver: string, device: Device) => { answer: boolean | string; cost: number }
+export type DeviceTest = (
+  driver: string,
+  device: Device,
+) => { answer: boolean | string; cost: number; isCompileError?: boolean }
 
 /** A domain of which a device says nothing is empty, not missing. */
 class Domains extends EntryMap {
@@ -35,7 +38,8 @@ function attributeValue(attribute: DeviceAttribute): Value {
 /** Each device is tested once; the answer costs nothing from then on. */
 export function compileDeviceTest(expression: string): DeviceTest {
   const program = compileCel(expression, deviceScope)
-  if ('error' in program) return () => ({ answer: `CEL compile error: ${program.error}`, cost: 0 })
+  if ('error' in program)
+    return () => ({ answer: `CEL compile error: ${program.error}`, cost: 0, isCompileError: true })
   const answers = new WeakMap<Device, boolean | string>()
   return (driver, described) => {
     const known = answers.get(described)

@@ -81,7 +81,7 @@ function guarded({ name, ways, args }: CheckedCall): (...args: Value[]) => Value
   return (...values) => {
     const fits = ways.some((way) => args.every((_, i) => isOf(values[i]!, way.args[i]!)))
     if (fits) return implementation(...values)
-    return new CelError(`no such overload: ${name}(${values.map(typeOf).join(', ')})`)
+    return new CelError(`no such overload: ${name}(${values.map(typeOf).join(', ')})`, 'no-such-overload')
   }
 }
 

@@ -103,7 +103,7 @@ class Compiler {
       const value = test(frame)
       if (value === true) return whenTrue!(frame)
       if (value === false) return whenFalse!(frame)
-      return value instanceof CelError ? value : new CelError('no such overload')
+      return value instanceof CelError ? value : new CelError('no such overload', 'no-such-overload')
     }
     return fromAttribute({ root, base: 0, steps: [] })
   }

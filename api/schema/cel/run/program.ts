@@ -38,7 +38,7 @@ export function compileCel(source: string, scope: CelScope): Program | { error: 
         return { value, cost: Math.max(frame.cost, leastCost), isExceeded: false }
       } catch (error) {
         if (!(error instanceof BudgetExceeded)) throw error
-        return { value: new CelError(error.message), cost: frame.cost, isExceeded: true }
+        return { value: new CelError(error.message, 'out-of-budget'), cost: frame.cost, isExceeded: true }
       }
     }
     return { type, names, evaluate }

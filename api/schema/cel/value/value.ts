@@ -22,13 +22,18 @@ export type Value =
 /** Errors are values: `a || b` holds when one of both does, whatever became of the other. */
 export class CelError {
   readonly message: string
+  /** Only on errors that a caller tells apart. */
+  readonly code: CelErrorCode | undefined
 
-  constructor(message: string) {
+  constructor(message: string, code?: CelErrorCode) {
     this.message = message
+    this.code = code
   }
 }
 
-export const noSuchOverload = new CelError('no such overload')
+export type CelErrorCode = 'no-such-overload' | 'compile-error' | 'out-of-budget'
+
+export const noSuchOverload = new CelError('no such overload', 'no-such-overload')
 
 export class Uint {
   readonly value: bigint

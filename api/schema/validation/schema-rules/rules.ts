@@ -136,7 +136,7 @@ class Check {
       this.left -= cost
       if (result === true) continue
       if (result instanceof CelError) {
-        const why = whyFailed(result.message, textOf(rule))
+        const why = whyFailed(result, textOf(rule))
         if (isExceeded) this.stop(path, type, why)
         this.errors.invalid(nameOf(path), type, why)
         continue
@@ -167,11 +167,11 @@ class Check {
   }
 }
 
-function whyFailed(message: string, rule: string): string {
-  if (message.startsWith('no such overload')) {
+function whyFailed({ message, code }: CelError, rule: string): string {
+  if (code === 'no-such-overload') {
     return `'${message}': call arguments did not match a supported operator, function or macro signature for rule: ${rule}`
   }
-  if (message.startsWith('operation cancelled')) {
+  if (code === 'out-of-budget') {
     return `'${message}': no further validation rules will be run due to call cost exceeds limit for rule: ${rule}`
   }
   return `${message} evaluating rule: ${rule}`

@@ -1,0 +1,40 @@
+import { linkedMembers, type PeerCall, type Peers } from './peer-rpc.ts'
+
+/** What a node learns by asking all linked members. */
+export interface Election<Response> {
+  /** Of the members that responded, this node included, by member number. That is the order in which they take over the work. */
+  responses: Response[]
+  /** This node is the first of them. */
+  isChosen: boolean
+  /** A member with a lower number is not linked to this node. It may be doing the work beyond a network partition. */
+  missesEarlierMember: boolean
+}
+
+/**
+ * Chooses one node without a leader or quorum: the linked member with the lowest number that responds to the call. Each side of a
+ * network partition chooses its own node, so use it only for work that may be done twice.
+ */
+export async function elect<Request, Response>(
+  peers: Peers,
+  call: PeerCall<Request, Response>,
+  request: Request,
+  respondLocally: () => Promise<Response>,
+): Promise<Election<Response>> {
+  const { self } = peers.links
+  const members = peers.members()
+  const results = await call.askAll(peers, request, respondLocally)
+  const responded = results.filter((result) => result.error === undefined)
+  const rank = results.findIndex(({ peer }) => peer.key === self)
+  const ownNumber = results[rank]?.peer.number ?? 0
+  return {
+    responses: responded.map(({ response }) => response),
+    isChosen: responded[0]?.peer.key === self,
+    missesEarlierMember: members.filter(({ number }) => number < ownNumber).length > rank,
+  }
+}
+
+/** Whether this peer comes before this node in an election. */
+export function precedesThisNode(peers: Peers, peer: string): boolean {
+  const keys = linkedMembers(peers).map(({ key }) => key)
+  return keys.indexOf(peer) < keys.indexOf(peers.links.self)
+}
