@@ -27,7 +27,7 @@ import {
 import type { Keeper } from './scheduled/keeper.ts'
 import { servePeerCalls } from './scheduled/peer-rpc.ts'
 import type { SnapshotStatus } from './scheduled/report.ts'
-import { parseSchedule, scheduleByDefault, scheduleObject } from './scheduled/schedule.ts'
+import { parseSchedule, scheduleByDefault, scheduleObject } from './scheduled/settings.ts'
 
 interface Needs {
   options: ValueOf<typeof backupFlags>

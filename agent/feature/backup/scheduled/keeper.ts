@@ -7,7 +7,7 @@ import type { Warning } from '../../../framework/warning.ts'
 import { fileCall, type Holdings, holdingsCall, newsCall, pruneCall } from './peer-rpc.ts'
 import { deferenceMs, dueMs, holdersOf, hourMs, lacking, leftOver, type Situation, upTo, wanted } from './plan.ts'
 import { type Listing, listingOf, type SnapshotStatus, snapshotWarnings, statusOf } from './report.ts'
-import { parseSchedule, type Schedule } from './schedule.ts'
+import { parseSchedule, type Schedule } from './settings.ts'
 import { type Checked, type ConfirmedKeep, Stock, type StockOptions } from './stock.ts'
 import {
   snapshotCheckFailed,

@@ -2,7 +2,7 @@
 import { type StoredFile, wholeName } from '../destination/destination.ts'
 import { type Kept, snapshotsAmong, takenMsOf } from './name.ts'
 import type { Holdings } from './peer-rpc.ts'
-import type { Schedule } from './schedule.ts'
+import type { Schedule } from './settings.ts'
 
 /** The node that takes a snapshot, and two others. */
 export const copiesWanted = 3

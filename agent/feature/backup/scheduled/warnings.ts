@@ -1,5 +1,5 @@
 import { defineWarning } from '../../../framework/warning.ts'
-import { scheduleObject } from './schedule.ts'
+import { scheduleObject } from './settings.ts'
 
 export const snapshotOverdue = defineWarning(
   {
