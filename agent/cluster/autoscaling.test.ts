@@ -21,7 +21,7 @@ import { systemClock } from '../../mesh/clock/clock.ts'
 import { createCa, issueCertificate } from '../../mesh/identity/certificate.ts'
 import { hostPodStreams } from '../../test/kubectl/host-pod-streams.ts'
 import { SimulatedCluster } from '../control/test/cluster.ts'
-import { clusterAuthority } from './authority.ts'
+import { clusterAuthority } from './signer.ts'
 
 // One server stands for metrics-server, prometheus-adapter and KEDA. Its pod is this machine.
 let cluster: SimulatedCluster

@@ -5,7 +5,7 @@ import type { KubernetesObject } from '../../api/object/object.ts'
 import type { ResourceRef } from '../../api/object/resource-ref.ts'
 import { namespaces, services } from '../../api/schema/generated/resources.ts'
 import type { Namespace, Service } from '../../api/schema/generated/types/core-v1.ts'
-import type { ClusterAddresses } from './place/cluster-addresses.ts'
+import type { ClusterAddresses } from './assignment/cluster-addresses.ts'
 
 /** Namespaces that every cluster has (upstream: pkg/controlplane/controller/systemnamespaces). */
 const systemNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease']

@@ -7,12 +7,12 @@ import { JoinService } from '../../mesh/identity/serve-joins.ts'
 import type { Links, PeerKey } from '../../mesh/link/links.ts'
 import { knownFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
 import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
+import { nodeName } from './assignment/flags.ts'
+import type { ClusterSettings } from './assignment/node-assignment.ts'
 import { hadLog, recordEntry } from './first-start.ts'
 import { leaveCluster } from './leave.ts'
 import type { Mesh, MeshSources } from './mesh.ts'
-import { PeersKeeper } from './peers-keeper.ts'
-import { nodeName } from './place/flags.ts'
-import type { ClusterSettings } from './place/node-place.ts'
+import { PeerSync } from './peer-sync.ts'
 
 export interface ClusterOptions extends MeshSources {
   mesh: Mesh
@@ -74,7 +74,7 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
     if (await leaveCluster(leaving)) options.removed()
   }
   const left = (error: Error) => options.failed(error)
-  const keeper = new PeersKeeper({
+  const keeper = new PeerSync({
     mesh,
     membership,
     log: log.child('mesh'),

@@ -9,11 +9,11 @@ import type { NetworkOptions } from '../network/network.ts'
 import type { Payload } from '../payload/payload.ts'
 import { workerFlags } from '../worker/flags.ts'
 import type { WorkerOptions } from '../worker/worker.ts'
+import type { ClusterAddresses } from './assignment/cluster-addresses.ts'
+import type { NodeAssignment } from './assignment/node-assignment.ts'
 import { type MemberOptions, memberFlags } from './flags.ts'
 import { MeshAddresses } from './mesh-addresses.ts'
 import { hostAddresses } from './own-addresses.ts'
-import type { ClusterAddresses } from './place/cluster-addresses.ts'
-import type { NodePlace } from './place/node-place.ts'
 
 /** The flags of the core components. A feature's flags are in its manifest. */
 export const coreFlags = [memberFlags, networkFlags, flagGroup({ worker: workerFlags })]
@@ -23,7 +23,7 @@ export type CoreOptions = MemberOptions & ValueOf<typeof networkFlags> & { worke
 /** What the options of network and worker are computed from, both when a node starts and when it is uninstalled. */
 export interface ComponentSources {
   options: CoreOptions
-  place: NodePlace
+  place: NodeAssignment
   directory: DataDirectory
   addresses: ClusterAddresses
   payload?: Payload

@@ -14,12 +14,17 @@ import { SwarmJoinDialler } from '../../mesh/swarm/join-dialler.ts'
 import { Multicast } from '../../mesh/swarm/lan/multicast.ts'
 import { WebSocketJoinDialler } from '../../mesh/websocket/join-dialler.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
-import { assertRoom } from '../framework/disk-space.ts'
+import { assertFreeSpace } from '../framework/disk-space.ts'
+import {
+  type ClusterSettings,
+  type NodeAssignment,
+  readAssignment,
+  writeAssignment,
+} from './assignment/node-assignment.ts'
+import { assertAgrees, firstAssignment, requestedName } from './assignment/requested-assignment.ts'
 import type { MemberOptions } from './flags.ts'
+import { writeKnownPeers } from './known-peers.ts'
 import { NodeRemovedError } from './leave.ts'
-import { type ClusterSettings, type NodePlace, readPlace, writePlace } from './place/node-place.ts'
-import { assertAgrees, firstPlace, wishedName } from './place/wished-place.ts'
-import { writeRemembered } from './remembered.ts'
 import { type FoundToken, findToken, namedToken } from './token-source.ts'
 
 export interface EnterOptions {
@@ -32,13 +37,13 @@ export interface EnterOptions {
 
 /** A node's place in its cluster, and what its peers hold. */
 export interface Entered {
-  place: NodePlace
+  place: NodeAssignment
   keyring: Keyring
   /** This start made the cluster. */
-  made?: ClusterMade
+  made?: CreatedCluster
 }
 
-export interface ClusterMade {
+export interface CreatedCluster {
   /** To be shown to a person, once; undefined where a file has it, or the cluster has none. Secret. */
   recoveryKey?: string
 }
@@ -50,7 +55,7 @@ export interface ClusterMade {
  */
 export async function enterCluster(enter: EnterOptions): Promise<Entered> {
   const { options, directory } = enter
-  const place = await readPlace(directory.place)
+  const place = await readAssignment(directory.place)
   const keyring = await readPrivateFile(directory.keyring)
   const named = { flag: options.join.token, env: process.env }
   if (place !== undefined && keyring !== undefined) {
@@ -62,14 +67,14 @@ export async function enterCluster(enter: EnterOptions): Promise<Entered> {
     if (token !== undefined) assertSameCluster(token, place, present)
     return { place, keyring: present }
   }
-  await assertRoom(directory.root)
+  await assertFreeSpace(directory.root)
   const token = await findToken({ ...named, installed: directory.joinToken, executable: process.execPath })
   if (token !== undefined && keyring === undefined) return join(enter, token)
   return found(enter, keyring)
 }
 
 /** Throws when a member is given the token of another cluster. */
-export function assertSameCluster({ text, from }: FoundToken, { clusterName }: NodePlace, keyring: Keyring): void {
+export function assertSameCluster({ text, from }: FoundToken, { clusterName }: NodeAssignment, keyring: Keyring): void {
   if (parseToken(text).clusterKey === clusterKeyPair(keyring).publicKey.toString('hex')) return
   throw new Error(
     `this node is in cluster ${clusterName} already, and the token of ${from} is another cluster's: start without it, or with an empty --data-dir. To give this node up and join, run skein uninstall --state first`,
@@ -78,9 +83,9 @@ export function assertSameCluster({ text, from }: FoundToken, { clusterName }: N
 
 /** Makes a new cluster. A keyring alone is left by a start that was cut short: it is the cluster's. */
 async function found({ options, directory, log }: EnterOptions, stored: string | undefined): Promise<Entered> {
-  const place = firstPlace(options)
+  const place = firstAssignment(options)
   if (stored !== undefined) {
-    await writePlace(directory.place, place)
+    await writeAssignment(directory.place, place)
     return { place, keyring: parseKeyring(directory.keyring, stored), made: {} }
   }
   const nowMs = systemClock.nowMs()
@@ -102,7 +107,7 @@ async function found({ options, directory, log }: EnterOptions, stored: string |
   const created = await createKeyring(place.clusterName, nowMs)
   const keyring = recoveryKey === undefined ? created : { ...created, recoveryPublicKey: recoveryKey.publicKey }
   await writeKeyring(directory.keyring, keyring)
-  await writePlace(directory.place, place)
+  await writeAssignment(directory.place, place)
   return { place, keyring, made: recoveryKeyFile === undefined ? { recoveryKey: recoveryKey?.text } : {} }
 }
 
@@ -119,7 +124,7 @@ async function writeNewSecret(path: string, text: string): Promise<void> {
 async function join(enter: EnterOptions, { text, from }: FoundToken): Promise<Entered> {
   const { options, directory, nodeKey, log, signal } = enter
   const token = parseToken(text)
-  const name = wishedName(options)
+  const name = requestedName(options)
   const rendezvous = [...new Set([...options.mesh.rendezvous, ...token.ways.rendezvous])]
   log.info('joining a cluster', { token: from, name, members: token.ways.members.join(' ') })
   const met = new Map<PeerKey, PeerAddresses>()
@@ -146,7 +151,7 @@ async function join(enter: EnterOptions, { text, from }: FoundToken): Promise<En
   }).finally(() => multicast.close())
   const { member, keyring, members } = joined
   const settings = joined.settings as ClusterSettings
-  const place: NodePlace = {
+  const place: NodeAssignment = {
     ...settings,
     format: 1,
     nodeName: member.name,
@@ -154,12 +159,12 @@ async function join(enter: EnterOptions, { text, from }: FoundToken): Promise<En
     isFounder: false,
   }
   const others = members.filter((other) => other.member.key !== member.key)
-  await writeRemembered(directory.peers, {
+  await writeKnownPeers(directory.peers, {
     peers: new Map(others.map((other) => [other.member.key, other.addresses])),
     rendezvous,
   })
   // The place first: a keyring without one would found a cluster at the next start.
-  await writePlace(directory.place, place)
+  await writeAssignment(directory.place, place)
   await writeKeyring(directory.keyring, keyring)
   await rm(directory.joinToken, { force: true })
   // A setting that is left from another cluster would otherwise stop the node at some later start, with nobody watching.

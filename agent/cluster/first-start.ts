@@ -6,9 +6,9 @@ import type { Keyring } from '../../mesh/identity/keyring.ts'
 import { parseToken } from '../../mesh/identity/token.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { type DataDirectory, dataDirectoryAt } from '../framework/data-directory.ts'
+import type { NodeAssignment } from './assignment/node-assignment.ts'
 import type { MemberOptions } from './flags.ts'
 import { digestOf, innerRecord, type NodeRecord, outerRecords, outerRecordsOf, recordNode } from './node-record.ts'
-import type { NodePlace } from './place/node-place.ts'
 import { findToken } from './token-source.ts'
 
 /** What a start does about its cluster. */
@@ -94,7 +94,7 @@ export function hadLog(directory: DataDirectory, keyring: Keyring): boolean {
 export interface RecordSources {
   options: EntryOptions
   directory: DataDirectory
-  place: NodePlace
+  place: NodeAssignment
   log: Logger
 }
 

@@ -14,7 +14,7 @@ import {
   type ValueOf,
   wholeNumber,
 } from '../framework/flags.ts'
-import { placeFlags } from './place/flags.ts'
+import { placeFlags } from './assignment/flags.ts'
 
 const dayMs = 86_400_000
 

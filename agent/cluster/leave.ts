@@ -1,5 +1,5 @@
 import type { ConsensusStatus } from '../../mesh/consensus/consensus.ts'
-import { type NodePlace, writePlace } from './place/node-place.ts'
+import { type NodeAssignment, writeAssignment } from './assignment/node-assignment.ts'
 
 export const removedReason =
   'this node was taken out of its cluster: skein uninstall --state, which keeps its volumes and images, then join it anew'
@@ -15,7 +15,7 @@ export class NodeRemovedError extends Error {
 const lookMs = 200
 
 export interface Leaving {
-  place: NodePlace
+  place: NodeAssignment
   /** Where the place is kept. */
   file: string
   consensus: { readonly status: Pick<ConsensusStatus, 'role'> }
@@ -27,9 +27,9 @@ export interface Leaving {
  * one, nothing could be written without it. Written down, so that a restart goes on from there. False: stopped before.
  */
 export async function leaveCluster({ place, file, consensus, signal }: Leaving): Promise<boolean> {
-  if (consensus.status.role === 'leader') await writePlace(file, { ...place, removed: 'leaving' })
+  if (consensus.status.role === 'leader') await writeAssignment(file, { ...place, removed: 'leaving' })
   while (consensus.status.role === 'leader' && !signal.aborted) await Bun.sleep(lookMs)
   if (signal.aborted) return false
-  await writePlace(file, { ...place, removed: 'gone' })
+  await writeAssignment(file, { ...place, removed: 'gone' })
   return true
 }

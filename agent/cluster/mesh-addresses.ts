@@ -1,6 +1,6 @@
 import { type Address, type Cidr, contains, parseAddress, parseCidr } from '../network/address/address.ts'
 import { type Route, RouteNetlink, skeinRouteProtocol } from '../network/netlink/route.ts'
-import type { ClusterSettings } from './place/node-place.ts'
+import type { ClusterSettings } from './assignment/node-assignment.ts'
 
 type Ranges = Pick<ClusterSettings, 'clusterCidr' | 'serviceCidr' | 'nodeCidr'>
 type KnownRoute = Pick<Route, 'destination' | 'protocol' | 'gateway'>

@@ -34,10 +34,10 @@ import type { DataDirectory } from '../framework/data-directory.ts'
 import { isPodLink } from '../network/netlink/device-names.ts'
 import type { Entered } from './enter.ts'
 import type { MemberOptions, MeshOptions } from './flags.ts'
+import { type KnownPeers, mergedAddresses, readKnownPeers } from './known-peers.ts'
 import { LeadershipFeed } from './leadership-feed.ts'
 import { MeshAddresses } from './mesh-addresses.ts'
 import { hostAddresses } from './own-addresses.ts'
-import { mergedAddresses, type Remembered, readRemembered } from './remembered.ts'
 
 export interface MeshSources extends Entered {
   options: MemberOptions
@@ -68,7 +68,7 @@ export class Mesh {
   /** No peer is reached there, and nobody is told of it. */
   readonly isInside: IsOverlayAddress
   /** As it was at start. */
-  readonly remembered: Remembered
+  readonly remembered: KnownPeers
   readonly #multicast: Multicast
   readonly #unwatch: () => void
   readonly #watchers = new Set<() => void>()
@@ -77,7 +77,7 @@ export class Mesh {
   #peers: Peers = new Map()
   #isClosed = false
 
-  private constructor(sources: MeshSources, opened: Opened, remembered: Remembered, failed: (error: Error) => void) {
+  private constructor(sources: MeshSources, opened: Opened, remembered: KnownPeers, failed: (error: Error) => void) {
     const { directory, nodeKey, keyring, log } = sources
     const { links, swarm, webSocket, isInside } = opened
     this.isInside = isInside
@@ -127,7 +127,7 @@ export class Mesh {
    * log takes no further part until a restart.
    */
   static async open(sources: MeshSources, failed: (error: Error) => void): Promise<Mesh> {
-    const remembered = await readRemembered(sources.directory.peers)
+    const remembered = await readKnownPeers(sources.directory.peers)
     await createPrivateDirectory(dirname(sources.directory.view))
     let mesh: Mesh | undefined
     const opened = await openTransports(sources, remembered, {
@@ -212,7 +212,7 @@ interface Guests {
   accept(stream: Parameters<JoinService['accept']>[0]): void
 }
 
-async function openTransports(sources: MeshSources, remembered: Remembered, guests: Guests): Promise<Opened> {
+async function openTransports(sources: MeshSources, remembered: KnownPeers, guests: Guests): Promise<Opened> {
   const { nodeKey, keyring, options, place } = sources
   const { has: isInside } = new MeshAddresses(place)
   const { listen, rendezvous, dht: asked, advertise } = options.mesh
@@ -267,7 +267,7 @@ function publicHost({ advertise, listen }: MeshOptions): string | undefined {
     ?.host
 }
 
-function publicEndpoints({ peers }: Remembered, isInside: IsOverlayAddress): string[] {
+function publicEndpoints({ peers }: KnownPeers, isInside: IsOverlayAddress): string[] {
   const endpoints = [...peers.values()].flatMap((told) => underlayOnly(told, isInside).udp)
   return endpoints.filter((endpoint) => isGlobal(hostOf(endpoint)))
 }

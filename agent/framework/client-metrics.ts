@@ -61,7 +61,7 @@ function componentOf(user: string): Component {
   return isLoop ? 'controller-manager' : 'apiserver'
 }
 
-export const clientFigures = (component: Component): MetricSample[] => requests[component].figures()
+export const clientMetrics = (component: Component): MetricSample[] => requests[component].figures()
 
 /** The same client of this user, with its requests counted. */
 export function countedClient(client: Client, user: string): Client {

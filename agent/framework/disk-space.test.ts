@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { output } from '../../test/lab/command.ts'
 import { hasRoot } from '../../test/lab/root.ts'
-import { assertRoom } from './disk-space.ts'
+import { assertFreeSpace } from './disk-space.ts'
 
 let disk: string
 
@@ -18,9 +18,9 @@ afterAll(async () => {
 })
 
 test.if(hasRoot)('a disk that is too small for a new node is named, with what is needed', async () => {
-  await expect(assertRoom(disk)).rejects.toThrow(`20 MB are free at ${disk}, and a new node needs 268 MB`)
+  await expect(assertFreeSpace(disk)).rejects.toThrow(`20 MB are free at ${disk}, and a new node needs 268 MB`)
 })
 
 test('any other disk will do', async () => {
-  await assertRoom(import.meta.dir)
+  await assertFreeSpace(import.meta.dir)
 })

@@ -4,7 +4,7 @@ import { statfs } from 'node:fs/promises'
 const neededBytes = 256 * 1024 * 1024
 
 /** Rejects when a new node would not fit: before a cluster is made or joined that could then not be used. */
-export async function assertRoom(directory: string): Promise<void> {
+export async function assertFreeSpace(directory: string): Promise<void> {
   const { bavail, bsize } = await statfs(directory)
   const free = bavail * bsize
   if (free >= neededBytes) return

@@ -3,7 +3,7 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 import { type DataDirectory, dataDirectoryAt } from '../framework/data-directory.ts'
 import { nameInUse, rememberName } from '../framework/data-directory-path.ts'
 import { assertNoneRuns, StatusBoard } from '../framework/status.ts'
-import type { News } from './components/news.ts'
+import type { FirstSecrets } from './components/first-secrets.ts'
 import { DiskReserve } from './disk-reserve.ts'
 import { type NodeCalls, nodeFeatures } from './features.ts'
 import type { NodeOptions } from './node-options.ts'
@@ -11,7 +11,7 @@ import { RunningFeatures } from './running-features.ts'
 
 /** A running node. */
 export interface Node {
-  news?: News
+  news?: FirstSecrets
   /** Ends the agent in reverse order of its start; pods and their network stay up. */
   stop(): Promise<void>
 }

@@ -1,10 +1,10 @@
 import type { LogFields, Logger } from '../../mesh/logger/logger.ts'
 import { openPayload, PayloadError } from './payload.ts'
-import type { ThreadAnswer } from './thread-answer.ts'
+import type { ThreadResult } from './thread-result.ts'
 
 declare const self: Worker
 
-const tell = (answer: ThreadAnswer) => self.postMessage(answer)
+const tell = (answer: ThreadResult) => self.postMessage(answer)
 
 const log: Logger = {
   debug: logger('debug'),

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { silentLogger } from '../../mesh/logger/logger.ts'
 import { failureOf } from '../../test/lab/failure.ts'
 import { embeddedPayload } from './embedded.ts'
-import { openPayloadBeside } from './payload-thread.ts'
+import { openPayloadInThread } from './payload-thread.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'skein-payload-thread-'))
 afterAll(() => rmSync(directory, { recursive: true }))
@@ -14,13 +14,13 @@ test.if(embeddedPayload() !== undefined)(
   'the runtime is opened on a thread of its own, and given up when the node stops',
   async () => {
     const stopping = new AbortController()
-    const first = openPayloadBeside(join(directory, 'payload'), silentLogger, stopping.signal)
+    const first = openPayloadInThread(join(directory, 'payload'), silentLogger, stopping.signal)
     stopping.abort(new Error('stopped'))
     expect(await failureOf(first)).toMatchObject({ message: 'stopped' })
-    const payload = await openPayloadBeside(join(directory, 'payload'), silentLogger, new AbortController().signal)
+    const payload = await openPayloadInThread(join(directory, 'payload'), silentLogger, new AbortController().signal)
     expect(payload.action).toBe('unpacked')
     expect(existsSync(payload.path('bin/containerd'))).toBe(true)
-    const refused = openPayloadBeside(
+    const refused = openPayloadInThread(
       join(directory, 'payload/current/bin/runc'),
       silentLogger,
       new AbortController().signal,

@@ -123,9 +123,9 @@ export const importRules: readonly ImportRule[] = [
     to: [
       'api/object',
       'api/schema',
-      'agent/feature/dashboard/protocol.ts',
+      'agent/feature/dashboard/model/protocol.ts',
       'agent/feature/dashboard/model',
-      'agent/feature/history/api/kinds.ts',
+      'agent/feature/history/model/kinds.ts',
     ],
   },
   { from: 'api', to: ofApi },

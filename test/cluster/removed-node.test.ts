@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { removedReason } from '../../agent/cluster/leave.ts'
-import { endedForGood } from '../../agent/host/systemd/unit.ts'
+import { permanentFailure } from '../../agent/host/systemd/unit.ts'
 import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
@@ -40,7 +40,7 @@ describe('the only voter of two', () => {
   test('hands its vote over and ends; the other takes writes', async () => {
     await second.ask('node', 'remove', 's1')
     const [exitCode, said] = [await first.ended(), await first.logTail()]
-    expect(exitCode, said).toBe(endedForGood)
+    expect(exitCode, said).toBe(permanentFailure)
     expect(said).toContain(removedReason)
     await second.kubectl(['create', 'configmap', 'written'])
     expect((await second.status())?.quorum?.voters).toEqual(['s2'])
@@ -48,6 +48,6 @@ describe('the only voter of two', () => {
 
   test('starts no more, and says why', async () => {
     await first.start()
-    expect(await first.ended()).toBe(endedForGood)
+    expect(await first.ended()).toBe(permanentFailure)
   }, 300_000)
 })

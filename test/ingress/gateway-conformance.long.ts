@@ -5,7 +5,7 @@
 import { afterAll, expect, test } from 'bun:test'
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { gatewayDefinitions } from '../../agent/feature/ingress/gateway/definitions.ts'
+import { gatewayCrds } from '../../agent/feature/ingress/gateway/crds.ts'
 import type { CustomResourceDefinition, JSONSchemaProps } from '../../api/schema/generated/types/apiextensions-v1.ts'
 import { Lab } from '../lab/lab.ts'
 import { writeProgramImage } from '../operators/images.ts'
@@ -43,7 +43,7 @@ function shapeOf(schema: JSONSchemaProps): object {
   }
 }
 
-test.each(gatewayDefinitions().map(({ spec }) => [spec.names.plural, spec] as const))(
+test.each(gatewayCrds().map(({ spec }) => [spec.names.plural, spec] as const))(
   "our %s have the project's fields and defaults",
   (name, ours) => {
     const text = readFileSync(join(programs.definitions, `${ours.group}_${name}.yaml`), 'utf8')

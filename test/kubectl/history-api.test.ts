@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'bun:test'
-import { historyApiVersion, historyPath, type Operation } from '../../agent/feature/history/api/kinds.ts'
+import { historyApiVersion, historyPath, type Operation } from '../../agent/feature/history/model/kinds.ts'
 import { linesOf } from '../../agent/framework/admin-socket/client.ts'
 import { until } from '../lab/until.ts'
 import { startHistoryCluster } from './history-cluster.ts'

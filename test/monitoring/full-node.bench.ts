@@ -1,7 +1,7 @@
 /** What 110 pods cost when they start at once, and what scraping their node costs: scripts/bench full-node [EXECUTABLE] */
 import { readFileSync } from 'node:fs'
 import { loadavg } from 'node:os'
-import { scrapedPages } from '../../agent/feature/monitoring/scrape.ts'
+import { scrapeTargets } from '../../agent/feature/monitoring/scrape.ts'
 import { maxPods } from '../../agent/worker/node/node-object.ts'
 import { output } from '../lab/command.ts'
 import { Lab } from '../lab/lab.ts'
@@ -67,7 +67,7 @@ async function scrape(server: Server): Promise<void> {
     '-o',
     'jsonpath={..addresses[?(@.type=="InternalIP")].address}',
   ])
-  const urls = scrapedPages.map(({ path }) => `https://${address}:10250${path}`)
+  const urls = scrapeTargets.map(({ path }) => `https://${address}:10250${path}`)
   const read = () => server.host.output(['curl', '-fsSk', '--compressed', '--oauth2-bearer', token, ...urls])
   // What the start has left in memory goes first.
   await Bun.sleep(rounds * pauseMs)

@@ -2,9 +2,9 @@
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { existsSync, mkdirSync, readFileSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { boardNames, type grafanaBoard } from '../../agent/feature/monitoring/boards.ts'
+import { type grafanaDashboard, grafanaDashboardNames } from '../../agent/feature/monitoring/grafana.ts'
 import rules from '../../agent/feature/monitoring/rules.yaml'
-import { scrapedPages } from '../../agent/feature/monitoring/scrape.ts'
+import { scrapeTargets } from '../../agent/feature/monitoring/scrape.ts'
 import { shimLibrary } from '../../mesh/hypercore-store/test/shim.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { output } from '../lab/command.ts'
@@ -138,7 +138,7 @@ const allAnswered = (prometheus: Prometheus, queries: string[]) =>
   untilEqual('queries without an answer', () => prometheus.unanswered(queries), [], patienceMs)
 
 test('all pages of all nodes are found and read, from within and from outside', async () => {
-  const whole = nodes.map((node) => `sum(up{instance="${node}"}) == ${scrapedPages.length}`)
+  const whole = nodes.map((node) => `sum(up{instance="${node}"}) == ${scrapeTargets.length}`)
   await allAnswered(inside, whole)
   await allAnswered(outside, whole)
   await outside.stop()
@@ -178,8 +178,8 @@ test('each metric that kube-prometheus reads has a series with its labels, or it
 
 test('every query of every board is answered', async () => {
   const queries: string[] = []
-  for (const name of boardNames) {
-    const board: ReturnType<typeof grafanaBoard> = JSON.parse(await s1.ask('monitoring', 'board', name))
+  for (const name of grafanaDashboardNames) {
+    const board: ReturnType<typeof grafanaDashboard> = JSON.parse(await s1.ask('monitoring', 'board', name))
     for (const { query } of board.templating.list.slice(1))
       queries.push(query.replace(/.*\((\w+), (\w+)\)/, '$1{$2!=""}'))
     for (const { targets } of board.panels)

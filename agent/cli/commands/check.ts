@@ -1,18 +1,18 @@
 import { mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { readPlace } from '../../cluster/place/node-place.ts'
+import { readAssignment } from '../../cluster/assignment/node-assignment.ts'
 import { CommandError, type CommandModule } from '../../framework/command/command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
 import { checkFirewall } from '../../host/check/firewall.ts'
 import { judgeMachine } from '../../host/check/machine.ts'
-import { checkParts } from '../../host/check/parts.ts'
+import { checkPayload } from '../../host/check/payload.ts'
 import { probeMachine } from '../../host/check/probe.ts'
 import { findingsTable } from '../../host/check/table.ts'
 
 /** The pod range of this node's cluster, or the default one before the node is in any. */
 async function clusterCidrOf(placeFile: string): Promise<string> {
   // `skein start` reports a file that cannot be read.
-  const place = await readPlace(placeFile).catch(() => undefined)
+  const place = await readAssignment(placeFile).catch(() => undefined)
   return place?.clusterCidr ?? '10.42.0.0/16'
 }
 
@@ -31,7 +31,7 @@ export const command: CommandModule<{ dataDir: string }> = {
     } catch (error) {
       throw new CommandError(`--data-dir ${directories.root} cannot be made: ${(error as Error).message}`)
     }
-    const parts = await checkParts(directories.root, directories.payload, context.log)
+    const parts = await checkPayload(directories.root, directories.payload, context.log)
     const firewall = await checkFirewall(parts.payload, await clusterCidrOf(directories.place))
     const machine = judgeMachine(await probeMachine(directories.root, parts.payload))
     const findings = [...parts.findings, ...machine, ...firewall]

@@ -3,6 +3,8 @@ import { parseKeyring } from '../../../mesh/identity/keyring.ts'
 import { writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import { parseToken } from '../../../mesh/identity/token.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { readAssignment } from '../../cluster/assignment/node-assignment.ts'
+import { assertAgrees } from '../../cluster/assignment/requested-assignment.ts'
 import { assertSameCluster } from '../../cluster/enter.ts'
 import {
   type Entry,
@@ -14,8 +16,6 @@ import {
   recordEntry,
 } from '../../cluster/first-start.ts'
 import { removedReason } from '../../cluster/leave.ts'
-import { readPlace } from '../../cluster/place/node-place.ts'
-import { assertAgrees } from '../../cluster/place/wished-place.ts'
 import { tokenOfFlag } from '../../cluster/token-source.ts'
 import { defaultConfigFile, hasOwnConfigDirectory } from '../../config/location.ts'
 import { changeText, type PlannedChange, planChange } from '../../config/plan-change.ts'
@@ -160,7 +160,7 @@ function assertDropInAgrees(
 /** What the node will do when it starts. Throws what would stop it. */
 async function checkedEntry(options: NodeOptions, givenToken: string | undefined): Promise<Entry> {
   const entry = await plannedEntry(options)
-  const place = entry === 'resumes' ? await readPlace(dataDirectoryAt(options.dataDirectory).place) : undefined
+  const place = entry === 'resumes' ? await readAssignment(dataDirectoryAt(options.dataDirectory).place) : undefined
   if (place?.removed === 'gone') throw new CommandError(removedReason)
   if (place !== undefined) assertAgrees(options, place)
   if (place !== undefined && givenToken !== undefined) {
@@ -182,7 +182,7 @@ async function checkedEntry(options: NodeOptions, givenToken: string | undefined
 async function recordMember(dataDirectory: string, configFile: string, log: Logger): Promise<void> {
   const directory = dataDirectoryAt(dataDirectory)
   // A damaged place is the node's to report, and no reason to refuse other settings.
-  const place = isMember(directory) ? await readPlace(directory.place).catch(() => undefined) : undefined
+  const place = isMember(directory) ? await readAssignment(directory.place).catch(() => undefined) : undefined
   const options = { dataDirectory, configFile, join: { replace: false } }
   if (place !== undefined) await recordEntry({ options, directory, place, log })
 }

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import { parseKeyring } from '../../../mesh/identity/keyring.ts'
 import { readPrivateFile } from '../../../mesh/identity/private-file.ts'
-import { makeKubeconfig } from '../../cluster/certificate/kubeconfig.ts'
+import { createKubeconfig } from '../../cluster/certificate/kubeconfig.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
 import { readStatus } from '../../framework/status.ts'
@@ -45,7 +45,7 @@ export const command: CommandModule<Flags> = {
     const groups = flags.group ?? (flags.user === 'admin' ? ['system:masters'] : [])
     const lifetimeMs = days * 24 * 3600_000
     const request = { authority, clusterName, server, user: flags.user, groups, nowMs, lifetimeMs }
-    context.print((await makeKubeconfig(request)).trimEnd())
+    context.print((await createKubeconfig(request)).trimEnd())
     return 0
   },
 }

@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline/promises'
-import { assertNoMajority } from '../../cluster/recovery/recover.ts'
+import { assertNoQuorum } from '../../cluster/recovery/recover.ts'
 import { type RecoveryOutlook, recoverCall, recoveryOutlookCall } from '../../cluster/recovery/rpc.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
@@ -27,7 +27,7 @@ export const command: CommandModule<RecoverFlags> = {
       )
     }
     const outlook = await askNode(flags, recoveryOutlookCall)
-    assertNoMajority(outlook)
+    assertNoQuorum(outlook)
     context.print(warning(outlook))
     const clusterName = flags.clusterName ?? (await askForName())
     await askNode(flags, recoverCall, { clusterName })

@@ -6,7 +6,7 @@ import { type CommandContext, CommandError, type CommandModule } from '../../fra
 import { untilSignal } from '../../framework/command/signal.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { notifySystemd } from '../../host/systemd/notify.ts'
-import { endedForGood } from '../../host/systemd/unit.ts'
+import { permanentFailure } from '../../host/systemd/unit.ts'
 import { type Node, startNode } from '../../node/node.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
 import { declareStartFlags, type NodeFlags } from '../flags/node-flags.ts'
@@ -83,7 +83,7 @@ async function startOptions(flags: NodeFlags, context: CommandContext): Promise<
 
 /** A node that is no member any more is not to be started again and again. */
 function failure(error: unknown): unknown {
-  return error instanceof NodeRemovedError ? new CommandError(error.message, endedForGood) : error
+  return error instanceof NodeRemovedError ? new CommandError(error.message, permanentFailure) : error
 }
 
 function newsText({ recoveryKey, joinToken }: NonNullable<Node['news']>): string {

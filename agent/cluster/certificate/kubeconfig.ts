@@ -19,7 +19,7 @@ function ecKeyPem(keyPem: string): string {
 }
 
 /** A kubeconfig (v1 Config) with a client certificate of its own; holds a private key. */
-export async function makeKubeconfig(request: KubeconfigRequest): Promise<string> {
+export async function createKubeconfig(request: KubeconfigRequest): Promise<string> {
   const { clusterName, user } = request
   const authority = await validCa(request.authority, request.nowMs)
   const certificate = await issueCertificate(authority, {

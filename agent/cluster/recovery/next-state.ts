@@ -11,15 +11,15 @@ import {
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import { type NodePlace, writePlace } from '../place/node-place.ts'
+import { type NodeAssignment, writeAssignment } from '../assignment/node-assignment.ts'
 
 /** What a node begins a new generation of its cluster with, beside the state. */
-export interface NextLife {
+export interface NextGeneration {
   keyring: Keyring
-  place: NodePlace
+  place: NodeAssignment
 }
 
-interface LifeFile extends NextLife {
+interface LifeFile extends NextGeneration {
   format: 1
   /** Name of the folder that takes what is replaced. */
   before: string
@@ -36,11 +36,11 @@ function placesOf({ view }: DataDirectory) {
 
 /**
  * Makes the state that this node is to have from now on beside the present one, which stays as it is: `makeView` writes the view's
- * file. Once this resolves, `takeNextState` puts it in its place, now or at the next start.
+ * file. Once this resolves, `activateNextState` puts it in its place, now or at the next start.
  */
-export async function makeNextState(
+export async function prepareNextState(
   directory: DataDirectory,
-  life: NextLife,
+  life: NextGeneration,
   makeView: (viewFile: string) => Promise<unknown>,
 ): Promise<void> {
   const { making, next } = placesOf(directory)
@@ -61,10 +61,10 @@ export async function makeNextState(
 }
 
 /**
- * Puts a state that `makeNextState` finished in the place of the present one, which is kept in a folder that the log names. Goes on
+ * Puts a state that `prepareNextState` finished in the place of the present one, which is kept in a folder that the log names. Goes on
  * where it was interrupted. Undefined when there is none.
  */
-export async function takeNextState(directory: DataDirectory, logger: Logger): Promise<NextLife | undefined> {
+export async function activateNextState(directory: DataDirectory, logger: Logger): Promise<NextGeneration | undefined> {
   const { next, before } = placesOf(directory)
   const text = await readPrivateFile(join(next, 'life.json'))
   if (text === undefined) return undefined
@@ -78,7 +78,7 @@ export async function takeNextState(directory: DataDirectory, logger: Logger): P
     await rename(view, directory.view)
     await syncDirectory(dirname(directory.view))
   }
-  await writePlace(directory.place, place)
+  await writeAssignment(directory.place, place)
   await writeKeyring(directory.keyring, keyring)
   await writePrivateFile(directory.snapshotDue, '')
   // An order to recover, and peers, were for what is replaced.

@@ -19,8 +19,8 @@ import { messageOf } from '../../../test/lab/failure.ts'
 import { placeOf } from '../../feature/backup/test/place.ts'
 import { AdminRegistry } from '../../framework/admin-rpc.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../framework/data-directory.ts'
-import { readPlace } from '../place/node-place.ts'
-import { recoverIfAsked, recoveryHandlers } from './recover.ts'
+import { readAssignment } from '../assignment/node-assignment.ts'
+import { recoverIfRequested, recoveryHandlers } from './recover.ts'
 import { recoverCall, type VoterAnswer } from './rpc.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-recover-'))
@@ -65,7 +65,7 @@ const handlers = (answers: boolean[]) =>
 const ask = async (answers: boolean[], clusterName: string) =>
   new AdminRegistry(handlers(answers)).call(recoverCall, { clusterName })
 const recover = (answering: string[] = ['2']) =>
-  recoverIfAsked({
+  recoverIfRequested({
     ...shared,
     id: '2',
     secret: secretOf('2'),
@@ -93,7 +93,7 @@ test('from one of three voters the cluster goes on alone, with all that was ackn
   const recovered = (await recover())!
   expect(recovered.keyring.operations.generation).toBe(2)
   expect(await openKeyring(directory.keyring, 'home', 0)).toEqual(recovered.keyring)
-  expect(await readPlace(directory.place)).toEqual({ ...place, isFounder: true })
+  expect(await readAssignment(directory.place)).toEqual({ ...place, isFounder: true })
   expect(await recover()).toBeUndefined()
 
   const { store, close } = await openAlone(2)

@@ -14,14 +14,14 @@ import { LocalState } from '../../../mesh/store/replicated/local-state.ts'
 import { ReplicatedStore } from '../../../mesh/store/replicated/replicated.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import type { NodePlace } from '../place/node-place.ts'
-import { readRemembered } from '../remembered.ts'
-import { makeNextState, type NextLife, takeNextState } from './next-state.ts'
+import type { NodeAssignment } from '../assignment/node-assignment.ts'
+import { readKnownPeers } from '../known-peers.ts'
+import { activateNextState, type NextGeneration, prepareNextState } from './next-state.ts'
 import { type RecoveryOutlook, recoverCall, recoveryOutlookCall, type VoterAnswer } from './rpc.ts'
 
 export interface RecoverySources {
   directory: DataDirectory
-  place: NodePlace
+  place: NodeAssignment
   keyring: Keyring
   /** Asks each voter, waiting a few seconds at most. */
   whoAnswers(): Promise<VoterAnswer[]>
@@ -47,7 +47,7 @@ export function recoveryHandlers(sources: RecoverySources): AdminHandler[] {
     handle(recoveryOutlookCall, outlook),
     handle(recoverCall, async ({ clusterName }) => {
       if (clusterName !== place.clusterName) throw new AdminRefusal('the cluster is not called that: nothing was done')
-      assertNoMajority(await outlook())
+      assertNoQuorum(await outlook())
       const order: RecoveryOrder = { format: 1, generation: keyring.operations.generation + 1 }
       await writePrivateFile(directory.recoveryOrder, `${JSON.stringify(order)}\n`)
       void withdraw(directory.recoveryOrder, outlook, log)
@@ -80,7 +80,7 @@ const majorityIsBack = 'most voters answer'
 const maxOrderMs = 3600_000
 
 /** Throws AdminRefusal when most voters answer: two clusters of one name would be worse than none. */
-export function assertNoMajority({ voters, majorityAnswers }: RecoveryOutlook): void {
+export function assertNoQuorum({ voters, majorityAnswers }: RecoveryOutlook): void {
   if (!majorityAnswers) return
   const answering = voters.filter(({ answers }) => answers).map(({ name }) => name)
   throw new AdminRefusal(
@@ -91,7 +91,7 @@ export function assertNoMajority({ voters, majorityAnswers }: RecoveryOutlook): 
 export interface RecoveryOptions
   extends Pick<MemberLogOptions, 'seed' | 'secret' | 'cluster' | 'id' | 'clock' | 'logger'> {
   directory: DataDirectory
-  place: NodePlace
+  place: NodeAssignment
   keyring: Keyring
   /** Those of these voters that answer, this node included; waits a few seconds for most of them. */
   answering(voters: readonly string[]): Promise<readonly string[]>
@@ -102,7 +102,7 @@ export interface RecoveryOptions
  * and the state begins a new generation with this node as its only voter and member. The old one is kept beside it. Gives keyring
  * and place as they are then, or undefined when nothing was asked for, or most voters answer. Goes on after a crash.
  */
-export async function recoverIfAsked(options: RecoveryOptions): Promise<NextLife | undefined> {
+export async function recoverIfRequested(options: RecoveryOptions): Promise<NextGeneration | undefined> {
   const { directory, place, keyring, logger } = options
   const order = await readOrder(directory.recoveryOrder)
   if (order === undefined) return undefined
@@ -120,18 +120,18 @@ export async function recoverIfAsked(options: RecoveryOptions): Promise<NextLife
     logger.warn(isVoid, { reason })
     return undefined
   }
-  const life: NextLife = {
+  const life: NextGeneration = {
     keyring: { ...keyring, operations: { ...keyring.operations, generation } },
     place: { ...place, isFounder: true, removed: undefined },
   }
   const own = ownKeys(options)
   const drops = (key: string) => key.startsWith(stateKeys.all) && !own.has(key)
-  await makeNextState(directory, life, (viewFile) => {
+  await prepareNextState(directory, life, (viewFile) => {
     const take = (image: AsyncIterable<Uint8Array>) => importImage(image, { viewFile, logger, as: 'anew', drops })
     return isBegun ? take(saved.stream()) : readPresent(options, `${viewFile}.present`, take)
   })
   logger.warn('the cluster goes on from this node alone', { generation })
-  return takeNextState(directory, logger)
+  return activateNextState(directory, logger)
 }
 
 /** Why an order that was kept is not carried out any more. */
@@ -144,7 +144,7 @@ async function faultOf(options: RecoveryOptions): Promise<string | undefined> {
   const known = votersOf(log.configuration)
   // One that has not been told who votes goes by all members.
   const voters =
-    known.length > 0 ? known : [options.id, ...(await readRemembered(options.directory.peers)).peers.keys()]
+    known.length > 0 ? known : [options.id, ...(await readKnownPeers(options.directory.peers)).peers.keys()]
   return (await options.answering(voters)).length > voters.length / 2 ? majorityIsBack : undefined
 }
 

@@ -2,9 +2,9 @@ import { createInformer } from '../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import { secrets } from '../../../api/schema/generated/resources.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
@@ -18,7 +18,7 @@ import { addReceiverCall, listReceiversCall, removeReceiverCall, testReceiverCal
 interface Needs {
   parts: RunningNode
   directory: DataDirectory
-  place: NodePlace
+  place: NodeAssignment
   cluster: OpenCluster
   mesh: Mesh
   localApi: LocalApi

@@ -8,7 +8,7 @@ import type { Warning } from '../../framework/warning.ts'
 import { auditEventsLost } from './warnings.ts'
 
 /** Room for the log on each node, in kube-apiserver's words: --audit-log-maxsize and so on. */
-export interface AuditRoom {
+export interface AuditRetention {
   /** Of one file. */
   maxBytes: number
   /** Beside the one that is written; 0: all are kept. */
@@ -34,7 +34,7 @@ interface Waiting {
  */
 export class AuditFiles implements AuditLog {
   readonly directory: string
-  readonly #room: AuditRoom
+  readonly #room: AuditRetention
   readonly #log: Logger
   readonly #grown = new Signal()
   #file: FileHandle | undefined
@@ -45,7 +45,7 @@ export class AuditFiles implements AuditLog {
   #failure: { message: string; since: string; missing: number } | undefined
 
   /** `directory`: there, and this node's alone. */
-  constructor(directory: string, room: AuditRoom, log: Logger) {
+  constructor(directory: string, room: AuditRetention, log: Logger) {
     this.directory = directory
     this.#room = room
     this.#log = log

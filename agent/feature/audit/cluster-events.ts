@@ -4,7 +4,7 @@ import { UnknownPurposeError } from '../../../mesh/tunnel/refusal.ts'
 import type { Tunnels } from '../../../mesh/tunnel/tunnels.ts'
 import type { AuditFiles } from './audit-files.ts'
 import type { EventQuery } from './event-query.ts'
-import { merge, type Source, type Told } from './merge.ts'
+import { merge, type NodeEvent, type Source } from './merge.ts'
 import { ownEvents, type TimedLine, upToNow } from './own-events.ts'
 import { eventStream } from './peer-rpc.ts'
 
@@ -43,7 +43,7 @@ export async function* clusterEvents(
   files: AuditFiles,
   query: EventQuery,
   signal: AbortSignal,
-): AsyncGenerator<Told, void> {
+): AsyncGenerator<NodeEvent, void> {
   const over = new AbortController()
   const others = members().filter(({ name }) => name !== nodeName)
   const end = () => over.abort()

@@ -27,7 +27,7 @@ export function parseEvent(line: string): SeenEvent | undefined {
 }
 
 /** Also what somebody did as another user, and what was done to the namespace itself. */
-export function isMeant(event: SeenEvent, { since = '', user, namespace }: EventQuery): boolean {
+export function matchesQuery(event: SeenEvent, { since = '', user, namespace }: EventQuery): boolean {
   if (event.stageTimestamp < since) return false
   if (user !== undefined && event.user?.username !== user && event.impersonatedUser?.username !== user) return false
   const { namespace: place, resource, name } = event.objectRef ?? {}

@@ -7,7 +7,7 @@ export interface Source {
 }
 
 /** An event of a node, or why the others of this node are missing. */
-export type Told = { node: string; line: string } | { node: string; problem: string }
+export type NodeEvent = { node: string; line: string } | { node: string; problem: string }
 
 interface Head {
   source: Source
@@ -15,7 +15,7 @@ interface Head {
 }
 
 /** What there was, by time; then, of sources that go on, what comes as it comes. */
-export async function* merge(sources: readonly Source[]): AsyncGenerator<Told, void> {
+export async function* merge(sources: readonly Source[]): AsyncGenerator<NodeEvent, void> {
   const goingOn: Head[] = []
   let known = await Promise.all(sources.map((source) => headOf(source).next))
   while (known.length > 0) {
@@ -38,7 +38,7 @@ export async function* merge(sources: readonly Source[]): AsyncGenerator<Told, v
   yield* asTheyCome(new Set(goingOn))
 }
 
-async function* asTheyCome(heads: Set<Head>): AsyncGenerator<Told, void> {
+async function* asTheyCome(heads: Set<Head>): AsyncGenerator<NodeEvent, void> {
   while (heads.size > 0) {
     const { head, value } = await Promise.race(Array.from(heads, ({ next }) => next))
     heads.delete(head)

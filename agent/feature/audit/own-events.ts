@@ -1,6 +1,6 @@
 import { type FileHandle, open, stat } from 'node:fs/promises'
 import type { AuditFiles } from './audit-files.ts'
-import { type EventQuery, isMeant, parseEvent } from './event-query.ts'
+import { type EventQuery, matchesQuery, parseEvent } from './event-query.ts'
 
 /** An event, with the time by which those of all nodes are put in order. */
 export interface TimedLine {
@@ -32,7 +32,7 @@ export async function* ownEvents(
       const isLast = !read || (await isCurrent(files, read))
       for await (const line of read ? linesOf(read) : []) {
         const event = parseEvent(line)
-        if (event && isMeant(event, query)) yield { time: event.stageTimestamp, line }
+        if (event && matchesQuery(event, query)) yield { time: event.stageTimestamp, line }
       }
       const next: OpenFile | undefined = read && isLast ? undefined : await nextFile(files, read, query.since)
       if (next) {

@@ -1,6 +1,6 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
@@ -14,7 +14,7 @@ interface Needs {
   options: ValueOf<typeof auditFlags>
   directory: DataDirectory
   mesh: Mesh
-  place: NodePlace
+  place: NodeAssignment
   log: Logger
 }
 

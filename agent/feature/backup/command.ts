@@ -3,23 +3,23 @@ import { readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { Damaged } from '../../../mesh/log/codec/damaged.ts'
+import { nodeName } from '../../cluster/assignment/flags.ts'
 import { recordEntry } from '../../cluster/first-start.ts'
-import { nodeName } from '../../cluster/place/flags.ts'
 import { streamAdmin } from '../../framework/admin-socket/client.ts'
 import { choice } from '../../framework/command/choice.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
+import { decryptionKeyOf, type RestoreOptions, restoreSnapshot, writeSnapshot } from './archive/snapshot.ts'
 import { parseAddress } from './destination/address.ts'
 import type { Destination } from './destination/destination.ts'
-import { visit } from './destination/visit.ts'
+import { withDestination } from './destination/open.ts'
 import { saveSnapshotCall } from './rpc.ts'
-import { newestFor } from './scheduled/choice.ts'
 import { snapshotsAmong } from './scheduled/name.ts'
+import { newestFor } from './scheduled/newest.ts'
 import type { Listing } from './scheduled/report.ts'
-import type { Checked } from './scheduled/stock.ts'
-import { openerOf, type RestoreOptions, restoreSnapshot, writeSnapshot } from './snapshot.ts'
+import type { CheckResult } from './scheduled/repository.ts'
 
 interface SnapshotFlags {
   dataDir: string
@@ -112,7 +112,7 @@ async function listIn(where: string, flags: SnapshotFlags): Promise<Listing> {
 }
 
 async function check(flags: SnapshotFlags, context: CommandContext): Promise<void> {
-  const checked = await askNode<Checked[]>(flags, 'snapshot-check')
+  const checked = await askNode<CheckResult[]>(flags, 'snapshot-check')
   const lines = checked.map(
     ({ name, from, restored, compared }) =>
       `${name} from ${from}: ${restored} keys restored; the ${compared} that are unchanged since are as in the cluster`,
@@ -169,7 +169,7 @@ async function restoreFrom(source: string, flags: SnapshotFlags, options: Omit<R
     const file = resolve(source)
     return { ...(await restoreSnapshot({ ...options, file })), file }
   }
-  const opener = openerOf(options.recoveryKey)
+  const opener = decryptionKeyOf(options.recoveryKey)
   const end = isRemote && source.endsWith('.snapshot') ? source.lastIndexOf('/') : source.length
   return visitNamed(source.slice(0, end), flags, async (destination) => {
     const file = source.slice(end + 1) || newestFor(opener, await destination.list(), Date.now())
@@ -191,7 +191,7 @@ function visitNamed<T>(
   work: (destination: Destination) => Promise<T>,
 ): Promise<T> {
   const address = parseAddress(where.includes('://') ? where : resolve(where))
-  return visit(address, flags.snapshotsCredentials, work).catch((error: Error) => {
+  return withDestination(address, flags.snapshotsCredentials, work).catch((error: Error) => {
     throw new CommandError(`${address.text}: ${error.message}`)
   })
 }

@@ -1,7 +1,7 @@
 import { adminCall, type RequestOf } from '../../framework/admin-rpc.ts'
 import { field } from '../../framework/request-schema.ts'
 import type { Listing } from './scheduled/report.ts'
-import type { Checked } from './scheduled/stock.ts'
+import type { CheckResult } from './scheduled/repository.ts'
 
 /** Streams a snapshot of the current state. With `plain`, the cluster's keys in it are not encrypted. */
 export const saveSnapshotCall = adminCall('snapshot', { plain: field.optional(field.boolean) }).streamsBytes()
@@ -15,7 +15,7 @@ export const listSnapshotsCall = adminCall('snapshot-list').returns<Listing>()
 export const pruneSnapshotsCall = adminCall('snapshot-prune').returns<{ problems: string[] }>()
 
 /** Runs the trial restore. */
-export const checkSnapshotsCall = adminCall('snapshot-check').returns<Checked[]>()
+export const checkSnapshotsCall = adminCall('snapshot-check').returns<CheckResult[]>()
 
 /** Changes the given fields of the schedule, and returns the whole schedule. */
 export const scheduleCall = adminCall('snapshot-schedule', {

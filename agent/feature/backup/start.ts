@@ -6,9 +6,9 @@ import { isReason } from '../../../api/object/api-error.ts'
 import { configmaps } from '../../../api/schema/generated/resources.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
@@ -24,15 +24,15 @@ import {
   scheduleCall,
   takeSnapshotCall,
 } from './rpc.ts'
-import type { Keeper } from './scheduled/keeper.ts'
 import { servePeerCalls } from './scheduled/peer-rpc.ts'
 import type { SnapshotStatus } from './scheduled/report.ts'
+import type { SnapshotScheduler } from './scheduled/scheduler.ts'
 import { parseSchedule, scheduleByDefault, scheduleObject } from './scheduled/settings.ts'
 
 interface Needs {
   options: ValueOf<typeof backupFlags>
   directory: DataDirectory
-  place: NodePlace
+  place: NodeAssignment
   keyring: Keyring
   mesh: Mesh
   cluster: OpenCluster
@@ -60,13 +60,13 @@ export async function start({
   const schedules = createInformer(client, configmaps, { namespace, fieldSelector: `metadata.name=${name}`, log })
   const schedule = () => schedules.list()[0]?.data
   const peers = { links: mesh.links, tunnels: mesh.tunnels, members: () => cluster.membership.members }
-  let keeper: Keeper | undefined
+  let keeper: SnapshotScheduler | undefined
   const open = async () => {
-    const [{ Keeper }] = await Promise.all([import('./scheduled/keeper.ts'), schedules.synced()])
+    const [{ SnapshotScheduler }] = await Promise.all([import('./scheduled/scheduler.ts'), schedules.synced()])
     const sources = { store: cluster.store, keyring, place, clock: mesh.consensus.clock, log }
     const files = { folder: directory.snapshots, dueFile: directory.snapshotDue }
     const readSchedule = () => currentSchedule(client)
-    keeper ??= new Keeper({ ...sources, ...options.snapshots, ...files, peers, schedule, readSchedule })
+    keeper ??= new SnapshotScheduler({ ...sources, ...options.snapshots, ...files, peers, schedule, readSchedule })
     return keeper
   }
   servePeerCalls(mesh.tunnels, open)

@@ -2,21 +2,21 @@ import { existsSync } from 'node:fs'
 import type { Gateway } from '../../../api/server/gateway.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import type { Warning } from '../../framework/warning.ts'
+import type { Dashboard } from './dashboard.ts'
 import { reportStream } from './mesh/peer-rpc.ts'
 import { ownReport, reportsAndHeartbeats } from './mesh/report.ts'
-import type { Page } from './page.ts'
 import { closeDashboardCall, openDashboardCall } from './rpc.ts'
 import { dashboardNotServed } from './warnings.ts'
 
 interface Needs {
   directory: DataDirectory
-  place: NodePlace
+  place: NodeAssignment
   keyring: Keyring
   mesh: Mesh
   apiGateway: Gateway
@@ -39,12 +39,12 @@ export async function start({ directory, place, keyring, mesh, apiGateway, parts
     ownReport: () => ownReport(parts),
   }
   reportStream.serve(mesh.tunnels, () => reportsAndHeartbeats(sources.ownReport))
-  let loaded: Page | undefined
+  let loaded: Dashboard | undefined
   let warnings: Warning[] = []
   let last: Promise<unknown> = Promise.resolve()
-  const inTurn = <Answer>(act: (page: Page) => Promise<Answer>) => {
+  const inTurn = <Answer>(act: (page: Dashboard) => Promise<Answer>) => {
     const acting = last.then(async () => {
-      loaded ??= new (await import('./page.ts')).Page(sources)
+      loaded ??= new (await import('./dashboard.ts')).Dashboard(sources)
       const answer = await act(loaded)
       warnings = []
       return answer

@@ -4,7 +4,7 @@ import { basename } from 'node:path'
 import type { Warning } from '../../framework/warning.ts'
 import { KernelLog } from './kernel-log.ts'
 import { fileSystemsOf } from './mounts.ts'
-import { askSmart, smartSigns } from './smart.ts'
+import { querySmart, smartSigns } from './smart.ts'
 import { diskFailing, fileSystemErrors, fileSystemReadOnly, raidDegraded } from './warnings.ts'
 
 const freshMs = 10_000
@@ -74,7 +74,7 @@ export class DiskHealth {
     this.#smartAskedMs = performance.now()
     const askAll = async () => {
       for (const disk of disks) {
-        const report = await askSmart(smartctl, disk)
+        const report = await querySmart(smartctl, disk)
         if (report !== undefined) this.#smartSigns.set(disk, smartSigns(report))
       }
     }

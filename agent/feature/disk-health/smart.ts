@@ -11,7 +11,7 @@ const fewSectors = 10
 const wornPercent = 90
 
 /** Undefined when the disk sleeps, which it is not woken from, or does not answer. */
-export async function askSmart(smartctl: string, disk: string): Promise<SmartReport | undefined> {
+export async function querySmart(smartctl: string, disk: string): Promise<SmartReport | undefined> {
   const command = [smartctl, '--json', '--health', '--attributes', '--nocheck=standby', `/dev/${disk}`]
   try {
     // Its exit status is not 0 for just the disks that matter.

@@ -1,15 +1,15 @@
 import { type AdminHandler, handle } from '../../framework/admin-rpc.ts'
-import type { Sources } from './inquiry.ts'
-import type { RootHistory } from './root-history.ts'
+import type { RootHistory } from './api/root-history.ts'
+import type { HistorySources } from './model/query-context.ts'
 import { diffCall, exportCall, followCall, logCall, reverseCall, showCall, whyCall } from './rpc.ts'
 
 /** Most nodes are never queried, so the code is loaded with the first request. */
-async function historyOf(sources: Sources): Promise<RootHistory> {
-  return new (await import('./root-history.ts')).RootHistory(sources)
+async function historyOf(sources: HistorySources): Promise<RootHistory> {
+  return new (await import('./api/root-history.ts')).RootHistory(sources)
 }
 
 /** Serves the commands that read the history, from this node's own copy. */
-export function historyAdmin(sources: Sources): AdminHandler[] {
+export function historyAdmin(sources: HistorySources): AdminHandler[] {
   async function* stream<Item>(open: (history: RootHistory) => AsyncIterable<Item>): AsyncGenerator<Item> {
     yield* open(await historyOf(sources))
   }
@@ -24,6 +24,6 @@ export function historyAdmin(sources: Sources): AdminHandler[] {
 }
 
 /** Serves `skein undo` and `skein restore`. Register it only after the API server has started, which sets up admission. */
-export function reversalAdmin(sources: Sources): AdminHandler[] {
+export function reversalAdmin(sources: HistorySources): AdminHandler[] {
   return [handle(reverseCall, async ({ spec, dryRun }) => (await historyOf(sources)).reverse(spec, dryRun))]
 }

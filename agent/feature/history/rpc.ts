@@ -1,5 +1,7 @@
 import { adminCall } from '../../framework/admin-rpc.ts'
 import { type Field, type FieldsFor, field } from '../../framework/request-schema.ts'
+import type { ShowRequest } from './api/root-history.ts'
+import type { Exported, ExportRequest } from './export/commits.ts'
 import type {
   ComparisonSpec,
   ExplanationSpec,
@@ -11,10 +13,8 @@ import type {
   ReversalStatus,
   Scope,
   ShownOperation,
-} from './api/kinds.ts'
-import type { Exported, ExportRequest } from './export/commits.ts'
-import type { LogAnswer, LogRequest } from './queries.ts'
-import type { ShowRequest } from './root-history.ts'
+} from './model/kinds.ts'
+import type { LogAnswer, LogRequest } from './query/queries.ts'
 
 const moment: Field<Moment> = field.either(
   field.object({ revision: field.number }),

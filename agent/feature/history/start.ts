@@ -3,7 +3,7 @@ import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Started } from '../../framework/feature.ts'
 import { historyAdmin, reversalAdmin } from './admin.ts'
 import { serveHistory } from './api/group.ts'
-import { keptHistory } from './kept-history.ts'
+import { keptHistory } from './retention-status.ts'
 
 interface Needs {
   cluster: OpenCluster

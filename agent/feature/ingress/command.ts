@@ -2,7 +2,7 @@ import { choice } from '../../framework/command/choice.ts'
 import type { CommandModule } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
-import { gatewayDefinitions } from './gateway/definitions.ts'
+import { gatewayCrds } from './gateway/crds.ts'
 import type { Overview } from './status/overview.ts'
 
 export const command: CommandModule<RunningNodeFlags> = {
@@ -12,7 +12,7 @@ export const command: CommandModule<RunningNodeFlags> = {
   /** The exit status of `list` is 1 when something is wrong with a route. */
   async run(flags, [action], context) {
     if (action === 'definitions') {
-      context.print(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: gatewayDefinitions() }))
+      context.print(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: gatewayCrds() }))
       return 0
     }
     const all = await askNode<Overview[]>(flags, 'ingress-list')

@@ -5,9 +5,9 @@ import { connect as connectTls } from 'node:tls'
 import { configmaps, ingressclasses, ingresses, nodes } from '../../../api/schema/generated/resources.ts'
 import { until, untilEqual } from '../../../test/lab/until.ts'
 import { linesOf } from '../../../test/lab/warning-lines.ts'
-import { hasOurStatus } from './classes.ts'
-import { entrySocket, programDirectory, proxyDirectory } from './haproxy/places.ts'
+import { entrySocket, programDirectory, proxyDirectory } from './haproxy/paths.ts'
 import { endProxy } from './haproxy/processes.ts'
+import { hasOurStatus } from './model/classes.ts'
 import { ingressOf, nodeAddress, otherAddress, ProxyLab } from './test/proxy-lab.ts'
 
 let lab: ProxyLab

@@ -2,25 +2,25 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from '../../../api/client/client.ts'
 import { ingressclasses, ingresses } from '../../../api/schema/generated/resources.ts'
-import { controllerName, hasOurStatus, isOurIngress, ownClassName } from './classes.ts'
-import { FollowedObjects } from './followed-objects.ts'
-import { gatewayclasses, gateways } from './gateway/kinds.ts'
-import { configurationName, proxyDirectory } from './haproxy/places.ts'
+import { configurationName, proxyDirectory } from './haproxy/paths.ts'
+import { controllerName, hasOurStatus, isOurIngress, ownClassName } from './model/classes.ts'
+import { gatewayclasses, gateways } from './model/gateway-kinds.ts'
 import type { IngressOptions, NodeProxy } from './node-proxy.ts'
+import { WatchedObjects } from './watch/watched-objects.ts'
 
 /** Waits for the first Ingress or Gateway that is ours; nothing else of the proxy is loaded or followed before. */
 export class IngressWatch {
   /** Once it was asked for. */
   proxy: NodeProxy | undefined
   readonly #options: IngressOptions
-  readonly #objects: FollowedObjects
+  readonly #objects: WatchedObjects
   #looking: Promise<void> | undefined
   #leaderClient: Client | undefined
   #isStopped = false
 
   constructor(options: IngressOptions) {
     this.#options = options
-    this.#objects = new FollowedObjects(options.client, options.network.slices, options.log)
+    this.#objects = new WatchedObjects(options.client, options.network.slices, options.log)
     this.#objects.follow(ingresses)
     this.#objects.follow(ingressclasses)
     this.#objects.followCustom(gatewayclasses, gateways)

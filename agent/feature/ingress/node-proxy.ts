@@ -17,22 +17,22 @@ import type { Warning } from '../../framework/warning.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import { type ProxyState, runsProxy, stateAnnotation } from '../../network/ownership/ingress-state.ts'
 import { EndpointUpdates } from './endpoint-updates.ts'
-import type { FollowedObjects } from './followed-objects.ts'
-import { backendtlspolicies, gatewayGroup, referencegrants, routeKinds } from './gateway/kinds.ts'
 import { type Configuration, configure, type Machine, withClosed } from './haproxy/configuration.ts'
 import { Haproxy, NotLoaded } from './haproxy/haproxy.ts'
 import { servePasswords } from './haproxy/password-server.ts'
-import { passwordSocket, programDirectory, proxyDirectory } from './haproxy/places.ts'
+import { passwordSocket, programDirectory, proxyDirectory } from './haproxy/paths.ts'
+import { readCertificates } from './model/certificates.ts'
+import { backendtlspolicies, gatewayGroup, referencegrants, routeKinds } from './model/gateway-kinds.ts'
+import { digestOf } from './model/model.ts'
 import { pacing } from './pacing.ts'
-import { readCertificates } from './plan/certificates.ts'
-import { digestOf } from './plan/model.ts'
-import { challengesName, makePlan, type Plan } from './plan/plan.ts'
+import { challengesName, createPlan, type Plan } from './plan/plan.ts'
 import { claimedPorts, hasIpv6, isFree, ownPods } from './ports.ts'
 import { changesPlan } from './relevance.ts'
 import { type Overview, overviewOf } from './status/overview.ts'
 import { Reporter } from './status/reporter.ts'
 import { Unloadable } from './unloadable.ts'
 import { ingressFailed, ingressPortTaken, routeRefused } from './warnings.ts'
+import type { WatchedObjects } from './watch/watched-objects.ts'
 
 export interface IngressOptions {
   client: Client
@@ -60,7 +60,7 @@ const pollMs = 1000
 /** Keeps this node's HAProxy as the cluster's Ingresses and Gateways ask. */
 export class NodeProxy {
   readonly #options: IngressOptions
-  readonly #objects: FollowedObjects
+  readonly #objects: WatchedObjects
   readonly #haproxy: Haproxy
   readonly #reconciler: Reconciler
   /** Writes to the API. It is separate so that routes are served without quorum. */
@@ -87,7 +87,7 @@ export class NodeProxy {
   })
   #isPolling = false
 
-  constructor(options: IngressOptions, objects: FollowedObjects) {
+  constructor(options: IngressOptions, objects: WatchedObjects) {
     this.#options = options
     this.#objects = objects
     const { directory, payload, nodeName, log } = options
@@ -190,7 +190,7 @@ export class NodeProxy {
   #makePlan(): Plan {
     const { nodeName, serviceCidr, reservedPorts, clock } = this.#options
     const hostAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
-    const plan = makePlan(this.#objects, {
+    const plan = createPlan(this.#objects, {
       nodeName,
       serviceCidr,
       reservedPorts,

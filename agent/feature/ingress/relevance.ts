@@ -3,8 +3,8 @@ import type { KubernetesObject } from '../../../api/object/object.ts'
 import type { ResourceRef } from '../../../api/object/resource-ref.ts'
 import type { Node, Pod, Service } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Ingress } from '../../../api/schema/generated/types/networking-v1.ts'
-import { hasOurStatus } from './classes.ts'
-import { metadataOf } from './plan/model.ts'
+import { hasOurStatus } from './model/classes.ts'
+import { metadataOf } from './model/model.ts'
 import { isReady } from './status/addresses.ts'
 
 /**

@@ -7,9 +7,9 @@ import { hostClaimsAnnotation } from '../../../api/object/host-claims.ts'
 import type { ResourceRef } from '../../../api/object/resource-ref.ts'
 import { ingresses, namespaces } from '../../../api/schema/generated/resources.ts'
 import { until } from '../../../test/lab/until.ts'
-import { gateways, httproutes } from './gateway/kinds.ts'
-import { proxyDirectory } from './haproxy/places.ts'
+import { proxyDirectory } from './haproxy/paths.ts'
 import { command } from './haproxy/servers.ts'
+import { gateways, httproutes } from './model/gateway-kinds.ts'
 import { ingressOf, otherAddress, ProxyLab } from './test/proxy-lab.ts'
 
 let lab: ProxyLab

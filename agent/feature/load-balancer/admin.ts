@@ -3,7 +3,7 @@ import { ApiError, isReason } from '../../../api/object/api-error.ts'
 import { customresourcedefinitions, namespaces } from '../../../api/schema/generated/resources.ts'
 import { AdminRefusal } from '../../framework/admin-rpc.ts'
 import type { AnnouncedAddresses } from './announce/announced-addresses.ts'
-import { poolDefinitions } from './controller/definitions.ts'
+import { poolCrds } from './controller/crds.ts'
 import { advertisementsRef, type IPAddressPool, poolNamespaces, poolsRef } from './controller/kinds.ts'
 import { readPools } from './controller/pool.ts'
 import type { NewPool, PoolList } from './rpc.ts'
@@ -21,7 +21,7 @@ export async function enablePools(client: Client): Promise<Record<string, never>
     .resource(namespaces)
     .create({ metadata: { name: namespace } })
     .catch(unlessThere)
-  for (const definition of poolDefinitions)
+  for (const definition of poolCrds)
     await client.resource(customresourcedefinitions).create(definition).catch(unlessThere)
   for (const endMs = performance.now() + servedWithinMs; ; await Bun.sleep(50)) {
     try {

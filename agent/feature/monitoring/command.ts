@@ -2,7 +2,7 @@ import { writeYaml } from '../../../api/codec/yaml/write.ts'
 import { choice } from '../../framework/command/choice.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
-import { type BoardName, boardNames, grafanaBoard } from './boards.ts'
+import { type GrafanaDashboardName, grafanaDashboard, grafanaDashboardNames } from './grafana.ts'
 import type { OperatedPrometheus } from './installed.ts'
 import { monitoringObjects } from './manifests.ts'
 import rules from './rules.yaml'
@@ -21,7 +21,7 @@ export const command: CommandModule<Flags> = {
   declare(command) {
     command
       .addArgument(choice('part', ['manifests', 'scrape', 'rules', 'board']).argOptional())
-      .addArgument(choice('board', boardNames).argOptional())
+      .addArgument(choice('board', grafanaDashboardNames).argOptional())
       .option('-n, --namespace <name>', 'where Prometheus and Grafana run', 'monitoring')
       .option('--server <url>', 'for a Prometheus outside of the cluster: the API through which it reaches all nodes')
       .option('--credentials <directory>', `where that one has token and ca.crt (default: ${outsideCredentials})`)
@@ -30,9 +30,13 @@ export const command: CommandModule<Flags> = {
   },
   async run(flags, [part = 'manifests', board], context) {
     if ((part === 'board') !== (board !== undefined)) {
-      throw new CommandError(`name one board: skein monitoring board ${boardNames.join('|')}`, usageStatus)
+      throw new CommandError(`name one board: skein monitoring board ${grafanaDashboardNames.join('|')}`, usageStatus)
     }
-    const document = board ? grafanaBoard(board as BoardName) : part === 'rules' ? rules : await ofCluster(flags, part)
+    const document = board
+      ? grafanaDashboard(board as GrafanaDashboardName)
+      : part === 'rules'
+        ? rules
+        : await ofCluster(flags, part)
     context.print(
       board || context.output === 'json' ? JSON.stringify(document, null, 2) : writeYaml(document).trimEnd(),
     )

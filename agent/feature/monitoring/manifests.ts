@@ -1,6 +1,6 @@
 /** The objects by which a Prometheus and a Grafana come to know the cluster. Pure. */
 import { writeYaml } from '../../../api/codec/yaml/write.ts'
-import { boardNames, grafanaBoard } from './boards.ts'
+import { grafanaDashboard, grafanaDashboardNames } from './grafana.ts'
 import type { OperatedPrometheus } from './installed.ts'
 import rules from './rules.yaml'
 import {
@@ -10,8 +10,8 @@ import {
   rulesFile,
   type ScrapeOptions,
   sampleLabels,
-  scrapedPages,
   scrapeInterval,
+  scrapeTargets,
   targetLabels,
 } from './scrape.ts'
 
@@ -55,7 +55,7 @@ function rights(namespace: string, account: string, discovered: string[], pages:
 
 /** With the label by which the sidecar of Grafana's chart finds them. */
 function boards(namespace: string): object {
-  const files = boardNames.map((board) => [`skein-${board}.json`, JSON.stringify(grafanaBoard(board))])
+  const files = grafanaDashboardNames.map((board) => [`skein-${board}.json`, JSON.stringify(grafanaDashboard(board))])
   const metadata = { name: 'skein-boards', namespace, labels: { grafana_dashboard: '1' } }
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: Object.fromEntries(files) }
 }
@@ -70,7 +70,7 @@ function forOperator(namespace: string, { ruleLabels, monitorLabels, scrapedJobs
     ...rest,
   })
   // It calls the target `node` and `namespace`, which are other things in the samples.
-  const endpoints = scrapedPages
+  const endpoints = scrapeTargets
     .filter(({ job }) => !scrapedJobs.includes(job))
     .map((page) => ({
       port: 'https-metrics',

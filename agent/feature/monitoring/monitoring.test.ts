@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { writeYaml } from '../../../api/codec/yaml/write.ts'
 import { output } from '../../../test/lab/command.ts'
 import { promtoolProgram } from '../../../test/monitoring/prometheus.ts'
-import { boardNames, grafanaBoard } from './boards.ts'
+import { grafanaDashboard, grafanaDashboardNames } from './grafana.ts'
 import rules from './rules.yaml'
 import { prometheusConfiguration, rulesFile } from './scrape.ts'
 
@@ -22,8 +22,8 @@ test('promtool accepts the configurations, the rules and the queries of the boar
   for (const name of ['token', 'ca.crt']) file(name, '')
   const inside = { cluster: 'shops', credentials: directory }
   const outside = { ...inside, server: new URL('https://[::1]'), remoteWrite: new URL('http://127.0.0.1/write') }
-  const queries = boardNames
-    .flatMap((name) => grafanaBoard(name).panels)
+  const queries = grafanaDashboardNames
+    .flatMap((name) => grafanaDashboard(name).panels)
     .map(({ targets }, index) => ({ record: `q${index}`, expr: targets[0]!.expr.replaceAll('$__rate_interval', '1m') }))
   const all = [file(rulesFile, rules), file('queries', { groups: [{ name: 'boards', rules: queries }] })]
   expect(await output([promtool, 'check', 'rules', '--lint-fatal', ...all])).toContain(`${queries.length} rules found`)

@@ -3,7 +3,7 @@ import type { MetricSample } from '../../../api/resource/metrics.ts'
 import { counter, gauge } from '../../framework/metrics.ts'
 
 /** Under the names of Prometheus' own libraries. */
-export function processFigures(): MetricSample[] {
+export function processMetrics(): MetricSample[] {
   const { user, system } = process.cpuUsage()
   return [
     counter('process_cpu_seconds_total', 'Processor time of the whole agent.', (user + system) / 1e6),
@@ -13,7 +13,7 @@ export function processFigures(): MetricSample[] {
 }
 
 /** Of the disk that holds the data directory, as `df` tells them. */
-export function diskFigures(directory: string): MetricSample[] {
+export function diskMetrics(directory: string): MetricSample[] {
   try {
     const { blocks, bfree, bavail, bsize } = statfsSync(directory)
     return [

@@ -1,7 +1,7 @@
 /** How Prometheus finds and reads the nodes. Pure. */
 
 /** The pages of each node, by the jobs that the rules and boards of kube-prometheus select. */
-export const scrapedPages = [
+export const scrapeTargets = [
   { job: 'apiserver', path: '/metrics/apiserver' },
   { job: 'kubelet', path: '/metrics' },
   { job: 'kubelet', path: '/metrics/cadvisor' },
@@ -11,7 +11,7 @@ export const scrapedPages = [
   { job: 'kube-proxy', path: '/metrics/proxy' },
 ] as const
 
-export type ScrapedPage = (typeof scrapedPages)[number]
+export type ScrapeTarget = (typeof scrapeTargets)[number]
 
 /** Where a pod finds the token of its account, and the cluster's authority. */
 export const podCredentials = '/var/run/secrets/kubernetes.io/serviceaccount'
@@ -35,14 +35,14 @@ export interface Relabeling {
 }
 
 /** @param nodeLabel where the discovery has the node's name */
-export function targetLabels({ job, path }: ScrapedPage, nodeLabel: string): Relabeling[] {
+export function targetLabels({ job, path }: ScrapeTarget, nodeLabel: string): Relabeling[] {
   const named = (label: string) => ({ source_labels: [nodeLabel], target_label: label })
   const ofKubelet = [named('node'), { target_label: 'metrics_path', replacement: path }]
   return [{ target_label: 'job', replacement: job }, named('instance'), ...(job === 'kubelet' ? ofKubelet : [])]
 }
 
 /** Skein counts requests by the verbs of RBAC, where the rules that people have ask for the methods of HTTP. */
-export function sampleLabels({ job }: ScrapedPage): Relabeling[] {
+export function sampleLabels({ job }: ScrapeTarget): Relabeling[] {
   if (job !== 'apiserver') return []
   return Object.entries({ CREATE: 'POST', UPDATE: 'PUT', DELETECOLLECTION: 'DELETE' }).map(([verb, method]) => ({
     source_labels: ['__name__', 'verb'],
@@ -59,12 +59,12 @@ export function prometheusConfiguration(options: ScrapeOptions) {
   return {
     global: { scrape_interval: scrapeInterval, evaluation_interval: scrapeInterval, external_labels: { cluster } },
     rule_files: [rulesFile],
-    scrape_configs: scrapedPages.map((page) => scrapeConfiguration(page, options)),
+    scrape_configs: scrapeTargets.map((page) => scrapeConfiguration(page, options)),
     ...(remoteWrite && { remote_write: [{ url: remoteWrite.href, write_relabel_configs: [keptLong] }] }),
   }
 }
 
-function scrapeConfiguration(page: ScrapedPage, { server, credentials }: ScrapeOptions) {
+function scrapeConfiguration(page: ScrapeTarget, { server, credentials }: ScrapeOptions) {
   const nodeLabel = '__meta_kubernetes_node_name'
   const access = {
     authorization: { credentials_file: `${credentials}/token` },

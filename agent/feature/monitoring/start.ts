@@ -9,13 +9,13 @@ import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.t
 import { queueMetrics } from '../../control/controller-runtime/queue-metrics.ts'
 import { schedulerMetrics } from '../../control/scheduler/metrics.ts'
 import { type AdminHandler, handle } from '../../framework/admin-rpc.ts'
-import { clientFigures } from '../../framework/client-metrics.ts'
+import { clientMetrics } from '../../framework/client-metrics.ts'
 import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { release } from '../../framework/release.ts'
 import type { AgentPorts } from '../../network/ownership/agent-ports.ts'
 import { proxyMetrics } from '../../network/services/metrics.ts'
-import { diskFigures, processFigures } from './process-metrics.ts'
+import { diskMetrics, processMetrics } from './process-metrics.ts'
 import { monitoringSetupCall } from './rpc.ts'
 
 interface Needs extends ComponentSources {
@@ -30,15 +30,15 @@ interface Needs extends ComponentSources {
 /** A page of figures for each program of Kubernetes that this node stands for, at the kubelet's port and through the API. */
 export async function start(node: Needs): Promise<Started> {
   const { podStreams, apiMonitoring, addresses, place, ownPorts, log } = node
-  const text = (...figures: MetricSample[][]) => formatMetrics([...figures.flat(), ...processFigures()])
+  const text = (...figures: MetricSample[][]) => formatMetrics([...figures.flat(), ...processMetrics()])
   podStreams.offer({
-    metrics: async (ofWorker) => (await ofWorker()) + text(clientFigures('kubelet')),
+    metrics: async (ofWorker) => (await ofWorker()) + text(clientMetrics('kubelet')),
     'metrics/apiserver': () => apiMonitoring.text(),
-    'metrics/scheduler': () => text(schedulerMetrics(), clientFigures('scheduler')),
-    'metrics/controller-manager': () => text(queueMetrics(), clientFigures('controller-manager')),
+    'metrics/scheduler': () => text(schedulerMetrics(), clientMetrics('scheduler')),
+    'metrics/controller-manager': () => text(queueMetrics(), clientMetrics('controller-manager')),
     'metrics/proxy': () => text(proxyMetrics()),
   })
-  const figures = () => [...nodeFigures(node), ...clientFigures('apiserver'), ...processFigures()]
+  const figures = () => [...nodeFigures(node), ...clientMetrics('apiserver'), ...processMetrics()]
   if (ownPorts.kubelet === undefined) {
     log.warn("another program has the kubelet's port 10250: this node's metrics are served through the API alone")
     return { figures, admin: adminOf(node) }
@@ -73,6 +73,6 @@ function nodeFigures({ directory, keyring, apiMonitoring, mesh: { links, consens
     gauge('skein_raft_voters_answering', 'Voters that this node is linked with, or is itself.', answering.length),
     end('api', apiMonitoring.certificateEndMs),
     end('authority', Date.parse(new X509Certificate(keyring.authority.certificatePem).validTo)),
-    ...diskFigures(directory.root),
+    ...diskMetrics(directory.root),
   ]
 }

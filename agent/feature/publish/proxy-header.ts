@@ -1,11 +1,11 @@
 import { addressOf } from '../../network/address/address.ts'
 import { uint16BigEndian } from '../../network/netlink/message.ts'
-import type { Visit } from './line.ts'
+import type { ClientStream } from './tunnel-connection.ts'
 
 const signature = Buffer.from('\r\n\r\n\0\r\nQUIT\n', 'latin1')
 
 /** Tells the node's proxy who the client is (PROXY protocol, version 2), and with a name, that it may ask for no other host. */
-export function proxyHeader({ client, clientPort, port, name }: Visit): Buffer {
+export function proxyHeader({ client, clientPort, port, name }: ClientStream): Buffer {
   const [proxied, tcp4, tcp6, authority] = [0x21, 0x11, 0x21, 0x02]
   const source = addressOf(client)
   const named = name ? [Uint8Array.of(authority), uint16BigEndian(name.length), Buffer.from(name)] : []

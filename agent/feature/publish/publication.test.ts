@@ -2,11 +2,11 @@ import { expect, test } from 'bun:test'
 import type { Service } from '../../../api/schema/generated/types/core-v1.ts'
 import { claimsAnnotation } from '../../../api/schema/service/port-claims.ts'
 import { PortOwners } from '../../network/ownership/port-owners.ts'
-import { HostOwners } from '../ingress/plan/host-owners.ts'
+import { HostOwners } from '../ingress/model/host-owners.ts'
 import { storedObjects } from '../ingress/test/stored-objects.ts'
 import { decodeStatus, encodeStatus, entranceAnnotation, publishAnnotation } from './annotations.ts'
-import type { Answer } from './line.ts'
 import { type Published, readPublications, sharedListeners, statusOf } from './publication.ts'
+import type { OfferResponse } from './tunnel-connection.ts'
 
 const metadataOf = (namespace: string, text?: string) => ({
   name: 'web',
@@ -46,7 +46,7 @@ test.each<[Published[], string]>([
 })
 
 test('one entrance is enough; a failure is told when all have answered', () => {
-  const answers = new Map<string, Answer | undefined>()
+  const answers = new Map<string, OfferResponse | undefined>()
   expect(statusOf([22], answers)?.detail).toStartWith('there is no entrance')
   answers.set('a', { routes: [], refusal: 'down' }).set('b', undefined)
   expect(statusOf([22], answers)).toBeUndefined()

@@ -9,8 +9,8 @@ import type { NetworkAccess } from '../../network/network-access.ts'
 import { everyAddressOf, hasPortClaims, serviceOwner } from '../../network/ownership/claims.ts'
 import type { Listener } from '../../network/ownership/node-report.ts'
 import type { PortOwners } from '../../network/ownership/port-owners.ts'
-import type { HostOwners } from '../ingress/plan/host-owners.ts'
-import { isPort, maxRoutes, type Route, routeText, wordsOf } from './allowance.ts'
+import type { HostOwners } from '../ingress/model/host-owners.ts'
+import { isPort, maxRoutes, type Route, routeText, wordsOf } from './allow-list.ts'
 import {
   entranceAnnotation,
   isOfPublishing,
@@ -19,7 +19,7 @@ import {
   type PublishStatus,
   publishAnnotation,
 } from './annotations.ts'
-import type { Answer } from './line.ts'
+import type { OfferResponse } from './tunnel-connection.ts'
 
 export type Published = { kind: 'Service'; object: Service } | { kind: 'Ingress'; object: Ingress }
 
@@ -177,7 +177,7 @@ function nodesOf(one: Published, access: Pick<NetworkAccess, 'slices'>): string[
 /** By what people call each entrance. Undefined while one that matters has not answered. */
 export function statusOf(
   routes: readonly Route[],
-  answers: ReadonlyMap<string, Answer | undefined>,
+  answers: ReadonlyMap<string, OfferResponse | undefined>,
 ): PublishStatus | undefined {
   if (answers.size === 0)
     return notReached('there is no entrance: start a public member, or the rendezvous, with --allow-publish')

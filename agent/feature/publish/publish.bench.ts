@@ -4,9 +4,9 @@ import { connect, createServer } from 'node:net'
 import NoiseSecretStream from '@hyperswarm/secret-stream'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { Namespace } from '../../network/test/namespace.ts'
-import { parseAllowance } from './allowance.ts'
-import { Entrance } from './entrance.ts'
-import { SiteLine } from './site-line.ts'
+import { parseAllowList } from './allow-list.ts'
+import { TunnelClient } from './tunnel-client.ts'
+import { TunnelServer } from './tunnel-server.ts'
 
 const namespace = new Namespace('publish')
 namespace.stay()
@@ -18,14 +18,16 @@ const listen = { host, port: 4000 }
 const keyPair = NoiseSecretStream.keyPair()
 let answer = Buffer.alloc(0)
 createServer((socket) => socket.end(answer)).listen(8080, host)
-await Entrance.open({
+await TunnelServer.open({
   listen,
   publicHost: host,
-  allowed: [[keyPair.publicKey.toString('hex'), parseAllowance('2222')]],
+  allowed: [[keyPair.publicKey.toString('hex'), parseAllowList('2222')]],
   log: silentLogger,
 })
 const targets = new Map([[2222, { endpoints: [{ address: host, port: 8080 }] }]])
-await new Promise<void>((resolve) => new SiteLine(listen, keyPair, resolve).offer({ targets, proxyEntries: new Map() }))
+await new Promise<void>((resolve) =>
+  new TunnelClient(listen, keyPair, resolve).offer({ targets, proxyEntries: new Map() }),
+)
 
 for (const [count, sizeBytes] of [
   [20, 10_000_000],

@@ -19,9 +19,9 @@ import { isIpv4, type Listener } from '../../network/ownership/node-report.ts'
 import type { Frontend } from '../../network/services/frontend.ts'
 import { chooseEndpoints } from '../../network/services/service-frontends.ts'
 import { sourceRangesOf } from '../../network/services/source-ranges.ts'
-import { entrySocket } from '../ingress/haproxy/places.ts'
-import type { HostOwners } from '../ingress/plan/host-owners.ts'
-import { type Allowance, isPort, namePorts, type Route } from './allowance.ts'
+import { entrySocket } from '../ingress/haproxy/paths.ts'
+import type { HostOwners } from '../ingress/model/host-owners.ts'
+import { type AllowList, isPort, namePorts, type Route } from './allow-list.ts'
 import {
   encodeStatus,
   entranceAnnotation,
@@ -30,7 +30,6 @@ import {
   type PublishStatus,
   statusAnnotation,
 } from './annotations.ts'
-import type { LinesOrder, LinesReport } from './lines.worker.ts'
 import {
   type Publication,
   type Published,
@@ -39,7 +38,8 @@ import {
   sharedListeners,
   statusOf,
 } from './publication.ts'
-import type { Target } from './site-line.ts'
+import type { Target } from './tunnel-client.ts'
+import type { TunnelsCommand, TunnelsReport } from './tunnels.worker.ts'
 
 export interface PublisherOptions {
   client: Client
@@ -52,7 +52,7 @@ export interface PublisherOptions {
   /** Of the cluster's key for publishing. */
   seed: Uint8Array
   /** Where this node is an entrance. */
-  allowance?: Allowance
+  allowance?: AllowList
   /** `host:port` of the cluster's rendezvous that are no members. */
   rendezvous(): string[]
   /** Every Ingress, and the Services that are annotated. */
@@ -74,7 +74,7 @@ const isReady = ({ status }: Node) => status?.conditions?.some((one) => one.type
 /** Offers at each entrance what this node publishes, is one where it is allowed to, and tells objects how they stand. */
 export class Publisher {
   readonly #options: PublisherOptions
-  readonly #thread: OrderedThread<LinesOrder, LinesReport>
+  readonly #thread: OrderedThread<TunnelsCommand, TunnelsReport>
   readonly #queue
   readonly #hostPods
   #publications: Publication[] = []
@@ -86,7 +86,7 @@ export class Publisher {
     this.#options = options
     const { log, access } = options
     this.#thread = new OrderedThread(
-      () => startThread('agent/feature/publish/lines.worker.ts'),
+      () => startThread('agent/feature/publish/tunnels.worker.ts'),
       () => this.changed(),
       log,
     )

@@ -2,11 +2,11 @@
 
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { CommandError, usageStatus } from '../../framework/command/command.ts'
-import { type Allowance, parseAllowance } from './allowance.ts'
-import { Entrance } from './entrance.ts'
+import { type AllowList, parseAllowList } from './allow-list.ts'
+import { TunnelServer } from './tunnel-server.ts'
 
 /** A cluster's key, and what that cluster may publish. */
-type ClusterAllowance = [string, Allowance]
+type ClusterAllowance = [string, AllowList]
 
 /** Parses one value of `--allow-publish`. Throws CommandError. */
 export function parseClusterAllowance(text: string): ClusterAllowance {
@@ -18,7 +18,7 @@ export function parseClusterAllowance(text: string): ClusterAllowance {
     )
   }
   try {
-    return [key, parseAllowance(what)]
+    return [key, parseAllowList(what)]
   } catch (error) {
     throw new CommandError((error as Error).message, usageStatus)
   }
@@ -29,9 +29,9 @@ export async function openForRendezvous(
   listen: { host: string; port: number },
   allowed: ClusterAllowance[],
   log: Logger,
-): Promise<Entrance> {
+): Promise<TunnelServer> {
   try {
-    return await Entrance.open({ listen, publicHost: listen.host, allowed, log: log.child('publish') })
+    return await TunnelServer.open({ listen, publicHost: listen.host, allowed, log: log.child('publish') })
   } catch (error) {
     throw new CommandError(
       `--allow-publish needs TCP port ${listen.port} of ${listen.host}: ${(error as Error).message}`,

@@ -11,7 +11,7 @@ import { handle } from '../../framework/admin-rpc.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { ValueOf } from '../../framework/flags.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
-import type { FollowedOwners } from '../ingress/followed-owners.ts'
+import type { WatchedOwners } from '../ingress/watch/watched-owners.ts'
 import { isOfPublishing } from './annotations.ts'
 import type { publishFlags } from './flags.ts'
 import type { Published } from './publication.ts'
@@ -40,11 +40,11 @@ export async function start(node: Needs): Promise<Started> {
     ...informer.list().map((object): Published => ({ kind: 'Ingress', object })),
     ...services.values(),
   ]
-  let owners: FollowedOwners | undefined
+  let owners: WatchedOwners | undefined
   const load = async () => {
     const { Publisher } = await import('./publisher.ts')
-    const { FollowedOwners } = await import('../ingress/followed-owners.ts')
-    const followed = new FollowedOwners(client, log, () => saw())
+    const { WatchedOwners } = await import('../ingress/watch/watched-owners.ts')
+    const followed = new WatchedOwners(client, log, () => saw())
     owners = followed
     return new Publisher({
       hostOwners: () => followed.current(),

@@ -1,14 +1,14 @@
 import { isReason } from '../../../api/object/api-error.ts'
 import { configmaps, secrets } from '../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../api/schema/generated/types/core-v1.ts'
-import { Account } from './acme/account.ts'
+import { Account } from './acme-account.ts'
 import { ownIssuer } from './annotations.ts'
 import { isDnsName, privateDomains, withoutWildcard } from './names.ts'
 import type { CertificateOptions } from './options.ts'
 import type { CertificateListing, NewIssuer, Trust } from './rpc.ts'
-import { heldIn, issuedLabel } from './secret.ts'
+import { issuedLabel, storedCertificateIn } from './secret.ts'
 import { authoritySettings, domainsIn, issuerOf, issuerSecretOf, issuerSecrets, settingsNamespace } from './settings.ts'
-import { SiteAuthority } from './site-authority.ts'
+import { SiteCa } from './site-ca.ts'
 import { SiteKey } from './site-key.ts'
 
 /** Whatever this node has: these answer without a majority too. */
@@ -25,7 +25,7 @@ export class Administration {
   async trust(): Promise<Trust> {
     const { authority, clusterDomain, clock } = this.#options
     const domains = domainsIn(await this.#settings(asKnownHere))
-    const { pem } = await SiteAuthority.of(authority, { domains, clusterDomain }, clock.nowMs())
+    const { pem } = await SiteCa.of(authority, { domains, clusterDomain }, clock.nowMs())
     return { certificate: pem, domains: [...privateDomains, ...domains] }
   }
 
@@ -38,7 +38,7 @@ export class Administration {
     return {
       issuers: issuers.items.map(issuerOf).map(({ name, server, domains }) => ({ name, server, domains })),
       certificates: issued.items.flatMap((object) => {
-        const held = heldIn(object)
+        const held = storedCertificateIn(object)
         const secret = `${object.metadata!.namespace}/${object.metadata!.name}`
         return held
           ? [{ secret, names: held.names, signer: held.signer, ends: new Date(held.endMs).toISOString() }]

@@ -11,7 +11,7 @@ import { linesOf } from '../../../test/lab/warning-lines.ts'
 import { Administration } from './administration.ts'
 import { type Certificates, startCertificates } from './certificates.ts'
 import type { Issued } from './secret.ts'
-import { SiteAuthority } from './site-authority.ts'
+import { SiteCa } from './site-ca.ts'
 import { SiteKey } from './site-key.ts'
 
 const dayMs = 24 * 3600_000
@@ -110,7 +110,7 @@ test.each([
 test.each(['bank.example.com', 'kubernetes.default.svc.cluster.local'])(
   'clients refuse %s even where it was signed',
   async (name) => {
-    const own = await SiteAuthority.of(authority, { domains: [], clusterDomain: 'cluster.local' }, Date.now())
+    const own = await SiteCa.of(authority, { domains: [], clusterDomain: 'cluster.local' }, Date.now())
     const signed = await own.sign(await SiteKey.make('ECDSA 256', [name]), Date.now(), dayMs)
     expect(await handshake(signed, name, own.pem)).toContain('subtree violation')
   },

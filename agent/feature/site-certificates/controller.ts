@@ -7,20 +7,20 @@ import type { KubernetesObject } from '../../../api/object/object.ts'
 import { secrets } from '../../../api/schema/generated/resources.ts'
 import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Warning } from '../../framework/warning.ts'
-import { AcmeRefusal } from './acme/account.ts'
-import { publisher } from './acme/challenges.ts'
-import { orderCertificate, type Publish } from './acme/order.ts'
-import { Pace } from './acme/pace.ts'
+import { AcmeError } from './acme-account.ts'
+import { publisher } from './acme-challenges.ts'
+import { orderCertificate, type Publish } from './acme-order.ts'
+import { RateLimit } from './acme-rate-limit.ts'
 import { ownIssuer } from './annotations.ts'
+import { type DesiredCertificate, desiredCertificatesOf } from './desired-certificates.ts'
 import type { CertificateOptions } from './options.ts'
-import { isAsWished, nextStep } from './plan.ts'
-import { heldIn, type Issued, secretOf } from './secret.ts'
+import { isAsDesired, nextStep } from './plan.ts'
+import { type Issued, secretOf, storedCertificateIn } from './secret.ts'
 import type { Issuer } from './settings.ts'
-import { SiteAuthority } from './site-authority.ts'
+import { SiteCa } from './site-ca.ts'
 import { SiteKey } from './site-key.ts'
 import { followSources, type Sources } from './sources.ts'
 import { certificateNotRenewed, moreCertificatesNotRenewed } from './warnings.ts'
-import { type Wish, wishesOf } from './wishes.ts'
 
 /** Events last an hour, and clocks are set: what is wrong is said again, and what rests is looked at. */
 const lookAgainMs = 50 * 60_000
@@ -39,10 +39,10 @@ export class CertificateController {
   readonly #planning: WorkQueue
   readonly #queue: WorkQueue
   readonly #publish: Publish
-  readonly #pace = new Pace()
+  readonly #pace = new RateLimit()
   readonly #problems = new Map<string, string>()
   /** With all that its step follows from, but time. */
-  #wishes = new Map<string, Wish & { inputs: string }>()
+  #wishes = new Map<string, DesiredCertificate & { inputs: string }>()
   #warnedMs = new Map<string, number>()
 
   constructor(options: CertificateOptions) {
@@ -80,7 +80,7 @@ export class CertificateController {
   #plan(): void {
     const known = this.#sources.sites()
     if (known === undefined) return
-    const { wishes, warnings } = wishesOf(known.sites, known.owners)
+    const { wishes, warnings } = desiredCertificatesOf(known.sites, known.owners)
     const settings = String(Bun.hash(JSON.stringify([this.#sources.issuers(), this.#sources.domains()])))
     const before = this.#wishes
     this.#wishes = new Map()
@@ -124,10 +124,10 @@ export class CertificateController {
   }
 
   /** Gives the time until the next look. A Secret that is written brings one by itself. */
-  async #step(key: string, wish: Wish): Promise<number> {
+  async #step(key: string, wish: DesiredCertificate): Promise<number> {
     const { clock, authority, clusterDomain, nodeNames } = this.#options
     const secret = await this.#read(wish)
-    const held = secret && heldIn(secret)
+    const held = secret && storedCertificateIn(secret)
     if (held === undefined) this.endsMs.delete(key)
     else this.endsMs.set(key, held.endMs)
     if (secret !== undefined && held === undefined) {
@@ -144,7 +144,7 @@ export class CertificateController {
     }
     if (step.kind === 'refuse') this.#fail(key, wish, step.why)
     else {
-      const own = await SiteAuthority.of(authority, policy, nowMs)
+      const own = await SiteCa.of(authority, policy, nowMs)
       await this.#write(
         wish,
         ownIssuer,
@@ -161,7 +161,7 @@ export class CertificateController {
     return lookAgainMs
   }
 
-  async #order(key: string, wish: Wish, issuer: Issuer): Promise<number> {
+  async #order(key: string, wish: DesiredCertificate, issuer: Issuer): Promise<number> {
     const { clock } = this.#options
     const asked = JSON.stringify([wish.names, wish.terms, issuer])
     const waitMs = this.#pace.afterFailureMs(key, asked, clock.monotonicMs())
@@ -183,9 +183,9 @@ export class CertificateController {
         this.#publish,
         this.#stopped.signal,
       )
-      const held = heldIn(await this.#write(wish, issuer.server, issued))
+      const held = storedCertificateIn(await this.#write(wish, issuer.server, issued))
       // Else it would be ordered again at once, and again.
-      if (held === undefined || !isAsWished(held, wish, clock.nowMs()))
+      if (held === undefined || !isAsDesired(held, wish, clock.nowMs()))
         throw new Error("the new one is due already, or has other names: look at the cluster's time")
       this.#pace.forget(key)
       this.#tell(
@@ -197,12 +197,12 @@ export class CertificateController {
       return lookAgainMs
     } catch (error) {
       this.#fail(key, wish, (error as Error).message)
-      return this.#pace.failed(key, asked, clock.monotonicMs(), error instanceof AcmeRefusal ? error.retryAfterMs : 0)
+      return this.#pace.failed(key, asked, clock.monotonicMs(), error instanceof AcmeError ? error.retryAfterMs : 0)
     }
   }
 
   /** Not from the informer, which may lack the last write: that would cost an order. */
-  async #read({ namespace, secretName }: Wish): Promise<Secret | undefined> {
+  async #read({ namespace, secretName }: DesiredCertificate): Promise<Secret | undefined> {
     try {
       return await this.#options.client.resource(secrets, namespace).get(secretName)
     } catch (error) {
@@ -211,9 +211,10 @@ export class CertificateController {
     }
   }
 
-  async #write(wish: Wish, signer: string, issued: Issued, dryRun = false): Promise<Secret> {
+  async #write(wish: DesiredCertificate, signer: string, issued: Issued, dryRun = false): Promise<Secret> {
     const before = await this.#read(wish)
-    if (before !== undefined && heldIn(before) === undefined) throw new Error('somebody else has filled it meanwhile')
+    if (before !== undefined && storedCertificateIn(before) === undefined)
+      throw new Error('somebody else has filled it meanwhile')
     const resource = this.#options.client.resource(secrets, wish.namespace)
     const secret = secretOf(wish, signer, issued, before)
     const options = { dryRun, cause: wish.objects[0]?.metadata?.resourceVersion }
@@ -226,7 +227,7 @@ export class CertificateController {
     this.#pace.forget(key)
   }
 
-  #fail(key: string, { objects, secretName }: Wish, why: string): void {
+  #fail(key: string, { objects, secretName }: DesiredCertificate, why: string): void {
     this.#problems.set(key, why)
     this.#tell(objects, 'Warning', 'NotIssued', `no new certificate for the Secret ${secretName}: ${why}`)
   }

@@ -1,11 +1,11 @@
 import { expect, test } from 'bun:test'
-import { HostOwners } from '../ingress/plan/host-owners.ts'
+import { HostOwners } from '../ingress/model/host-owners.ts'
 import { storedObjects } from '../ingress/test/stored-objects.ts'
-import { Pace } from './acme/pace.ts'
+import { RateLimit } from './acme-rate-limit.ts'
 import { termsOf } from './annotations.ts'
+import { desiredCertificatesOf, gatewaySite, ingressSite, type Site } from './desired-certificates.ts'
 import { nextStep } from './plan.ts'
 import { termsText } from './secret.ts'
-import { gatewaySite, ingressSite, type Site, wishesOf } from './wishes.ts'
 
 const dayMs = 24 * 3600_000
 const server = 'https://acme.test/directory'
@@ -53,7 +53,7 @@ const plain = { isOurs: true, hasCertManager: false, hasDefaultCertificate: fals
 const annotated = { 'kubernetes.io/tls-acme': 'true' }
 
 function outcomeOf(site: Site): string {
-  const { wishes, warnings } = wishesOf([site], new HostOwners(storedObjects([site.object])))
+  const { wishes, warnings } = desiredCertificatesOf([site], new HostOwners(storedObjects([site.object])))
   return [...wishes.keys(), ...warnings.map(({ message }) => message)].join()
 }
 
@@ -90,7 +90,7 @@ test('a Gateway has no Secret made in another namespace', () => {
 })
 
 test('an authority is asked less often after each failure, and 20 times an hour for a namespace', () => {
-  const pace = new Pace()
+  const pace = new RateLimit()
   expect([0, 0, 3600_000].map((retryAfterMs) => pace.failed('key', 'a', 0, retryAfterMs) / 60_000)).toEqual([2, 4, 60])
   expect(['a', 'b'].map((asked) => pace.afterFailureMs('key', asked, 0))).toEqual([3600_000, 0])
   expect(Array.from({ length: 30 }, () => pace.admit('shop', 0)).lastIndexOf(0)).toBe(19)

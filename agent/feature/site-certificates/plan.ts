@@ -1,9 +1,9 @@
 /** What is to be done for one wish. Pure. */
 import { defaultIssuer, ownIssuer } from './annotations.ts'
+import type { DesiredCertificate } from './desired-certificates.ts'
 import { acmeObstacle, type NamePolicy, ownObstacle } from './names.ts'
-import { type Held, termsText } from './secret.ts'
+import { type StoredCertificate, termsText } from './secret.ts'
 import type { Issuer } from './settings.ts'
-import type { Wish } from './wishes.ts'
 
 export type Step =
   | { kind: 'rest'; untilMs: number }
@@ -12,30 +12,34 @@ export type Step =
   | { kind: 'order'; issuer: Issuer }
   | { kind: 'refuse'; why: string }
 
-export interface Circumstances {
+export interface PlanInput {
   issuers: readonly Issuer[]
   policy: NamePolicy
   nowMs: number
 }
 
 /** At two thirds of its life unless asked otherwise, and never in the first third: authorities count orders. */
-function renewalMs({ beginMs, endMs }: Held, { terms }: Wish): number {
+function renewalMs({ beginMs, endMs }: StoredCertificate, { terms }: DesiredCertificate): number {
   const lifeMs = endMs - beginMs
   const beforeMs = terms.renewBeforeMs ?? (lifeMs * (terms.renewBeforePercent ?? 100 / 3)) / 100
   return endMs - Math.min(beforeMs, (lifeMs * 2) / 3)
 }
 
 /** With the names and terms that are asked for, and not due. */
-export function isAsWished(held: Held, wish: Wish, nowMs: number): boolean {
+export function isAsDesired(held: StoredCertificate, wish: DesiredCertificate, nowMs: number): boolean {
   const hasNames = held.names.toSorted().join() === wish.names.toSorted().join()
   return hasNames && held.terms === termsText(wish) && nowMs < renewalMs(held, wish)
 }
 
-export function nextStep(wish: Wish, held: Held | undefined, { issuers, policy, nowMs }: Circumstances): Step {
+export function nextStep(
+  wish: DesiredCertificate,
+  held: StoredCertificate | undefined,
+  { issuers, policy, nowMs }: PlanInput,
+): Step {
   const { names, terms } = wish
   const isFrom = (signer: string) =>
     held?.signer === signer &&
-    isAsWished(held, wish, nowMs) &&
+    isAsDesired(held, wish, nowMs) &&
     // Made while cluster time was ahead.
     (signer !== ownIssuer || held.beginMs <= nowMs)
   const rest = (): Step => ({ kind: 'rest', untilMs: renewalMs(held!, wish) })

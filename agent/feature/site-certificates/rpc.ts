@@ -1,6 +1,6 @@
 import { adminCall } from '../../framework/admin-rpc.ts'
 import { type FieldsFor, field } from '../../framework/request-schema.ts'
-import type { Registration } from './acme/account.ts'
+import type { Registration } from './acme-account.ts'
 import type { Issuer } from './settings.ts'
 
 /** The cluster's CA for sites, and the domains that it can sign for. */

@@ -1,6 +1,6 @@
 import { createHash, X509Certificate } from 'node:crypto'
 import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
-import type { Wish } from './wishes.ts'
+import type { DesiredCertificate } from './desired-certificates.ts'
 
 /** On the Secrets that Skein has filled. */
 export const issuedLabel = 'skein.local/certificate'
@@ -19,7 +19,7 @@ export interface Issued {
 }
 
 /** What a Secret of ours holds. */
-export interface Held {
+export interface StoredCertificate {
   signer: string
   terms: string
   names: string[]
@@ -30,12 +30,15 @@ export interface Held {
 const digestOf = (base64 = '') => createHash('sha256').update(base64, 'base64').digest('hex')
 
 /** What of a wish's terms needs a new certificate when it changes. */
-export function termsText({ terms }: Wish): string {
+export function termsText({ terms }: DesiredCertificate): string {
   return `${terms.key}, ${terms.lifetimeMs / 3600_000}h`
 }
 
 /** Undefined for a Secret that is somebody else's. */
-export function heldIn({ metadata: { annotations = {}, labels = {} } = {}, data = {} }: Secret): Held | undefined {
+export function storedCertificateIn({
+  metadata: { annotations = {}, labels = {} } = {},
+  data = {},
+}: Secret): StoredCertificate | undefined {
   if (!(issuedLabel in labels) || annotations[digestAnnotation] !== digestOf(data['tls.crt'])) return undefined
   try {
     const { subjectAltName = '', validFrom, validTo } = new X509Certificate(Buffer.from(data['tls.crt']!, 'base64'))
@@ -53,7 +56,12 @@ export function heldIn({ metadata: { annotations = {}, labels = {} } = {}, data 
 }
 
 /** What others have added to the Secret stays. It has no owner: as with cert-manager, it outlives its Ingress. */
-export function secretOf(wish: Wish, signer: string, { chain, key, authority }: Issued, before: Secret = {}): Secret {
+export function secretOf(
+  wish: DesiredCertificate,
+  signer: string,
+  { chain, key, authority }: Issued,
+  before: Secret = {},
+): Secret {
   const { 'ca.crt': _, ...others } = before.data ?? {}
   const data = {
     ...others,

@@ -10,9 +10,10 @@ import {
   namespaces,
   secrets,
 } from '../../../api/schema/generated/resources.ts'
-import { controllerName, isOurIngress } from '../ingress/classes.ts'
-import { type Gateway, gatewayclasses, gateways, routeKinds } from '../ingress/gateway/kinds.ts'
-import { HostOwners } from '../ingress/plan/host-owners.ts'
+import { controllerName, isOurIngress } from '../ingress/model/classes.ts'
+import { type Gateway, gatewayclasses, gateways, routeKinds } from '../ingress/model/gateway-kinds.ts'
+import { HostOwners } from '../ingress/model/host-owners.ts'
+import { gatewaySite, ingressSite, type Site } from './desired-certificates.ts'
 import type { CertificateOptions } from './options.ts'
 import {
   authoritySettings,
@@ -22,7 +23,6 @@ import {
   issuerSecrets,
   settingsNamespace as namespace,
 } from './settings.ts'
-import { gatewaySite, ingressSite, type Site } from './wishes.ts'
 
 interface Selection {
   namespace?: string

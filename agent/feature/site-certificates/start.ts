@@ -1,9 +1,9 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { clusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
+import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
-import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { handle } from '../../framework/admin-rpc.ts'
 import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
@@ -14,7 +14,7 @@ import { addIssuerCall, allowDomainCall, listCertificatesCall, removeIssuerCall,
 
 interface Needs {
   keyring: Keyring
-  place: NodePlace
+  place: NodeAssignment
   mesh: Mesh
   localApi: LocalApi
   log: Logger

@@ -21,7 +21,7 @@ export const ownUnit = `/etc/systemd/system/${unitName}`
 export const packagedUnit = `/usr/lib/systemd/system/${unitName}`
 
 /** Exit status of a node that no start can help (EX_CONFIG of sysexits.h). */
-export const endedForGood = 78
+export const permanentFailure = 78
 
 /** Tells the line below it from one that somebody added. */
 const mountsComment = '# The data directory; skein install rewrites the next line.'
@@ -48,7 +48,7 @@ KillMode=process
 Delegate=yes
 Restart=always
 RestartSec=1
-RestartPreventExitStatus=${endedForGood}
+RestartPreventExitStatus=${permanentFailure}
 TimeoutStartSec=infinity
 TimeoutStopSec=30
 CPUWeight=1000

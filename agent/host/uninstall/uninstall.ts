@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { clusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
+import { readAssignment } from '../../cluster/assignment/node-assignment.ts'
+import { firstAssignment } from '../../cluster/assignment/requested-assignment.ts'
 import type { CoreOptions } from '../../cluster/component-options.ts'
 import { networkOptions, workerOptions } from '../../cluster/component-options.ts'
 import { forgetNode, releaseConfiguration } from '../../cluster/node-record.ts'
-import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
-import { readPlace } from '../../cluster/place/node-place.ts'
-import { firstPlace } from '../../cluster/place/wished-place.ts'
-import { programDirectory } from '../../feature/ingress/haproxy/places.ts'
+import { programDirectory } from '../../feature/ingress/haproxy/paths.ts'
 import { endProxy } from '../../feature/ingress/haproxy/processes.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../framework/data-directory.ts'
 import { nameInUse } from '../../framework/data-directory-path.ts'
@@ -70,13 +70,13 @@ async function removeParts(options: CoreOptions, directory: DataDirectory, log: 
     },
   )
   // A node that never got into a cluster may still have made its addresses.
-  const known = await readPlace(directory.place).catch((error: Error) => {
+  const known = await readAssignment(directory.place).catch((error: Error) => {
     log.warn('where this node was is not known; its network is removed as that of a first node', {
       error: error.message,
     })
     return undefined
   })
-  const place = known ?? firstPlace(options)
+  const place = known ?? firstAssignment(options)
   const addresses = clusterAddresses(place, place.nodeNumber)
   const sources = { options, place, directory, addresses, payload, log }
   await endProxy(programDirectory(directory.network))

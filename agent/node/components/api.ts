@@ -6,12 +6,12 @@ import { startApiServer } from '../../../api/server/server.ts'
 import { versionInfo } from '../../../api/server/version.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { ClusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
+import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import { CertificateRenewal } from '../../cluster/certificate/renewal.ts'
 import { apiServingNames, openServingCertificate } from '../../cluster/certificate/serving.ts'
 import type { MemberOptions } from '../../cluster/flags.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import type { ClusterAddresses } from '../../cluster/place/cluster-addresses.ts'
-import type { NodePlace } from '../../cluster/place/node-place.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { AuditFiles } from '../../feature/audit/audit-files.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
@@ -23,7 +23,7 @@ import { auditPolicyInvalid } from '../status/warnings.ts'
 interface Needs {
   options: MemberOptions
   directory: DataDirectory
-  place: NodePlace
+  place: NodeAssignment
   keyring: Keyring
   addresses: ClusterAddresses
   mesh: Mesh

@@ -4,13 +4,13 @@ import { validCa } from '../../../mesh/identity/certificate.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import { customObjectsLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { clusterAuthority } from '../../cluster/authority.ts'
+import type { ClusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
+import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import { bootstrapCluster } from '../../cluster/bootstrap.ts'
 import { customObjectsWait } from '../../cluster/level-gate.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import type { ClusterAddresses } from '../../cluster/place/cluster-addresses.ts'
-import type { NodePlace } from '../../cluster/place/node-place.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
+import { clusterAuthority } from '../../cluster/signer.ts'
 import { startControl } from '../../control/control.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { OnLeader } from '../../framework/runnable.ts'
@@ -18,7 +18,7 @@ import type { OnLeader } from '../../framework/runnable.ts'
 interface Needs {
   keyring: Keyring
   addresses: ClusterAddresses
-  place: NodePlace
+  place: NodeAssignment
   mesh: Mesh
   localApi: LocalApi
   podStreams: NodePodStreams

@@ -4,17 +4,17 @@ import type { NodeKey } from '../../../mesh/identity/node-key.ts'
 import { openNodeKey } from '../../../mesh/identity/node-key.ts'
 import type { PeerKey } from '../../../mesh/link/links.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { answeringVoters } from '../../cluster/answering.ts'
-import type { ClusterMade } from '../../cluster/enter.ts'
+import type { ClusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
+import { clusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
+import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
+import type { CreatedCluster } from '../../cluster/enter.ts'
 import { enterCluster } from '../../cluster/enter.ts'
 import { recordEntry } from '../../cluster/first-start.ts'
 import type { MemberOptions } from '../../cluster/flags.ts'
 import { logIdentity } from '../../cluster/mesh.ts'
-import type { ClusterAddresses } from '../../cluster/place/cluster-addresses.ts'
-import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
-import type { NodePlace } from '../../cluster/place/node-place.ts'
-import { takeNextState } from '../../cluster/recovery/next-state.ts'
-import { recoverIfAsked } from '../../cluster/recovery/recover.ts'
+import { reachableVoters } from '../../cluster/reachable-voters.ts'
+import { activateNextState } from '../../cluster/recovery/next-state.ts'
+import { recoverIfRequested } from '../../cluster/recovery/recover.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 
@@ -27,23 +27,23 @@ interface Needs {
 
 interface Identity {
   nodeKey: NodeKey
-  place: NodePlace
+  place: NodeAssignment
   keyring: Keyring
   addresses: ClusterAddresses
   /** Only when this start created the cluster. */
-  made?: ClusterMade
+  made?: CreatedCluster
 }
 
 /** Who this node is, and in which cluster: the one it is in, joins or makes; recovered first where that was asked for. */
 export async function start({ options, directory, log, signal }: Needs): Promise<Started<Identity>> {
   const nodeKey = await openNodeKey(directory.nodeKey)
   // Before the node looks who it is: a restore may have been cut short.
-  await takeNextState(directory, log)
+  await activateNextState(directory, log)
   const entered = await enterCluster({ options, directory, log, nodeKey, signal })
   await recordEntry({ options, directory, log, place: entered.place })
   const answering = (voters: readonly PeerKey[]) =>
-    answeringVoters({ ...entered, options, directory, log, nodeKey }, voters)
-  const recovered = await recoverIfAsked({
+    reachableVoters({ ...entered, options, directory, log, nodeKey }, voters)
+  const recovered = await recoverIfRequested({
     ...logIdentity(nodeKey, entered.keyring),
     ...entered,
     directory,

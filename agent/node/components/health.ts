@@ -5,7 +5,7 @@ import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
 import type { RunningFeatures } from '../running-features.ts'
-import { StoreHealth, storeLookMs } from '../status/store-health.ts'
+import { StoreHealth, storeCheckIntervalMs } from '../status/store-health.ts'
 
 /** Reads the store again and again, and gives the failing health checks of all parts to /metrics. */
 export async function start({
@@ -35,11 +35,11 @@ export async function start({
     consensus.standDown()
   }
   const reconciler = new Reconciler({
-    reconcile: () => look().then(() => storeLookMs),
+    reconcile: () => look().then(() => storeCheckIntervalMs),
     failed: ({ message }) => log.warn('the health of the store was not checked', { error: message }),
-    retry: storeLookMs,
+    retry: storeCheckIntervalMs,
   })
-  reconciler.wakeAfter(storeLookMs)
+  reconciler.wakeAfter(storeCheckIntervalMs)
   return {
     // A read from a failing disk may never end, so it is not waited for.
     stop: async () => void reconciler.stop(),

@@ -1,15 +1,15 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import { startLocalApi } from '../../../api/local/local-api.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { countedClient } from '../../framework/client-metrics.ts'
 import type { Started } from '../../framework/feature.ts'
 import { nodePorts } from '../../network/services/frontend.ts'
 
 interface Needs {
-  place: NodePlace
+  place: NodeAssignment
   mesh: Mesh
   cluster: OpenCluster
   log: Logger

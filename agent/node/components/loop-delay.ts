@@ -1,8 +1,8 @@
 import type { Started } from '../../framework/feature.ts'
-import { LoopDelay, loopFigures } from '../metrics/loop-delay.ts'
+import { eventLoopMetrics, LoopDelay } from '../metrics/loop-delay.ts'
 
 /** How late the process answers. */
 export async function start(): Promise<Started> {
   const loop = new LoopDelay()
-  return { stop: async () => loop.stop(), figures: () => loopFigures(loop.read()) }
+  return { stop: async () => loop.stop(), figures: () => eventLoopMetrics(loop.read()) }
 }

@@ -141,5 +141,5 @@ export const runtime = defineFeature({
 
 export const news = defineFeature({
   name: 'news',
-  load: () => import('./news.ts'),
+  load: () => import('./first-secrets.ts'),
 })

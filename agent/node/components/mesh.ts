@@ -1,7 +1,7 @@
 import { Mesh, type MeshSources } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 import { refusedAddress } from '../../framework/refused-address.ts'
-import { linkFigures } from '../metrics/mesh-figures.ts'
+import { linkMetrics } from '../metrics/mesh.ts'
 import { linkWarnings, namedLinks } from '../status/link-status.ts'
 import { logMissing } from '../status/warnings.ts'
 
@@ -23,6 +23,6 @@ export async function start(node: Needs): Promise<Started<{ mesh: Mesh }>> {
     stop: () => mesh.stop(),
     status: () => ({ clusterTime: new Date(consensus.clock.nowMs()).toISOString(), links: named() }),
     warnings: () => [...linkWarnings(named()), ...(consensus.waitsForQuorum ? [logMissing()] : [])],
-    figures: () => linkFigures(links.status(), (key) => mesh.nameOf(key)),
+    figures: () => linkMetrics(links.status(), (key) => mesh.nameOf(key)),
   }
 }

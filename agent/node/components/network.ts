@@ -1,8 +1,8 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
+import { memberRanges } from '../../cluster/assignment/member-ranges.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import { type ComponentSources, networkOptions } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import { memberRanges } from '../../cluster/place/member-ranges.ts'
 import type { Started } from '../../framework/feature.ts'
 import { counter, gauge } from '../../framework/metrics.ts'
 import { networkAdmin } from '../../network/admin.ts'
@@ -12,7 +12,7 @@ import { startNetwork } from '../../network/network.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import type { AgentPorts } from '../../network/ownership/agent-ports.ts'
 import { PathProbes } from '../../network/probe/path-probes.ts'
-import { networkFigures } from '../metrics/network-figures.ts'
+import { networkMetrics } from '../metrics/network.ts'
 
 interface Needs extends ComponentSources {
   mesh: Mesh
@@ -52,7 +52,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     hasHealthChecks: true,
     admin: networkAdmin(network, probes),
     figures: () => [
-      ...networkFigures(network.counters(), network.ways()),
+      ...networkMetrics(network.counters(), network.ways()),
       ...Object.entries(network.refusedClaims).map(([kind, count]) =>
         gauge('skein_port_claims_refused', 'Services and pods that are refused a port or address.', count, { kind }),
       ),

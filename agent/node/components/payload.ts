@@ -3,7 +3,7 @@ import type { CoreOptions } from '../../cluster/component-options.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import { assertPayloadFits, type Payload } from '../../payload/payload.ts'
-import { openPayloadBeside } from '../../payload/payload-thread.ts'
+import { openPayloadInThread } from '../../payload/payload-thread.ts'
 
 interface Needs {
   options: CoreOptions
@@ -27,7 +27,7 @@ export async function startUnpacking({
   signal,
   log,
 }: Needs): Promise<Started<{ unpacked: Promise<Payload> }>> {
-  const unpacked = openPayloadBeside(directory.payload, log.child('payload'), signal)
+  const unpacked = openPayloadInThread(directory.payload, log.child('payload'), signal)
   // Whoever waits for it is told; a start that fails before has its own reason.
   unpacked.catch(() => {})
   return { gives: { unpacked } }

@@ -1,7 +1,7 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { clusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
+import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import { clusterAddresses } from '../../cluster/place/cluster-addresses.ts'
-import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { Started } from '../../framework/feature.ts'
 import { maxLogBytes, maxLogFiles } from '../../worker/log/rotated-files.ts'
@@ -9,7 +9,7 @@ import { maxPods } from '../../worker/node/node-object.ts'
 
 interface Needs {
   mesh: Mesh
-  place: NodePlace
+  place: NodeAssignment
   log: Logger
 }
 
@@ -21,7 +21,7 @@ export async function start({ mesh, place, log }: Needs): Promise<Started<{ podS
 }
 
 /** The fields of a kubelet's configuration that say something here, as tools read them at `configz`. */
-function kubeletConfiguration(place: NodePlace): object {
+function kubeletConfiguration(place: NodeAssignment): object {
   return {
     kind: 'KubeletConfiguration',
     apiVersion: 'kubelet.config.k8s.io/v1beta1',

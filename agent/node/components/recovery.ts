@@ -1,17 +1,17 @@
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { whoAnswers } from '../../cluster/admin.ts'
+import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import type { NodePlace } from '../../cluster/place/node-place.ts'
 import { recoveryHandlers } from '../../cluster/recovery/recover.ts'
-import { snapshotHandlers } from '../../feature/backup/snapshot.ts'
+import { snapshotHandlers } from '../../feature/backup/archive/snapshot.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 
 interface Needs {
   directory: DataDirectory
-  place: NodePlace
+  place: NodeAssignment
   keyring: Keyring
   mesh: Mesh
   cluster: OpenCluster

@@ -7,7 +7,7 @@ import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.t
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { controllerWarnings, readControllerFacts } from '../../worker/runtime/cgroup-controllers.ts'
 import type { WorkerOptions } from '../../worker/worker.ts'
-import { storageFigures } from '../metrics/storage-figures.ts'
+import { storageMetrics } from '../metrics/storage.ts'
 
 interface Needs extends ComponentSources {
   parts: RunningNode
@@ -46,6 +46,6 @@ export async function start(node: Needs): Promise<Started> {
     status: async () => ({ pulls: await worker.pulls() }),
     warnings: () => [...ofCgroups, ...worker.warnings],
     admin: workerAdmin(worker, node.place.nodeName),
-    figures: () => storageFigures(worker),
+    figures: () => storageMetrics(worker),
   }
 }

@@ -5,7 +5,7 @@ import { NodeRemovedError } from '../../cluster/leave.ts'
 import type { Mesh, MeshSources } from '../../cluster/mesh.ts'
 import { timeHandlers } from '../../cluster/time-admin.ts'
 import type { Started } from '../../framework/feature.ts'
-import { storeFigures } from '../metrics/mesh-figures.ts'
+import { storeMetrics } from '../metrics/mesh.ts'
 import { clusterWarningsOf, quorumStatus } from '../status/cluster-status.ts'
 
 interface Needs extends MeshSources {
@@ -32,6 +32,6 @@ export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster
     }),
     warnings: async () => clusterWarningsOf(consensus.status, cluster.membership, await whoAnswers({ mesh, cluster })),
     admin: [...adminHandlers({ ...node, cluster }), ...timeHandlers({ mesh, cluster })],
-    figures: () => storeFigures(links.self, consensus.status, consensus.durations, cluster.store.durations),
+    figures: () => storeMetrics(links.self, consensus.status, consensus.durations, cluster.store.durations),
   }
 }

@@ -31,7 +31,7 @@ export class LoopDelay {
   }
 }
 
-export function loopFigures(delays: Summary): MetricSample[] {
+export function eventLoopMetrics(delays: Summary): MetricSample[] {
   const help = 'For how long the event loop was held up; quantiles since the last scrape.'
   return summary('skein_loop_delay_seconds', help, delays)
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
-import { StoreHealth, type StoreLook } from './store-health.ts'
+import { StoreHealth, type StoreSample } from './store-health.ts'
 
-function after(looks: number, look: (count: number) => Partial<StoreLook>): string[] {
+function after(looks: number, look: (count: number) => Partial<StoreSample>): string[] {
   const health = new StoreHealth()
   for (let count = 0; count < looks; count++)
     health.note({ error: undefined, revision: 5, commit: 9, applied: 9, ...look(count) })

@@ -2,7 +2,7 @@ import type { Warning } from '../../framework/warning.ts'
 import { storeFailing } from './warnings.ts'
 
 /** What one look at this node's store finds. */
-export interface StoreLook {
+export interface StoreSample {
   /** Why a read failed. */
   error: string | undefined
   revision: number
@@ -11,7 +11,7 @@ export interface StoreLook {
   applied: number
 }
 
-export const storeLookMs = 2500
+export const storeCheckIntervalMs = 2500
 /** 40 s, longer than a slow disk takes for one write. Counted in looks, so that a process that stood still is not judged. */
 const stuckLooks = 16
 
@@ -21,7 +21,7 @@ export class StoreHealth {
   #position = ''
   #looksBehind = 0
 
-  note({ error, revision, commit, applied }: StoreLook): void {
+  note({ error, revision, commit, applied }: StoreSample): void {
     const position = `${revision} ${applied}`
     this.#looksBehind = applied < commit && position === this.#position ? this.#looksBehind + 1 : 0
     this.#position = position

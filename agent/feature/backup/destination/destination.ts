@@ -16,7 +16,7 @@ export interface StoredFile {
 }
 
 /** For each answer of a server. */
-export const patienceMs = 120_000
+export const destinationTimeoutMs = 120_000
 
 /** What a file is called while it is written: two writers of one file do not meet. */
 export function partialName(name: string): string {
@@ -24,7 +24,7 @@ export function partialName(name: string): string {
 }
 
 /** The name that a partial file was to get; undefined for any other file. */
-export function wholeName(name: string): string | undefined {
+export function finalName(name: string): string | undefined {
   const ending = name.slice(-'.12345678.part'.length)
   return /^\.[0-9a-f]{8}\.part$/.test(ending) ? name.slice(0, -ending.length) : undefined
 }

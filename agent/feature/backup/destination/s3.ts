@@ -1,7 +1,7 @@
 import { within } from '../../../../mesh/clock/deadline.ts'
 import type { Address } from './address.ts'
 import type { Credentials } from './credentials.ts'
-import { type Destination, patienceMs, type StoredFile } from './destination.ts'
+import { type Destination, destinationTimeoutMs, type StoredFile } from './destination.ts'
 
 /** The least that S3 takes as a part of an upload; also what is read at a time. */
 const partBytes = 5 * 1024 * 1024
@@ -55,7 +55,7 @@ function accessOf(credentials: Credentials): Bun.S3Options {
   }
 }
 
-function answered<T>(asked: Promise<T>, timeoutMs = patienceMs): Promise<T> {
+function answered<T>(asked: Promise<T>, timeoutMs = destinationTimeoutMs): Promise<T> {
   const told = asked.catch(({ code, message }: NodeJS.ErrnoException) => {
     throw new Error(code === undefined ? message : `${message} (${code})`)
   })

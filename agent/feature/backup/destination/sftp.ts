@@ -4,7 +4,7 @@ import { Client, type FileEntryWithStats, type SFTPWrapper } from 'ssh2'
 import { within } from '../../../../mesh/clock/deadline.ts'
 import type { Address } from './address.ts'
 import type { Credentials } from './credentials.ts'
-import { type Destination, partialName, patienceMs } from './destination.ts'
+import { type Destination, destinationTimeoutMs, partialName } from './destination.ts'
 
 type SftpAddress = Address & { kind: 'sftp' }
 
@@ -110,5 +110,9 @@ function call<T = void>(begin: (done: (error?: Error | null, result?: T) => void
   const answer = new Promise<T>((resolve, reject) =>
     begin((error, result) => (error ? reject(error) : resolve(result!))),
   )
-  return within(patienceMs, answer, () => new Error(`the server has not answered in ${patienceMs / 1000} s`))
+  return within(
+    destinationTimeoutMs,
+    answer,
+    () => new Error(`the server has not answered in ${destinationTimeoutMs / 1000} s`),
+  )
 }

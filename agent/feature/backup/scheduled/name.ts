@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto'
+import type { DecryptionKey } from '../archive/encryption.ts'
 import type { StoredFile } from '../destination/destination.ts'
-import type { Opener } from '../seal.ts'
 
 /** A snapshot that a cluster took by itself. All but its size stands in its name: `skein-1f0c62a9-20270301T020000Z.snapshot`. */
-export interface Kept extends StoredFile {
+export interface StoredSnapshot extends StoredFile {
   takenMs: number
 }
 
 /** Tells clusters apart that share a destination. The same from a keyring and from its recovery key, and it gives neither away. */
-export function clusterMark(opener: Opener): string {
+export function clusterFingerprint(opener: DecryptionKey): string {
   const source = 'clusterSeed' in opener ? (opener.recoveryPublicKey ?? opener.clusterSeed) : opener.publicKey
   return createHash('sha256').update(`skein snapshots ${source}`).digest('hex').slice(0, 8)
 }
@@ -26,8 +26,8 @@ export function takenMsOf(name: string, mark?: string): number | undefined {
 }
 
 /** The snapshots among files, newest first, each name once. */
-export function snapshotsAmong(files: readonly StoredFile[], mark?: string): Kept[] {
-  const found = new Map<string, Kept>()
+export function snapshotsAmong(files: readonly StoredFile[], mark?: string): StoredSnapshot[] {
+  const found = new Map<string, StoredSnapshot>()
   for (const { name, sizeBytes } of files) {
     const takenMs = takenMsOf(name, mark)
     if (takenMs !== undefined && !found.has(name)) found.set(name, { name, sizeBytes, takenMs })

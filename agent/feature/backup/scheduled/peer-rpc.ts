@@ -1,12 +1,12 @@
 import type { Tunnels } from '../../../../mesh/tunnel/tunnels.ts'
 import { PeerCall } from '../../../framework/peer-rpc.ts'
-import type { Kept } from './name.ts'
+import type { StoredSnapshot } from './name.ts'
 
 /** What a node tells of the snapshots that it has, and of those in its destinations. */
 export interface Holdings {
   node: string
   /** Newest first. */
-  own: Kept[]
+  own: StoredSnapshot[]
   /** False when its disk is too full to take one more. */
   hasRoom: boolean
   destinations: DestinationState[]
@@ -16,7 +16,7 @@ export interface Holdings {
 
 export interface DestinationState {
   address: string
-  snapshots: Kept[]
+  snapshots: StoredSnapshot[]
   /** Why it could not be read or written. */
   problem?: string
 }

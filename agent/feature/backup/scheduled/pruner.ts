@@ -1,6 +1,6 @@
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Destination } from '../destination/destination.ts'
-import type { Kept } from './name.ts'
+import type { StoredSnapshot } from './name.ts'
 
 /**
  * Removes old snapshots from one folder or destination, at most one for each snapshot that was added. The number of snapshots
@@ -24,7 +24,7 @@ export class Pruner {
   }
 
   /** Notes that one snapshot was added to `before` (newest first), which allows the oldest to go. */
-  added(before: readonly Kept[]): void {
+  added(before: readonly StoredSnapshot[]): void {
     const oldest = before.findLast(({ name }) => !this.#replaced.has(name))
     if (oldest !== undefined) this.#replaced.add(oldest.name)
   }

@@ -3,7 +3,7 @@
 import type { Warning } from '../../../framework/warning.ts'
 import { snapshotsAmong } from './name.ts'
 import type { Holdings } from './peer-rpc.ts'
-import { copiesWanted, holdersOf, hourMs, type Situation, upTo, wanted } from './plan.ts'
+import { copiesWanted, holdersOf, hourMs, type PlanInput, upTo, wanted } from './plan.ts'
 import { snapshotCopiesMissing, snapshotOverdue } from './warnings.ts'
 
 /** In `skein status`; times are ISO. */
@@ -54,7 +54,7 @@ export function listingOf(all: readonly Holdings[]): Listing {
   }
 }
 
-export function statusOf(situation: Situation): SnapshotStatus {
+export function statusOf(situation: PlanInput): SnapshotStatus {
   const [newest] = wanted(situation)
   const checkedMs = Math.max(...situation.all.map(({ checkedMs = 0 }) => checkedMs))
   const counts = situation.all.flatMap(({ own, destinations }) =>
@@ -70,7 +70,7 @@ export function statusOf(situation: Situation): SnapshotStatus {
 }
 
 /** What is wrong with them, once the nodes have had an hour to mend it. `overdueMs`: for how long this node has seen one due. */
-export function snapshotWarnings(situation: Situation, overdueMs: number): Warning[] {
+export function snapshotWarnings(situation: PlanInput, overdueMs: number): Warning[] {
   const { all, nowMs } = situation
   const [newest] = wanted(situation)
   if (overdueMs >= hourMs) return [snapshotOverdue(newest?.takenMs)]

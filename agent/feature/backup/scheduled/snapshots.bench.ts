@@ -9,7 +9,7 @@ import { put } from '../../../../mesh/store/test/put.ts'
 import { benchPod } from '../../../../test/api-bench/bench-pod.ts'
 import { openStore } from '../test/open-store.ts'
 import { placeOf } from '../test/place.ts'
-import { Stock } from './stock.ts'
+import { SnapshotRepository } from './repository.ts'
 
 const pods = Number(process.argv[2] ?? 10_000)
 const root = mkdtempSync(join(tmpdir(), 'skein-bench-'))
@@ -23,7 +23,7 @@ for (let at = 0; at < pods; at += 100) {
   await Promise.all(values.map((value, index) => store.commit(put(`pods/${at + index}`, value))))
 }
 const keyring = await createKeyring('bench', Date.now())
-const stock = new Stock({
+const stock = new SnapshotRepository({
   store,
   keyring,
   place: placeOf('s1', 0, true),

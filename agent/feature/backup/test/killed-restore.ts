@@ -12,6 +12,6 @@ for (const name of ['rename', 'rm', 'unlink', 'rmdir', 'copyFile']) {
   }
 }
 syncBuiltinESMExports()
-const { restoreSnapshot } = await import('../snapshot.ts')
+const { restoreSnapshot } = await import('../archive/snapshot.ts')
 const { silentLogger } = await import('../../../../mesh/logger/logger.ts')
 await restoreSnapshot({ file, dataDirectory, nodeName: 'fresh', recoveryKey, logger: silentLogger })

@@ -1,7 +1,7 @@
 import { basename, join } from 'node:path'
 
 /** Builds what browsers load, each file compressed by gzip and with its hash in its name. Needs the source tree. */
-export async function bundlePage(): Promise<Record<string, Blob>> {
+export async function bundleDashboard(): Promise<Record<string, Blob>> {
   const source = join(import.meta.dir, '../browser')
   const { outputs } = await Bun.build({
     entrypoints: [join(source, 'main.tsx'), join(source, 'style/page.css')],

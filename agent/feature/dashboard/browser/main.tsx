@@ -1,10 +1,10 @@
 import { render } from 'preact'
-import type { SessionFacts } from '../protocol.ts'
-import { askNode, forgetIfOver, sessionSecret } from './cluster/request.ts'
+import type { SessionInfo } from '../model/protocol.ts'
+import { forgetIfOver, requestNode, sessionSecret } from './cluster/request.ts'
 import { connect } from './cluster/streams.ts'
-import { chosenNamespace, route } from './route.ts'
 import { Shell } from './shell.tsx'
-import { texts } from './texts.ts'
+import { chosenNamespace, route } from './state/route.ts'
+import { texts } from './text/texts.ts'
 import { SignInView, signIn } from './view/sign-in.tsx'
 
 async function firstView() {
@@ -19,7 +19,7 @@ async function firstView() {
       })
     }
     if (!sessionSecret.value) return <SignInView />
-    const session = await askNode<SessionFacts>('/session')
+    const session = await requestNode<SessionInfo>('/session')
     connect()
     return <Shell session={session} />
   } catch (error) {

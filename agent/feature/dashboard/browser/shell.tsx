@@ -1,15 +1,15 @@
 /** The frame around every view. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { SessionFacts } from '../protocol.ts'
+import type { SessionInfo } from '../model/protocol.ts'
 import { useCollection } from './cluster/collection.ts'
 import { discover, namespaces, servedKinds } from './cluster/kinds.ts'
-import { askNode, sessionSecret } from './cluster/request.ts'
+import { requestNode, sessionSecret } from './cluster/request.ts'
 import { disconnection } from './cluster/streams.ts'
 import { History } from './history/history.tsx'
-import { remembered, useAnswer, useLive } from './live.ts'
 import { ObjectView } from './object/object.tsx'
-import { chosenNamespace, linkTo, route } from './route.ts'
-import { texts } from './texts.ts'
+import { remembered, useLive, useResponse } from './state/live.ts'
+import { chosenNamespace, linkTo, route } from './state/route.ts'
+import { texts } from './text/texts.ts'
 import { EventList, KindList, Kinds } from './view/kinds.tsx'
 import { Mesh } from './view/mesh.tsx'
 import { Overview } from './view/overview.tsx'
@@ -18,9 +18,9 @@ import { Workloads } from './view/workloads.tsx'
 import { Choice } from './widget/controls.tsx'
 import { notice } from './widget/dialog.tsx'
 import { Icon } from './widget/icon.tsx'
-import { Contained, Empty, Failure, loadedLate } from './widget/layout.tsx'
+import { Contained, Empty, Failure, lazyComponent } from './widget/layout.tsx'
 
-const Create = loadedLate<object>(async () => (await import('./editor/edit.tsx')).Create)
+const Create = lazyComponent<object>(async () => (await import('./editor/edit.tsx')).Create)
 const views = { overview: Overview, mesh: Mesh, workloads: Workloads, history: History, kinds: Kinds }
 type ViewName = keyof typeof views
 
@@ -35,14 +35,14 @@ function switchTheme(): void {
   theme.set(theme.value === other ? '' : other)
 }
 
-const signOut = () => askNode('/session', { method: 'DELETE' }).finally(() => sessionSecret.set(''))
+const signOut = () => requestNode('/session', { method: 'DELETE' }).finally(() => sessionSecret.set(''))
 
 function View({ parts: [view = '', id = '', namespace = '-', name = '', tab] }: { parts: string[] }) {
   const kinds = useLive(servedKinds)
   const kind = kinds.find((served) => served.id === id)
   const isOfKind = view === 'list' || view === 'object'
   // A kind that is not known may have been defined since.
-  const { value, error } = useAnswer(async () => (kinds.length === 0 || (isOfKind && !kind) ? discover() : kinds), [])
+  const { value, error } = useResponse(async () => (kinds.length === 0 || (isOfKind && !kind) ? discover() : kinds), [])
   if (view === 'create') return <Create />
   if (!isOfKind) {
     const Plain = Object.hasOwn(views, view) ? views[view as ViewName] : Overview
@@ -53,7 +53,7 @@ function View({ parts: [view = '', id = '', namespace = '-', name = '', tab] }: 
   return <ObjectView {...{ kind, name, tab }} namespace={kind.isNamespaced ? namespace : undefined} />
 }
 
-function NamespaceChoice({ user }: SessionFacts) {
+function NamespaceChoice({ user }: SessionInfo) {
   const chosen = useLive(chosenNamespace)
   const { rows, error } = useCollection(namespaces, {})
   const isConfined = error?.code === 403
@@ -73,7 +73,7 @@ function NamespaceChoice({ user }: SessionFacts) {
   return <Choice {...{ label, set, options, all }} value={chosen} />
 }
 
-function Navigation({ session, parts: [view, id] }: { session: SessionFacts; parts: string[] }) {
+function Navigation({ session, parts: [view, id] }: { session: SessionInfo; parts: string[] }) {
   return (
     <nav class="side" aria-label={texts.shell.navigation}>
       <p class="brand">
@@ -101,7 +101,7 @@ function Navigation({ session, parts: [view, id] }: { session: SessionFacts; par
   )
 }
 
-function Toolbar({ session }: { session: SessionFacts }) {
+function Toolbar({ session }: { session: SessionInfo }) {
   const [isJumping, setJumping] = useState(false)
   useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent) => {
@@ -149,7 +149,7 @@ function Messages() {
   )
 }
 
-export function Shell({ session }: { session: SessionFacts }) {
+export function Shell({ session }: { session: SessionInfo }) {
   const parts = useLive(route)
   const main = useRef<HTMLElement>(null)
   // The tabs of one object are one view.

@@ -1,8 +1,8 @@
 import { expect, test } from 'bun:test'
-import { type Heard, meshView } from './mesh-view.ts'
+import { meshView, type ReceivedReport } from './mesh-view.ts'
 import type { NodeReport } from './report.ts'
 
-function heard(name: string, address: string, ...links: NodeReport['links']): Heard {
+function heard(name: string, address: string, ...links: NodeReport['links']): ReceivedReport {
   const quorum = { leader: 'c', voters: ['a', 'b', 'c'] }
   return { name, report: { version: '1', remarks: [`of ${name}`], quorum, addresses: [address], links } }
 }
@@ -11,7 +11,8 @@ const udp = (node: string) => ({ node, way: 'udp' as const, host: `public ${node
 const a = heard('a', 'public a', udp('b'), udp('c'), { node: 'older', way: 'websocket' })
 const b = heard('b', 'private', udp('a'), udp('c'), { node: 'older', way: 'relayed' })
 const c = heard('c', 'private', udp('a'), udp('b'))
-const waysOf = (...others: Heard[]) => meshView(a, others).links.map(({ from, to, way }) => `${from} ${to} ${way}`)
+const waysOf = (...others: ReceivedReport[]) =>
+  meshView(a, others).links.map(({ from, to, way }) => `${from} ${to} ${way}`)
 
 test('a link is punched when both ends are behind NAT', () => {
   expect(waysOf(b, c)).toEqual(['a b direct', 'a c direct', 'b c punched'])

@@ -1,7 +1,7 @@
-import type { MeshLink, MeshNode, MeshView } from '../protocol.ts'
+import type { MeshLink, MeshNode, MeshView } from '../model/protocol.ts'
 import type { NodeReport } from './report.ts'
 
-export interface Heard {
+export interface ReceivedReport {
   name: string
   /** The newest; absent where none has come. */
   report?: NodeReport
@@ -9,10 +9,10 @@ export interface Heard {
   isSilent?: boolean
 }
 
-const linkOf = (from: Heard, to: Heard) => from.report?.links.find(({ node }) => node === to.name)
+const linkOf = (from: ReceivedReport, to: ReceivedReport) => from.report?.links.find(({ node }) => node === to.name)
 
 /** The whole mesh, of what its nodes tell. Who leads and who answers is as this node sees it. Pure. */
-export function meshView(own: Heard, others: readonly Heard[]): MeshView {
+export function meshView(own: ReceivedReport, others: readonly ReceivedReport[]): MeshView {
   const all = [own, ...others].sort((a, b) => (a.name < b.name ? -1 : 1))
   const answering = new Set(all.filter((node) => node === own || (!node.isSilent && linkOf(own, node)?.way)))
   const quorum = own.report?.quorum
@@ -27,7 +27,7 @@ export function meshView(own: Heard, others: readonly Heard[]): MeshView {
 }
 
 /** Undefined where neither end tells. */
-function between(from: Heard, to: Heard, answering: Set<Heard>): MeshLink | undefined {
+function between(from: ReceivedReport, to: ReceivedReport, answering: Set<ReceivedReport>): MeshLink | undefined {
   const told = (answering.has(from) && linkOf(from, to)) || (answering.has(to) && linkOf(to, from))
   if (!told) return undefined
   const ends = { from: from.name, to: to.name }
@@ -37,7 +37,7 @@ function between(from: Heard, to: Heard, answering: Set<Heard>): MeshLink | unde
   return { ...ends, way: told.way === 'udp' ? overUdp : told.way, roundTripMs, loss: told.loss, detail: told.via }
 }
 
-function isBehindNat(node: Heard, seenBy: Heard): boolean {
+function isBehindNat(node: ReceivedReport, seenBy: ReceivedReport): boolean {
   const seenAt = linkOf(seenBy, node)?.host
   return seenAt !== undefined && node.report !== undefined && !node.report.addresses.includes(seenAt)
 }

@@ -2,7 +2,7 @@ import type { Member } from '../../../../mesh/identity/member.ts'
 import type { Tunnels } from '../../../../mesh/tunnel/tunnels.ts'
 import { meshView } from './mesh-view.ts'
 import { reportStream } from './peer-rpc.ts'
-import { beatMs, type NodeReport } from './report.ts'
+import { heartbeatMs, type NodeReport } from './report.ts'
 
 export interface MeshSources {
   nodeName: string
@@ -55,7 +55,7 @@ export class MeshWatch {
   }
 
   #nextLook(): Promise<Uint8Array> {
-    this.#next ??= Bun.sleep(beatMs).then(() => {
+    this.#next ??= Bun.sleep(heartbeatMs).then(() => {
       this.#next = undefined
       for (const peer of this.#peers.values()) peer.quietLooks++
       return this.#look()

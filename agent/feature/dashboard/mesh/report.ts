@@ -3,7 +3,7 @@ import type { RunningNode } from '../../../framework/feature.ts'
 import type { NamedLink, QuorumStatus } from '../../../framework/status.ts'
 import { networkWaysCall } from '../../../network/rpc.ts'
 
-export const beatMs = 500
+export const heartbeatMs = 500
 
 /** What a node tells of itself while somebody looks at the page of another. */
 export interface NodeReport {
@@ -44,7 +44,7 @@ export async function* reportsAndHeartbeats(read: () => Promise<NodeReport>): As
     const beats = Math.max(4, report.links.length / 2)
     for (let beat = 0; beat < beats; beat++) {
       yield [beat === 0 ? report : undefined]
-      await Bun.sleep(beatMs)
+      await Bun.sleep(heartbeatMs)
     }
   }
 }

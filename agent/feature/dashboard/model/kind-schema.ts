@@ -16,7 +16,7 @@ export interface Schema {
 }
 
 /** `expected` absent: there is no such field. */
-export interface Misfit {
+export interface SchemaViolation {
   field: string
   expected?: string
 }
@@ -44,7 +44,7 @@ export class KindSchema {
     return schema.items ? this.#resolved(schema.items) : schema
   }
 
-  misfits(value: unknown, schema = this.#root, field = ''): Misfit[] {
+  misfits(value: unknown, schema = this.#root, field = ''): SchemaViolation[] {
     if (!schema || value === null) return []
     const wanted = schema.type === 'integer' ? 'number' : schema.type
     const found = Array.isArray(value) ? 'array' : value instanceof Number ? 'number' : typeof value

@@ -2,7 +2,7 @@
 import { parse } from 'yaml'
 
 export type Credentials = { token: string } | { certificate: string; keyPem: string }
-export type KubeconfigFault = 'noKubeconfig' | 'noCredentials'
+export type KubeconfigError = 'noKubeconfig' | 'noCredentials'
 
 interface Kubeconfig {
   'current-context'?: string
@@ -11,7 +11,7 @@ interface Kubeconfig {
 }
 
 /** Those of the current context, or of the only user. */
-export function credentialsIn(file: Uint8Array): Credentials | KubeconfigFault {
+export function credentialsIn(file: Uint8Array): Credentials | KubeconfigError {
   try {
     // PowerShell's `>` writes UTF-16.
     const text = new TextDecoder(file[0] === 0xff ? 'utf-16' : 'utf-8').decode(file)

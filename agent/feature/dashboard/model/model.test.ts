@@ -3,10 +3,10 @@ import { generateKeyPairSync, verify } from 'node:crypto'
 import { parseExactJson } from '../../../../api/object/long-number.ts'
 import type { ApiObject } from '../../../../api/object/object.ts'
 import { rebase, valueOfDocument, yamlDocument, yamlText } from './edit.ts'
-import { faultsOf, keysAround, placeOf } from './field-place.ts'
+import { fieldErrorsOf, keysAround, positionOf } from './field-position.ts'
 import { credentialsIn, signWith } from './kubeconfig.ts'
-import { LogBook, maxLogLines } from './log-book.ts'
-import { drainFate, rolloutOf } from './workload.ts'
+import { LogBuffer, maxLogLines } from './log-buffer.ts'
+import { drainAction, rolloutOf } from './workload.ts'
 
 describe('an edit', () => {
   const read = (text: string) => valueOfDocument(yamlDocument(text))
@@ -43,11 +43,12 @@ describe('an edit', () => {
     ['spec.containers[0].limits.a.b/c', 'a.b/c: 1'],
     ['spec.containers[0].image', 'name'],
     [
-      faultsOf('cannot unmarshal number into Go struct field Container.spec.containers.name of type string')[0]!.field,
+      fieldErrorsOf('cannot unmarshal number into Go struct field Container.spec.containers.name of type string')[0]!
+        .field,
       'name: a',
     ],
   ])('%s is found at %p', (field, found) => {
-    const { from, to } = placeOf(yamlDocument(text), field)
+    const { from, to } = positionOf(yamlDocument(text), field)
     expect(text.slice(from, to)).toBe(found)
   })
 
@@ -79,7 +80,7 @@ describe('a kubeconfig', () => {
 })
 
 test('logs are merged by time, read again without doubles, and bounded', () => {
-  const book = new LogBook()
+  const book = new LogBuffer()
   const at = (seconds: string) => `2026-01-01T00:00:${seconds}Z`
   const first = book.reader('a')
   for (const sign of `${at('01')} one\n${at('03')} \u001b[31mthree\n`) first(sign)
@@ -107,6 +108,6 @@ test('a drain knows what would be lost', () => {
   })
   const scratch = { containers: [], volumes: [{ name: 'a', emptyDir: {} }] }
   const pods = [{}, of('DaemonSet'), of('ReplicaSet'), { ...of('ReplicaSet'), spec: scratch }]
-  expect(pods.map(drainFate)).toEqual(['isLost', 'stays', 'moves', 'losesData'])
-  expect(drainFate({ metadata: { deletionTimestamp: 'now' }, status: { phase: 'Failed' } })).toBe('moves')
+  expect(pods.map(drainAction)).toEqual(['isLost', 'stays', 'moves', 'losesData'])
+  expect(drainAction({ metadata: { deletionTimestamp: 'now' }, status: { phase: 'Failed' } })).toBe('moves')
 })

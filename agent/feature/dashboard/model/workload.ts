@@ -116,7 +116,7 @@ export function toneOf(status: string): Tone {
 }
 
 /** What draining its node means for a pod; the cases are those of kubectl drain. */
-export function drainFate({ metadata, spec, status }: Pod): 'stays' | 'moves' | 'losesData' | 'isLost' {
+export function drainAction({ metadata, spec, status }: Pod): 'stays' | 'moves' | 'losesData' | 'isLost' {
   const owner = metadata?.ownerReferences?.find(({ controller }) => controller)
   const isOver = status?.phase === 'Succeeded' || status?.phase === 'Failed'
   if (owner?.kind === 'DaemonSet' || metadata?.annotations?.['kubernetes.io/config.mirror']) return 'stays'

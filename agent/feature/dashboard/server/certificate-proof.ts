@@ -1,6 +1,6 @@
 import { verify, X509Certificate } from 'node:crypto'
 import { type ClientCertificate, certificateUser } from '../../../../api/auth/certificate-user.ts'
-import { type CertificateProof, provenText } from '../protocol.ts'
+import { type CertificateProof, provenText } from '../model/protocol.ts'
 
 const clientAuthentication = '1.3.6.1.5.5.7.3.2'
 

@@ -2,19 +2,19 @@ import type { Socket } from 'node:net'
 import type { ByteStream } from '../../../../api/server/pod/pod-streams.ts'
 import { joinWithPod } from '../../../../api/server/stream/join.ts'
 import { maxHeadBytes } from '../../../../api/server/tls/request-head.ts'
-import { type Gate, judge, plainAnswer } from './forward-gate.ts'
+import { authorizeForward, type Gate, plainResponse } from './forward-gate.ts'
 
 const headTimeoutMs = 30_000
 
 /** Carries one request of a browser to the pod and its answer back, each as fast as the other side reads. */
-export async function carry(socket: Socket, gate: Gate, connect: () => Promise<ByteStream>): Promise<void> {
+export async function proxyConnection(socket: Socket, gate: Gate, connect: () => Promise<ByteStream>): Promise<void> {
   const left = new AbortController()
   socket.on('close', () => left.abort(new Error('the browser has left')))
   const chunks: AsyncIterator<Buffer> = socket[Symbol.asyncIterator]()
   const late = setTimeout(() => socket.destroy(), headTimeoutMs)
   const { text, rest } = await readHead(chunks).finally(() => clearTimeout(late))
   const answer = (whole: string) => void socket.end(whole, () => socket.destroy())
-  const verdict = judge(text, gate)
+  const verdict = authorizeForward(text, gate)
   if ('answer' in verdict) return answer(verdict.answer)
   let isAnswered = false
   const write = (bytes: Uint8Array) => {
@@ -26,7 +26,7 @@ export async function carry(socket: Socket, gate: Gate, connect: () => Promise<B
     await joinWithPod({ readable, broken: left.signal, write, end: () => socket.end() }, await connect())
   } catch (error) {
     if (isAnswered) throw error
-    answer(plainAnswer('502 Bad Gateway', `The pod does not answer on this port: ${(error as Error).message}\n`))
+    answer(plainResponse('502 Bad Gateway', `The pod does not answer on this port: ${(error as Error).message}\n`))
   }
 }
 

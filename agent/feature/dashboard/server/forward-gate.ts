@@ -14,7 +14,7 @@ export interface Gate {
 /** Our own answer; or the head for the pod, and how many bytes may follow it. */
 export type Verdict = { answer: string } | { head: string; bodyBytes: number }
 
-export function plainAnswer(status: string, text: string, own: string[] = []): string {
+export function plainResponse(status: string, text: string, own: string[] = []): string {
   const headers = new Headers({
     'content-type': 'text/plain; charset=utf-8',
     'content-length': String(Buffer.byteLength(text)),
@@ -26,10 +26,10 @@ export function plainAnswer(status: string, text: string, own: string[] = []): s
   return `${headText(`HTTP/1.1 ${status}`, headers, own)}${text}`
 }
 
-const refuse = (status: string, text: string): Verdict => ({ answer: plainAnswer(status, `${text}\n`) })
+const refuse = (status: string, text: string): Verdict => ({ answer: plainResponse(status, `${text}\n`) })
 
 /** `text`: the head of a request without its empty line. */
-export function judge(text: string, { secret, ownPort, isSecure }: Gate): Verdict {
+export function authorizeForward(text: string, { secret, ownPort, isSecure }: Gate): Verdict {
   const parsed = parseHead(text)
   if (!parsed) return refuse('400 Bad Request', 'This link carries HTTP alone: use kubectl port-forward.')
   const { first, headers } = parsed
@@ -37,12 +37,12 @@ export function judge(text: string, { secret, ownPort, isSecure }: Gate): Verdic
   if (digestOf(first) === digestOf(`GET ${entryPath}${secret} HTTP/1.1`)) {
     const cookie = `set-cookie: ${ownCookie}; Path=/; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`
     // No redirect: after one the next request would still count as coming from the page.
-    return { answer: plainAnswer('200 OK', '\n', [cookie, 'refresh: 0; url=/']) }
+    return { answer: plainResponse('200 OK', '\n', [cookie, 'refresh: 0; url=/']) }
   }
   const cookies = (headers.get('cookie') ?? '').split(';').map((cookie) => cookie.trim())
   const hasCookie = cookies.map(digestOf).includes(digestOf(ownCookie))
   // Cookies know no ports: what another forward's pod has the browser send comes with this one's cookie too.
-  if (!hasCookie || isFromElsewhere(headers)) return refuse('403 Forbidden', "Open this by its link on Skein's page.")
+  if (!hasCookie || isCrossSite(headers)) return refuse('403 Forbidden', "Open this by its link on Skein's page.")
   // One would outlive the forward, and see what is served on this port later.
   if (headers.has('service-worker')) return refuse('403 Forbidden', 'A forwarded port installs no service worker.')
   const length = headers.get('content-length') ?? '0'
@@ -60,7 +60,7 @@ export function judge(text: string, { secret, ownPort, isSecure }: Gate): Verdic
 }
 
 /** Whether a browser says that another origin made it send this. */
-export function isFromElsewhere(headers: Headers): boolean {
+export function isCrossSite(headers: Headers): boolean {
   const site = headers.get('sec-fetch-site')
   if (site !== null) return site !== 'same-origin' && site !== 'none'
   const origin = headers.get('origin')

@@ -3,8 +3,8 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { createServer as createTlsServer } from 'node:tls'
 import { tooManyRequests } from '../../../../api/object/status.ts'
 import type { Gateway } from '../../../../api/server/gateway.ts'
-import type { ForwardLink, ForwardTarget } from '../protocol.ts'
-import { carry } from './forward-connection.ts'
+import type { ForwardLink, ForwardTarget } from '../model/protocol.ts'
+import { proxyConnection } from './forward-connection.ts'
 import { entryPath } from './forward-gate.ts'
 import { newSecret } from './secrets.ts'
 import { reviewMs, type Session, type Sessions, type SignedIn } from './sessions.ts'
@@ -47,10 +47,12 @@ export class Forwards {
     const path = `/api/v1/namespaces/${namespace}/pods/${pod}/portforward?ports=${target.port}`
     const { stream: connect, leave } = await gateway.portForward(visitor, path)
     const gate = { secret: newSecret(), ownPort: 0, isSecure: this.sources.tls !== undefined }
-    const listener = await this.#listen(visitor.address, (socket) => carry(socket, gate, connect)).catch((error) => {
-      leave()
-      throw error
-    })
+    const listener = await this.#listen(visitor.address, (socket) => proxyConnection(socket, gate, connect)).catch(
+      (error) => {
+        leave()
+        throw error
+      },
+    )
     gate.ownPort = listener.port
     const review = async () => {
       if (await sessions.isLive(session)) gateway.assertAllowed(session.user, path)

@@ -2,13 +2,13 @@ import { Elysia, t } from 'elysia'
 import { badRequest } from '../../../../api/object/status.ts'
 import type { Gateway, GatewayCaller } from '../../../../api/server/gateway.ts'
 import { parseRequest } from '../../../../api/server/request/request-info.ts'
-import { maxStreams, type SessionFacts, sessionHeader } from '../protocol.ts'
+import { maxStreams, type SessionInfo, sessionHeader } from '../model/protocol.ts'
 import type { Forwards } from './forwards.ts'
 import { type BrowserSocket, type StreamSources, Streams } from './streams.ts'
 
 export interface SessionSources extends StreamSources {
   forwards: Forwards
-  names: Omit<SessionFacts, 'user'>
+  names: Omit<SessionInfo, 'user'>
   addressOf(request: Request): string
 }
 
@@ -55,14 +55,14 @@ export function sessionRoutes(sources: SessionSources) {
       { body: signIn },
     )
     .derive(async ({ request }) => ({ signedIn: await sessions.find(secretOf(request.headers), addressOf(request)) }))
-    .get('/session', ({ signedIn }): SessionFacts => ({ ...names, user: signedIn.session.user.name }))
+    .get('/session', ({ signedIn }): SessionInfo => ({ ...names, user: signedIn.session.user.name }))
     .delete('/session', ({ signedIn }) => sessions.end(signedIn.session))
     .get('/forwards', ({ signedIn }) => forwards.of(signedIn.session))
     .post('/forwards', ({ signedIn, body }) => forwards.open(signedIn, body), {
       body: t.Object({ namespace: text, pod: text, port: upTo65535 }),
     })
     .delete('/forwards/:port', ({ signedIn, params }) => forwards.close(signedIn.session, Number(params.port)))
-    .all(`${apiPrefix}/*`, ({ signedIn, request }) => passOn(gateway, signedIn.visitor, request, apiPrefix), {
+    .all(`${apiPrefix}/*`, ({ signedIn, request }) => proxyRequest(gateway, signedIn.visitor, request, apiPrefix), {
       parse: 'none',
     })
     .ws('/streams', {
@@ -90,7 +90,7 @@ function only(headers: Headers, names: string[]): Record<string, string> {
 }
 
 /** Asks the API in the visitor's name. Few headers cross: extensions, which are pods, answer some of these requests. */
-export async function passOn(
+export async function proxyRequest(
   gateway: Gateway,
   visitor: GatewayCaller,
   request: Request,

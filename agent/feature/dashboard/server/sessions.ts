@@ -4,7 +4,7 @@ import { tenantOf, type UserInfo } from '../../../../api/object/user.ts'
 import type { Gateway, GatewayCaller } from '../../../../api/server/gateway.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
 import { FairSlots } from '../../../../mesh/concurrency/fair-slots.ts'
-import type { SignIn } from '../protocol.ts'
+import type { SignIn } from '../model/protocol.ts'
 import { provenCertificate } from './certificate-proof.ts'
 import { digestOf, newSecret, SingleUse } from './secrets.ts'
 

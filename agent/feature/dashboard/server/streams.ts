@@ -4,7 +4,13 @@ import { toApiError } from '../../../../api/resource/store-error.ts'
 import type { Gateway } from '../../../../api/server/gateway.ts'
 import { MessageSender } from '../../../../api/server/stream/message-sender.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
-import { type BrowserMessage, maxStreams, type NodeMessage, type StreamRequest, sessionEnded } from '../protocol.ts'
+import {
+  type BrowserMessage,
+  maxStreams,
+  type NodeMessage,
+  type StreamRequest,
+  sessionEnded,
+} from '../model/protocol.ts'
 import { reviewMs, type Sessions, type SignedIn } from './sessions.ts'
 import { Terminal } from './terminal.ts'
 

@@ -1,15 +1,15 @@
 import { listSchema, versionSchema } from '../../../../api/custom/version-schema.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import type { VirtualResource } from '../../../../api/server/verb/virtual.ts'
-import type { Sources } from '../inquiry.ts'
-import { historyGroup } from './kinds.ts'
+import { historyGroup } from '../model/kinds.ts'
+import type { HistorySources } from '../model/query-context.ts'
 import { schemas } from './schemas.ts'
 
 /**
  * Serves history.skein.local. Its kinds are in no namespace and cannot be deleted, so collectors, quotas and backups pass them
  * by. What answers is loaded with the first request.
  */
-export function serveHistory(sources: Sources): void {
+export function serveHistory(sources: HistorySources): void {
   for (const [kind, openAPIV3Schema] of Object.entries(schemas)) {
     const definition = { spec: { versions: [{ name: 'v1', schema: { openAPIV3Schema } }] } } as CustomResourceDefinition
     const schema = versionSchema(() => definition, historyGroup, 'v1', kind)
@@ -27,7 +27,7 @@ export function serveHistory(sources: Sources): void {
       schema,
       listSchema: listSchema(schema),
       verbs: kind === 'Operation' ? ['get', 'list', 'watch'] : ['create'],
-      answer: async (...request) => (await import('./answer.ts')).answer(sources, resource, ...request),
+      answer: async (...request) => (await import('./handler.ts')).handleRequest(sources, resource, ...request),
     }
     sources.registry.define(resource)
   }

@@ -7,11 +7,11 @@ import { isTrue } from '../../../../api/server/request/query.ts'
 import { partialMetadata } from '../../../../api/server/response/partial-metadata.ts'
 import { includedObject } from '../../../../api/server/response/respond.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import { outlineOf } from '../behind.ts'
-import type { Inquiry } from '../inquiry.ts'
-import { changesOf, described, operationAt } from '../operation.ts'
-import { log } from '../queries.ts'
-import { historyApiVersion, historyGroup, type Operation } from './kinds.ts'
+import { historyApiVersion, historyGroup, type Operation } from '../model/kinds.ts'
+import { outlineOf } from '../model/origins.ts'
+import type { QueryContext } from '../model/query-context.ts'
+import { changesOf, described, operationAt } from '../query/operation.ts'
+import { log } from '../query/queries.ts'
 import { gathered, unauditedResponse } from './response.ts'
 import { type Selection, selectionOf } from './selection.ts'
 
@@ -48,7 +48,7 @@ export function presented(call: Call, operation: Operation, nowMs = call.nowMs):
   return as ? partialMetadata(operation as unknown as ApiObject) : operation
 }
 
-async function named(inquiry: Inquiry, name: string) {
+async function named(inquiry: QueryContext, name: string) {
   try {
     if (!/^\d{1,15}$/.test(name)) throw new AdminRefusal(`${name}: an operation is named by its revision, a number`)
     return await operationAt(inquiry, Number(name))
@@ -58,7 +58,7 @@ async function named(inquiry: Inquiry, name: string) {
   }
 }
 
-export async function getOperation(inquiry: Inquiry, call: Call): Promise<Response> {
+export async function getOperation(inquiry: QueryContext, call: Call): Promise<Response> {
   const found = await named(inquiry, call.info.name)
   const changes = await gathered(changesOf(inquiry, found, isTrue(call.query, 'secrets')))
   const operation = { ...operationOf(await described(inquiry, outlineOf(found))), status: { changes } }
@@ -66,7 +66,7 @@ export async function getOperation(inquiry: Inquiry, call: Call): Promise<Respon
 }
 
 /** One page, newest first, of those until a revision. */
-export async function selected(inquiry: Inquiry, { request, name, isNone }: Selection, revision: number) {
+export async function selected(inquiry: QueryContext, { request, name, isNone }: Selection, revision: number) {
   if (isNone) return { operations: [] }
   if (name === undefined) return await log(inquiry, { ...request, before: request.before ?? revision + 1 })
   try {
@@ -77,7 +77,7 @@ export async function selected(inquiry: Inquiry, { request, name, isNone }: Sele
   }
 }
 
-export async function listOperations(inquiry: Inquiry, call: Call): Promise<Response> {
+export async function listOperations(inquiry: QueryContext, call: Call): Promise<Response> {
   const selection = selectionOf(call.query)
   const { revision } = inquiry.store
   const page = await selected(inquiry, selection, revision)

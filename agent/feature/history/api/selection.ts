@@ -1,8 +1,8 @@
 import { badRequest } from '../../../../api/object/status.ts'
 import { parseLabelSelector } from '../../../../api/resource/selection/label-selector.ts'
 import { matchesLabels, parseFieldSelector } from '../../../../api/resource/selection/selector.ts'
-import { momentOf } from '../moment.ts'
-import type { LogRequest } from '../queries.ts'
+import { momentOf } from '../model/moment.ts'
+import type { LogRequest } from '../query/queries.ts'
 
 /** Which operations a list or a watch is for. */
 export interface Selection {

@@ -6,10 +6,10 @@ import { onStreamEnd } from '../../../../api/server/response/on-stream-end.ts'
 import { headersFor } from '../../../../api/server/response/respond.ts'
 import { jsonNothing } from '../../../../api/server/response/watch-stream.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import type { Inquiry } from '../inquiry.ts'
-import { coming } from '../queries.ts'
-import { rangesOf } from '../scope.ts'
-import { historyApiVersion, type Operation } from './kinds.ts'
+import { historyApiVersion, type Operation } from '../model/kinds.ts'
+import type { QueryContext } from '../model/query-context.ts'
+import { rangesOf } from '../model/scope.ts'
+import { coming } from '../query/queries.ts'
 import { operationOf, presented, selected } from './operations.ts'
 import { numberIn, type Selection, selectionOf } from './selection.ts'
 
@@ -23,7 +23,7 @@ const heartbeatMs = 50_000
 const event = (type: string, object: object) => Buffer.from(`${JSON.stringify({ type, object })}\n`)
 
 /** `leave` is called when the stream is over. */
-export async function watchOperations(inquire: () => Inquiry, call: Call, leave: () => void): Promise<Response> {
+export async function watchOperations(inquire: () => QueryContext, call: Call, leave: () => void): Promise<Response> {
   const inquiry = inquire()
   const { query } = call
   const selection = selectionOf(query)
@@ -55,7 +55,7 @@ export async function watchOperations(inquire: () => Inquiry, call: Call, leave:
 }
 
 async function* eventsOf(
-  inquire: () => Inquiry,
+  inquire: () => QueryContext,
   call: Call,
   { request, name, isNone, isPaged }: Selection,
   { listed, after }: { listed: Operation['spec'][]; after: number },

@@ -6,7 +6,7 @@ import {
   nodeItems,
   type RunningNodeFlags,
 } from '../../../framework/command/running-node.ts'
-import type { History } from '../root-history.ts'
+import type { History } from '../api/root-history.ts'
 import { diffCall, exportCall, followCall, logCall, reverseCall, showCall, whyCall } from '../rpc.ts'
 
 /** A command that is the same as `skein` on a node and as `kubectl skein` anywhere. */

@@ -1,5 +1,6 @@
 import { linesOf } from '../../../framework/admin-socket/client.ts'
 import { CommandError } from '../../../framework/command/command.ts'
+import type { History, ShowRequest } from '../api/root-history.ts'
 import {
   type ComparisonSpec,
   type ComparisonStatus,
@@ -11,9 +12,8 @@ import {
   type Operation,
   type ReversalSpec,
   type ReversalStatus,
-} from '../api/kinds.ts'
-import type { LogAnswer, LogRequest } from '../queries.ts'
-import type { History, ShowRequest } from '../root-history.ts'
+} from '../model/kinds.ts'
+import type { LogAnswer, LogRequest } from '../query/queries.ts'
 
 interface OperationList {
   metadata: { resourceVersion: string; continue?: string }

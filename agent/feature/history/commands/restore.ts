@@ -1,4 +1,4 @@
-import { momentForms } from '../moment.ts'
+import { momentForms } from '../model/moment.ts'
 import { onNode } from './history-command.ts'
 import { momentIn } from './log.ts'
 import { declareReversalFlags, type ReversalFlags, runReversal } from './reversal.ts'

@@ -2,10 +2,10 @@ import type { TransactionHistory } from '../../../../mesh/store/replicated/trans
 import type { Revision } from '../../../../mesh/store/store.ts'
 import type { KeyRange } from '../../../../mesh/store/view/rows.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import type { ObjectDiff } from '../api/kinds.ts'
-import { type Inquiry, slicesOf } from '../inquiry.ts'
-import { closedSecret } from '../rights.ts'
-import { controllerOf, nameOf, parsedObject } from '../stored-object.ts'
+import type { ObjectDiff } from '../model/kinds.ts'
+import { closedSecret } from '../model/permissions.ts'
+import { type QueryContext, slicesOf } from '../model/query-context.ts'
+import { controllerOf, nameOf, parsedObject } from '../model/stored-object.ts'
 import { bareDiff, objectDiff, parsedDiff } from './shown-object.ts'
 
 interface Asked {
@@ -33,7 +33,7 @@ export async function changedObjects(
 }
 
 /** How objects differ between two states, in the order of their keys; without status, which is no one's wish. */
-export async function* differences(inquiry: Inquiry, asked: Asked): AsyncGenerator<ObjectDiff> {
+export async function* differences(inquiry: QueryContext, asked: Asked): AsyncGenerator<ObjectDiff> {
   const { from, to, ranges, secrets, isOwnedToo } = asked
   const showing = { secrets, status: false }
   for (const keys of slicesOf(await changedObjects(inquiry.past, ranges, Math.min(from, to), Math.max(from, to)))) {
@@ -56,7 +56,7 @@ export async function* differences(inquiry: Inquiry, asked: Asked): AsyncGenerat
 }
 
 /** By key; undefined: no longer kept. What may not be read is absent. */
-async function seenAt({ past, rights }: Inquiry, keys: readonly string[], revision: Revision) {
+async function seenAt({ past, rights }: QueryContext, keys: readonly string[], revision: Revision) {
   const seen = new Map<string, Uint8Array | null | undefined>(keys.map((key) => [key, null]))
   const readable: string[] = []
   for (const key of keys) if (await rights.mayRead(key, revision)) readable.push(key)

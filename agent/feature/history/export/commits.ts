@@ -1,15 +1,15 @@
 import { writeYaml } from '../../../../api/codec/yaml/write.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
 import type { KeyRange } from '../../../../mesh/store/view/rows.ts'
-import type { ObjectName, Scope, ShownOperation } from '../api/kinds.ts'
-import { isOfStatus, outlineOf } from '../behind.ts'
 import { changedObjects } from '../diff/differences.ts'
 import { exportedObject } from '../diff/shown-object.ts'
-import { type Inquiry, readAtOnce, slicesOf } from '../inquiry.ts'
-import { assertPast, described } from '../operation.ts'
-import { contentOf } from '../reversal/content.ts'
-import { assertKnown, rangesOf, rangesOfCluster } from '../scope.ts'
-import { isDerived, isReport, living, nameOf, parsedObject } from '../stored-object.ts'
+import type { ObjectName, Scope, ShownOperation } from '../model/kinds.ts'
+import { isOfStatus, outlineOf } from '../model/origins.ts'
+import { type QueryContext, readAtOnce, slicesOf } from '../model/query-context.ts'
+import { assertKnown, rangesOf, rangesOfCluster } from '../model/scope.ts'
+import { isDerived, isReport, living, nameOf, parsedObject } from '../model/stored-object.ts'
+import { assertPast, described } from '../query/operation.ts'
+import { contentOf } from '../reversal/plan/content.ts'
 
 export interface ExportRequest extends Scope {
   sinceMs?: number
@@ -24,7 +24,7 @@ export type Exported = { operation: ShownOperation } | { file: ExportedFile } | 
 
 /** Oldest first: the state with which it begins, then each operation that changed what somebody wants. */
 export async function* exported(
-  inquiry: Inquiry,
+  inquiry: QueryContext,
   { sinceMs = 0, secrets, ...scope }: ExportRequest,
 ): AsyncGenerator<Exported> {
   const { past, store, registry } = inquiry
@@ -60,7 +60,7 @@ export async function* exported(
 
 /** What was there at a revision is there now, or was changed since. */
 async function keysAround(
-  { past, store }: Inquiry,
+  { past, store }: QueryContext,
   ranges: KeyRange[] | undefined,
   revision: Revision,
 ): Promise<string[]> {

@@ -2,20 +2,23 @@ import { parseMessage } from '../../../../api/object/trailers.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
 import type { OperationPosition } from '../../../../mesh/store/view/rows.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import { isByLoop, isOfStatus, type Outline, outlineOf, subjectOf } from '../behind.ts'
-import { type Inquiry, readAtOnce, slicesOf } from '../inquiry.ts'
-import { maxReadOperations } from '../log.ts'
+import { maxReadOperations } from '../model/log.ts'
+import { isByController, isOfStatus, type Outline, outlineOf, subjectOf } from '../model/origins.ts'
+import { rootUser } from '../model/permissions.ts'
+import { type QueryContext, readAtOnce, slicesOf } from '../model/query-context.ts'
+import { rangesOf } from '../model/scope.ts'
+import { nameOf } from '../model/stored-object.ts'
 import { decodeOperationKind } from '../operation-message.ts'
-import { rootUser } from '../rights.ts'
-import { rangesOf } from '../scope.ts'
-import { nameOf } from '../stored-object.ts'
 
 /** Between two writes of one command there is no more time than this, and no more of others' operations. */
 const maxPauseMs = 60_000
 const maxOthers = 2000
 
 /** Those that this node has, in the order of the places. */
-export async function* outlinesAt({ past }: Inquiry, places: readonly OperationPosition[]): AsyncGenerator<Outline> {
+export async function* outlinesAt(
+  { past }: QueryContext,
+  places: readonly OperationPosition[],
+): AsyncGenerator<Outline> {
   for (const slice of slicesOf(places)) {
     for (const operation of await Promise.all(slice.map((place) => past.read(place)))) {
       if (operation !== undefined) yield outlineOf(operation)
@@ -24,7 +27,7 @@ export async function* outlinesAt({ past }: Inquiry, places: readonly OperationP
 }
 
 /** The other operations of the command that made this one: the earlier ones, nearest first, then the later ones. */
-export async function* othersOfCommand(inquiry: Inquiry, operation: Outline): AsyncGenerator<Outline> {
+export async function* othersOfCommand(inquiry: QueryContext, operation: Outline): AsyncGenerator<Outline> {
   const { past } = inquiry
   const { session } = parseMessage(operation.message)
   if (session === undefined) return
@@ -49,13 +52,13 @@ export async function* othersOfCommand(inquiry: Inquiry, operation: Outline): As
 }
 
 /** The newest change of who asks; for root, of any person. Throws AdminRefusal. */
-export async function lastChange(inquiry: Inquiry, namespace: string | undefined): Promise<Outline> {
+export async function lastChange(inquiry: QueryContext, namespace: string | undefined): Promise<Outline> {
   const { past, store, rights } = inquiry
   const isRoot = rights.user === rootUser
   const places = await past.before(store.revision + 1, maxReadOperations, await rangesOf(inquiry, { namespace }))
   for await (const operation of outlinesAt(inquiry, places)) {
     const { user } = operation.author
-    if (isByLoop(operation) || isOfStatus(operation) || nameOf(subjectOf(operation)) === undefined) continue
+    if (isByController(operation) || isOfStatus(operation) || nameOf(subjectOf(operation)) === undefined) continue
     // It only prepared an undo, which a second `undo --last` is meant to finish.
     if (decodeOperationKind(operation.message).isRetention) continue
     if (isRoot ? user === 'system:admin' || !user.startsWith('system:') : user === rights.user.name) return operation

@@ -1,9 +1,9 @@
 import type { ApiObject } from '../../../../api/object/object.ts'
-import { keyOf, living, nameOf } from '../stored-object.ts'
+import { keyOf, living, nameOf } from '../model/stored-object.ts'
 import { claims, statefulSets, volumes } from './data/cluster-state.ts'
 import { plannedState } from './data/planned-state.ts'
 import { hasOrdinal, setsOfClaim } from './data/workloads.ts'
-import type { Plan } from './plan.ts'
+import type { Plan } from './plan/plan.ts'
 
 /**
  * A PVC is the same only if its volume is: a StatefulSet replaces a deleted PVC with an empty one of the same name. Tells the

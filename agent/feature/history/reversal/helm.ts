@@ -1,8 +1,8 @@
 import { parseMessage } from '../../../../api/object/trailers.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import { isDeletion, isReversal, type Outline } from '../behind.ts'
-import { nameOf } from '../stored-object.ts'
-import type { Plan } from './plan.ts'
+import { isDeletion, isReversal, type Outline } from '../model/origins.ts'
+import { nameOf } from '../model/stored-object.ts'
+import type { Plan } from './plan/plan.ts'
 
 // Helm's requests carry nothing that ties them to one run, so an undo cannot take a whole install or upgrade back.
 

@@ -1,6 +1,6 @@
-import { keyOfOwner, living, type Owner } from '../stored-object.ts'
-import { isSameContent } from './content.ts'
-import type { Plan, Step } from './plan.ts'
+import { keyOfOwner, living, type Owner } from '../model/stored-object.ts'
+import { isSameContent } from './plan/content.ts'
+import type { Plan, Step } from './plan/plan.ts'
 
 /**
  * Points the owner references that a plan writes at the owners of today. An owner that was deleted and brought back has a new

@@ -1,8 +1,8 @@
+import { keyOf, nameOf } from '../model/stored-object.ts'
 import { retentionSuffix } from '../operation-message.ts'
-import { keyOf, nameOf } from '../stored-object.ts'
 import { claims, volumes } from './data/cluster-state.ts'
 import { lossesAfter, retain } from './data/guard.ts'
-import { Plan } from './plan.ts'
+import { Plan } from './plan/plan.ts'
 
 /**
  * What can be done of a plan that has to wait, because objects are Terminating or a PVC has another volume: the data that

@@ -1,8 +1,8 @@
 import type { Item } from '../../../../api/resource/cache/item.ts'
-import type { ObjectName } from '../api/kinds.ts'
-import { controllerOf, isDerived, keyOf, living, nameOf } from '../stored-object.ts'
+import type { ObjectName } from '../model/kinds.ts'
+import { controllerOf, isDerived, keyOf, living, nameOf } from '../model/stored-object.ts'
 import { definitions } from './data/cluster-state.ts'
-import type { Plan, Step } from './plan.ts'
+import type { Plan, Step } from './plan/plan.ts'
 
 /** Every namespace gets one. */
 export const isDefaultAccount = ({ resource, name }: ObjectName) => resource === 'serviceaccounts' && name === 'default'

@@ -1,18 +1,18 @@
 import { ApiError } from '../../../../api/object/api-error.ts'
 import type { ApiObject } from '../../../../api/object/object.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import type { Moment, Scope } from '../api/kinds.ts'
 import { changedObjects } from '../diff/differences.ts'
-import type { Inquiry } from '../inquiry.ts'
-import { revisionAt } from '../operation.ts'
-import { assertKnown, rangesOf } from '../scope.ts'
-import { controllerOf, isDerived, keyOf, keyOfOwner, living, nameOf } from '../stored-object.ts'
-import type { Path } from './content.ts'
+import type { Moment, Scope } from '../model/kinds.ts'
+import type { QueryContext } from '../model/query-context.ts'
+import { assertKnown, rangesOf } from '../model/scope.ts'
+import { controllerOf, isDerived, keyOf, keyOfOwner, living, nameOf } from '../model/stored-object.ts'
+import { revisionAt } from '../query/operation.ts'
 import { claims } from './data/cluster-state.ts'
 import { reportReplacedClaim } from './former-volume.ts'
-import { Plan } from './plan.ts'
+import type { Path } from './plan/content.ts'
+import { Plan } from './plan/plan.ts'
+import { bindingAnnotations, createDependents, jobSelection, serviceAddresses } from './recreation.ts'
 import { isDefaultAccount } from './removal.ts'
-import { bindingAnnotations, createDependents, jobSelection, serviceAddresses } from './revival.ts'
 
 /** What the cluster gave an object that is there stays: it may be another one of that name, or have got it later. */
 const givenToAll: Path[] = [
@@ -31,7 +31,11 @@ const given: Record<string, Path[] | undefined> = {
 }
 
 /** Throws AdminRefusal for a state that is not kept, or in which the namespace was not. */
-export async function planRestore(inquiry: Inquiry, to: Moment, { objects = [], namespace }: Scope): Promise<Plan> {
+export async function planRestore(
+  inquiry: QueryContext,
+  to: Moment,
+  { objects = [], namespace }: Scope,
+): Promise<Plan> {
   const { past, store } = inquiry
   const ranges = await rangesOf(inquiry, { objects, namespace })
   if (ranges === undefined)

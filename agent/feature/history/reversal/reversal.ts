@@ -3,22 +3,22 @@ import { maxReasonLength, trailersText } from '../../../../api/object/trailers.t
 import type { WriteContext } from '../../../../api/resource/definition.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import type { ObjectDiff, ReversalSpec, ReversalStatus } from '../api/kinds.ts'
-import { nameText } from '../api/kinds.ts'
 import { parsedDiff } from '../diff/shown-object.ts'
-import { type Inquiry, slicesOf } from '../inquiry.ts'
-import { keyOf, nameOf } from '../stored-object.ts'
-import { contentOf } from './content.ts'
+import type { ObjectDiff, ReversalSpec, ReversalStatus } from '../model/kinds.ts'
+import { nameText } from '../model/kinds.ts'
+import { type QueryContext, slicesOf } from '../model/query-context.ts'
+import { keyOf, nameOf } from '../model/stored-object.ts'
 import { definitions } from './data/cluster-state.ts'
 import { guardData } from './data/guard.ts'
 import { keepScaledClaims, noteReleasedVolumes } from './former-volume.ts'
 import { notePendingReleases } from './helm.ts'
 import { fitOwners } from './owners.ts'
-import type { Plan, Step } from './plan.ts'
+import { contentOf } from './plan/content.ts'
+import type { Plan, Step } from './plan/plan.ts'
 import { postponed } from './postponement.ts'
+import { adaptRecreated } from './recreation.ts'
 import { guardRemovals } from './removal.ts'
 import { planRestore } from './restore.ts'
-import { fitRevived } from './revival.ts'
 import { Staging } from './staging.ts'
 import { planUndo } from './undo.ts'
 import { authorize, inOrder, stage } from './writes.ts'
@@ -31,7 +31,7 @@ const servedWithinMs = 30_000
 type Options = Pick<WriteContext, 'dryRun' | 'annotate'>
 
 /** Undoes or restores, as who asks. Throws AdminRefusal, ApiError, and StoreError without a majority. */
-export async function reverse(inquiry: Inquiry, spec: ReversalSpec, options: Options): Promise<ReversalStatus> {
+export async function reverse(inquiry: QueryContext, spec: ReversalSpec, options: Options): Promise<ReversalStatus> {
   checkSpec(spec)
   await inquiry.registry.refresh()
   const plan = guarded(await (spec.to ? planRestore(inquiry, spec.to, spec) : planUndo(inquiry, spec)), spec)
@@ -66,7 +66,7 @@ export async function reverse(inquiry: Inquiry, spec: ReversalSpec, options: Opt
 function guarded(plan: Plan, { to, discardData }: ReversalSpec): Plan {
   // An undo is done as a whole. A restore goes on without the PVCs that have another volume now.
   if (plan.terminating.size > 0 || (plan.unfinished.size > 0 && !to)) return postponed(plan)
-  fitRevived(plan)
+  adaptRecreated(plan)
   fitOwners(plan)
   if (!discardData) guardData(plan, to !== undefined)
   // After the check, which retains the volumes: the pod may be gone before this is written.

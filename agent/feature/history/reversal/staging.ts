@@ -4,7 +4,7 @@ import { objectKey, resourcePrefix } from '../../../../api/resource/cache/key.ts
 import type { ClusterView, TransactionDraft, WriteContext } from '../../../../api/resource/definition.ts'
 import type { Registry } from '../../../../api/resource/registry.ts'
 import { maxTransactionBytes } from '../../../../mesh/store/store.ts'
-import { nameOf, parsedObject } from '../stored-object.ts'
+import { nameOf, parsedObject } from '../model/stored-object.ts'
 
 /** What a change takes beside its value: its key, and its preconditions. */
 const changeBytes = 600

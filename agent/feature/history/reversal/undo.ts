@@ -3,22 +3,22 @@ import type { ApiObject } from '../../../../api/object/object.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
 import { rangeBelow } from '../../../../mesh/store/view/operations.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import type { ReversalSpec } from '../api/kinds.ts'
-import { isByLoop, isOfStatus, isReversal, type Outline, outlineOf } from '../behind.ts'
 import { changedObjects } from '../diff/differences.ts'
-import type { Inquiry } from '../inquiry.ts'
-import { maxReadOperations } from '../log.ts'
-import { operationAt } from '../operation.ts'
-import { closedSecret } from '../rights.ts'
-import { rangesOfCluster, rangesOfNamespace } from '../scope.ts'
-import { isDerived, keyOf, living, nameOf } from '../stored-object.ts'
+import type { ReversalSpec } from '../model/kinds.ts'
+import { maxReadOperations } from '../model/log.ts'
+import { isByController, isOfStatus, isReversal, type Outline, outlineOf } from '../model/origins.ts'
+import { closedSecret } from '../model/permissions.ts'
+import type { QueryContext } from '../model/query-context.ts'
+import { rangesOfCluster, rangesOfNamespace } from '../model/scope.ts'
+import { isDerived, keyOf, living, nameOf } from '../model/stored-object.ts'
+import { operationAt } from '../query/operation.ts'
 import { lastChange, othersOfCommand, outlinesAt } from './command.ts'
-import { isSameContent } from './content.ts'
 import { claims, definitions } from './data/cluster-state.ts'
 import { reportReplacedClaim } from './former-volume.ts'
 import { refusePartOfHelmRun } from './helm.ts'
-import { Plan } from './plan.ts'
-import { createDependents } from './revival.ts'
+import { isSameContent } from './plan/content.ts'
+import { Plan } from './plan/plan.ts'
+import { createDependents } from './recreation.ts'
 
 /** What a command did to one object, from its first operation on it to its last. */
 interface Change {
@@ -30,7 +30,7 @@ interface Change {
 }
 
 /** Throws AdminRefusal when there is nothing to take back, ApiError 403 when a part of it may not be read. */
-export async function planUndo(inquiry: Inquiry, spec: ReversalSpec): Promise<Plan> {
+export async function planUndo(inquiry: QueryContext, spec: ReversalSpec): Promise<Plan> {
   const named =
     spec.revision === undefined
       ? await lastChange(inquiry, spec.namespace)
@@ -115,7 +115,7 @@ async function takeBack(plan: Plan, { key, before, after, last }: Change): Promi
   }
 }
 
-async function newestByPerson(inquiry: Inquiry, key: string, after: Revision): Promise<Outline | undefined> {
+async function newestByPerson(inquiry: QueryContext, key: string, after: Revision): Promise<Outline | undefined> {
   const places = await inquiry.past.before(
     inquiry.store.revision + 1,
     maxReadOperations,
@@ -124,7 +124,7 @@ async function newestByPerson(inquiry: Inquiry, key: string, after: Revision): P
   )
   let oldest: Outline | undefined
   for await (const operation of outlinesAt(inquiry, places)) {
-    if (!isByLoop(operation) && !isOfStatus(operation)) return operation
+    if (!isByController(operation) && !isOfStatus(operation)) return operation
     oldest = operation
   }
   // Among those that were not read there may be one.

@@ -5,11 +5,11 @@ import type { ResourceDefinition } from '../../../../api/resource/definition.ts'
 import type { Registry } from '../../../../api/resource/registry.ts'
 import { deleteObject } from '../../../../api/resource/write/delete.ts'
 import { createObject, updateObject } from '../../../../api/resource/write/write.ts'
-import { nameText } from '../api/kinds.ts'
-import { groupAndResource, keyOfOwner, nameOf } from '../stored-object.ts'
-import { contentOf, isSameContent, objectTakenBack } from './content.ts'
+import { nameText } from '../model/kinds.ts'
+import { groupAndResource, keyOfOwner, nameOf } from '../model/stored-object.ts'
 import { definitions } from './data/cluster-state.ts'
-import type { Plan, Step } from './plan.ts'
+import { contentOf, isSameContent, revertedObject } from './plan/content.ts'
+import type { Plan, Step } from './plan/plan.ts'
 import type { Staging } from './staging.ts'
 
 /** What others are admitted by, or need when they start. */
@@ -91,7 +91,7 @@ export async function stage(
   }
   // Its status may be newer than the plan's.
   const compute = () => {
-    const { object } = objectTakenBack({ before: wanted, after: now, now: unchanged() }, definition)
+    const { object } = revertedObject({ before: wanted, after: now, now: unchanged() }, definition)
     return managed(withOwnersOfNow(registry, object, now))
   }
   await updateObject(registry, target, { subresource: '', verb: 'update', compute, isApplied })

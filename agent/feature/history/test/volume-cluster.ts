@@ -19,9 +19,9 @@ import { seededRandom } from '../../../../test/random/random.ts'
 import { SimulatedCluster } from '../../../control/test/cluster.ts'
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
 import { LocalPathProvisioner, localPathClass } from '../../../worker/volume/local-path/provisioner.ts'
-import type { ReversalSpec, ReversalStatus } from '../api/kinds.ts'
+import type { ReversalSpec, ReversalStatus } from '../model/kinds.ts'
+import { Permissions, rootUser } from '../model/permissions.ts'
 import { reverse } from '../reversal/reversal.ts'
-import { Rights, rootUser } from '../rights.ts'
 import { MemoryPast } from './memory-past.ts'
 
 export const namespace = 'shop'
@@ -100,7 +100,7 @@ export class VolumeCluster {
     const inquiry = {
       past,
       registry: api.registry,
-      rights: new Rights(rootUser, store, authorizer),
+      rights: new Permissions(rootUser, store, authorizer),
       store: Object.assign(store, { past }) as unknown as ReplicatedStore,
     }
     const status = await reverse(inquiry, spec, { dryRun: false })

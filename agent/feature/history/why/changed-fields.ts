@@ -1,6 +1,6 @@
 import { getKey, isEqualJson, isObject } from '../../../../api/object/json-value.ts'
 import type { FieldType } from '../../../../api/patch/field-type.ts'
-import { itemsByKey, untyped } from '../reversal/merge.ts'
+import { itemsByKey, untyped } from '../reversal/plan/merge.ts'
 
 export interface ChangedField {
   /** `spec.containers[name=web].image`. */

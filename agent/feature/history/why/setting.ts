@@ -2,12 +2,12 @@ import { isEqualJson } from '../../../../api/object/json-value.ts'
 import { type ApiObject, valueAt } from '../../../../api/object/object.ts'
 import type { PodSpec } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
-import type { Sentence } from '../api/kinds.ts'
-import type { Inquiry } from '../inquiry.ts'
-import { valueText } from '../reversal/plan.ts'
-import { controllerOf, keyOfOwner, nameOf } from '../stored-object.ts'
-import { authorText, type Deed, dayText, deedsOf, subjectText } from './deed.ts'
-import type { Setting, Trouble } from './trouble.ts'
+import type { Sentence } from '../model/kinds.ts'
+import type { QueryContext } from '../model/query-context.ts'
+import { controllerOf, keyOfOwner, nameOf } from '../model/stored-object.ts'
+import { valueText } from '../reversal/plan/plan.ts'
+import { authorText, dayText, type ObjectChange, objectChangesOf, subjectText } from './change.ts'
+import type { ObjectProblem, Setting } from './problem.ts'
 
 const podSpecPaths = ['spec', 'spec.template.spec', 'spec.jobTemplate.spec.template.spec'].map((path) =>
   path.split('.'),
@@ -19,11 +19,11 @@ function podSpecOf(object: ApiObject | undefined): PodSpec | undefined {
 }
 
 /** The trouble of an object, with who gave the setting behind it its value, and when. */
-export async function troubleSentence(
-  inquiry: Inquiry,
+export async function problemSentence(
+  inquiry: QueryContext,
   key: string,
   object: ApiObject,
-  { text, setting }: Trouble,
+  { text, setting }: ObjectProblem,
 ): Promise<Sentence> {
   if (setting === undefined) return { text: `${text}.`, depth: 0 }
   const value = setting.in(podSpecOf(object)!)
@@ -39,17 +39,17 @@ export async function troubleSentence(
 
 /** What an object had from its beginning it has from its owner's template, if that had it too. */
 async function deedThatSet(
-  inquiry: Inquiry,
+  inquiry: QueryContext,
   key: string,
   before: Revision,
   setting: Setting,
   value: unknown,
-): Promise<Deed | undefined> {
+): Promise<ObjectChange | undefined> {
   const has = (object: ApiObject | undefined) => {
     const spec = podSpecOf(object)
     return spec !== undefined && isEqualJson(setting.in(spec), value)
   }
-  for await (const deed of deedsOf(inquiry, key, before)) {
+  for await (const deed of objectChangesOf(inquiry, key, before)) {
     if (!has(deed.after) || has(deed.before)) continue
     if (deed.verb !== 'created') return deed.before && deed
     const owner = ownerKeyOf(inquiry, deed)
@@ -59,7 +59,7 @@ async function deedThatSet(
   return undefined
 }
 
-export function ownerKeyOf({ registry }: Inquiry, { key, before, after }: Deed): string | undefined {
+export function ownerKeyOf({ registry }: QueryContext, { key, before, after }: ObjectChange): string | undefined {
   const owner = controllerOf(after ?? before)
   return owner && keyOfOwner(registry, nameOf(key)!.namespace, owner)
 }

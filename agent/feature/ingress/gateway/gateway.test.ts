@@ -3,8 +3,15 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { services } from '../../../../api/schema/generated/resources.ts'
 import { until } from '../../../../test/lab/until.ts'
+import {
+  type Filter,
+  gateways,
+  httproutes,
+  type Listener,
+  type RouteRule,
+  referencegrants,
+} from '../model/gateway-kinds.ts'
 import { nodeAddress, ProxyLab } from '../test/proxy-lab.ts'
-import { type Filter, gateways, httproutes, type Listener, type RouteRule, referencegrants } from './kinds.ts'
 
 let lab: ProxyLab
 

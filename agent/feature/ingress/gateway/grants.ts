@@ -1,7 +1,7 @@
 import type { KubernetesObject } from '../../../../api/object/object.ts'
-import { Refusal } from '../plan/checks.ts'
-import type { Objects } from '../plan/sources.ts'
-import { gatewayGroup, type Reference, referencegrants } from './kinds.ts'
+import { ValidationError } from '../model/checks.ts'
+import { gatewayGroup, type Reference, referencegrants } from '../model/gateway-kinds.ts'
+import type { Objects } from '../model/sources.ts'
 
 /**
  * `namespace/name` of the Service or Secret that a reference names. Refuses one of another namespace that no ReferenceGrant
@@ -15,7 +15,7 @@ export function grantedKey(
 ): string {
   if (to.group || (to.kind ?? kind) !== kind) {
     const given = [to.kind, to.group].filter(Boolean).join('.')
-    throw new Refusal(
+    throw new ValidationError(
       `${to.name} is a ${given}: name a ${kind}`,
       kind === 'Secret' ? 'InvalidCertificateRef' : 'InvalidKind',
     )
@@ -32,7 +32,7 @@ export function grantedKey(
         spec.to.some((one) => one.group === '' && one.kind === kind && (one.name ?? to.name) === to.name),
     )
   if (isGranted) return key
-  throw new Refusal(
+  throw new ValidationError(
     `the ${kind} ${key} is of another namespace: a ReferenceGrant there has to allow it to ${from.kind}s of ${own}`,
     'RefNotPermitted',
   )

@@ -3,14 +3,21 @@ import { services } from '../../../../api/schema/generated/resources.ts'
 import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import { parseAddress } from '../../../network/address/address.ts'
 import { nodePorts } from '../../../network/services/frontend.ts'
-import { controllerName } from '../classes.ts'
-import { attempt, checkedHost, checkedNumber, quoted, Refusal } from '../plan/checks.ts'
-import { anyHost, byAge, byCreation } from '../plan/hosts.ts'
-import { ingressPorts } from '../plan/ingresses.ts'
-import { type Certificate, entryOf, type Rule } from '../plan/model.ts'
-import type { Sources } from '../plan/sources.ts'
+import { ingressPorts } from '../ingresses/planner.ts'
+import { attempt, checkedHost, checkedNumber, quoted, ValidationError } from '../model/checks.ts'
+import { controllerName } from '../model/classes.ts'
+import {
+  type Gateway,
+  gatewayclasses,
+  gatewayGroup,
+  gateways,
+  type Listener,
+  type Route,
+} from '../model/gateway-kinds.ts'
+import { anyHost, byAge, byCreation } from '../model/hosts.ts'
+import { type Certificate, entryOf, type Rule } from '../model/model.ts'
+import type { Sources } from '../model/sources.ts'
 import { grantedKey } from './grants.ts'
-import { type Gateway, gatewayclasses, gatewayGroup, gateways, type Listener, type Route } from './kinds.ts'
 
 export interface PlannedListener {
   spec: Listener
@@ -18,9 +25,9 @@ export interface PlannedListener {
   /** Of routes that it takes. */
   kinds: string[]
   /** Why it is not accepted. */
-  refusal?: Refusal
+  refusal?: ValidationError
   /** Why not all that it names can be had. */
-  unresolved?: Refusal
+  unresolved?: ValidationError
   certificates: Certificate[]
   isServed: boolean
   /** The oldest first, each with the hosts that both take. */
@@ -29,7 +36,7 @@ export interface PlannedListener {
 
 export interface PlannedGateway {
   gateway: Gateway
-  refusal?: Refusal
+  refusal?: ValidationError
   listeners: PlannedListener[]
   /** It is served at the nodes' addresses. */
   isShared: boolean
@@ -101,10 +108,10 @@ export function planGateways(sources: Sources): PlannedGateway[] {
   })
 }
 
-function refusalOf({ spec }: Gateway, { objects }: Sources): Refusal | undefined {
+function refusalOf({ spec }: Gateway, { objects }: Sources): ValidationError | undefined {
   const { addresses = [], infrastructure, gatewayClassName } = spec
   if (infrastructure?.parametersRef || objects.get(gatewayclasses, gatewayClassName)?.spec.parametersRef) {
-    return new Refusal(
+    return new ValidationError(
       'the proxy takes no parameters: remove parametersRef from the Gateway and its class',
       'InvalidParameters',
     )
@@ -113,10 +120,13 @@ function refusalOf({ spec }: Gateway, { objects }: Sources): Refusal | undefined
     ({ type = 'IPAddress', value }) => type === 'IPAddress' && (!value || parseAddress(value)?.length === 4),
   )
   if (areUsable && addresses.length <= 1) return undefined
-  return new Refusal('a Gateway can ask for one address, of IPv4 and from an IPAddressPool', 'UnsupportedAddress')
+  return new ValidationError(
+    'a Gateway can ask for one address, of IPv4 and from an IPAddressPool',
+    'UnsupportedAddress',
+  )
 }
 
-function overBudget(gateway: Gateway, { budget }: Sources): Refusal | undefined {
+function overBudget(gateway: Gateway, { budget }: Sources): ValidationError | undefined {
   const { listeners } = gateway.spec
   const tlsHosts = listeners.reduce((sum, { tls }) => sum + (tls?.certificateRefs?.length ?? 0), 0)
   return attempt((): undefined => void budget.charge(gateway, { listeners: listeners.length, tlsHosts }))
@@ -150,10 +160,10 @@ function planListener(
   const refusal = attempt(() => checkListener(gateway, spec, sources, tlsByPort))
   const certificates = attempt(() => (refusal ? [] : certificatesOf(gateway, spec, sources)))
   const planned = { spec, host: spec.hostname ?? anyHost, kinds, refusal, attached: new Map() }
-  if (certificates instanceof Refusal)
+  if (certificates instanceof ValidationError)
     return { ...planned, unresolved: certificates, certificates: [], isServed: false }
   const unresolved = unknown
-    ? new Refusal(`a listener for ${spec.protocol} takes no ${unknown}`, 'InvalidRouteKinds')
+    ? new ValidationError(`a listener for ${spec.protocol} takes no ${unknown}`, 'InvalidRouteKinds')
     : undefined
   return { ...planned, unresolved, certificates, isServed: !refusal }
 }
@@ -166,30 +176,30 @@ function checkListener(
 ): undefined {
   const { protocol, port, hostname } = spec
   if (!kindsByProtocol.has(protocol)) {
-    throw new Refusal(
+    throw new ValidationError(
       `the protocol ${quoted(protocol)} is not served: take HTTP, HTTPS or TLS, or a Service of type LoadBalancer`,
       'UnsupportedProtocol',
     )
   }
   if (hostname !== undefined) checkedHost(hostname)
-  if (protocol === 'HTTP' && spec.tls) throw new Refusal('a listener for HTTP has no "tls": take HTTPS')
+  if (protocol === 'HTTP' && spec.tls) throw new ValidationError('a listener for HTTP has no "tls": take HTTPS')
   if (protocol === 'HTTPS' && spec.tls?.mode === 'Passthrough')
-    throw new Refusal('to pass TLS through, take the protocol TLS')
+    throw new ValidationError('to pass TLS through, take the protocol TLS')
   if (protocol === 'HTTPS' && gateway.spec.tls?.frontend) {
-    throw new Refusal(
+    throw new ValidationError(
       "clients' certificates are not checked here: remove tls.frontend, or pass TLS through to the pods",
     )
   }
   // The proxy must not be first at the port of a daemon that restarts, such as sshd.
   const isSystems = checkedNumber(port, 1, 65_535) < 1024 && !Object.values(ingressPorts).includes(port)
   if (isSystems || facts.reservedPorts.includes(port) || (port >= nodePorts.from && port <= nodePorts.to)) {
-    throw new Refusal(
+    throw new ValidationError(
       `port ${port} is kept for the nodes themselves: take 80, 443, or a free one from 1024 to 29999`,
       'PortUnavailable',
     )
   }
   if (entryOf(tlsByPort, port, () => usesTls(spec)) !== usesTls(spec)) {
-    throw new Refusal(
+    throw new ValidationError(
       `port ${port} of the nodes is for ${usesTls(spec) ? 'plain HTTP' : 'TLS'}: take another`,
       'ProtocolConflict',
     )
@@ -198,14 +208,15 @@ function checkListener(
     (other) =>
       other !== spec && other.port === port && other.hostname === hostname && kindsByProtocol.has(other.protocol),
   )
-  if (twin) throw new Refusal(`the listener ${twin.name} has the same port and host: change one`, 'HostnameConflict')
+  if (twin)
+    throw new ValidationError(`the listener ${twin.name} has the same port and host: change one`, 'HostnameConflict')
 }
 
 function certificatesOf(gateway: Gateway, spec: Listener, sources: Sources): Certificate[] {
   if (!usesTls(spec) || spec.tls?.mode === 'Passthrough') return []
   const references = spec.tls?.certificateRefs ?? []
   if (references.length === 0)
-    throw new Refusal('there is no certificate: name a Secret in tls.certificateRefs', 'InvalidCertificateRef')
+    throw new ValidationError('there is no certificate: name a Secret in tls.certificateRefs', 'InvalidCertificateRef')
   return references.map((reference) =>
     sources.certificate(grantedKey(sources.objects, gateway, reference, 'Secret'), gateway),
   )

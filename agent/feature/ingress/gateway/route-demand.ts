@@ -1,6 +1,6 @@
-import { type Demand, patternCost } from '../plan/budget.ts'
-import { checkSize } from '../plan/checks.ts'
-import type { Reference, Route, RouteMatch } from './kinds.ts'
+import { type Demand, patternCost } from '../model/budget.ts'
+import { checkSize } from '../model/checks.ts'
+import type { Reference, Route, RouteMatch } from '../model/gateway-kinds.ts'
 
 /** What a route adds to the configuration when it is attached to so many listeners, with so many hosts among them. */
 export function routeDemand(route: Route, listeners: number, hosts: number) {

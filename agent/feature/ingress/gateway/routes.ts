@@ -1,17 +1,17 @@
-import { attempt, checkedHost, Refusal } from '../plan/checks.ts'
-import { anyHost, commonHost, nameOf } from '../plan/hosts.ts'
-import type { Sources } from '../plan/sources.ts'
-import { allowsNamespace, parentKey } from './attachment.ts'
-import type { ParentReference, Route } from './kinds.ts'
+import { allowsNamespace, parentKey } from '../model/attachment.ts'
+import { attempt, checkedHost, ValidationError } from '../model/checks.ts'
+import type { ParentReference, Route } from '../model/gateway-kinds.ts'
+import { anyHost, commonHost, nameOf } from '../model/hosts.ts'
+import type { Sources } from '../model/sources.ts'
 import type { PlannedGateway } from './listeners.ts'
 import { RouteRules } from './rules.ts'
 
 /** A route that names a Gateway of ours. */
 export interface PlannedRoute {
   route: Route
-  parents: { reference: ParentReference; refusal?: Refusal }[]
+  parents: { reference: ParentReference; refusal?: ValidationError }[]
   /** The first of what it names and cannot have. */
-  unresolved?: Refusal
+  unresolved?: ValidationError
 }
 
 /** Adds the route to `attached` of the listeners that accept it. Gives nothing if it names none of these Gateways. */
@@ -49,7 +49,8 @@ function listenersFor(
   { gateway, listeners }: PlannedGateway,
   { objects, budget }: Sources,
 ) {
-  const refuse = (end: string, reason: string) => new Refusal(`no listener of the ${nameOf(gateway)} ${end}`, reason)
+  const refuse = (end: string, reason: string) =>
+    new ValidationError(`no listener of the ${nameOf(gateway)} ${end}`, reason)
   const named = listeners.filter(
     ({ spec }) => (sectionName ?? spec.name) === spec.name && (port ?? spec.port) === spec.port,
   )

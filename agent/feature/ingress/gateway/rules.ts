@@ -11,22 +11,8 @@ import {
   checkedText,
   checkSize,
   quoted,
-  Refusal,
-} from '../plan/checks.ts'
-import {
-  answerWith,
-  everyPath,
-  type PathChange,
-  type PathMatch,
-  type Redirect,
-  type Rule,
-  type Target,
-  type Treatment,
-  type Upstream,
-  type ValueMatch,
-} from '../plan/model.ts'
-import type { Sources } from '../plan/sources.ts'
-import { grantedKey } from './grants.ts'
+  ValidationError,
+} from '../model/checks.ts'
 import {
   backendtlspolicies,
   type Filter,
@@ -36,7 +22,21 @@ import {
   type Route,
   type RouteMatch,
   type RouteRule,
-} from './kinds.ts'
+} from '../model/gateway-kinds.ts'
+import {
+  everyPath,
+  type PathChange,
+  type PathMatch,
+  type Redirect,
+  type RequestPolicy,
+  type Rule,
+  respondWith,
+  type Target,
+  type Upstream,
+  type ValueMatch,
+} from '../model/model.ts'
+import type { Sources } from '../model/sources.ts'
+import { grantedKey } from './grants.ts'
 import { routeDemand } from './route-demand.ts'
 
 /** What a redirect takes from the listener. */
@@ -48,7 +48,7 @@ const unitsMs: Record<string, number> = { h: 3600_000, m: 60_000, s: 1000, ms: 1
 /** The rules of an HTTPRoute, GRPCRoute or TLSRoute. A value that cannot be served throws a Refusal. */
 export class RouteRules {
   /** The first reference that led nowhere: requests that it would have got are answered with an error. */
-  unresolved: Refusal | undefined
+  unresolved: ValidationError | undefined
   readonly #route: Route
   readonly #sources: Sources
   readonly #isGrpc: boolean
@@ -125,7 +125,8 @@ export class RouteRules {
     const distinct = headers.filter(
       ({ name }, at) => headers.findIndex((one) => one.name.toLowerCase() === name.toLowerCase()) === at,
     )
-    if (distinct.length + queryParams.length > 32) throw new Refusal('a match has more than 32 headers and parameters')
+    if (distinct.length + queryParams.length > 32)
+      throw new ValidationError('a match has more than 32 headers and parameters')
     return [
       ...matches('method', typeof method === 'string' ? [{ name: 'method', value: method }] : []),
       ...matches('header', distinct),
@@ -141,10 +142,10 @@ export class RouteRules {
     const limitsMs = Object.values(timeouts).map(durationMs)
     const answerTimeoutMs = limitsMs.length > 0 ? Math.min(...limitsMs) : undefined
     const target = (to: Upstream | undefined, weight: number, own: Filter[]): Target => {
-      const treatment: Treatment = { answerTimeoutMs }
+      const treatment: RequestPolicy = { answerTimeoutMs }
       // A filter that is not known may be the one that protects: it is never skipped.
       const areKnown = [...filters, ...own].every((filter) => this.#apply(filter, treatment, path, entrance))
-      return areKnown ? { weight, to: to ?? this.#failure, treatment } : { ...answerWith(this.#failure), weight }
+      return areKnown ? { weight, to: to ?? this.#failure, treatment } : { ...respondWith(this.#failure), weight }
     }
     const targets = backendRefs
       .map((one) => target(this.#upstream(one), checkedNumber(one.weight ?? 1, 0, 1_000_000), one.filters ?? []))
@@ -156,18 +157,18 @@ export class RouteRules {
     const { objects } = this.#sources
     const found = attempt(() => {
       const rule = serviceAccessRule(this.#route.metadata?.annotations)
-      if (rule) throw new Refusal(`its requests fail, because the annotation ${rule.key} ${rule.why}`, 'Closed')
+      if (rule) throw new ValidationError(`its requests fail, because the annotation ${rule.key} ${rule.why}`, 'Closed')
       const key = grantedKey(objects, this.#route, reference, 'Service')
       const policies = objects.list(backendtlspolicies, key.split('/')[0])
       if (policies.some(({ spec }) => spec.targetRefs?.some(({ name }) => name === reference.name))) {
-        throw new Refusal(
+        throw new ValidationError(
           `the Service ${key} has a BackendTLSPolicy, and pods' certificates are not checked here: remove it, or pass TLS through`,
           'UnsupportedProtocol',
         )
       }
       return this.#sources.upstream(this.#route, key, reference.port)
     })
-    if (found instanceof Refusal) {
+    if (found instanceof ValidationError) {
       this.unresolved ??= found
       return undefined
     }
@@ -175,9 +176,9 @@ export class RouteRules {
   }
 
   /** False for a filter that is not known. */
-  #apply(filter: Filter, treatment: Treatment, path: PathMatch, entrance: Entrance): boolean {
+  #apply(filter: Filter, treatment: RequestPolicy, path: PathMatch, entrance: Entrance): boolean {
     const settings = <K extends keyof Filter>(key: K) => {
-      if (!filter[key]) throw new Refusal(`a filter of type ${filter.type} needs the field ${key}`)
+      if (!filter[key]) throw new ValidationError(`a filter of type ${filter.type} needs the field ${key}`)
       return filter[key]
     }
     const { requestHeaders = [], responseHeaders = [] } = treatment
@@ -206,7 +207,7 @@ export class RouteRules {
         treatment.cors = checkedCors(settings('cors'))
         return true
       default:
-        this.unresolved ??= new Refusal(
+        this.unresolved ??= new ValidationError(
           `filters of type ${filter.type} are not known here, so its requests fail: remove it`,
           'InvalidKind',
         )
@@ -214,7 +215,10 @@ export class RouteRules {
     }
   }
 
-  #mirror({ backendRef, percent = 100, fraction }: NonNullable<Filter['requestMirror']>, treatment: Treatment): void {
+  #mirror(
+    { backendRef, percent = 100, fraction }: NonNullable<Filter['requestMirror']>,
+    treatment: RequestPolicy,
+  ): void {
     const upstream = this.#upstream(backendRef)
     const share = fraction ? fraction.numerator / (fraction.denominator ?? 100) : percent / 100
     if (this.#isGrpc) this.#ignore('a mirror of gRPC')
@@ -235,10 +239,11 @@ function pathChange(modifier: PathModifier | undefined, { kind, value }: PathMat
   if (!modifier) return undefined
   const isWhole = modifier.type === 'ReplaceFullPath'
   const field = isWhole ? 'replaceFullPath' : 'replacePrefixMatch'
-  if (modifier[field] === undefined) throw new Refusal(`a path of type ${modifier.type} needs the field ${field}`)
+  if (modifier[field] === undefined)
+    throw new ValidationError(`a path of type ${modifier.type} needs the field ${field}`)
   const to = checkedPath(modifier[field] || '/')
   if (isWhole) return { kind: 'whole', to }
-  if (kind !== 'prefix') throw new Refusal('ReplacePrefixMatch needs a match of type PathPrefix')
+  if (kind !== 'prefix') throw new ValidationError('ReplacePrefixMatch needs a match of type PathPrefix')
   return { kind: 'prefix', segments: value.split('/').filter(Boolean).length, to }
 }
 
@@ -246,6 +251,6 @@ function pathChange(modifier: PathModifier | undefined, { kind, value }: PathMat
 function durationMs(text: string): number {
   const parts = [...text.slice(0, 32).matchAll(/(\d{1,5})(h|ms|m|s)/g)]
   if (parts.map(([part]) => part).join('') !== text)
-    throw new Refusal(`${quoted(text)} is no duration like 30s or 1m30s`)
+    throw new ValidationError(`${quoted(text)} is no duration like 30s or 1m30s`)
   return parts.reduce((sum, [, digits, unit]) => sum + Number(digits) * unitsMs[unit!]!, 0) || Number.POSITIVE_INFINITY
 }

@@ -2,7 +2,7 @@
  * The fields, defaults and bounds of Gateway API 1.6's standard channel. What its own definitions refuse by rules across
  * fields is judged when a plan is made, and told in the object's status.
  */
-import { gatewayGroup } from './kinds.ts'
+import { gatewayGroup } from '../model/gateway-kinds.ts'
 
 export type Schema = Record<string, unknown>
 

@@ -1,12 +1,12 @@
 import { keyOf } from '../../../../api/client/reflector.ts'
 import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import { parseAddress } from '../../../network/address/address.ts'
-import { Refusal } from '../plan/checks.ts'
-import type { HostOwners } from '../plan/host-owners.ts'
-import { anyHost, nameOf, widerHosts } from '../plan/hosts.ts'
-import { byPrecedence, entryOf, type Ports, type Rule, type Site, siteOf } from '../plan/model.ts'
-import type { Sources } from '../plan/sources.ts'
-import type { Gateway, Route } from './kinds.ts'
+import { ValidationError } from '../model/checks.ts'
+import type { Gateway, Route } from '../model/gateway-kinds.ts'
+import type { HostOwners } from '../model/host-owners.ts'
+import { anyHost, nameOf, widerHosts } from '../model/hosts.ts'
+import { byPrecedence, entryOf, type Ports, type Rule, type Site, siteOf } from '../model/model.ts'
+import type { Sources } from '../model/sources.ts'
 import { type PlannedGateway, type PlannedListener, usesTls } from './listeners.ts'
 
 /** What a pool has given to a Service. */
@@ -29,7 +29,7 @@ export function addGateways(
         const message = owners.refusal(host, gateway)
         if (!message) putOn(siteOf(ports, spec.port, usesTls(spec)))
         else if (service) sources.tell(gateway, { reason: 'HostConflict', message })
-        else Object.assign(listener, { isServed: false, refusal: new Refusal(message, 'HostConflict') })
+        else Object.assign(listener, { isServed: false, refusal: new ValidationError(message, 'HostConflict') })
       }
       // An address that it has been given stays good when it moves to the nodes' too.
       if (isShared && !service) continue

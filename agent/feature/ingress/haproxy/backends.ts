@@ -1,6 +1,6 @@
-import { digestOf, type Target, type Upstream } from '../plan/model.ts'
-import { cookieRule, sourceRules, treatmentRules } from './treatment.ts'
-import { duration, type Lines, section } from './words.ts'
+import { digestOf, type Target, type Upstream } from '../model/model.ts'
+import { cookieRule, requestPolicyRules, sourceRules } from './request-policy.ts'
+import { duration, type Lines, section } from './syntax.ts'
 
 export interface Backend {
   /** Its section, without servers. */
@@ -12,7 +12,7 @@ export interface Backend {
 
 /** What the choice by weight counts in. */
 const luckRange = 1_000_000
-export const drawLuck = `set-var(txn.luck) rand(${luckRange})`
+export const drawRandom = `set-var(txn.luck) rand(${luckRange})`
 
 /** How long a client may be silent in the middle of a request. A route with a longer timeout raises it for its own requests. */
 export const clientTimeoutMs = 300_000
@@ -41,7 +41,7 @@ export class Backends {
     return name
   }
 
-  /** Lines that choose among targets by their weights where the condition holds, after `drawLuck`. */
+  /** Lines that choose among targets by their weights where the condition holds, after `drawRandom`. */
   choice(targets: readonly Target[], condition: string, mode: 'http' | 'tcp'): string[] {
     const total = targets.reduce((sum, { weight }) => sum + weight, 0)
     let below = 0
@@ -53,7 +53,7 @@ export class Backends {
   }
 
   #http({ to, treatment }: Target): string {
-    const rules = treatmentRules(treatment)
+    const rules = requestPolicyRules(treatment)
     if (typeof to === 'number') return this.#add([...rules, `http-request deny status ${to}`])
     const { connectTimeoutMs, mirrors = [], sticky = to.sticky } = treatment
     const answerTimeoutMs = treatment.answerTimeoutMs ?? (to.protocol.startsWith('h2') ? streamTimeoutMs : undefined)

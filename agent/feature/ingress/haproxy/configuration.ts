@@ -1,11 +1,11 @@
-import { ingressPorts } from '../plan/ingresses.ts'
-import { type Certificate, digestOf, type Upstream } from '../plan/model.ts'
+import { ingressPorts } from '../ingresses/planner.ts'
+import { type Certificate, digestOf, type Upstream } from '../model/model.ts'
 import type { Plan } from '../plan/plan.ts'
 import actions from './actions.lua' with { type: 'text' }
 import { type Backend, Backends, clientTimeoutMs } from './backends.ts'
-import { Frontends, type Workshop } from './frontends.ts'
-import { jailName } from './places.ts'
-import { duration, section } from './words.ts'
+import { type FrontendContext, Frontends } from './frontends.ts'
+import { jailName } from './paths.ts'
+import { duration, section } from './syntax.ts'
 
 export interface Configuration {
   /** All but the backends. It names the other files by their content, so that it changes when they do. */
@@ -35,7 +35,7 @@ export function configure(
     return name
   }
   const backends = new Backends()
-  const workshop: Workshop = {
+  const workshop: FrontendContext = {
     backends,
     file(ending, lines) {
       const text = `${lines.join('\n')}\n`
@@ -95,7 +95,7 @@ export function configurationText({ head, backends }: Configuration): string {
   return parts.join('')
 }
 
-function challengeRules(challenges: Plan['challenges'], { file }: Workshop): string[] {
+function challengeRules(challenges: Plan['challenges'], { file }: FrontendContext): string[] {
   if (challenges.length === 0) return []
   const answer = `path,map_str(${file(
     'map',

@@ -1,12 +1,12 @@
-import { anyHost } from '../plan/hosts.ts'
-import { answerWith, type Certificate, digestOf, type Port, type Site, type Stream } from '../plan/model.ts'
-import { type Backends, drawLuck } from './backends.ts'
-import { entryName, jailName } from './places.ts'
+import { anyHost } from '../model/hosts.ts'
+import { type Certificate, digestOf, type Port, respondWith, type Site, type Stream } from '../model/model.ts'
+import { type Backends, drawRandom } from './backends.ts'
+import { entryName, jailName } from './paths.ts'
 import { keyEnd, noRoute, RouteTables } from './route-tables.ts'
-import { type Lines, section, word } from './words.ts'
+import { type Lines, section, word } from './syntax.ts'
 
 /** What all ports of a configuration share. */
-export interface Workshop {
+export interface FrontendContext {
   backends: Backends
   /** Adds a file, and gives its name. */
   file(ending: string, lines: readonly string[]): string
@@ -48,10 +48,10 @@ export class Frontends {
   readonly #isTls: boolean
   readonly #sites: Site[]
   readonly #hasAddresses: boolean
-  readonly #workshop: Workshop
+  readonly #workshop: FrontendContext
   readonly #sections: string[] = []
 
-  constructor(number: number, { isTls, sites }: Port, workshop: Workshop) {
+  constructor(number: number, { isTls, sites }: Port, workshop: FrontendContext) {
     this.#number = number
     this.#isTls = isTls
     this.#sites = [...sites.values()]
@@ -109,7 +109,7 @@ export class Frontends {
     const choosing = [
       'http-request set-var(txn.own) var(txn.lead),field(1,:)',
       'http-request set-var(txn.fallback) var(txn.lead),field(2,:)',
-      `http-request ${drawLuck}`,
+      `http-request ${drawRandom}`,
       `${found} unless choose`,
     ]
     return [
@@ -191,7 +191,7 @@ export class Frontends {
         `${when} set-var(txn.host) req.ssl_sni,lower`,
         `${when} reject if { fc_pp_authority -m len gt 0 } !{ fc_pp_authority,strcmp(txn.host) eq 0 }`,
         ...findHost,
-        `${when} ${drawLuck}`,
+        `${when} ${drawRandom}`,
         ...choices,
         'use_backend %[var(txn.lead)]',
       ]),
@@ -206,12 +206,12 @@ export class Frontends {
       const lines = [
         'mode tcp',
         `${bind} ssl crt-list ${file('list', certificates.map(certificateFile))}`,
-        `tcp-request content ${drawLuck}`,
+        `tcp-request content ${drawRandom}`,
       ]
       this.#sections.push(section(`frontend behind-${backend}`, [...lines, ...backends.choice(targets, 'TRUE', 'tcp')]))
       return backend
     }
-    if (targets.length <= 1) return backends.nameOf(targets[0] ?? answerWith(500), 'tcp')
+    if (targets.length <= 1) return backends.nameOf(targets[0] ?? respondWith(500), 'tcp')
     const lead = `weighted-${choices.length}`
     choices.push(...backends.choice(targets, `{ var(txn.lead) -m str ${lead} }`, 'tcp'))
     return lead

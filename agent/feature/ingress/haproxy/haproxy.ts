@@ -4,7 +4,7 @@ import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { withUsualPriority } from '../../../../mesh/thread/priority.ts'
 import { unpackProxy } from '../../../payload/proxy-program.ts'
 import { type Configuration, configurationText } from './configuration.ts'
-import { configurationName, jailName, passwordSocket } from './places.ts'
+import { configurationName, jailName, passwordSocket } from './paths.ts'
 import { leastBusy, proxyProcesses, signal } from './processes.ts'
 import { command, Servers } from './servers.ts'
 

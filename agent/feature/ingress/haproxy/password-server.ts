@@ -1,5 +1,5 @@
 import { chmodSync, rmSync } from 'node:fs'
-import { isPassword, namespaceOfFile } from '../plan/password-file.ts'
+import { isPassword, namespaceOfFile } from '../model/password-file.ts'
 import type { Plan } from '../plan/plan.ts'
 
 /** For each password file; beyond it the answer is 503. */

@@ -4,9 +4,9 @@
  */
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Certificate } from '../plan/model.ts'
+import type { Certificate } from '../model/model.ts'
 import { type Haproxy, NotLoaded } from './haproxy.ts'
-import { hex, matchLimit, section } from './words.ts'
+import { hex, matchLimit, section } from './syntax.ts'
 
 /** HAProxy stops reading a configuration after 50 errors. */
 const certificatesAtOnce = 40

@@ -1,6 +1,6 @@
-import { entryOf, type PathMatch, type Rule, type ValueMatch } from '../plan/model.ts'
+import { entryOf, type PathMatch, type Rule, type ValueMatch } from '../model/model.ts'
 import type { Backends } from './backends.ts'
-import { hex, patternMark, regex, word } from './words.ts'
+import { hex, patternMark, regex, word } from './syntax.ts'
 
 /** Follows a request's path in its key, so that "ends here" and "a segment ends here" are prefixes too. */
 export const keyEnd = '2F.'

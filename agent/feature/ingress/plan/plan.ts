@@ -1,17 +1,17 @@
 import { keyOf } from '../../../../api/client/reflector.ts'
 import { configmaps, ingressclasses, ingresses } from '../../../../api/schema/generated/resources.ts'
 import type { Ingress } from '../../../../api/schema/generated/types/networking-v1.ts'
-import { isOurIngress } from '../classes.ts'
-import { type Route, routeKinds } from '../gateway/kinds.ts'
 import { type PlannedGateway, planGateways } from '../gateway/listeners.ts'
 import { attachRoute, type PlannedRoute } from '../gateway/routes.ts'
 import { addGateways } from '../gateway/sites.ts'
-import { attempt, Refusal } from './checks.ts'
-import { HostOwners } from './host-owners.ts'
-import { byAge } from './hosts.ts'
-import { IngressPlanner, ingressPorts } from './ingresses.ts'
-import { type Certificate, type Ports, type Problem, siteOf } from './model.ts'
-import { type Objects, type PlanFacts, Sources } from './sources.ts'
+import { IngressPlanner, ingressPorts } from '../ingresses/planner.ts'
+import { attempt, ValidationError } from '../model/checks.ts'
+import { isOurIngress } from '../model/classes.ts'
+import { type Route, routeKinds } from '../model/gateway-kinds.ts'
+import { HostOwners } from '../model/host-owners.ts'
+import { byAge } from '../model/hosts.ts'
+import { type Certificate, type Ports, type Problem, siteOf } from '../model/model.ts'
+import { type Objects, type PlanInput, Sources } from '../model/sources.ts'
 import { excludeOwnedHosts } from './wildcard-gaps.ts'
 
 /** The ConfigMap with the answers to ACME's pending challenges, by token. */
@@ -35,7 +35,7 @@ export interface Plan {
 }
 
 /** Pure. What is wrong with one object costs that object alone. */
-export function makePlan(objects: Objects, facts: PlanFacts): Plan {
+export function createPlan(objects: Objects, facts: PlanInput): Plan {
   const sources = new Sources(objects, facts)
   const owners = new HostOwners(objects)
   const classes = objects.list(ingressclasses)
@@ -61,7 +61,7 @@ export function makePlan(objects: Objects, facts: PlanFacts): Plan {
   )
   if (challenges.length > 0 && ports.size + gateways.length > 0) siteOf(ports, ingressPorts.plain, false)
   const given = attempt(() => sources.certificate('kube-system/skein-default-certificate'))
-  const defaultCertificate = given instanceof Refusal ? undefined : given
+  const defaultCertificate = given instanceof ValidationError ? undefined : given
   const { passwords, patterns, certificates, used, problems } = sources
   for (const key of sources.budget.tooLarge) used.add(`services ${key}`)
   const upstreamsNow = (key: string) => sources.upstreamsNow(key)

@@ -1,8 +1,8 @@
 import type { KubernetesObject } from '../../../../api/object/object.ts'
-import type { HostOwners } from './host-owners.ts'
-import { anyHost, widerHosts } from './hosts.ts'
-import { type Ports, sharedSite } from './model.ts'
-import type { Sources } from './sources.ts'
+import type { HostOwners } from '../model/host-owners.ts'
+import { anyHost, widerHosts } from '../model/hosts.ts'
+import { type Ports, sharedSite } from '../model/model.ts'
+import type { Sources } from '../model/sources.ts'
 
 /**
  * Keeps wildcards off the hosts that other namespaces claimed earlier. An exact entry always wins over a wildcard, but an

@@ -3,8 +3,8 @@ import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import { type ProxyState, proxyStateOf } from '../../../network/ownership/ingress-state.ts'
 import { isIpv4, reportOf } from '../../../network/ownership/node-report.ts'
 import { poolAddresses } from '../gateway/sites.ts'
-import { Refusal } from '../plan/checks.ts'
-import type { Objects } from '../plan/sources.ts'
+import { ValidationError } from '../model/checks.ts'
+import type { Objects } from '../model/sources.ts'
 
 /** In kube-system: gets a pool's address, where there is a pool, for all that is served at the nodes' addresses. */
 export const sharedServiceName = 'skein-ingress'
@@ -45,13 +45,13 @@ export class Proxies {
   }
 
   /** Who has the port on some node. */
-  obstacle(port: number): Refusal | undefined {
+  obstacle(port: number): ValidationError | undefined {
     const found = this.#nodes.flatMap(({ node, taken }) =>
       taken.filter((one) => one.port === port).map(({ by }) => `${by} on ${node.metadata?.name}`),
     )
     if (found.length === 0) return undefined
     const more = found.length > 1 ? ` (and on ${found.length - 1} more of the nodes)` : ''
-    return new Refusal(
+    return new ValidationError(
       `port ${port} is in use by ${found.sort()[0]}${more}: it is served there once it is free`,
       'PortUnavailable',
     )

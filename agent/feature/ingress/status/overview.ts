@@ -1,11 +1,11 @@
 import { keyOf } from '../../../../api/client/reflector.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
-import { anyHost } from '../plan/hosts.ts'
-import { ingressPorts } from '../plan/ingresses.ts'
+import { ingressPorts } from '../ingresses/planner.ts'
+import { anyHost } from '../model/hosts.ts'
+import type { Objects } from '../model/sources.ts'
 import type { Plan } from '../plan/plan.ts'
-import type { Objects } from '../plan/sources.ts'
 import { Proxies } from './addresses.ts'
-import { gatewayAddresses, problemsOf } from './verdicts.ts'
+import { gatewayAddresses, problemsOf } from './conditions.ts'
 
 /** An Ingress, Gateway or route, as `skein ingress` shows it. */
 export interface Overview {

@@ -3,14 +3,14 @@ import type { Client } from '../../../../api/client/client.ts'
 import { keyOf } from '../../../../api/client/reflector.ts'
 import { ingressclasses, services } from '../../../../api/schema/generated/resources.ts'
 import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
-import { controllerName, ownClassName } from '../classes.ts'
-import type { FollowedObjects } from '../followed-objects.ts'
-import { gatewayclasses, gatewayGroup, gateways } from '../gateway/kinds.ts'
 import { serviceNameOf } from '../gateway/listeners.ts'
-import { sharedSite } from '../plan/model.ts'
+import { controllerName, ownClassName } from '../model/classes.ts'
+import { gatewayclasses, gatewayGroup, gateways } from '../model/gateway-kinds.ts'
+import { sharedSite } from '../model/model.ts'
 import type { Plan } from '../plan/plan.ts'
+import type { WatchedObjects } from '../watch/watched-objects.ts'
 import { type Proxies, sharedServiceName } from './addresses.ts'
-import { servedPorts } from './verdicts.ts'
+import { servedPorts } from './conditions.ts'
 
 export type Write = (client: Client) => Promise<unknown>
 
@@ -19,7 +19,7 @@ const namespace = 'kube-system'
 const servedByNodes = 'skein.local/served-by-nodes'
 const gatewayAnnotation = 'skein.local/gateway'
 
-export function* classWrites(plan: Plan, objects: FollowedObjects): Generator<Write> {
+export function* classWrites(plan: Plan, objects: WatchedObjects): Generator<Write> {
   const metadata = { name: ownClassName }
   // Not marked as the default: that is left to a controller that somebody installs.
   if (plan.ingresses.length > 0 && !objects.get(ingressclasses, ownClassName)) {
@@ -35,7 +35,7 @@ export function* classWrites(plan: Plan, objects: FollowedObjects): Generator<Wr
   }
 }
 
-export function* serviceWrites(plan: Plan, objects: FollowedObjects, proxies: Proxies): Generator<Write> {
+export function* serviceWrites(plan: Plan, objects: WatchedObjects, proxies: Proxies): Generator<Write> {
   function* keep(name: string, wanted: number[], more: Service = {}): Generator<Write> {
     const service = objects.get(services, `${namespace}/${name}`)
     if (service && !service.metadata?.labels?.[servedByNodes]) return

@@ -5,15 +5,15 @@ import { timestamp } from '../../../../api/object/time.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
-import { fieldManager } from '../classes.ts'
-import type { FollowedObjects } from '../followed-objects.ts'
+import { fieldManager } from '../model/classes.ts'
+import type { Problem } from '../model/model.ts'
 import { pacing } from '../pacing.ts'
-import type { Problem } from '../plan/model.ts'
 import type { Plan } from '../plan/plan.ts'
+import type { WatchedObjects } from '../watch/watched-objects.ts'
 import { Proxies } from './addresses.ts'
+import { problemsOf } from './conditions.ts'
 import { classWrites, serviceWrites, type Write } from './own-objects.ts'
 import { Statuses } from './statuses.ts'
-import { problemsOf } from './verdicts.ts'
 
 const writesAtOnce = 16
 /** Events are kept for an hour. */
@@ -23,14 +23,14 @@ const repeatMs = 45 * 60_000
 export class Reporter {
   readonly #client: Client
   readonly #clock: Clock
-  readonly #objects: FollowedObjects
+  readonly #objects: WatchedObjects
   readonly #events: EventRecorder
   readonly #reconciler: Reconciler
   #plan: Plan | undefined
   /** When each problem that there still is was last told. */
   #toldMs = new Map<string, number>()
 
-  constructor({ client, clock, log }: { client: Client; clock: Clock; log: Logger }, objects: FollowedObjects) {
+  constructor({ client, clock, log }: { client: Client; clock: Clock; log: Logger }, objects: WatchedObjects) {
     this.#client = client
     this.#clock = clock
     this.#objects = objects

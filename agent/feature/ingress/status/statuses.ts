@@ -3,22 +3,22 @@ import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { ingressclasses, ingresses } from '../../../../api/schema/generated/resources.ts'
 import type { Condition } from '../../../../api/schema/generated/types/meta-v1.ts'
-import { controllerName, hasOurStatus, isOurIngress } from '../classes.ts'
-import { gatewayclasses, gatewayGroup, gateways, routeKinds } from '../gateway/kinds.ts'
-import { Refusal } from '../plan/checks.ts'
-import { ingressPorts } from '../plan/ingresses.ts'
-import { metadataOf } from '../plan/model.ts'
+import { ingressPorts } from '../ingresses/planner.ts'
+import { ValidationError } from '../model/checks.ts'
+import { controllerName, hasOurStatus, isOurIngress } from '../model/classes.ts'
+import { gatewayclasses, gatewayGroup, gateways, routeKinds } from '../model/gateway-kinds.ts'
+import { metadataOf } from '../model/model.ts'
+import type { Objects } from '../model/sources.ts'
 import type { Plan } from '../plan/plan.ts'
-import type { Objects } from '../plan/sources.ts'
 import type { Proxies } from './addresses.ts'
 import {
+  type ConditionResult,
+  conditionResult,
   gatewayAddresses,
-  gatewayVerdicts,
-  listenerVerdicts,
-  routeVerdicts,
-  type Verdict,
-  verdict,
-} from './verdicts.ts'
+  gatewayConditions,
+  listenerConditions,
+  routeConditions,
+} from './conditions.ts'
 
 /** In the words of Gateway API's conformance tests, which run for each. */
 const features = [
@@ -60,7 +60,7 @@ const features = [
 ].sort()
 
 /** An object as it is now, with the status that it should have. */
-export interface WantedStatus {
+export interface DesiredStatus {
   ref: ResourceRef
   object: KubernetesObject & { status?: object }
   status: object
@@ -80,13 +80,13 @@ export class Statuses {
   }
 
   /** Those that are not as they should be. */
-  due(): WantedStatus[] {
+  due(): DesiredStatus[] {
     return [...this.#ofClasses(), ...this.#ofGateways(), ...this.#ofRoutes(), ...this.#ofIngresses()].filter(
       ({ object, status }) => !Bun.deepEquals(object.status, status),
     )
   }
 
-  #conditions(judged: KubernetesObject, verdicts: Verdict[], before: Condition[] = []): Condition[] {
+  #conditions(judged: KubernetesObject, verdicts: ConditionResult[], before: Condition[] = []): Condition[] {
     return verdicts.map((one) => ({
       ...one,
       observedGeneration: metadataOf(judged).generation,
@@ -95,7 +95,7 @@ export class Statuses {
     }))
   }
 
-  *#ofIngresses(): Generator<WantedStatus> {
+  *#ofIngresses(): Generator<DesiredStatus> {
     const ports = Object.values(ingressPorts)
     // The one thing that an Ingress's status can say of errors.
     const lacking = ports
@@ -113,13 +113,13 @@ export class Statuses {
     }
   }
 
-  *#ofClasses(): Generator<WantedStatus> {
+  *#ofClasses(): Generator<DesiredStatus> {
     for (const object of this.objects.list(gatewayclasses)) {
       if (object.spec.controllerName !== controllerName) continue
       const refusal =
         object.spec.parametersRef &&
-        new Refusal('the proxy takes no parameters: remove parametersRef', 'InvalidParameters')
-      const conditions = this.#conditions(object, [verdict('Accepted', refusal)], object.status?.conditions)
+        new ValidationError('the proxy takes no parameters: remove parametersRef', 'InvalidParameters')
+      const conditions = this.#conditions(object, [conditionResult('Accepted', refusal)], object.status?.conditions)
       yield {
         ref: gatewayclasses,
         object,
@@ -128,7 +128,7 @@ export class Statuses {
     }
   }
 
-  *#ofGateways(): Generator<WantedStatus> {
+  *#ofGateways(): Generator<DesiredStatus> {
     for (const planned of this.plan.gateways) {
       const { gateway } = planned
       const object = this.objects.get(gateways, keyOf(gateway))
@@ -140,11 +140,11 @@ export class Statuses {
           name,
           attachedRoutes: listener.attached.size,
           supportedKinds: listener.kinds.map((kind) => ({ group: gatewayGroup, kind })),
-          conditions: this.#conditions(gateway, listenerVerdicts(listener, this.proxies), before),
+          conditions: this.#conditions(gateway, listenerConditions(listener, this.proxies), before),
         }
       })
       const addresses = gatewayAddresses(planned, this.proxies).map((value) => ({ type: 'IPAddress', value }))
-      const verdicts = gatewayVerdicts(planned, this.proxies, this.#remarks.get(gateway))
+      const verdicts = gatewayConditions(planned, this.proxies, this.#remarks.get(gateway))
       const ofOthers = object.status?.conditions?.filter(({ type }) => type.includes('/')) ?? []
       const conditions = [...this.#conditions(gateway, verdicts, object.status?.conditions), ...ofOthers]
       yield { ref: gateways, object, status: { addresses, conditions, listeners } }
@@ -152,7 +152,7 @@ export class Statuses {
   }
 
   /** What other controllers say of a route stays. */
-  *#ofRoutes(): Generator<WantedStatus> {
+  *#ofRoutes(): Generator<DesiredStatus> {
     const byUid = new Map(this.plan.routes.map((planned) => [planned.route.metadata?.uid, planned]))
     for (const ref of routeKinds) {
       for (const object of this.objects.list(ref)) {
@@ -163,7 +163,7 @@ export class Statuses {
         const wanted =
           planned?.parents.map(({ reference, refusal }) => {
             const before = ours.find(({ parentRef }) => Bun.deepEquals(parentRef, reference))?.conditions
-            const verdicts = routeVerdicts(planned, refusal, this.#remarks.get(planned.route))
+            const verdicts = routeConditions(planned, refusal, this.#remarks.get(planned.route))
             return {
               parentRef: reference,
               controllerName,

@@ -10,7 +10,7 @@ import { ingresses } from '../../../../api/schema/generated/resources.ts'
 import { until } from '../../../../test/lab/until.ts'
 import type { Namespace } from '../../../network/test/namespace.ts'
 import { unpackProxy } from '../../../payload/proxy-program.ts'
-import { programDirectory } from '../haproxy/places.ts'
+import { programDirectory } from '../haproxy/paths.ts'
 import { proxyProcesses } from '../haproxy/processes.ts'
 import { ingressOf, nodeAddress, otherAddress, ProxyLab } from './proxy-lab.ts'
 

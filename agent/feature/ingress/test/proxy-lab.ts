@@ -21,8 +21,8 @@ import { output, run } from '../../../../test/lab/command.ts'
 import { until, untilEqual } from '../../../../test/lab/until.ts'
 import { join as connect, Namespace } from '../../../network/test/namespace.ts'
 import { openPayload } from '../../../payload/payload.ts'
-import { gatewayDefinitions } from '../gateway/definitions.ts'
-import { programDirectory } from '../haproxy/places.ts'
+import { gatewayCrds } from '../gateway/crds.ts'
+import { programDirectory } from '../haproxy/paths.ts'
 import { endProxy } from '../haproxy/processes.ts'
 import { IngressWatch } from '../ingress.ts'
 import type { IngressOptions } from '../node-proxy.ts'
@@ -227,7 +227,7 @@ export class ProxyLab {
   /** And establishes them, as the leader would. */
   async defineGateways(): Promise<void> {
     const resource = this.client.resource(customresourcedefinitions)
-    for (const definition of gatewayDefinitions()) {
+    for (const definition of gatewayCrds()) {
       const made = await resource.create(definition)
       const conditions = [{ type: 'Established', status: 'True' }]
       await resource.updateStatus({ ...made, status: { ...made.status, acceptedNames: made.spec.names, conditions } })

@@ -11,9 +11,11 @@ import { OrderedThread } from '../../../network/ordered-thread.ts'
 import { networksAnnotation, networksOf, type Plan } from '../../../network/ownership/announcement-plan.ts'
 import type { ApiAddress } from '../../../network/ownership/api-address.ts'
 import type { Frontend } from '../../../network/services/frontend.ts'
-import { type HostNetwork, localNetworks, placeWishes, takenAddresses } from './devices.ts'
-import type { SixRelay } from './six-relay.ts'
-import type { RelayFaults } from './six-relay.worker.ts'
+import { assignToDevices, type HostNetwork, localNetworks, takenAddresses } from './devices.ts'
+import type { Ipv6Relay } from './ipv6-relay.ts'
+import type { RelayErrors } from './ipv6-relay.worker.ts'
+import type { RespondersCommand, RespondersReport } from './responders.worker.ts'
+import { servedOfApi, servedOfPlan } from './served-addresses.ts'
 import {
   addressConflict,
   addressNotServed,
@@ -21,8 +23,6 @@ import {
   announcementFailed,
   apiAddressUnreachable,
 } from './warnings.ts'
-import type { WiresOrder, WiresReport } from './wires.worker.ts'
-import { servedOfApi, servedOfPlan } from './wishes.ts'
 
 export interface AnnouncerOptions {
   client: Client
@@ -45,8 +45,8 @@ type Fault = [address: string, warning: Warning]
 export class Announcer {
   readonly #options: AnnouncerOptions
   readonly #netlink = new RouteNetlink()
-  readonly #wires: OrderedThread<WiresOrder, WiresReport>
-  readonly #relays: OrderedThread<SixRelay[], RelayFaults>
+  readonly #wires: OrderedThread<RespondersCommand, RespondersReport>
+  readonly #relays: OrderedThread<Ipv6Relay[], RelayErrors>
   #plan: Plan = { addresses: [], groups: [] }
   #services = new Set<string>()
   #api: ApiAddress[] = []
@@ -61,12 +61,12 @@ export class Announcer {
     this.#options = options
     const tell = () => this.#tell()
     this.#wires = new OrderedThread(
-      () => startThread('agent/feature/load-balancer/announce/wires.worker.ts'),
+      () => startThread('agent/feature/load-balancer/announce/responders.worker.ts'),
       tell,
       options.log,
     )
     this.#relays = new OrderedThread(
-      () => startThread('agent/feature/load-balancer/announce/six-relay.worker.ts'),
+      () => startThread('agent/feature/load-balancer/announce/ipv6-relay.worker.ts'),
       tell,
       options.log,
     )
@@ -128,7 +128,7 @@ export class Announcer {
     )
     this.#refused = refused.map(({ wish: { address } }) => [address, addressTaken(address, taken.get(address)!)])
     void access.leadHere('api-address', this.#apiFrontends)
-    const wires = placeWishes(
+    const wires = assignToDevices(
       free.map(({ wish }) => wish),
       host,
     )

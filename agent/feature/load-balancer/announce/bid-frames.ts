@@ -5,7 +5,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { uint16BigEndian } from '../../../network/netlink/message.ts'
 import type { Bid, Bidder } from './election.ts'
-import { ethernetBytes, ethernetFrame, etherTypes, everybody } from './neighbour-frames.ts'
+import { broadcastMac, ethernetBytes, ethernetFrame, etherTypes } from './neighbour-frames.ts'
 
 const format = 1
 const tagAt = ethernetBytes + 3
@@ -31,7 +31,7 @@ export function bidFrames({ node, hardware }: Bidder, bids: readonly Bid[], key:
     ]
     const text = Buffer.from(JSON.stringify(said))
     const head = [Uint8Array.of(format), uint16BigEndian(text.length), tagOf(key, text)]
-    frames.push(ethernetFrame(everybody, Buffer.from(hardware, 'hex'), etherTypes.bids, ...head, text))
+    frames.push(ethernetFrame(broadcastMac, Buffer.from(hardware, 'hex'), etherTypes.bids, ...head, text))
   }
   return frames
 }

@@ -2,7 +2,7 @@ import { addressOf, contains, formatAddress, formatCidr } from '../../../network
 import { isAssignable } from '../../../network/address/private.ts'
 import { isSkeinDevice } from '../../../network/netlink/device-names.ts'
 import { type Link, type LinkAddress, type Route, skeinRouteProtocol } from '../../../network/netlink/route.ts'
-import type { Wish } from './election.ts'
+import type { Candidacy } from './election.ts'
 
 export interface HostNetwork {
   links: Link[]
@@ -11,13 +11,13 @@ export interface HostNetwork {
 }
 
 /** `devices` absent: the one that is on the address's network. */
-export type PlacedWish = Wish & { devices?: string[] }
+export type DeviceCandidacy = Candidacy & { devices?: string[] }
 
-export interface WireWishes {
+export interface DeviceCandidacies {
   index: number
   name: string
   hardware: string
-  wishes: Wish[]
+  wishes: Candidacy[]
 }
 
 const canAnnounce = ({ name, ethernet }: Link): boolean => ethernet?.hasCarrier === true && !isSkeinDevice(name)
@@ -46,7 +46,7 @@ export function takenAddresses({ links, routes, addresses }: HostNetwork): Map<s
 }
 
 /** On which devices to bid for what. An address of another site is on none. */
-export function placeWishes(wishes: readonly PlacedWish[], host: HostNetwork): WireWishes[] {
+export function assignToDevices(wishes: readonly DeviceCandidacy[], host: HostNetwork): DeviceCandidacies[] {
   const routes = localRoutes(host)
   const linkTo = (address: string) => routes.find(({ destination }) => contains(destination, addressOf(address)))?.link
   const placed = wishes.map(({ devices, ...wish }) => ({ wish, devices, link: linkTo(wish.address) }))

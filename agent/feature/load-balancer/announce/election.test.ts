@@ -1,10 +1,10 @@
 import { expect, test } from 'bun:test'
-import { Election, type Wish } from './election.ts'
+import { type Candidacy, Election } from './election.ts'
 
 const address = '192.168.1.240'
 
 /** Nodes on a wire, in made-up time, and a neighbour who believes whoever told it last. */
-function wire(count: number, wishesOf: (index: number) => Wish[] = () => [{ address, weight: 0 }]) {
+function wire(count: number, wishesOf: (index: number) => Candidacy[] = () => [{ address, weight: 0 }]) {
   const nodes = Array.from({ length: count }, (_, index) => {
     const self = { node: `node-${index}`, hardware: `${index}` }
     const election = new Election(self)

@@ -1,11 +1,11 @@
 /** Who answers for each address on one wire, as one node sees it. Pure: time and what others say come in. */
 
 /** How often bids are said. */
-export const beatMs = 125
+export const heartbeatMs = 125
 /** Four bids in a row may be lost. */
-export const silenceMs = 5 * beatMs
+export const silenceMs = 5 * heartbeatMs
 /** Who begins to bid listens this long for a better one. */
-const settleMs = 2 * beatMs
+const settleMs = 2 * heartbeatMs
 /** After an address is taken, when the neighbours are told so: the first may be lost, or a switch's port not open yet. */
 const tellingMs = [0, 250, 1000, 3000, 10_000]
 /** Only the best so many say their bids, the holder and who stands by: the wire carries no more with 50 nodes than with 3. */
@@ -13,7 +13,7 @@ const speakers = 2
 /** Above the hash, which decides between equal weights. */
 const weightUnit = 2 ** 32
 
-export interface Wish {
+export interface Candidacy {
   address: string
   weight: number
   /** It stays with its holder when a better node comes. */
@@ -55,7 +55,7 @@ export class Election {
   }
 
   /** Replaces what this node would answer for. */
-  wish(wishes: readonly Wish[]): void {
+  wish(wishes: readonly Candidacy[]): void {
     const wished = new Set(wishes.map(({ address }) => address))
     for (const address of this.#seats.keys()) {
       if (wished.has(address)) continue
@@ -89,7 +89,7 @@ export class Election {
   /** What to say to the other nodes now, and the addresses of which to tell all neighbours that they are here. */
   step(nowMs: number): { bids: Bid[]; tell: string[] } {
     const isBeat = nowMs >= this.#nextBeatMs
-    if (isBeat) this.#nextBeatMs = nowMs + beatMs
+    if (isBeat) this.#nextBeatMs = nowMs + heartbeatMs
     const bids = this.#left.splice(0)
     const tell: string[] = []
     for (const [address, seat] of this.#seats) {

@@ -4,7 +4,7 @@ import { uint16BigEndian } from '../../../network/netlink/message.ts'
 
 export const etherTypes = { arp: 0x0806, ipv6: 0x86dd, bids: 0x88b5 }
 export const ethernetBytes = 14
-export const everybody = new Uint8Array(6).fill(255)
+export const broadcastMac = new Uint8Array(6).fill(255)
 export const icmpv6 = 58
 export const solicitation = 135
 export const advertisement = 136
@@ -48,7 +48,7 @@ export function readNeighbourFrame(frame: Buffer): NeighbourMessage | undefined 
 }
 
 /** Tells who asked that the address is here. */
-export function answerFrame(own: Station, asker: Station): Buffer {
+export function replyFrame(own: Station, asker: Station): Buffer {
   if (own.address.length === 4) return arpFrame(asker.hardware, reply, own, asker)
   // One that tries whether the address is free has none to be answered at.
   return advertisementFrame(own, asker.address.some(Boolean) ? asker : allNodes)
@@ -60,9 +60,9 @@ export function announcementFrames(own: Station): Buffer[] {
   const target = { hardware: new Uint8Array(6), address: own.address }
   // Some devices learn from requests alone, others from replies.
   return [
-    arpFrame(everybody, request, own, target),
-    arpFrame(everybody, reply, own, own),
-    arpFrame(everybody, request, { ...own, address: new Uint8Array(4) }, target),
+    arpFrame(broadcastMac, request, own, target),
+    arpFrame(broadcastMac, reply, own, own),
+    arpFrame(broadcastMac, request, { ...own, address: new Uint8Array(4) }, target),
   ]
 }
 

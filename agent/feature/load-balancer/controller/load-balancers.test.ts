@@ -9,7 +9,7 @@ import {
 import type { ServiceSpec } from '../../../../api/schema/generated/types/core-v1.ts'
 import { SimulatedCluster } from '../../../control/test/cluster.ts'
 import { planName } from '../../../network/ownership/announcement-plan.ts'
-import { poolDefinitions } from './definitions.ts'
+import { poolCrds } from './crds.ts'
 import { advertisementsRef, poolsRef } from './kinds.ts'
 
 let cluster: SimulatedCluster
@@ -38,7 +38,7 @@ test('services get addresses once there is a pool; what is wrong with one is tol
   await create('outside', { loadBalancerIP: '192.168.2.1' })
   await create('foreign', { loadBalancerClass: 'example.com/other' })
   await create('web')
-  for (const definition of poolDefinitions) await client.resource(customresourcedefinitions).create(definition)
+  for (const definition of poolCrds) await client.resource(customresourcedefinitions).create(definition)
   await cluster.until('served', () =>
     Promise.all([pools().list(), client.resource(advertisementsRef).list()]).then(Boolean, () => false),
   )
@@ -65,7 +65,7 @@ test('addresses outlast a slip in the pool, and a leader of an earlier release',
 
 test('MetalLB itself, once installed, has the services with the addresses that they had', async () => {
   const { client } = cluster
-  const spec = { ...poolDefinitions[0]!.spec, names: { kind: 'BGPPeer', plural: 'bgppeers' } }
+  const spec = { ...poolCrds[0]!.spec, names: { kind: 'BGPPeer', plural: 'bgppeers' } }
   await client.resource(customresourcedefinitions).create({ metadata: { name: 'bgppeers.metallb.io' }, spec })
   const labels = { app: 'metallb', component: 'controller' }
   const template = { metadata: { labels }, spec: { containers: [{ name: 'controller', image: 'metallb' }] } }

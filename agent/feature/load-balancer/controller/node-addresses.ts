@@ -13,7 +13,7 @@ import {
 } from '../../../network/ownership/claims.ts'
 import type { PortOwners } from '../../../network/ownership/port-owners.ts'
 import { isReady, planKey, portOwners, watchOwnership } from './ownership.ts'
-import { hasRefusal, type Outcome, tellServices } from './service-status.ts'
+import { hasRefusal, type Outcome, writeServiceStatuses } from './service-status.ts'
 
 export const isExcluded = (node: Node): boolean =>
   isDeleting(node) || node.metadata?.labels?.['node.kubernetes.io/exclude-from-external-load-balancers'] !== undefined
@@ -79,7 +79,7 @@ export function nodeAddressController(
         return isAddressed(service) ? { addresses: statusAddresses(service) } : undefined
       }
       const services = informers.of(servicesRef).list().filter(isConcerned)
-      await tellServices(services, outcomeOf, owners, writer, clock.nowMs())
+      await writeServiceStatuses(services, outcomeOf, owners, writer, clock.nowMs())
       return undefined
     },
   }

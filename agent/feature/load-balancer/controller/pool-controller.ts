@@ -24,7 +24,7 @@ import { advertisementsRef, poolClass, poolNamespaces, poolsRef } from './kinds.
 import { isConcerned, outcomeAtNodes } from './node-addresses.ts'
 import { apiAddressKey, planKey, portOwners, watchOwnership } from './ownership.ts'
 import { type Pool, readPools, sizeOf } from './pool.ts'
-import { type Outcome, tellServices, withCondition } from './service-status.ts'
+import { type Outcome, withCondition, writeServiceStatuses } from './service-status.ts'
 
 /** What one service may have depends on all others: there is one key. */
 const all = () => ['pools']
@@ -57,7 +57,7 @@ export function poolController({ informers, clock }: ControlContext): Controller
         const isOurs = mayHavePool(service) || mayHaveNodes(service) || isAddressed(service)
         return isOurs ? outcomeAtNodes(service, owners) : undefined
       }
-      await tellServices(services, outcomeOfAny, owners, writer, clock.nowMs()).catch(note)
+      await writeServiceStatuses(services, outcomeOfAny, owners, writer, clock.nowMs()).catch(note)
       const before = told
       told = new Map()
       for (const pool of pools) {

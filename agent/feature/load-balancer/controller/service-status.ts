@@ -47,7 +47,7 @@ export function withCondition(
  * Writes what differs, and throws the first failure after trying every Service. `outcomeOf` gives undefined for a Service
  * whose addresses are another controller's.
  */
-export async function tellServices(
+export async function writeServiceStatuses(
   all: readonly Service[],
   outcomeOf: (service: Service) => Outcome | undefined,
   owners: PortOwners,

@@ -1,9 +1,9 @@
 /** Objects of one kind, listed in pages and then kept current by a watch. */
 import { parseExactJson } from '../../../../../api/object/long-number.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
-import { gathered, type Live, pause } from '../live.ts'
+import { batched, type Live, pause } from '../state/live.ts'
 import { type Kind, pathOf } from './kinds.ts'
-import { askApi, type Query, type Refusal, withQuery } from './request.ts'
+import { type Query, type RequestError, requestApi, withQuery } from './request.ts'
 import { useShared } from './shared.ts'
 import { followLines } from './streams.ts'
 
@@ -34,7 +34,7 @@ export interface Collection {
   rows: Row[]
   columns: ServerColumn[]
   isLoading: boolean
-  error?: Refusal
+  error?: RequestError
 }
 
 interface Listed {
@@ -62,8 +62,8 @@ class Follower {
   /** Where the watch goes on; undefined: it has to be listed first. */
   #version: string | undefined
   #isLoading = true
-  #error: Refusal | undefined
-  readonly #showSoon = gathered(() => this.#show(), showEveryMs)
+  #error: RequestError | undefined
+  readonly #showSoon = batched(() => this.#show(), showEveryMs)
 
   constructor(
     private readonly kind: Kind,
@@ -78,13 +78,13 @@ class Follower {
         if (this.#version === undefined) await this.#list()
         await this.#watch()
       } catch (error) {
-        await this.#fail(error as Refusal)
+        await this.#fail(error as RequestError)
       }
       await pause(retryMs)
     }
   }
 
-  async #fail(refusal: Refusal): Promise<void> {
+  async #fail(refusal: RequestError): Promise<void> {
     // The frame tells of a lost connection, and the watch goes on where it was.
     if (refusal.code === 0) return
     const wasWatching = this.#version !== undefined
@@ -115,7 +115,7 @@ class Follower {
         limit: page ? pageSize : firstPageSize,
         continue: page?.metadata.continue,
       })
-      page = await askApi<Listed>(path, { accept, signal: this.signal })
+      page = await requestApi<Listed>(path, { accept, signal: this.signal })
       for (const row of this.#rowsOf(page)) rows.set(row.key, row)
       if (this.#isLoading && page.metadata.continue) this.#showSoon()
     } while (page.metadata.continue)

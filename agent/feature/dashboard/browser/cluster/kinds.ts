@@ -1,5 +1,5 @@
-import { Live } from '../live.ts'
-import { askApi } from './request.ts'
+import { Live } from '../state/live.ts'
+import { requestApi } from './request.ts'
 
 export interface Kind {
   /** As kubectl takes it: `pods`, `deployments.apps`. */
@@ -73,7 +73,7 @@ export const servedKinds = new Live<Kind[]>([])
 
 export async function discover(): Promise<Kind[]> {
   const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
-  const documents = await Promise.all(['/api', '/apis'].map((path) => askApi<Discovery>(path, { accept })))
+  const documents = await Promise.all(['/api', '/apis'].map((path) => requestApi<Discovery>(path, { accept })))
   const found = new Map<string, Kind>()
   for (const { metadata, versions = [] } of documents.flatMap(({ items }) => items)) {
     for (const { version, resources = [] } of versions) {

@@ -1,24 +1,24 @@
 import { parseExactJson } from '../../../../../api/object/long-number.ts'
-import type { FieldFault } from '../../model/field-place.ts'
-import { sessionHeader } from '../../protocol.ts'
-import { remembered } from '../live.ts'
-import { texts } from '../texts.ts'
+import type { FieldError } from '../../model/field-position.ts'
+import { sessionHeader } from '../../model/protocol.ts'
+import { remembered } from '../state/live.ts'
+import { texts } from '../text/texts.ts'
 
 /** Empty: nobody is signed in. Storage belongs to the origin with its port, which a cookie would not. */
 export const sessionSecret = remembered('session')
 
-export class Refusal extends Error {
+export class RequestError extends Error {
   constructor(
     /** Of HTTP; 0 when the node was not reached. */
     readonly code: number,
     message: string,
-    readonly causes: Partial<FieldFault>[] = [],
+    readonly causes: Partial<FieldError>[] = [],
   ) {
     super(message)
   }
 }
 
-export interface Asking {
+export interface RequestOptions {
   method?: string
   body?: unknown
   contentType?: string
@@ -28,12 +28,12 @@ export interface Asking {
 }
 
 /** Asks the page's own server. Rejects with a Refusal. */
-export async function askNode<Answer>(path: string, asking: Asking = {}): Promise<Answer> {
+export async function requestNode<Answer>(path: string, asking: RequestOptions = {}): Promise<Answer> {
   const { body, method = body ? 'POST' : 'GET', contentType = 'application/json', accept = 'application/json' } = asking
   const headers = { [sessionHeader]: sessionSecret.value, accept, ...(body ? { 'content-type': contentType } : {}) }
   const init = { method, headers, body: JSON.stringify(body), signal: asking.signal }
   const response = await fetch(path, init).catch(() => {
-    throw new Refusal(0, texts.shell.unreachable)
+    throw new RequestError(0, texts.shell.unreachable)
   })
   const text = await response.text()
   const answer = text && response.headers.get('content-type')?.includes('json') ? parseExactJson(text) : undefined
@@ -41,15 +41,16 @@ export async function askNode<Answer>(path: string, asking: Asking = {}): Promis
     asking.warn?.(warning.slice(0, warning.lastIndexOf('"')).replaceAll('\\"', '"'))
   }
   if (response.ok) return answer as Answer
-  const status = answer as { message?: string; details?: { causes?: FieldFault[] } } | undefined
-  throw new Refusal(response.status, status?.message ?? (text || response.statusText), status?.details?.causes)
+  const status = answer as { message?: string; details?: { causes?: FieldError[] } } | undefined
+  throw new RequestError(response.status, status?.message ?? (text || response.statusText), status?.details?.causes)
 }
 
 /** Asks the Kubernetes API, with the rights of who has signed in. */
-export const askApi = <Answer>(path: string, asking?: Asking) => askNode<Answer>(`/kubernetes${path}`, asking)
+export const requestApi = <Answer>(path: string, asking?: RequestOptions) =>
+  requestNode<Answer>(`/kubernetes${path}`, asking)
 
 export const patch = (path: string, body: unknown, form: 'merge' | 'json' | 'strategic-merge' = 'merge') =>
-  askApi(path, { method: 'PATCH', body, contentType: `application/${form}-patch+json` })
+  requestApi(path, { method: 'PATCH', body, contentType: `application/${form}-patch+json` })
 
 export type Query = Record<string, string | number | boolean | undefined>
 
@@ -60,5 +61,5 @@ export function withQuery(path: string, query: Query): string {
 
 /** Forgets a session that the node does not know any more. */
 export function forgetIfOver(error: unknown): void {
-  if (error instanceof Refusal && error.code === 401) sessionSecret.set('')
+  if (error instanceof RequestError && error.code === 401) sessionSecret.set('')
 }

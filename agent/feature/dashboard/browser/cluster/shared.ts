@@ -1,5 +1,5 @@
 import { useLayoutEffect, useMemo } from 'preact/hooks'
-import { Live, useLive } from '../live.ts'
+import { Live, useLive } from '../state/live.ts'
 
 interface Feed {
   live: Live<unknown>

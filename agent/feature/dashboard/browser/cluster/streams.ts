@@ -5,10 +5,10 @@ import {
   type StreamRequest,
   sessionEnded,
   streamsProtocol,
-} from '../../protocol.ts'
-import { Live } from '../live.ts'
-import { texts } from '../texts.ts'
-import { askNode, forgetIfOver, Refusal, sessionSecret } from './request.ts'
+} from '../../model/protocol.ts'
+import { Live } from '../state/live.ts'
+import { texts } from '../text/texts.ts'
+import { forgetIfOver, RequestError, requestNode, sessionSecret } from './request.ts'
 
 /** Why what is shown may be old; empty while the node is heard. */
 export const disconnection = new Live('')
@@ -26,7 +26,7 @@ const silentMs = 2500
 const lostMs = 20_000
 const retryMs = 1000
 
-const streams = new Map<number, StreamCalls & { request: StreamRequest; end(refusal?: Refusal): void }>()
+const streams = new Map<number, StreamCalls & { request: StreamRequest; end(refusal?: RequestError): void }>()
 let socket: WebSocket | undefined
 let lastId = 0
 
@@ -47,9 +47,9 @@ export function connect(): void {
     own.onmessage = null
     own.close()
     disconnection.set(reason || texts.shell.disconnected)
-    for (const stream of streams.values()) stream.end(new Refusal(0, texts.shell.unreachable))
+    for (const stream of streams.values()) stream.end(new RequestError(0, texts.shell.unreachable))
     // Why a WebSocket was refused a browser does not tell.
-    setTimeout(() => askNode('/session').catch(forgetIfOver).then(connect), retryMs)
+    setTimeout(() => requestNode('/session').catch(forgetIfOver).then(connect), retryMs)
   }
   own.onopen = () => {
     for (const [id, { request }] of streams) send({ id, ...request })
@@ -74,7 +74,7 @@ function receive(message: NodeMessage): void {
   }
   const stream = streams.get(message.id)
   if (message.kind === 'ended')
-    stream?.end(message.refusal && new Refusal(message.refusal.code, message.refusal.message))
+    stream?.end(message.refusal && new RequestError(message.refusal.code, message.refusal.message))
   else stream?.[message.kind]?.(message.id)
 }
 
@@ -83,7 +83,7 @@ export function follow(request: StreamRequest, signal: AbortSignal, calls: Strea
   if (signal.aborted) return Promise.resolve()
   const id = ++lastId
   return new Promise((resolve, reject) => {
-    const end = (refusal?: Refusal) => {
+    const end = (refusal?: RequestError) => {
       streams.delete(id)
       signal.removeEventListener('abort', leave)
       if (refusal) reject(refusal)

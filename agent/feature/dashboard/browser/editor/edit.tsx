@@ -3,17 +3,17 @@ import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { isObject } from '../../../../../api/object/json-value.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import { editable, valueOfDocument, yamlDocument, yamlText } from '../../model/edit.ts'
-import { faultsOf, placeOf } from '../../model/field-place.ts'
-import { Refusal, sessionSecret } from '../cluster/request.ts'
-import { useAttempt } from '../live.ts'
-import type { Subject } from '../object/subject.ts'
-import { texts } from '../texts.ts'
+import { fieldErrorsOf, positionOf } from '../../model/field-position.ts'
+import { RequestError, sessionSecret } from '../cluster/request.ts'
+import type { Subject } from '../cluster/subject.ts'
+import { useAttempt } from '../state/live.ts'
+import { texts } from '../text/texts.ts'
 import { Button } from '../widget/controls.tsx'
 import { Confirm } from '../widget/dialog.tsx'
 import { Diff } from '../widget/diff.tsx'
 import { Empty, Failure, Heading } from '../widget/layout.tsx'
 import { type Proposal, proposeEdit, proposeNew } from './proposal.ts'
-import { openEditor, showFaults } from './yaml-editor.ts'
+import { openEditor, showDiagnostics } from './yaml-editor.ts'
 
 const words = texts.editor
 
@@ -28,16 +28,16 @@ async function review(view: EditorView, propose: (manifest: object) => Promise<P
     from: pos[0],
     message: code === 'MULTIPLE_DOCS' ? words.oneAtATime : message,
   }))
-  showFaults(view, unread)
+  showDiagnostics(view, unread)
   const manifest = unread.length === 0 && valueOfDocument(document)
   if (!isObject(manifest)) throw new Error(unread[0]?.message ?? words.unknownKind)
   try {
     return await propose(manifest)
   } catch (error) {
-    const faults = error instanceof Refusal ? faultsOf(error.message, error.causes) : []
-    showFaults(
+    const faults = error instanceof RequestError ? fieldErrorsOf(error.message, error.causes) : []
+    showDiagnostics(
       view,
-      faults.flatMap(({ field, message }) => (field ? { ...placeOf(document, field), message } : [])),
+      faults.flatMap(({ field, message }) => (field ? { ...positionOf(document, field), message } : [])),
     )
     throw error
   }
@@ -96,7 +96,7 @@ function Editor({ kind, object }: Partial<Subject>) {
     const editor = view.current!
     if (isEdited || editor.state.doc.toString() === stored) return
     editor.dispatch({ changes: { from: 0, to: editor.state.doc.length, insert: stored } })
-    showFaults(editor, [])
+    showDiagnostics(editor, [])
   }, [stored, isEdited])
   return (
     <>

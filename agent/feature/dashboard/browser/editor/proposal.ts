@@ -4,9 +4,9 @@ import { isEqualJson } from '../../../../../api/object/json-value.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import { editable, rebase, yamlText } from '../../model/edit.ts'
 import { discover, type Kind, kindNamed, pathOf } from '../cluster/kinds.ts'
-import { type Asking, askApi, withQuery } from '../cluster/request.ts'
-import { chosenNamespace, linkToObject } from '../route.ts'
-import { texts } from '../texts.ts'
+import { type RequestOptions, requestApi, withQuery } from '../cluster/request.ts'
+import { chosenNamespace, linkToObject } from '../state/route.ts'
+import { texts } from '../text/texts.ts'
 
 export interface Proposal {
   /** Empty: nothing would change. */
@@ -22,20 +22,20 @@ function diffOf(before: ApiObject | undefined, after: ApiObject): string[] {
   return hunks.flatMap(({ lines }) => ['@@', ...lines]).slice(1)
 }
 
-const write = (path: string, asking: Asking, dryRun?: 'All') =>
-  askApi<ApiObject>(withQuery(path, { dryRun, fieldValidation: 'Strict' }), asking)
+const write = (path: string, asking: RequestOptions, dryRun?: 'All') =>
+  requestApi<ApiObject>(withQuery(path, { dryRun, fieldValidation: 'Strict' }), asking)
 
 /** `base`: the object that the edit began with. What others have changed since is kept. */
 export async function proposeEdit(kind: Kind, base: ApiObject, edited: object): Promise<Proposal> {
   const path = pathOf(kind, base.metadata)
   const overlay = (newest: ApiObject) => rebase(editable(base), editable(edited), newest)
-  const reviewed = await askApi<ApiObject>(path)
+  const reviewed = await requestApi<ApiObject>(path)
   const { merged, clashes } = overlay(reviewed)
   const warnings = [...clashes.map(words.clash), ...('status' in edited ? [words.statusIgnored] : [])]
   const result = await write(path, { method: 'PUT', body: merged, warn: (text) => warnings.push(text) }, 'All')
   const apply = async () => {
     // Its status may have moved on during the review, but nothing that was reviewed.
-    const newest = await askApi<ApiObject>(path)
+    const newest = await requestApi<ApiObject>(path)
     if (!isEqualJson(editable(newest), editable(reviewed))) throw new Error(words.changedMeanwhile)
     return write(path, { method: 'PUT', body: overlay(newest).merged })
   }

@@ -4,11 +4,11 @@ import { type Diagnostic, linter } from '@codemirror/lint'
 import type { EditorState, Extension } from '@codemirror/state'
 import { hoverTooltip } from '@codemirror/view'
 import { valueOfDocument, yamlDocument } from '../../model/edit.ts'
-import { keyColumn, keyOf, keysAround, placeOf } from '../../model/field-place.ts'
+import { keyColumn, keyOf, keysAround, positionOf } from '../../model/field-position.ts'
 import { KindSchema, type Schema } from '../../model/kind-schema.ts'
 import { kindNamed, servedKinds, versionPath } from '../cluster/kinds.ts'
-import { askApi } from '../cluster/request.ts'
-import { texts } from '../texts.ts'
+import { requestApi } from '../cluster/request.ts'
+import { texts } from '../text/texts.ts'
 
 const documents = new Map<string, Promise<{ components: { schemas: Record<string, Schema> } }>>()
 
@@ -23,7 +23,7 @@ async function schemaOf({ doc }: EditorState): Promise<KindSchema | undefined> {
   const kind = kindNamed(servedKinds.value, { apiVersion: told('apiVersion'), kind: told('kind') })
   if (!kind || kind.apiVersion !== told('apiVersion')) return undefined
   const path = `/openapi/v3${versionPath(kind)}`
-  if (!documents.has(path)) documents.set(path, askApi(path))
+  if (!documents.has(path)) documents.set(path, requestApi(path))
   const document = await documents.get(path)!.catch(() => void documents.delete(path))
   return document && new KindSchema(document.components.schemas, kind)
 }
@@ -74,7 +74,7 @@ const misfits = linter(async ({ state }): Promise<Diagnostic[]> => {
   }
   const found = (await schemaOf(state))?.misfits(valueOfDocument(document)) ?? []
   return found.map(({ field, expected }) => ({
-    ...placeOf(document, field),
+    ...positionOf(document, field),
     severity: 'warning',
     message: expected ? texts.editor.expected(expected) : texts.editor.unknownField,
   }))

@@ -6,10 +6,10 @@ import { StateEffect, StateField } from '@codemirror/state'
 import { Decoration, type DecorationSet, EditorView, keymap, lineNumbers } from '@codemirror/view'
 import { classHighlighter } from '@lezer/highlight'
 import { styleNonce } from '../style/nonce.ts'
-import { texts } from '../texts.ts'
+import { texts } from '../text/texts.ts'
 import { schemaHelp } from './schema-help.ts'
 
-export interface PlacedFault {
+export interface Diagnostic {
   from: number
   message: string
 }
@@ -24,7 +24,7 @@ const notes = StateField.define<DecorationSet>({
 })
 
 /** Writes each refusal below its line, and goes to the first. */
-export function showFaults(view: EditorView, faults: PlacedFault[]): void {
+export function showDiagnostics(view: EditorView, faults: Diagnostic[]): void {
   const { doc } = view.state
   const byLine = Map.groupBy(faults, ({ from }) => doc.lineAt(Math.min(from, doc.length)).from)
   // Drawn by the style sheet: the key End would go past a widget of the editor, into the next line.

@@ -1,8 +1,8 @@
-import type { ObjectDiff, ObjectName } from '../../../history/api/kinds.ts'
-import { linkToObject } from '../route.ts'
-import { texts } from '../texts.ts'
+import type { ObjectDiff, ObjectName } from '../../../history/model/kinds.ts'
+import { linkToObject } from '../state/route.ts'
+import { texts } from '../text/texts.ts'
 import { Diff } from '../widget/diff.tsx'
-import { Badge } from '../widget/figures.tsx'
+import { Badge } from '../widget/indicators.tsx'
 
 const tones = { created: 'good', changed: 'moving', deleted: 'bad' } as const
 

@@ -1,27 +1,27 @@
 import { useState } from 'preact/hooks'
-import { type ExplanationStatus, historyPath, type Operation } from '../../../history/api/kinds.ts'
+import { type ExplanationStatus, historyPath, type Operation } from '../../../history/model/kinds.ts'
 import type { Kind } from '../cluster/kinds.ts'
-import { askApi } from '../cluster/request.ts'
-import { clockText, dayText, matcher } from '../format.ts'
-import { useAnswer, useLive } from '../live.ts'
-import { chosenNamespace } from '../route.ts'
-import { texts } from '../texts.ts'
+import { requestApi } from '../cluster/request.ts'
+import { useLive, useResponse } from '../state/live.ts'
+import { chosenNamespace } from '../state/route.ts'
+import { clockText, dayText, matcher } from '../text/format.ts'
+import { texts } from '../text/texts.ts'
 import { Button, Check, Search } from '../widget/controls.tsx'
 import { Card, Empty, Failure, Heading } from '../widget/layout.tsx'
 import { Changes } from './changes.tsx'
-import { askHistory, type HistoryScope, useTimeline } from './operations.ts'
-import { Reversal, type Wish } from './reversal.tsx'
+import { type HistoryScope, requestHistory, useTimeline } from './operations.ts'
+import { Reversal, type ReversalRequest } from './reversal.tsx'
 
 const words = texts.history
 
 interface EntryProps {
   operation: Operation['spec']
   scope: HistoryScope
-  wish(wish: Wish): void
+  wish(wish: ReversalRequest): void
 }
 
 function Details({ operation: { revision, object, session, message }, scope, wish }: EntryProps) {
-  const { value, error } = useAnswer(() => askApi<Operation>(`${historyPath}/operations/${revision}`), [])
+  const { value, error } = useResponse(() => requestApi<Operation>(`${historyPath}/operations/${revision}`), [])
   const namespace = scope.namespace || object?.namespace || undefined
   const restored = scope.object ?? (namespace && words.namespace(namespace))
   const undo = { title: words.undoTitle(message), verb: words.undo, spec: { revision }, isOfCommand: Boolean(session) }
@@ -63,7 +63,7 @@ function Entry(props: EntryProps) {
 function Timeline(scope: HistoryScope) {
   const [withLoops, setWithLoops] = useState(false)
   const [filter, setFilter] = useState('')
-  const [wished, wish] = useState<Wish>()
+  const [wished, wish] = useState<ReversalRequest>()
   const { operations, hasOlder, isLoading, error, showOlder } = useTimeline(scope, withLoops)
   const found = operations.filter(({ message, user, reason, tool }) =>
     matcher(filter)([message, user, reason, tool].join(' ')),
@@ -105,8 +105,8 @@ type Named = { metadata: { namespace?: string; name?: string; resourceVersion?: 
 /** Why an object is as it is, and what was done to it; also of one that is gone. */
 export function ObjectHistory({ kind, object: { metadata } }: { kind: Kind; object: Named }) {
   const scope = { namespace: metadata.namespace, object: `${kind.id}/${metadata.name}` }
-  const { value, error } = useAnswer(
-    () => askHistory<ExplanationStatus>('Explanation', scope),
+  const { value, error } = useResponse(
+    () => requestHistory<ExplanationStatus>('Explanation', scope),
     [metadata.resourceVersion],
   )
   return (

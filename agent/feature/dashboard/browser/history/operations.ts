@@ -1,10 +1,10 @@
 import { useMemo, useState } from 'preact/hooks'
-import { historyApiVersion, historyPath, type Operation } from '../../../history/api/kinds.ts'
+import { historyApiVersion, historyPath, type Operation } from '../../../history/model/kinds.ts'
 import { fieldIs } from '../cluster/collection.ts'
-import { askApi, type Query, type Refusal, withQuery } from '../cluster/request.ts'
+import { type Query, type RequestError, requestApi, withQuery } from '../cluster/request.ts'
 import { useShared } from '../cluster/shared.ts'
 import { followLines } from '../cluster/streams.ts'
-import { type Live, pause } from '../live.ts'
+import { type Live, pause } from '../state/live.ts'
 
 /** `object` as `deployments.apps/web`. */
 export interface HistoryScope {
@@ -17,7 +17,7 @@ interface Timeline {
   operations: Operation['spec'][]
   hasOlder?: boolean
   isLoading?: boolean
-  error?: Refusal
+  error?: RequestError
 }
 
 interface OperationList {
@@ -30,7 +30,7 @@ const pageSize = 50
 /** Keeps the newest `count` current. */
 async function followTimeline(fieldSelector: string, count: number, live: Live<Timeline>, signal: AbortSignal) {
   const pathWith = (query: Query) => withQuery(`${historyPath}/operations`, { fieldSelector, ...query })
-  const list = (query: Query) => askApi<OperationList>(pathWith({ limit: count, ...query }), { signal })
+  const list = (query: Query) => requestApi<OperationList>(pathWith({ limit: count, ...query }), { signal })
   let page = await list({})
   const { resourceVersion } = page.metadata
   const listed = [...page.items]
@@ -61,7 +61,7 @@ export function useTimeline(scope: HistoryScope, withLoops: boolean) {
   const shown = useMemo((): Timeline => ({ operations: [], isLoading: true }), [selector])
   const timeline = useShared(`history ${count} ${selector}`, shown, async (live, signal) => {
     for (; !signal.aborted; await pause(2000)) {
-      await followTimeline(selector, count, live, signal).catch((error: Refusal) => {
+      await followTimeline(selector, count, live, signal).catch((error: RequestError) => {
         if (error.code !== 0) live.set({ operations: [], error })
       })
     }
@@ -70,7 +70,7 @@ export function useTimeline(scope: HistoryScope, withLoops: boolean) {
   return { ...timeline, showOlder: () => setCount(count + pageSize) }
 }
 
-export async function askHistory<Status>(kind: 'Explanation' | 'Reversal', spec: object, dryRun?: 'All') {
+export async function requestHistory<Status>(kind: 'Explanation' | 'Reversal', spec: object, dryRun?: 'All') {
   const path = withQuery(`${historyPath}/${kind.toLowerCase()}s`, { dryRun })
-  return (await askApi<{ status: Status }>(path, { body: { apiVersion: historyApiVersion, kind, spec } })).status
+  return (await requestApi<{ status: Status }>(path, { body: { apiVersion: historyApiVersion, kind, spec } })).status
 }

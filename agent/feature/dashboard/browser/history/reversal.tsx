@@ -1,16 +1,16 @@
 import { useState } from 'preact/hooks'
-import type { ReversalSpec, ReversalStatus } from '../../../history/api/kinds.ts'
-import { useAnswer } from '../live.ts'
-import { texts } from '../texts.ts'
+import type { ReversalSpec, ReversalStatus } from '../../../history/model/kinds.ts'
+import { useResponse } from '../state/live.ts'
+import { texts } from '../text/texts.ts'
 import { Check } from '../widget/controls.tsx'
 import { Confirm } from '../widget/dialog.tsx'
 import { Empty, Failure } from '../widget/layout.tsx'
 import { Changes, nameText } from './changes.tsx'
-import { askHistory } from './operations.ts'
+import { requestHistory } from './operations.ts'
 
 const words = texts.history
 
-export interface Wish {
+export interface ReversalRequest {
   title: string
   verb: string
   spec: ReversalSpec
@@ -19,13 +19,13 @@ export interface Wish {
 }
 
 /** An undo or a restore: shows the dry run, and does just what that has shown. */
-export function Reversal({ spec: wished, isOfCommand, ...dialog }: Wish & { close(): void }) {
+export function Reversal({ spec: wished, isOfCommand, ...dialog }: ReversalRequest & { close(): void }) {
   const [command, setCommand] = useState(false)
   const [reason, setReason] = useState('')
   const spec = { ...wished, ...(command && { command }) }
-  const { value: plan, error } = useAnswer(() => askHistory<ReversalStatus>('Reversal', spec, 'All'), [command])
+  const { value: plan, error } = useResponse(() => requestHistory<ReversalStatus>('Reversal', spec, 'All'), [command])
   const act = async () => {
-    const done = await askHistory<ReversalStatus>('Reversal', {
+    const done = await requestHistory<ReversalStatus>('Reversal', {
       ...spec,
       digest: plan!.digest,
       reason: reason || undefined,

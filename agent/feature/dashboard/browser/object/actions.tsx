@@ -1,16 +1,16 @@
 import type { ComponentType } from 'preact'
 import { useState } from 'preact/hooks'
 import { isAmong, nodes, pathOf, rollingKinds } from '../cluster/kinds.ts'
-import { askApi, patch } from '../cluster/request.ts'
+import { patch, requestApi } from '../cluster/request.ts'
 import { clusterNowMs } from '../cluster/streams.ts'
-import { useAnswer } from '../live.ts'
-import { texts } from '../texts.ts'
+import { type Action, type ActionName, framed, type Subject } from '../cluster/subject.ts'
+import { useResponse } from '../state/live.ts'
+import { texts } from '../text/texts.ts'
 import { Button, Count } from '../widget/controls.tsx'
 import { Confirm } from '../widget/dialog.tsx'
 import { Failure } from '../widget/layout.tsx'
 import { Drain } from './drain.tsx'
 import { RollBack } from './roll-back.tsx'
-import { type Deed, type DeedName, framed, type Subject } from './subject.ts'
 
 const words = texts.actions
 /** What takes other things with it: its name has to be typed. */
@@ -24,9 +24,9 @@ const weighty = [
 
 const pathTo = ({ kind, object }: Subject) => pathOf(kind, object.metadata)
 
-function Scale(deed: Deed) {
+function Scale(deed: Action) {
   const path = `${pathTo(deed)}/scale`
-  const { value, error } = useAnswer(() => askApi<{ spec: { replicas?: number } }>(path), [])
+  const { value, error } = useResponse(() => requestApi<{ spec: { replicas?: number } }>(path), [])
   const [typed, setTyped] = useState<string>()
   const replicas = typed ?? String(value ? (value.spec.replicas ?? 0) : (deed.object.spec?.replicas ?? ''))
   return (
@@ -37,7 +37,7 @@ function Scale(deed: Deed) {
   )
 }
 
-function Restart(deed: Deed) {
+function Restart(deed: Action) {
   const restart = async () => {
     if (deed.object.spec?.paused) throw new Error(words.paused)
     const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date(clusterNowMs.value).toISOString() }
@@ -46,19 +46,19 @@ function Restart(deed: Deed) {
   return <Confirm {...framed('restart', deed, restart)}>{words.restartMeans}</Confirm>
 }
 
-const cordoning = (name: 'cordon' | 'uncordon') => (deed: Deed) => (
+const cordoning = (name: 'cordon' | 'uncordon') => (deed: Action) => (
   <Confirm {...framed(name, deed, () => patch(pathTo(deed), { spec: { unschedulable: name === 'cordon' } }))}>
     {words[`${name}Means`]}
   </Confirm>
 )
 
-function Delete(deed: Deed) {
+function Delete(deed: Action) {
   // The one that was seen when the question was put, and not another that has taken its name since.
   const [{ uid, name = '' }] = useState(deed.object.metadata)
   const [typed, setTyped] = useState('')
   const isWeighty = weighty.includes(deed.kind.id)
   const body = { apiVersion: 'v1', kind: 'DeleteOptions', propagationPolicy: 'Background', preconditions: { uid } }
-  const remove = () => askApi(pathTo(deed), { method: 'DELETE', body })
+  const remove = () => requestApi(pathTo(deed), { method: 'DELETE', body })
   return (
     <Confirm {...framed('delete', deed, !isWeighty || typed.trim() === name ? remove : undefined)} look="danger">
       <p>{words.deleteMeans(deed.kind.kind)}</p>
@@ -72,7 +72,7 @@ function Delete(deed: Deed) {
   )
 }
 
-const dialogs: Record<DeedName, ComponentType<Deed>> = {
+const dialogs: Record<ActionName, ComponentType<Action>> = {
   scale: Scale,
   restart: Restart,
   rollBack: RollBack,
@@ -87,20 +87,20 @@ async function may({ kind: { group, resource }, object }: Subject, verb: string,
   const apiVersion = 'authorization.k8s.io/v1'
   const spec = { resourceAttributes: { group, resource, subresource, namespace, name, verb } }
   const body = { apiVersion, kind: 'SelfSubjectAccessReview', spec }
-  return (await askApi<{ status: { allowed: boolean } }>(`/apis/${apiVersion}/selfsubjectaccessreviews`, { body }))
+  return (await requestApi<{ status: { allowed: boolean } }>(`/apis/${apiVersion}/selfsubjectaccessreviews`, { body }))
     .status.allowed
 }
 
 /** What can be done to it, as far as the rights of who has signed in go. */
 export function Actions(subject: Subject) {
   const { kind, object } = subject
-  const [open, setOpen] = useState<DeedName>()
-  const { value: [mayScale, mayPatch, mayDelete] = [] } = useAnswer(
+  const [open, setOpen] = useState<ActionName>()
+  const { value: [mayScale, mayPatch, mayDelete] = [] } = useResponse(
     () =>
       Promise.all([kind.isScalable && may(subject, 'patch', 'scale'), may(subject, 'patch'), may(subject, 'delete')]),
     [],
   )
-  const names: DeedName[] = mayScale ? ['scale'] : []
+  const names: ActionName[] = mayScale ? ['scale'] : []
   if (mayPatch && isAmong(rollingKinds, kind)) names.push('restart', 'rollBack')
   if (mayPatch && kind.id === nodes.id) names.push(object.spec?.unschedulable ? 'uncordon' : 'cordon', 'drain')
   if (mayDelete && kind.verbs.includes('delete')) names.push('delete')

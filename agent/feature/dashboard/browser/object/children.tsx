@@ -1,11 +1,11 @@
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import { type Selection, useCollection } from '../cluster/collection.ts'
 import { type Kind, pods, servedKinds, workloadKinds } from '../cluster/kinds.ts'
-import { useLive } from '../live.ts'
-import { texts } from '../texts.ts'
+import { isOwnedBy, podSelectionOf, type Subject } from '../cluster/subject.ts'
+import { useLive } from '../state/live.ts'
+import { texts } from '../text/texts.ts'
 import { Card } from '../widget/layout.tsx'
 import { ServerTable } from '../widget/server-table.tsx'
-import { isOwnedBy, podSelectionOf, type Subject } from './subject.ts'
 
 /** The API cannot be asked for an object's children, so the kinds that it is likely to own are looked through. */
 const ownedByBuiltIn = new Map([

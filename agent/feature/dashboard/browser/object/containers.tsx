@@ -1,11 +1,11 @@
 import type { Container, ContainerStatus, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { podSpecOf, toneOf } from '../../model/workload.ts'
 import { isAmong, pods, replicaSets, workloadKinds } from '../cluster/kinds.ts'
-import { momentText } from '../format.ts'
-import { texts } from '../texts.ts'
-import { Badge } from '../widget/figures.tsx'
+import { containerStatusesOf, type Subject } from '../cluster/subject.ts'
+import { momentText } from '../text/format.ts'
+import { texts } from '../text/texts.ts'
+import { Badge } from '../widget/indicators.tsx'
 import { Card, type Fact, Facts } from '../widget/layout.tsx'
-import { containerStatusesOf, type Subject } from './subject.ts'
 
 const words = texts.containers
 

@@ -1,22 +1,22 @@
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { drainFate } from '../../model/workload.ts'
+import { drainAction } from '../../model/workload.ts'
 import { pathOf, pods } from '../cluster/kinds.ts'
-import { askApi, patch, type Refusal, withQuery } from '../cluster/request.ts'
-import { pause } from '../live.ts'
-import { texts } from '../texts.ts'
+import { patch, type RequestError, requestApi, withQuery } from '../cluster/request.ts'
+import { type Action, framed, podSelectionOf, type Subject, usePodsOf } from '../cluster/subject.ts'
+import { pause } from '../state/live.ts'
+import { texts } from '../text/texts.ts'
 import { Check } from '../widget/controls.tsx'
 import { Confirm } from '../widget/dialog.tsx'
-import { Badge } from '../widget/figures.tsx'
+import { Badge } from '../widget/indicators.tsx'
 import { Failure } from '../widget/layout.tsx'
-import { type Deed, framed, podSelectionOf, type Subject, usePodsOf } from './subject.ts'
 
 const words = texts.drain
 const roundMs = 2000
 
-const hasToLeave = (pod: Pod) => drainFate(pod) !== 'stays'
-const isLoss = (pod: Pod) => drainFate(pod) !== 'moves'
+const hasToLeave = (pod: Pod) => drainAction(pod) !== 'stays'
+const isLoss = (pod: Pod) => drainAction(pod) !== 'moves'
 
 /** By eviction, which disruption budgets may refuse for a while: then it gives their words. */
 async function evict(
@@ -30,9 +30,9 @@ async function evict(
     deleteOptions: { preconditions: { uid } },
   }
   try {
-    await askApi(`${pathOf(pods, { name, namespace })}/eviction`, { body, signal })
+    await requestApi(`${pathOf(pods, { name, namespace })}/eviction`, { body, signal })
   } catch (error) {
-    const { code, message } = error as Refusal
+    const { code, message } = error as RequestError
     if (code === 429) return message
     const isGone = code === 404 || code === 409
     if (!isGone) throw error
@@ -45,7 +45,7 @@ async function drain(node: Subject, mayLose: boolean, signal: AbortSignal, held:
   await patch(pathOf(node.kind, node.object.metadata), { spec: { unschedulable: true } })
   for (; ; await pause(roundMs)) {
     const path = withQuery(pathOf(pods), { ...podSelectionOf(node) })
-    const left = (await askApi<{ items: (ApiObject & Pod)[] }>(path, { signal })).items.filter(hasToLeave)
+    const left = (await requestApi<{ items: (ApiObject & Pod)[] }>(path, { signal })).items.filter(hasToLeave)
     if (left.length === 0) return
     if (!mayLose && left.some(isLoss)) throw new Error(words.consentNeeded)
     const reasons = new Map()
@@ -54,7 +54,7 @@ async function drain(node: Subject, mayLose: boolean, signal: AbortSignal, held:
   }
 }
 
-export function Drain(deed: Deed) {
+export function Drain(deed: Action) {
   const { pods: all, isLoading, error } = usePodsOf(deed)
   const leaving = all.filter(hasToLeave)
   const [mayLose, setMayLose] = useState(false)
@@ -71,7 +71,7 @@ export function Drain(deed: Deed) {
         {leaving.map((pod) => (
           <li key={pod.metadata.uid} class="row">
             <Badge tone={isLoss(pod) ? 'bad' : 'moving'}>
-              {pod.metadata.deletionTimestamp ? words.leaving : words.fates[drainFate(pod)]}
+              {pod.metadata.deletionTimestamp ? words.leaving : words.fates[drainAction(pod)]}
             </Badge>
             {`${pod.metadata.namespace}/${pod.metadata.name}`}
             <small>{reasons.get(pod.metadata.uid)}</small>

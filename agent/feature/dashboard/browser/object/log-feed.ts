@@ -1,8 +1,8 @@
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
-import { LogBook, type LogLine } from '../../model/log-book.ts'
+import { LogBuffer, type LogLine } from '../../model/log-buffer.ts'
 import { withQuery } from '../cluster/request.ts'
 import { follow } from '../cluster/streams.ts'
-import { gathered, pause } from '../live.ts'
+import { batched, pause } from '../state/live.ts'
 
 export interface LogSource {
   name: string
@@ -19,7 +19,7 @@ const retryMs = 3000
 
 /** Reads the logs of containers as these come and go. */
 class LogFeed {
-  readonly book = new LogBook()
+  readonly book = new LogBuffer()
   readonly failures = new Map<string, string>()
   readonly #reading = new Map<string, AbortController>()
 
@@ -81,7 +81,7 @@ export function useLogFeed(sources: LogSource[], previous: boolean, container: s
     () =>
       new LogFeed(
         previous,
-        gathered(() => setChange({}), 150),
+        batched(() => setChange({}), 150),
       ),
     [previous, container],
   )

@@ -1,13 +1,13 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { type LogLine, maxLogLines } from '../../model/log-book.ts'
+import { type LogLine, maxLogLines } from '../../model/log-buffer.ts'
 import { pathOf, pods } from '../cluster/kinds.ts'
-import { clockText, numberText } from '../format.ts'
-import { texts } from '../texts.ts'
+import { containerStatusesOf, type Subject, usePodsOf } from '../cluster/subject.ts'
+import { clockText, numberText } from '../text/format.ts'
+import { texts } from '../text/texts.ts'
 import { Button, Check, Choice, Search } from '../widget/controls.tsx'
 import { Empty, Failure } from '../widget/layout.tsx'
 import { type LogSource, tailLines, useLogFeed } from './log-feed.ts'
-import { containerStatusesOf, type Subject, usePodsOf } from './subject.ts'
 
 const words = texts.logs
 const maxSources = 50

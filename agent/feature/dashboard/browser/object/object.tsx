@@ -1,23 +1,23 @@
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import { fieldIs, useCollection } from '../cluster/collection.ts'
 import { type Kind, pathOf } from '../cluster/kinds.ts'
-import { askApi } from '../cluster/request.ts'
+import { requestApi } from '../cluster/request.ts'
+import { podSelectionOf, type Subject } from '../cluster/subject.ts'
 import { ObjectHistory } from '../history/history.tsx'
-import { useAnswer } from '../live.ts'
-import { linkTo, linkToObject } from '../route.ts'
-import { texts } from '../texts.ts'
-import { Contained, Empty, Failure, Heading, loadedLate } from '../widget/layout.tsx'
+import { useResponse } from '../state/live.ts'
+import { linkTo, linkToObject } from '../state/route.ts'
+import { texts } from '../text/texts.ts'
+import { Contained, Empty, Failure, Heading, lazyComponent } from '../widget/layout.tsx'
 import { Actions } from './actions.tsx'
 import { Logs } from './logs.tsx'
 import { Ports } from './ports.tsx'
-import { podSelectionOf, type Subject } from './subject.ts'
 import { Summary } from './summary.tsx'
 
 const tabs = {
   summary: Summary,
-  yaml: loadedLate<Subject>(async () => (await import('../editor/edit.tsx')).Edit),
+  yaml: lazyComponent<Subject>(async () => (await import('../editor/edit.tsx')).Edit),
   logs: Logs,
-  terminal: loadedLate<Subject>(async () => (await import('./terminal.tsx')).PodTerminal),
+  terminal: lazyComponent<Subject>(async () => (await import('./terminal.tsx')).PodTerminal),
   ports: Ports,
   history: ObjectHistory,
 }
@@ -62,7 +62,10 @@ export function ObjectView({
 }) {
   const list = useCollection(kind, { namespace, fieldSelector: fieldIs('metadata.name', name) })
   // Some may get an object that they may not list; they see it anew at each refused try.
-  const got = useAnswer(async () => list.error && askApi<ApiObject>(pathOf(kind, { namespace, name })), [list.error])
+  const got = useResponse(
+    async () => list.error && requestApi<ApiObject>(pathOf(kind, { namespace, name })),
+    [list.error],
+  )
   const object = [list.rows[0]?.object, got.value].find((found) => found?.metadata?.name === name)
   const above = (
     <>

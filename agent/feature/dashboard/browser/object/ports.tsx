@@ -1,12 +1,12 @@
 import { useState } from 'preact/hooks'
 import type { Pod, ServicePort } from '../../../../../api/schema/generated/types/core-v1.ts'
-import type { ForwardLink } from '../../protocol.ts'
-import { askNode } from '../cluster/request.ts'
-import { useAnswer, useAttempt } from '../live.ts'
-import { texts } from '../texts.ts'
+import type { ForwardLink } from '../../model/protocol.ts'
+import { requestNode } from '../cluster/request.ts'
+import { isRunning, type Subject, usePodsOf } from '../cluster/subject.ts'
+import { useAttempt, useResponse } from '../state/live.ts'
+import { texts } from '../text/texts.ts'
 import { Button, Choice, Count, Form } from '../widget/controls.tsx'
 import { Card, Empty, Failure } from '../widget/layout.tsx'
-import { isRunning, type Subject, usePodsOf } from './subject.ts'
 
 const words = texts.ports
 const isOnLoopback = ['127.0.0.1', 'localhost', '[::1]'].includes(location.hostname)
@@ -25,7 +25,7 @@ export function Ports(subject: Subject) {
   const [wanted, choose] = useState('')
   const [typed, setTyped] = useState<string>()
   const { isBusy, error, attempt } = useAttempt()
-  const { value: links = [] } = useAnswer(() => askNode<ForwardLink[]>('/forwards'), [isBusy])
+  const { value: links = [] } = useResponse(() => requestNode<ForwardLink[]>('/forwards'), [isBusy])
   const pod = running.find(({ metadata }) => metadata.name === wanted) ?? running[0]
   const port = typed ?? String(likelyPort(subject, pod))
   const body = { namespace: pod?.metadata.namespace, pod: pod?.metadata.name, port: Number(port) }
@@ -33,7 +33,7 @@ export function Ports(subject: Subject) {
     <>
       <Card title={words.title}>
         {pod ? (
-          <Form class="row" submit={() => attempt(() => askNode('/forwards', { body }))}>
+          <Form class="row" submit={() => attempt(() => requestNode('/forwards', { body }))}>
             <Choice
               label={words.pod}
               options={running.map(({ metadata }) => metadata.name!)}
@@ -60,7 +60,7 @@ export function Ports(subject: Subject) {
                     {words.link(`${target.namespace}/${target.pod}`, target.port)}
                   </a>
                   <span class="last">
-                    <Button act={() => attempt(() => askNode(`/forwards/${ownPort}`, { method: 'DELETE' }))}>
+                    <Button act={() => attempt(() => requestNode(`/forwards/${ownPort}`, { method: 'DELETE' }))}>
                       {words.stop}
                     </Button>
                   </span>

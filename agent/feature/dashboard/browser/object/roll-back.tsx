@@ -5,11 +5,11 @@ import { podSpecOf } from '../../model/workload.ts'
 import { useCollection } from '../cluster/collection.ts'
 import { deployments, pathOf, replicaSets, revisions } from '../cluster/kinds.ts'
 import { patch } from '../cluster/request.ts'
-import { texts } from '../texts.ts'
+import { type Action, framed, isOwnedBy, podSelectionOf, type Subject } from '../cluster/subject.ts'
+import { texts } from '../text/texts.ts'
 import { Confirm } from '../widget/dialog.tsx'
-import { Age } from '../widget/figures.tsx'
+import { Age } from '../widget/indicators.tsx'
 import { Empty, Failure } from '../widget/layout.tsx'
-import { type Deed, framed, isOwnedBy, podSelectionOf, type Subject } from './subject.ts'
 
 const numberOf = ({ revision, metadata }: ApiObject) =>
   Number(revision ?? metadata.annotations?.['deployment.kubernetes.io/revision'] ?? 0)
@@ -27,7 +27,7 @@ async function goBack({ kind, object }: Subject, revision: ApiObject): Promise<u
   return patch(path, [{ op: 'replace', path: '/spec/template', value }], 'json')
 }
 
-export function RollBack(deed: Deed) {
+export function RollBack(deed: Action) {
   const { rows, isLoading, error } = useCollection(
     deed.kind.id === deployments.id ? replicaSets : revisions,
     podSelectionOf(deed),

@@ -3,11 +3,11 @@ import { Terminal } from '@xterm/xterm'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { pathOf, pods } from '../cluster/kinds.ts'
 import { follow, send } from '../cluster/streams.ts'
+import { containerStatusesOf, type Subject, usePodsOf } from '../cluster/subject.ts'
 import { allowTerminalStyles } from '../style/nonce.ts'
-import { texts } from '../texts.ts'
+import { texts } from '../text/texts.ts'
 import { Button, Check, Choice } from '../widget/controls.tsx'
 import { Empty, Failure } from '../widget/layout.tsx'
-import { containerStatusesOf, type Subject, usePodsOf } from './subject.ts'
 
 allowTerminalStyles()
 

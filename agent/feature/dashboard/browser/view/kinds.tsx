@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks'
 import { useCollection } from '../cluster/collection.ts'
 import { discover, type Kind, servedKinds } from '../cluster/kinds.ts'
-import { matcher, numberText } from '../format.ts'
-import { useAnswer, useLive } from '../live.ts'
-import { chosenNamespace, linkTo } from '../route.ts'
-import { texts } from '../texts.ts'
+import { useLive, useResponse } from '../state/live.ts'
+import { chosenNamespace, linkTo } from '../state/route.ts'
+import { matcher, numberText } from '../text/format.ts'
+import { texts } from '../text/texts.ts'
 import { Check, Search } from '../widget/controls.tsx'
 import { Events } from '../widget/events.tsx'
 import { Card, Empty, Failure, Heading } from '../widget/layout.tsx'
@@ -14,7 +14,7 @@ export const namesOf = ({ kind, id, shortNames = [] }: Kind): string => [kind, i
 
 /** Every kind that is served, by its group. */
 export function Kinds() {
-  const { error } = useAnswer(discover, [])
+  const { error } = useResponse(discover, [])
   const [filter, setFilter] = useState('')
   const kinds = useLive(servedKinds).filter((kind) => matcher(filter)(namesOf(kind)))
   return (

@@ -1,7 +1,7 @@
 import { toneOf } from '../../model/workload.ts'
 import type { Row } from '../cluster/collection.ts'
-import { linkToObject } from '../route.ts'
-import { texts } from '../texts.ts'
+import { linkToObject } from '../state/route.ts'
+import { texts } from '../text/texts.ts'
 
 const maxShown = 24
 

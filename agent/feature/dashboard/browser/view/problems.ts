@@ -1,10 +1,11 @@
 /** What hurts, and what to do. Pure. */
+
+import type { MeshNode } from '../../model/protocol.ts'
 import { conditionsOf, holds, toneOf } from '../../model/workload.ts'
-import type { MeshNode } from '../../protocol.ts'
 import type { Row } from '../cluster/collection.ts'
 import type { Workload } from '../cluster/workloads.ts'
-import { linkTo, linkToObject } from '../route.ts'
-import { texts } from '../texts.ts'
+import { linkTo, linkToObject } from '../state/route.ts'
+import { texts } from '../text/texts.ts'
 
 export interface Problem {
   tone: 'bad' | 'warn'

@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks'
-import { provenText, type SignIn } from '../../protocol.ts'
-import { askNode, sessionSecret } from '../cluster/request.ts'
-import { useAttempt } from '../live.ts'
-import { texts } from '../texts.ts'
+import { provenText, type SignIn } from '../../model/protocol.ts'
+import { requestNode, sessionSecret } from '../cluster/request.ts'
+import { useAttempt } from '../state/live.ts'
+import { texts } from '../text/texts.ts'
 import { Button, Form } from '../widget/controls.tsx'
 import { Icon } from '../widget/icon.tsx'
 import { Card, Failure } from '../widget/layout.tsx'
@@ -11,7 +11,7 @@ const words = texts.signIn
 const maxKubeconfigBytes = 4 * 1024 * 1024
 
 export async function signIn(body: SignIn): Promise<void> {
-  sessionSecret.set((await askNode<{ secret: string }>('/session', { body })).secret)
+  sessionSecret.set((await requestNode<{ secret: string }>('/session', { body })).secret)
 }
 
 async function signInByKubeconfig(file: File): Promise<void> {
@@ -20,7 +20,7 @@ async function signInByKubeconfig(file: File): Promise<void> {
   const credentials = credentialsIn(new Uint8Array(await file.arrayBuffer()))
   if (typeof credentials === 'string') throw new Error(words[credentials])
   if ('token' in credentials) return signIn(credentials)
-  const { challenge } = await askNode<{ challenge: string }>('/session/challenge', { method: 'POST' })
+  const { challenge } = await requestNode<{ challenge: string }>('/session/challenge', { method: 'POST' })
   const signature = await signWith(credentials.keyPem, provenText(location.origin, challenge)).catch(() => undefined)
   if (!signature) throw new Error(words.unusableKey)
   await signIn({ certificate: credentials.certificate, challenge, signature })

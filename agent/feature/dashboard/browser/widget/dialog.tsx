@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { Live, useAttempt } from '../live.ts'
-import { texts } from '../texts.ts'
+import { Live, useAttempt } from '../state/live.ts'
+import { texts } from '../text/texts.ts'
 import { Button, Form, type Look } from './controls.tsx'
 import { Failure, type Parent } from './layout.tsx'
 

@@ -1,11 +1,11 @@
 import type { Event } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { type Selection, useCollection } from '../cluster/collection.ts'
 import { events, kindNamed, servedKinds } from '../cluster/kinds.ts'
-import { matcher } from '../format.ts'
-import { useLive } from '../live.ts'
-import { linkToObject } from '../route.ts'
-import { texts } from '../texts.ts'
-import { Age, Badge } from './figures.tsx'
+import { useLive } from '../state/live.ts'
+import { linkToObject } from '../state/route.ts'
+import { matcher } from '../text/format.ts'
+import { texts } from '../text/texts.ts'
+import { Age, Badge } from './indicators.tsx'
 import { Empty, Failure } from './layout.tsx'
 
 const lastSeen = (event: Event) =>

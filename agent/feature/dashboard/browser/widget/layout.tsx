@@ -1,7 +1,7 @@
 import type { ComponentChildren, ComponentType } from 'preact'
 import { useEffect, useErrorBoundary } from 'preact/hooks'
-import { useAnswer } from '../live.ts'
-import { texts } from '../texts.ts'
+import { useResponse } from '../state/live.ts'
+import { texts } from '../text/texts.ts'
 
 export type Parent<Props = unknown> = Props & { children?: ComponentChildren }
 
@@ -66,9 +66,9 @@ export function Contained({ children }: Parent) {
 }
 
 /** A component whose code is fetched when it is first shown. */
-export function loadedLate<Props extends object>(load: () => Promise<ComponentType<Props>>) {
+export function lazyComponent<Props extends object>(load: () => Promise<ComponentType<Props>>) {
   return (props: Props) => {
-    const { value: Loaded, error } = useAnswer(load, [])
+    const { value: Loaded, error } = useResponse(load, [])
     if (error) return <Failure error={{ message: texts.shell.cannotLoad }} />
     return Loaded ? <Loaded {...props} /> : <Empty isLoading />
   }

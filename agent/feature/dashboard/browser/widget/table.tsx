@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { matcher } from '../format.ts'
-import { texts } from '../texts.ts'
+import { matcher } from '../text/format.ts'
+import { texts } from '../text/texts.ts'
 import { Empty } from './layout.tsx'
 
 export interface Column<Item> {

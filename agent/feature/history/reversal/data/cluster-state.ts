@@ -1,5 +1,5 @@
 import type { ApiObject } from '../../../../../api/object/object.ts'
-import type { Owner } from '../../stored-object.ts'
+import type { Owner } from '../../model/stored-object.ts'
 
 export interface Entry {
   key: string

@@ -1,5 +1,5 @@
 import { type ApiObject, valueAt } from '../../../../../api/object/object.ts'
-import { keyOf, living, nameOf, type Owner } from '../../stored-object.ts'
+import { keyOf, living, nameOf, type Owner } from '../../model/stored-object.ts'
 import { type ClusterState, claims, definitions } from './cluster-state.ts'
 import { expiry, hasOrdinal, podReplacement, scaledAway, setsOfClaim } from './workloads.ts'
 

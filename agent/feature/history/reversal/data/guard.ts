@@ -1,8 +1,8 @@
-import { nameText } from '../../api/kinds.ts'
-import { nameOf } from '../../stored-object.ts'
-import type { Plan, Step } from '../plan.ts'
+import { nameText } from '../../model/kinds.ts'
+import { nameOf } from '../../model/stored-object.ts'
+import type { Plan, Step } from '../plan/plan.ts'
 import { volumes } from './cluster-state.ts'
-import { doomedData, type Loss } from './doomed-data.ts'
+import { dataAtRisk, type Loss } from './data-loss.ts'
 import { plannedState } from './planned-state.ts'
 
 /** Each round leaves out all deletions that it finds at fault, so a second one is rare. */
@@ -10,7 +10,7 @@ const maxRounds = 5
 
 /** The data that will be deleted once these steps are written. */
 export function lossesAfter({ inquiry }: Plan, steps: Iterable<Step>): Map<string, Loss> {
-  return doomedData(plannedState(inquiry.registry, [...steps]))
+  return dataAtRisk(plannedState(inquiry.registry, [...steps]))
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import type { Registry } from '../../../../../api/resource/registry.ts'
-import { keyOf, keyOfOwner, nameOf, presentObject } from '../../stored-object.ts'
-import type { Step } from '../plan.ts'
+import { keyOf, keyOfOwner, nameOf, presentObject } from '../../model/stored-object.ts'
+import type { Step } from '../plan/plan.ts'
 import type { ClusterState, Entry } from './cluster-state.ts'
 
 const finalizersMark = Buffer.from('"finalizers":[')

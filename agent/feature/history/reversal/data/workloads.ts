@@ -3,7 +3,7 @@ import { type ApiObject, valueAt } from '../../../../../api/object/object.ts'
 import type { StatefulSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
 import { labelPredicate } from '../../../../control/object/selector.ts'
 import type { LabelSelector } from '../../../../control/object/types.ts'
-import { keyOf, living, nameOf } from '../../stored-object.ts'
+import { keyOf, living, nameOf } from '../../model/stored-object.ts'
 import { type ClusterState, type Entry, statefulSets } from './cluster-state.ts'
 
 // Which pods the workload controllers delete. Where that depends on timing or on their choice of a pod, it counts as deleted.

@@ -1,0 +1,35 @@
+import type { PeerKey } from '../../mesh/link/links.ts'
+import { Mesh, type MeshSources } from './mesh.ts'
+
+/** By then a node that runs is linked, over the internet too. */
+const patienceMs = 10_000
+
+/**
+ * Those of these voters that answer, this node included, asked before it takes part itself: waits until they are most of them, or
+ * for ten seconds.
+ */
+export async function reachableVoters(sources: MeshSources, voters: readonly PeerKey[]): Promise<PeerKey[]> {
+  const mesh = await Mesh.open(sources, () => {})
+  const { links, remembered } = mesh
+  try {
+    const answering = () => {
+      const linked = links.status().flatMap(({ peer, state }) => (state === 'connected' ? [peer] : []))
+      return voters.filter((key) => key === links.self || linked.includes(key))
+    }
+    await new Promise<void>((resolve) => {
+      const timer = setTimeout(resolve, patienceMs)
+      const look = () => {
+        if (answering().length <= voters.length / 2) return
+        clearTimeout(timer)
+        resolve()
+      }
+      links.onChange(look)
+      const nowhere = { udp: [], webSocket: [] }
+      mesh.setPeers(new Map(voters.map((key) => [key, remembered.peers.get(key) ?? nowhere])))
+      look()
+    })
+    return answering()
+  } finally {
+    await mesh.stop()
+  }
+}

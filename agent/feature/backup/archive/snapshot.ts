@@ -1,0 +1,203 @@
+import { existsSync } from 'node:fs'
+import { open, rename, rm } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { DirectoryLock } from '../../../../mesh/hypercore-store/engine/directory-lock.ts'
+import { type Keyring, parseKeyring } from '../../../../mesh/identity/keyring.ts'
+import { stateKeys } from '../../../../mesh/identity/member.ts'
+import { createPrivateDirectory } from '../../../../mesh/identity/private-file.ts'
+import { decryptWith, encryptFor, parseRecoveryKey } from '../../../../mesh/identity/recovery-key.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { decodeHeader, type ImageHeader } from '../../../../mesh/store/image/image.ts'
+import { decodeImage, encodeImage, type Section } from '../../../../mesh/store/image/image-file.ts'
+import { importImage } from '../../../../mesh/store/image/import-image.ts'
+import type { ReplicatedStore } from '../../../../mesh/store/replicated/replicated.ts'
+import { firstNodeNumber } from '../../../cluster/assignment/cluster-addresses.ts'
+import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
+import { activateNextState, prepareNextState } from '../../../cluster/recovery/next-state.ts'
+import { type AdminHandler, AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
+import { type DataDirectory, dataDirectoryAt } from '../../../framework/data-directory.ts'
+import { release } from '../../../framework/release.ts'
+import { assertNoneRuns } from '../../../framework/status.ts'
+import { saveSnapshotCall } from '../rpc.ts'
+import { type DecryptionKey, decryptSnapshot, isEncrypted } from './encryption.ts'
+
+export interface SnapshotSources {
+  store: ReplicatedStore
+  keyring: Keyring
+  place: NodeAssignment
+}
+
+/** The keyring in a snapshot, as JSON. */
+type KeyringSection = { format: 1; sealed: string } | { format: 1; plain: Keyring }
+
+/** Serves `skein snapshot save`. */
+export function snapshotHandlers(sources: SnapshotSources): AdminHandler[] {
+  return [handle(saveSnapshotCall, ({ plain = false }) => snapshotImage(sources, plain))]
+}
+
+/** The bytes of a snapshot of now. `plain`: the keyring in it is not sealed. */
+export function snapshotImage(sources: SnapshotSources, plain: boolean): AsyncGenerator<Uint8Array> {
+  return encodeImage(sections(sources, plain))
+}
+
+async function* sections({ store, keyring, place }: SnapshotSources, plain: boolean): AsyncGenerator<Section> {
+  const { recoveryPublicKey } = keyring
+  if (recoveryPublicKey === undefined && !plain) {
+    throw new AdminRefusal(
+      'this cluster was made without a recovery key, so its keys would lie open in the snapshot: say --plain to take it so, and keep the file like a key',
+    )
+  }
+  const { clusterName, clusterDomain, clusterCidr, serviceCidr, nodeCidr } = place
+  const settings = { clusterName, clusterDomain, clusterCidr, serviceCidr, nodeCidr }
+  const about = { ...settings, generation: keyring.operations.generation, release: release.version }
+  for await (const section of store.image(false, about)) {
+    yield section
+    if (section.kind !== 'header') continue
+    const content: KeyringSection = plain
+      ? { format: 1, plain: keyring }
+      : {
+          format: 1,
+          sealed: Buffer.from(encryptFor(recoveryPublicKey!, Buffer.from(JSON.stringify(keyring)))).toString('base64'),
+        }
+    yield { kind: 'keyring', payload: Buffer.from(JSON.stringify(content)) }
+  }
+}
+
+/** Writes what is streamed to a file that only its owner reads: there whole and durable, or not at all. Gives its size. */
+export async function writeSnapshot(chunks: AsyncIterable<Uint8Array>, file: string): Promise<number> {
+  const temporary = `${file}.new`
+  const handle = await open(temporary, 'w', 0o600)
+  let sizeBytes = 0
+  try {
+    await handle.chmod(0o600)
+    for await (const chunk of chunks) {
+      await handle.writeFile(chunk)
+      sizeBytes += chunk.byteLength
+    }
+    await handle.sync()
+    await rename(temporary, file)
+  } catch (error) {
+    await rm(temporary, { force: true })
+    throw error
+  } finally {
+    await handle.close()
+  }
+  return sizeBytes
+}
+
+export interface RestoreOptions {
+  file: string
+  /** The bytes of a sealed snapshot that lies elsewhere; `file` only names it then. Called twice. */
+  read?(): AsyncIterable<Uint8Array>
+  dataDirectory: string
+  nodeName: string
+  /** The text of the recovery key, needed for all that is sealed; see `decryptionKeyOf`. */
+  recoveryKey?: string
+  logger: Logger
+}
+
+/** What came back, for the one who asked. */
+export interface Restored {
+  place: NodeAssignment
+  revision: number
+  generation: number
+}
+
+/**
+ * Makes the data directory of the first node of a cluster as a snapshot has it: a new generation of its operations, its
+ * members forgotten. Nothing but the file is needed. Throws when the directory is in use, or the file or the key will not do: then
+ * all is as it was.
+ */
+export async function restoreSnapshot(options: RestoreOptions): Promise<Restored> {
+  const { nodeName, logger } = options
+  const directory = dataDirectoryAt(options.dataDirectory)
+  const finished = await activateNextState(directory, logger)
+  if (finished !== undefined) {
+    const { clusterName } = finished.place
+    throw new Error(
+      `an earlier restore into ${directory.root} had been cut short and is finished now: start it (cluster ${clusterName}), or choose an empty --data-dir`,
+    )
+  }
+  await assertNoNode(directory)
+  const { header, keyring } = await readSecrets(options)
+  const place = placeOf(header, nodeName)
+  for (const path of [directory.root, dirname(directory.view)]) await createPrivateDirectory(path)
+  const lock = await DirectoryLock.take(dirname(directory.view))
+  try {
+    const operations = { ...keyring.operations, generation: keyring.operations.generation + 1 }
+    await prepareNextState(directory, { place, keyring: { ...keyring, operations } }, async (viewFile) => {
+      const drops = (key: string) => key.startsWith(stateKeys.all)
+      await importImage(imageOf(options), { viewFile, logger, as: 'anew', drops })
+      // One may have begun while the snapshot was read.
+      await assertNoNode(directory)
+    })
+    await activateNextState(directory, logger)
+    return { place, revision: header.position.revision, generation: operations.generation }
+  } finally {
+    await lock.release()
+  }
+}
+
+async function assertNoNode(directory: DataDirectory): Promise<void> {
+  for (const path of [directory.keyring, directory.place]) {
+    if (existsSync(path))
+      throw new Error(
+        `${directory.root} is that of a node already: choose an empty --data-dir, or run skein uninstall --state first, which keeps its volumes and images`,
+      )
+  }
+  await assertNoneRuns(directory.statusSocket)
+}
+
+/** From the text of a recovery key, or of a node's keyring: for a cluster that was made without one. */
+export function decryptionKeyOf(key: string | undefined): DecryptionKey {
+  if (key === undefined) throw new Error('snapshots that the cluster took are sealed: give --recovery-key-file FILE')
+  return key.trim().startsWith('{')
+    ? parseKeyring('the file of --recovery-key-file', key.trim())
+    : parseRecoveryKey(key)
+}
+
+async function* imageOf({ file, read, recoveryKey }: RestoreOptions): AsyncGenerator<Uint8Array> {
+  const isOpen = read === undefined && !isEncrypted(await Bun.file(file).slice(0, 8).bytes())
+  const bytes = read?.() ?? Bun.file(file).stream()
+  yield* isOpen ? bytes : decryptSnapshot(bytes, decryptionKeyOf(recoveryKey))
+}
+
+/** Reads all of it: only with the checksum at the end it is known that the file is whole. */
+async function readSecrets(options: RestoreOptions): Promise<{ header: ImageHeader; keyring: Keyring }> {
+  const { file, recoveryKey: key } = options
+  let first: Section | undefined
+  let secrets: Section | undefined
+  for await (const section of decodeImage(imageOf(options))) {
+    first ??= section
+    if (section.kind === 'keyring') secrets = section
+  }
+  if (first === undefined || secrets === undefined)
+    throw new Error(`${file} has no keyring: it is no snapshot of a cluster`)
+  return { header: decodeHeader(first), keyring: keyringOf(secrets, key) }
+}
+
+function keyringOf({ payload }: Section, key: string | undefined): Keyring {
+  const content = JSON.parse(Buffer.from(payload).toString()) as KeyringSection
+  if ('plain' in content) return content.plain
+  if (key === undefined) throw new Error('the keyring in this snapshot is sealed: give --recovery-key-file FILE')
+  return JSON.parse(Buffer.from(decryptWith(parseRecoveryKey(key), Buffer.from(content.sealed, 'base64'))).toString())
+}
+
+function placeOf({ about }: ImageHeader, nodeName: string): NodeAssignment {
+  const text = (name: string) => {
+    const value = about[name]
+    if (typeof value !== 'string') throw new Error(`the snapshot does not say its cluster's ${name}`)
+    return value
+  }
+  return {
+    format: 1,
+    clusterName: text('clusterName'),
+    clusterDomain: text('clusterDomain'),
+    clusterCidr: text('clusterCidr'),
+    serviceCidr: text('serviceCidr'),
+    nodeCidr: text('nodeCidr'),
+    nodeName,
+    nodeNumber: firstNodeNumber,
+    isFounder: true,
+  }
+}

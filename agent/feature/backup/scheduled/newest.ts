@@ -1,0 +1,18 @@
+import type { DecryptionKey } from '../archive/encryption.ts'
+import type { StoredFile } from '../destination/destination.ts'
+import { clusterFingerprint, snapshotsAmong } from './name.ts'
+
+/** The name of the snapshot to restore: the newest of the cluster whose key this is. Throws with what to do. Pure. */
+export function newestFor(opener: DecryptionKey, files: readonly StoredFile[], nowMs: number): string {
+  const [newest] = snapshotsAmong(files, clusterFingerprint(opener))
+  if (newest === undefined) {
+    const others = snapshotsAmong(files).length
+    throw new Error(
+      others === 0
+        ? 'there is no snapshot in it'
+        : "its snapshots are another cluster's than that of this recovery key",
+    )
+  }
+  if (newest.takenMs < nowMs + 24 * 3600_000) return newest.name
+  throw new Error(`${newest.name} is dated in the future: set this machine's clock, or name the file to restore`)
+}

@@ -1,0 +1,247 @@
+import { existsSync } from 'node:fs'
+import { statfs } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import type { Clock } from '../../../../mesh/clock/clock.ts'
+import { within } from '../../../../mesh/clock/deadline.ts'
+import { createPrivateDirectory, readPrivateFile, writePrivateFile } from '../../../../mesh/identity/private-file.ts'
+import { Damaged } from '../../../../mesh/log/codec/damaged.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { decryptSnapshot, encryptSnapshot } from '../archive/encryption.ts'
+import { type SnapshotSources, snapshotImage } from '../archive/snapshot.ts'
+import type { Address } from '../destination/address.ts'
+import type { Destination, StoredFile } from '../destination/destination.ts'
+import { folderAt } from '../destination/folder.ts'
+import { withDestination } from '../destination/open.ts'
+import { clusterFingerprint, nameOf, type StoredSnapshot, snapshotsAmong, takenMsOf } from './name.ts'
+import type { DestinationState, Holdings } from './peer-rpc.ts'
+import { abandoned, surplus, upTo } from './plan.ts'
+import { Pruner } from './pruner.ts'
+import { type TestRestore, testRestore } from './test-restore.ts'
+
+export interface SnapshotRepositoryOptions extends SnapshotSources {
+  /** This node's own; made with its first snapshot. */
+  folder: string
+  destinations: readonly Address[]
+  credentialsFile?: string
+  clock: Clock
+  log: Logger
+}
+
+export interface CheckResult extends TestRestore {
+  name: string
+  /** The folder or destination that it was read from. */
+  from: string
+}
+
+/** The schedule's `keep` as a quorum confirms it now; undefined without quorum. */
+export type ConfirmedKeep = () => Promise<number | undefined>
+
+/** Snapshots leave this much of a disk to the log, without which the node stops. */
+const reserveBytes = 500e6
+
+/** The snapshots of one node: those in its own folder, and those in its destinations. */
+export class SnapshotRepository {
+  readonly #options: SnapshotRepositoryOptions
+  readonly #mark: string
+  readonly #folder: Destination
+  /** `{"format":1,"checkedMs":...}` */
+  readonly #checkedFile: string
+  /** As last seen, by address. */
+  readonly #outside = new Map<string, DestinationState>()
+  readonly #ownPruner: Pruner
+  /** By address. */
+  readonly #pruners = new Map<string, Pruner>()
+  /** The snapshot taken after a restore. It replaces no other: the oldest may be the one that was just restored. */
+  #extra: string | undefined
+
+  constructor(options: SnapshotRepositoryOptions) {
+    this.#options = options
+    this.#mark = clusterFingerprint(options.keyring)
+    this.#folder = folderAt(options.folder)
+    this.#checkedFile = join(options.folder, `checked-${this.#mark}.json`)
+    this.#ownPruner = new Pruner(options.folder, options.log)
+    for (const { text } of options.destinations) {
+      this.#outside.set(text, { address: text, snapshots: [] })
+      this.#pruners.set(text, new Pruner(text, options.log))
+    }
+  }
+
+  async holdings(afresh = false): Promise<Holdings> {
+    const { folder, place, destinations } = this.#options
+    const own = snapshotsAmong(await this.#files(), this.#mark)
+    const { bavail, bsize } = await statfs(existsSync(folder) ? folder : dirname(folder))
+    return {
+      node: place.nodeName,
+      own,
+      hasRoom: bavail * bsize > reserveBytes + 2 * (own[0]?.sizeBytes ?? 0),
+      destinations: afresh
+        ? await Promise.all(destinations.map((address) => this.#lookInto(address)))
+        : [...this.#outside.values()],
+      // A note that cannot be read costs one more trial.
+      checkedMs: await readPrivateFile(this.#checkedFile)
+        .then((text) => JSON.parse(text ?? '{}').checkedMs)
+        .catch(() => undefined),
+    }
+  }
+
+  /** Gives its name. Only with a majority: what a node that is cut off has may be old, and would pass for the newest. */
+  async take({ isExtra = false } = {}): Promise<string> {
+    const { store, keyring, clock, folder } = this.#options
+    if (!(await this.holdings()).hasRoom) throw new Error(`the disk of ${folder} is nearly full: make room`)
+    await store.barrier()
+    // Names go by the second, and other nodes may have fetched the file of this one.
+    while (existsSync(join(folder, nameOf(this.#mark, clock.nowMs())))) await Bun.sleep(200)
+    const name = nameOf(this.#mark, clock.nowMs())
+    if (isExtra) this.#extra = name
+    await this.#add(name, encryptSnapshot(snapshotImage(this.#options, true), keyring))
+    return name
+  }
+
+  read(name: string): AsyncIterable<Uint8Array> {
+    if (takenMsOf(name, this.#mark) === undefined) throw new Error('that is no name of a snapshot of this cluster')
+    return this.#folder.read(name)
+  }
+
+  /** Takes in another node's file, if it opens. */
+  async receive(name: string, file: AsyncIterable<Uint8Array>): Promise<void> {
+    await this.#add(name, this.#proven(name, file))
+  }
+
+  /** Lets the oldest snapshot in this node's folder go for a new one that other nodes hold, unless one goes already. */
+  async addedElsewhere(): Promise<void> {
+    if (!this.#ownPruner.isDue) this.#ownPruner.added(await this.#current())
+  }
+
+  /** Removes from this node's folder what new snapshots have replaced, if it exceeds `keep` or is `leftOver`. */
+  async prune(confirmedKeep: ConfirmedKeep, leftOver: (keep: number) => string[]): Promise<void> {
+    const files = await this.#files()
+    for (const name of abandoned(files, this.#mark, this.#options.clock.nowMs())) await this.#folder.remove(name)
+    const keep = this.#ownPruner.isDue ? await confirmedKeep() : undefined
+    if (keep === undefined) return
+    await this.#ownPruner.prune(this.#folder, [...new Set([...this.#surplus(files, keep), ...leftOver(keep)])], keep)
+  }
+
+  /** Removes everything that exceeds `keep`, here and in each destination. Failures are reported in `holdings`. */
+  async pruneAll(keep: number, leftOver: readonly string[]): Promise<void> {
+    const names = new Set([...this.#surplus(await this.#files(), keep), ...leftOver])
+    await this.#ownPruner.remove(this.#folder, [...names], keep)
+    for (const address of this.#options.destinations) {
+      const pruner = this.#pruners.get(address.text)!
+      const prune = async (from: Destination) => pruner.remove(from, this.#surplus(await from.list(), keep), keep)
+      this.#outside.set(address.text, await this.#visit(address, prune))
+    }
+  }
+
+  /**
+   * Brings each destination up to date that is not known to have the newest. Failures are reported in `holdings`.
+   * @param keep as this node last saw it: it only limits what is copied
+   */
+  async copyOut(keep: number, confirmedKeep: ConfirmedKeep): Promise<void> {
+    const own = await this.#current()
+    for (const address of this.#options.destinations) {
+      const { snapshots, problem } = this.#outside.get(address.text)!
+      const pruner = this.#pruners.get(address.text)!
+      const pruningKeep = async () => (pruner.isDue ? confirmedKeep() : undefined)
+      const hasNewest = problem === undefined && snapshots.some(({ name }) => name === own[0]?.name)
+      if (hasNewest && (await pruningKeep()) === undefined) continue
+      const state = await this.#visit(address, async (destination) => {
+        await this.#fill(destination, own, keep, pruner)
+        // By what has arrived, not by what was sent.
+        const files = await destination.list()
+        for (const name of abandoned(files, this.#mark, this.#options.clock.nowMs())) await destination.remove(name)
+        const confirmed = await pruningKeep()
+        if (confirmed !== undefined) await pruner.prune(destination, this.#surplus(files, confirmed), confirmed)
+      })
+      this.#outside.set(address.text, state)
+    }
+  }
+
+  /** Restores the newest on trial from this node's folder and from each destination that has it. Throws at the first that fails. */
+  async check(): Promise<CheckResult[]> {
+    const { folder, destinations, credentialsFile, clock } = this.#options
+    const name = (await this.#current())[0]?.name
+    if (name === undefined) throw new Error('this node holds no snapshot: skein snapshot list shows which do')
+    const having = destinations.filter(({ text }) =>
+      this.#outside.get(text)!.snapshots.some((kept) => kept.name === name),
+    )
+    const checked: CheckResult[] = []
+    for (const address of [{ kind: 'folder', text: folder, path: folder } as const, ...having]) {
+      const trial = await withDestination(address, credentialsFile, (from) =>
+        testRestore(from.read(name), this.#options),
+      ).catch((error: Error) => {
+        const advice = error instanceof Damaged ? '; look at that disk, then run skein snapshot take' : ''
+        throw new Error(`${name} in ${address.text}: ${error.message}${advice}`)
+      })
+      checked.push({ name, from: address.text, ...trial })
+    }
+    await writePrivateFile(this.#checkedFile, `${JSON.stringify({ format: 1, checkedMs: clock.nowMs() })}\n`)
+    return checked
+  }
+
+  async #add(name: string, file: AsyncIterable<Uint8Array>): Promise<void> {
+    await createPrivateDirectory(this.#options.folder)
+    const before = await this.#current()
+    await this.#folder.write(name, file)
+    if (name !== this.#extra) this.#ownPruner.added(before)
+  }
+
+  async #fill(destination: Destination, own: readonly StoredSnapshot[], keep: number, pruner: Pruner): Promise<void> {
+    const there = upTo(this.#options.clock.nowMs(), snapshotsAmong(await destination.list(), this.#mark))
+    const tooOld = this.#surplus([...there, ...own], keep)
+    for (const { name, sizeBytes } of own) {
+      const copy = there.find((file) => file.name === name)
+      if (copy?.sizeBytes === sizeBytes || tooOld.includes(name)) continue
+      await destination.write(name, this.#proven(name, this.#folder.read(name)))
+      if (copy === undefined && name !== this.#extra) pruner.added(there)
+    }
+  }
+
+  #surplus(files: readonly StoredFile[], keep: number): string[] {
+    return surplus(files, this.#mark, keep, this.#options.clock.nowMs())
+  }
+
+  /** Somebody waits for it. That it could not be written stays true when it can be read. */
+  async #lookInto(address: Address): Promise<DestinationState> {
+    const late = () => new Error('it has not answered in 35 s')
+    const seen = await within(35_000, this.#visit(address), late).catch(({ message }) => ({ problem: message }))
+    return { ...this.#outside.get(address.text)!, ...seen }
+  }
+
+  async #visit(address: Address, work?: (destination: Destination) => Promise<void>): Promise<DestinationState> {
+    try {
+      return await withDestination(address, this.#options.credentialsFile, async (destination) => {
+        await work?.(destination)
+        return { address: address.text, snapshots: snapshotsAmong(await destination.list(), this.#mark) }
+      })
+    } catch (error) {
+      return { address: address.text, snapshots: [], problem: (error as Error).message }
+    }
+  }
+
+  /** The file as it is; throws where it does not open, so that damage is never copied. */
+  async *#proven(name: string, file: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    const seen: Uint8Array[] = []
+    async function* noted() {
+      for await (const chunk of file) {
+        seen.push(chunk)
+        yield chunk
+      }
+    }
+    try {
+      for await (const _ of decryptSnapshot(noted(), this.#options.keyring)) yield* seen.splice(0)
+    } catch (error) {
+      throw error instanceof Damaged
+        ? new Error(`the node's copy of ${name} is damaged: remove it, and look at its disk`)
+        : error
+    }
+    yield* seen
+  }
+
+  async #current(): Promise<StoredSnapshot[]> {
+    return upTo(this.#options.clock.nowMs(), snapshotsAmong(await this.#files(), this.#mark))
+  }
+
+  async #files(): Promise<StoredFile[]> {
+    return existsSync(this.#options.folder) ? this.#folder.list() : []
+  }
+}

@@ -1,0 +1,67 @@
+import type { Keyring } from '../../../../mesh/identity/keyring.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { decodeHeader, decodeRows, type ImageHeader } from '../../../../mesh/store/image/image.ts'
+import { decodeImage } from '../../../../mesh/store/image/image-file.ts'
+import type { Store } from '../../../../mesh/store/store.ts'
+import { View } from '../../../../mesh/store/view/view.ts'
+import { decryptSnapshot } from '../archive/encryption.ts'
+
+interface Cluster {
+  store: Pick<Store, 'list'>
+  keyring: Keyring
+  log: Logger
+}
+
+/** Counts of keys. */
+export interface TestRestore {
+  restored: number
+  /** Those that the cluster has not changed since; none where it was restored or recovered since. */
+  compared: number
+}
+
+/**
+ * Restores a sealed snapshot into a database in memory, reads that as a start would, and compares it with the running cluster:
+ * whatever was not changed since has to be in it, and be the same. Throws with what is wrong.
+ */
+export async function testRestore(
+  file: AsyncIterable<Uint8Array>,
+  { store, keyring, log }: Cluster,
+): Promise<TestRestore> {
+  const view = await View.open(':memory:', log)
+  const hashes = new Map<string, bigint>()
+  let header: ImageHeader | undefined
+  let hasKeyring = false
+  try {
+    for await (const section of decodeImage(decryptSnapshot(file, keyring))) {
+      header ??= decodeHeader(section)
+      hasKeyring ||= section.kind === 'keyring'
+      if (section.kind === 'entries') await view.importRows('entries', decodeRows(section))
+    }
+    for await (const page of view.entries()) for (const entry of page) hashes.set(entry.key, hashOf(entry))
+  } finally {
+    await view.close()
+  }
+  if (header === undefined || !hasKeyring) throw new Error("the cluster's keys are not in it")
+  const isComparable = header.about.generation === keyring.operations.generation
+  return { restored: hashes.size, compared: isComparable ? await compare(store, hashes, header.position.revision) : 0 }
+}
+
+async function compare(store: Cluster['store'], hashes: Map<string, bigint>, revision: number): Promise<number> {
+  let compared = 0
+  for (let from: string | undefined = ''; from !== undefined; ) {
+    const { entries, next } = await store.list('', { from, limit: 500 })
+    for (const entry of entries) {
+      if (entry.revision > revision) continue
+      if (hashes.get(entry.key) !== hashOf(entry)) throw new Error(`${entry.key} is not in it as the cluster has it`)
+      compared++
+    }
+    from = next
+    // The main loop has other things to do.
+    await new Promise(setImmediate)
+  }
+  return compared
+}
+
+function hashOf({ value, revision }: { value: Uint8Array; revision: number }): bigint {
+  return Bun.hash.wyhash(value, BigInt(revision))
+}

@@ -1,0 +1,164 @@
+import { X509Certificate } from 'node:crypto'
+import { isIP } from 'node:net'
+import type { Gateway } from '../../../api/server/gateway.ts'
+import type { Clock } from '../../../mesh/clock/clock.ts'
+import type { KeyedCertificate } from '../../../mesh/identity/certificate.ts'
+import { readPrivateFile, removeDurably, writePrivateFile } from '../../../mesh/identity/private-file.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import { type Endpoint, parseEndpoint } from '../../../mesh/swarm/endpoint.ts'
+import { CertificateRenewal } from '../../cluster/certificate/renewal.ts'
+import { openServingCertificate } from '../../cluster/certificate/serving.ts'
+import { hostAddresses } from '../../cluster/own-addresses.ts'
+import { AdminRefusal } from '../../framework/admin-rpc.ts'
+import type { DataDirectory } from '../../framework/data-directory.ts'
+import { pageFiles } from './assets/embedded.ts'
+import { type MeshSources, MeshWatch } from './mesh/mesh-watch.ts'
+import type { OpenedPage, OpenRequest } from './rpc.ts'
+import { type DashboardServer, startDashboardServer } from './server/dashboard-server.ts'
+import { Sessions } from './server/sessions.ts'
+
+export interface DashboardOptions extends MeshSources {
+  directory: Pick<DataDirectory, 'page' | 'pageCertificate'>
+  clusterName: string
+  gateway: Gateway
+  authority: KeyedCertificate
+  clock: Clock
+  log: Logger
+}
+
+interface Serving {
+  endpoint: Endpoint
+  sessions: Sessions
+  fingerprint?: string
+  stop(): Promise<void>
+}
+
+const defaultEndpoint = { host: '127.0.0.1', port: 6480 }
+
+const isLoopback = (host: string) => host.startsWith('127.') || host === '::1'
+const endpointText = ({ host, port }: Endpoint) => `${isIP(host) === 6 ? `[${host}]` : host}:${port}`
+
+/** The page of one node: served from the first `skein page` on, over restarts, until it is closed. One call at a time. */
+export class Dashboard {
+  readonly #mesh: MeshWatch
+  #serving: Serving | undefined
+
+  constructor(private readonly sources: DashboardOptions) {
+    this.#mesh = new MeshWatch(sources)
+  }
+
+  /** Serves it where it was served before the node's restart. */
+  async resume(): Promise<void> {
+    const text = await readPrivateFile(this.sources.directory.page)
+    if (text !== undefined) this.#serving = await this.#serve(endpointOf(JSON.parse(text).listen))
+  }
+
+  /** Throws AdminRefusal, and then serves where it did before. */
+  async open({ listen, user, groups }: OpenRequest): Promise<OpenedPage> {
+    if (user === '' || groups.includes('')) {
+      throw new AdminRefusal('--user and --group take names that are not empty')
+    }
+    const wanted = listen === undefined ? (this.#serving?.endpoint ?? defaultEndpoint) : endpointOf(listen)
+    if (!Bun.deepEquals(wanted, this.#serving?.endpoint)) await this.#moveTo(wanted)
+    const { sessions, fingerprint } = this.#serving!
+    // Behind the #, which browsers send to nobody: no log has it, and no preview of a chat uses it up.
+    const path = `/#/link/${sessions.link({ name: user, groups })}`
+    const scheme = fingerprint ? 'https' : 'http'
+    const links = reachedAt(wanted.host).map((host) => `${scheme}://${endpointText({ ...wanted, host })}${path}`)
+    return { links, fingerprint }
+  }
+
+  /** For good: every session ends. */
+  async close(): Promise<void> {
+    await this.stop()
+    await removeDurably(this.sources.directory.page)
+  }
+
+  async stop(): Promise<void> {
+    await this.#serving?.stop()
+    this.#serving = undefined
+  }
+
+  async #moveTo(endpoint: Endpoint): Promise<void> {
+    const before = this.#serving
+    // The two may overlap, as 127.0.0.1 and 0.0.0.0 do.
+    await this.stop()
+    try {
+      this.#serving = await this.#serve(endpoint)
+    } catch (error) {
+      if (before) this.#serving = await this.#serve(before.endpoint, before.sessions)
+      throw error
+    }
+    const { directory, log } = this.sources
+    // With a full disk the page is wanted all the more.
+    await writePrivateFile(directory.page, `${JSON.stringify({ format: 1, listen: endpointText(endpoint) })}\n`).catch(
+      (error) => log.warn("the page's address could not be stored for the next start", { error: String(error) }),
+    )
+  }
+
+  async #serve(endpoint: Endpoint, kept?: Sessions): Promise<Serving> {
+    const { gateway, authority, clock, log, nodeName, clusterName, directory } = this.sources
+    const sessions = kept ?? new Sessions(gateway, clock, authority.certificatePem)
+    const options = {
+      ...endpoint,
+      gateway,
+      sessions,
+      clock,
+      log,
+      files: await pageFiles(),
+      names: { node: nodeName, cluster: clusterName },
+      meshLines: (signal: AbortSignal) => this.#mesh.lines(signal),
+    }
+    let server: DashboardServer
+    let renewal: CertificateRenewal | undefined
+    let renewing: Promise<void> | undefined
+    const stop = async () => {
+      await renewal?.stop()
+      await renewing
+      await server.stop()
+    }
+    const serving: Serving = { endpoint, sessions, stop }
+    const listen = (keyed?: KeyedCertificate) => {
+      try {
+        server = startDashboardServer({ ...options, tls: keyed && { cert: keyed.certificatePem, key: keyed.keyPem } })
+      } catch (cause) {
+        const advice = 'is the address of this machine, and the port free? skein page --listen chooses another'
+        throw new AdminRefusal(`cannot serve the page on ${endpointText(endpoint)}: ${advice}`, { cause })
+      }
+      serving.fingerprint = keyed && new X509Certificate(keyed.certificatePem).fingerprint256
+    }
+    if (isLoopback(endpoint.host)) {
+      listen()
+      return serving
+    }
+    const path = directory.pageCertificate
+    const names = { dnsNames: [nodeName], addresses: reachedAt(endpoint.host) }
+    const first = await openServingCertificate(path, authority, names, clock.nowMs())
+    listen(first)
+    // A listener's certificate cannot be changed (bun 1.4.5). Sessions stay, and browsers connect again.
+    renewal = new CertificateRenewal({ path, authority, names, clock, log }, first, (next) => {
+      renewing = server
+        .stop()
+        .then(() => listen(next))
+        .catch((error) => log.error('the page is not served any more', { error: String(error) }))
+    })
+    return serving
+  }
+}
+
+function endpointOf(listen: unknown): Endpoint {
+  try {
+    const { host, port } = parseEndpoint(String(listen), defaultEndpoint.port)
+    if (host === 'localhost') return { ...defaultEndpoint, port }
+    if (isIP(host) !== 0) return { host, port }
+  } catch {
+    // Told below, in the flag's own words.
+  }
+  throw new AdminRefusal(`--listen ${listen}: expected ADDRESS or ADDRESS:PORT such as 0.0.0.0:6480; IPv6 in brackets`)
+}
+
+function reachedAt(host: string): string[] {
+  if (host !== '0.0.0.0' && host !== '::') return [host]
+  const own = hostAddresses().filter((address) => host === '::' || isIP(address) === 4)
+  return own.length > 0 ? own : [defaultEndpoint.host]
+}

@@ -1,0 +1,99 @@
+import { Elysia } from 'elysia'
+import { ApiError } from '../../../../api/object/api-error.ts'
+import { badRequest, statusOf } from '../../../../api/object/status.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { assetRoutes } from './asset-routes.ts'
+import { isCrossSite } from './forward-gate.ts'
+import { type ForwardSources, Forwards } from './forwards.ts'
+import { apiPrefix, proxyRequest, type SessionSources, sessionRoutes, socketLimits } from './session-routes.ts'
+
+export interface DashboardServerOptions extends ForwardSources, Omit<SessionSources, 'forwards' | 'addressOf'> {
+  port: number
+  files: Record<string, Blob>
+  log: Logger
+}
+
+export interface DashboardServer {
+  port: number
+  stop(): Promise<void>
+}
+
+/** Of every answer. The page's document alone has a policy that lets something run. */
+const guardHeaders = {
+  'content-security-policy': "default-src 'none'; frame-ancestors 'none'; sandbox",
+  'x-content-type-options': 'nosniff',
+  'referrer-policy': 'same-origin',
+  'cross-origin-opener-policy': 'same-origin',
+  'cross-origin-resource-policy': 'same-origin',
+  'origin-agent-cluster': '?1',
+  'cache-control': 'no-store',
+}
+
+/** A little more than the API takes, so that it is the one to say so. */
+const maxRequestBytes = 4 * 1024 * 1024
+/** For the dashboard's own routes, which read a body before they know who sends it. */
+const maxOwnBodyBytes = 64 * 1024
+
+function isTooLarge({ headers }: Request, pathname: string): boolean {
+  if (pathname.startsWith(`${apiPrefix}/`)) return false
+  return headers.has('transfer-encoding') || Number(headers.get('content-length')) > maxOwnBodyBytes
+}
+
+/** Serves the page on one address. Throws when nothing can listen there. */
+export function startDashboardServer(options: DashboardServerOptions): DashboardServer {
+  const { gateway, host, port, tls, log } = options
+  const forwards = new Forwards(options)
+  const addressOf = (request: Request): string => app.server?.requestIP(request)?.address ?? ''
+  /** For probes and scrapers, which have a bearer token or nothing. */
+  const askApi = ({ request }: { request: Request }) => {
+    const token = /^Bearer (\S+)$/i.exec(request.headers.get('authorization') ?? '')?.[1]
+    return proxyRequest(gateway, { token, address: addressOf(request) }, request)
+  }
+  const app = new Elysia({ websocket: socketLimits, normalize: false })
+    .onRequest(({ request, set }) => {
+      Object.assign(set.headers, guardHeaders)
+      const { pathname } = new URL(request.url)
+      if (isTooLarge(request, pathname)) {
+        const message = `the request must have a Content-Length of at most ${maxOwnBodyBytes} bytes`
+        return refusal(new ApiError(413, 'RequestEntityTooLarge', message))
+      }
+      // Others may link to the page: it does nothing by being opened.
+      const isLinked = request.method === 'GET' && pathname === '/'
+      if (isLinked || !isCrossSite(request.headers)) return undefined
+      return refusal(new ApiError(403, 'Forbidden', 'a request that another site has made is not served'))
+    })
+    .onError(({ error, code }) => {
+      if (error instanceof ApiError) return refusal(error)
+      if (code === 'NOT_FOUND') return refusal(new ApiError(404, 'NotFound', 'the page has nothing at this path'))
+      // Elysia's own words would repeat what was sent, which may be a secret.
+      if (code === 'VALIDATION' || code === 'PARSE') return refusal(badRequest('this is not what the page sends'))
+      log.error('a request of the page failed', { error: String(error) })
+      return refusal(new ApiError(500, 'InternalError', "the request failed: the node's log says why"))
+    })
+    .use(assetRoutes(options.files))
+    .get('/healthz', askApi)
+    .get('/livez', askApi)
+    .get('/readyz', askApi)
+    .get('/metrics', askApi)
+    .use(sessionRoutes({ ...options, forwards, addressOf }))
+    .listen({
+      hostname: host,
+      port,
+      tls,
+      reusePort: false,
+      development: false,
+      idleTimeout: 120,
+      maxRequestBodySize: maxRequestBytes,
+    })
+  return {
+    port: app.server!.port!,
+    async stop() {
+      forwards.stop()
+      await app.stop(true)
+    },
+  }
+}
+
+function refusal(error: ApiError): Response {
+  return Response.json(statusOf(error), { status: error.code })
+}

@@ -1,0 +1,91 @@
+import { decodeBody, enforceFieldValidation } from '../../../../api/codec/body.ts'
+import { validateCustom } from '../../../../api/custom/validate.ts'
+import type { ApiObject } from '../../../../api/object/object.ts'
+import { badRequest, invalid, tooManyRequests } from '../../../../api/object/status.ts'
+import { parseMessage } from '../../../../api/object/trailers.ts'
+import { tenantOf } from '../../../../api/object/user.ts'
+import { readNewest } from '../../../../api/resource/read/newest.ts'
+import type { Resource } from '../../../../api/schema/resource.ts'
+import { bodyBytes } from '../../../../api/server/request/body.ts'
+import type { Call } from '../../../../api/server/request/call.ts'
+import type { ServerContext } from '../../../../api/server/request/server-context.ts'
+import { FairSemaphore } from '../../../../mesh/concurrency/fair-semaphore.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import type { ComparisonSpec, ExplanationSpec, ReversalSpec, ReversalStatus } from '../model/kinds.ts'
+import { nameText } from '../model/kinds.ts'
+import { Permissions } from '../model/permissions.ts'
+import { type HistorySources, type QueryContext, queryContextOf } from '../model/query-context.ts'
+import { diff } from '../query/queries.ts'
+import { reverse } from '../reversal/reversal.ts'
+import { explain } from '../why/why.ts'
+import { getOperation, listOperations } from './operations.ts'
+import { gathered, unauditedResponse } from './response.ts'
+import { watchOperations } from './watch.ts'
+
+/** A question may hold tens of megabytes for seconds. Reversals wait for webhooks, and so apart. */
+const [questions, reversals] = [new FairSemaphore(4, 2), new FairSemaphore(2, 1)]
+/** A tenant's requests that run or wait for one of the two. */
+const maxOfTenant = 64
+
+function inTurn<T>(room: FairSemaphore, { user, seat }: Call, task: () => Promise<T>): Promise<T> {
+  const tenant = tenantOf(user)
+  const tasks = room.tasksOf(tenant)
+  if (tasks >= maxOfTenant) throw tooManyRequests(`${tenant} has ${maxOfTenant} history requests in progress`, 1)
+  // Behind the tenant's own requests it may wait for long, and must not keep a seat from other users meanwhile.
+  if (tasks > 0) seat?.leave()
+  return room.run(tenant, task)
+}
+
+/** A request to the group, whose route is known to exist. */
+export async function handleRequest(
+  sources: HistorySources,
+  resource: Resource,
+  { authorizer }: ServerContext,
+  call: Call,
+  leave: () => void,
+): Promise<Response> {
+  const inquire = () => queryContextOf(sources, new Permissions(call.user, sources.store, authorizer))
+  const { verb } = call.info
+  try {
+    await readNewest(sources.registry, call.warnBehind)
+    if (verb === 'watch') return await inTurn(questions, call, () => watchOperations(inquire, call, leave))
+    if (verb === 'list') return await inTurn(questions, call, () => listOperations(inquire(), call))
+    if (verb === 'get') return await inTurn(questions, call, () => getOperation(inquire(), call))
+    const asked = readAsked(call, resource)
+    const room = resource.kind === 'Reversal' ? reversals : questions
+    const status = await inTurn(room, call, () => statusOf(inquire(), call, resource, asked.spec))
+    return unauditedResponse(call, { ...asked, status }, 201)
+  } catch (error) {
+    throw error instanceof AdminRefusal ? badRequest(error.message) : error
+  }
+}
+
+function readAsked(call: Call, resource: Resource): ApiObject {
+  call.requirePlainFormat()
+  const contentType = call.request.headers.get('content-type') || 'application/json'
+  const decoded = decodeBody(bodyBytes(call), contentType, resource)
+  // A misspelt `objects` would restore a whole namespace.
+  enforceFieldValidation(decoded, resource, 'Strict')
+  const object = { metadata: {}, ...(decoded.object as object) } as ApiObject
+  call.info.trail?.asked(object, resource)
+  const rules = { namespaced: false, schema: () => resource.schema!.structural!.root, scale: undefined }
+  const causes = validateCustom(rules, { ...object, metadata: { name: resource.singular } }, undefined)
+  if (causes.length > 0) throw invalid(resource, '', causes)
+  return object
+}
+
+async function statusOf(inquiry: QueryContext, call: Call, { kind }: Resource, spec: unknown): Promise<object> {
+  if (kind === 'Comparison') return { changes: await gathered(diff(inquiry, spec as ComparisonSpec)) }
+  return await (kind === 'Explanation'
+    ? explain(inquiry, spec as ExplanationSpec)
+    : reversed(inquiry, call, spec as ReversalSpec))
+}
+
+async function reversed(inquiry: QueryContext, call: Call, spec: ReversalSpec): Promise<ReversalStatus> {
+  const { dryRun, annotate, trailers } = call.writeContext()
+  const status = await reverse(inquiry, { reason: parseMessage(trailers).reason, ...spec }, { dryRun, annotate })
+  if (status.revision !== undefined) annotate?.('history.skein.local/revision', String(status.revision))
+  // For who does not look at the status, as `kubectl create`.
+  for (const obstacle of status.obstacles) call.warn(`nothing was changed: ${nameText(obstacle)}: ${obstacle.message}`)
+  return status
+}

@@ -1,0 +1,76 @@
+import type { PastOperation } from '../../../../mesh/store/replicated/transaction-history.ts'
+import type { Revision } from '../../../../mesh/store/store.ts'
+import type { LogPast } from './log.ts'
+import { isDeletion, subjectOf, valueIn } from './origins.ts'
+import type { QueryContext } from './query-context.ts'
+import { keyOf, keyOfOwner, living, nameOf, parsedObject } from './stored-object.ts'
+
+/** Changes of an object between the request to delete it and its end. */
+const maxChangesWhileGoing = 200
+
+/** The operation that asked for an object's last deletion before a revision. */
+async function deletionOf({ past }: QueryContext, key: string, before: Revision): Promise<PastOperation | undefined> {
+  let asked: PastOperation | undefined
+  for (const place of await past.before(before, maxChangesWhileGoing, [{ from: key, to: key }])) {
+    const operation = await past.read(place)
+    if (operation === undefined) break
+    if (living(parsedObject(valueIn(operation, key))) === undefined) asked = operation
+    else if (asked !== undefined) break
+  }
+  return asked
+}
+
+/**
+ * The past in which what went with its namespace or owner has the deletion of that as its cause. The loops that delete it
+ * name whichever event woke them.
+ */
+export function pastWithCauses(inquiry: QueryContext): LogPast {
+  const { past } = inquiry
+  // Thousands go with one namespace, and are read newest first.
+  const known = new Map<string, { before: Revision; cause: Promise<Revision | undefined> }>()
+  const causeAt = async (key: string, before: Revision) => {
+    const later = known.get(key)
+    const same = later !== undefined && later.before >= before ? await later.cause : undefined
+    if (same !== undefined && same < before) return same
+    const cause = deletionOf(inquiry, key, before).then((operation) => operation?.revision)
+    known.set(key, { before, cause })
+    return await cause
+  }
+  return {
+    before: (...query) => past.before(...query),
+    behind: (...query) => past.behind(...query),
+    async read(place) {
+      const operation = await past.read(place)
+      if (operation && loopOf(operation) === 'statefulset-controller') return await withSetAsCause(inquiry, operation)
+      if (operation === undefined || !isDeletion(operation)) return operation
+      const key = await wentWith(inquiry, operation)
+      return key === undefined ? operation : { ...operation, cause: await causeAt(key, operation.revision) }
+    },
+  }
+}
+
+const loopOf = ({ author }: PastOperation) => author.user.replace('system:serviceaccount:kube-system:', '')
+
+/** A StatefulSet goes on to its next pod when one reports that it is ready, which no history keeps. */
+async function withSetAsCause({ past }: QueryContext, operation: PastOperation): Promise<PastOperation> {
+  const { resource, namespace, name } = nameOf(subjectOf(operation))!
+  if (resource !== 'pods' && resource !== 'persistentvolumeclaims') return operation
+  // SET-1 for a pod, TEMPLATE-SET-1 for a claim.
+  const words = name.split('-').slice(resource === 'pods' ? 0 : 1, -1)
+  for (const at of words.keys()) {
+    const place = await past.behind(operation, keyOf('statefulsets.apps', namespace, words.slice(at).join('-')))
+    if (place) return { ...operation, cause: place.revision }
+  }
+  return operation
+}
+
+async function wentWith({ past, registry }: QueryContext, operation: PastOperation): Promise<string | undefined> {
+  const key = subjectOf(operation)
+  const namespace = nameOf(key)?.namespace ?? ''
+  const loop = loopOf(operation)
+  if (loop === 'namespace-controller') return keyOf('namespaces', '', namespace)
+  if (loop !== 'generic-garbage-collector') return undefined
+  const object = parsedObject((await past.valueAt(key, operation.revision - 1))?.value)
+  const [owner] = object?.metadata.ownerReferences ?? []
+  return owner && keyOfOwner(registry, namespace, owner)
+}

@@ -1,0 +1,37 @@
+import { durationMs } from '../../../framework/duration.ts'
+import type { Moment } from './kinds.ts'
+
+export const momentForms =
+  'a revision, a duration such as -2h, or a time such as "yesterday 14:00" or "2026-01-31 08:00"'
+
+/** Times without a zone are those of this machine. Undefined for what is none. */
+export function momentOf(text: string, now: Date): Moment | undefined {
+  const words = text.trim().toLowerCase()
+  if (/^\d+$/.test(words)) return Number.isSafeInteger(Number(words)) ? { revision: Number(words) } : undefined
+  if (words === 'now') return { timeMs: now.getTime() }
+  const agoMs = durationMs(words.replace(/^-/, ''))
+  if (agoMs !== undefined) return { timeMs: now.getTime() - agoMs }
+  const timeMs = dayTimeMs(words, now) ?? dateMs(text.trim())
+  return timeMs === undefined || Number.isNaN(timeMs) ? undefined : { timeMs }
+}
+
+const weekdays = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday']
+
+/** `14:00`, `yesterday`, `yesterday 14:00`, `tuesday 14:00`: the last one before today. */
+function dayTimeMs(words: string, now: Date): number | undefined {
+  const match = /^(?:([a-z]+)\b ?)?(?:(\d{1,2}):(\d{2}))?$/.exec(words)
+  if (match === null || words === '') return undefined
+  const [, day = 'today', hours = '0', minutes = '0'] = match
+  if (Number(hours) > 23 || Number(minutes) > 59) return undefined
+  const weekday = weekdays.indexOf(day)
+  const daysAgo = weekday < 0 ? ['today', 'yesterday'].indexOf(day) : ((now.getDay() - weekday + 6) % 7) + 1
+  if (daysAgo < 0) return undefined
+  const date = now.getDate() - daysAgo
+  return new Date(now.getFullYear(), now.getMonth(), date, Number(hours), Number(minutes)).getTime()
+}
+
+/** A date alone is the beginning of the day here; `Date.parse` takes it for that in London. */
+function dateMs(text: string): number | undefined {
+  const match = /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2}.*))?$/i.exec(text)
+  return match === null ? undefined : Date.parse(`${match[1]}T${match[2]?.replace(' ', '') ?? '00:00'}`)
+}

@@ -1,0 +1,26 @@
+import type { Registry } from '../../../../api/resource/registry.ts'
+import type { ReplicatedStore } from '../../../../mesh/store/replicated/replicated.ts'
+import type { TransactionHistory } from '../../../../mesh/store/replicated/transaction-history.ts'
+import type { Permissions } from './permissions.ts'
+
+export interface HistorySources {
+  store: ReplicatedStore
+  registry: Registry
+}
+
+/** What one question is answered from, and for whom: the same for root's commands and for the API. */
+export interface QueryContext extends HistorySources {
+  past: TransactionHistory
+  rights: Permissions
+}
+
+export function queryContextOf({ store, registry }: HistorySources, rights: Permissions): QueryContext {
+  return { store, registry, past: store.past, rights }
+}
+
+/** With the largest objects, 50 MB. */
+export const readAtOnce = 32
+
+export function* slicesOf<T>(items: readonly T[], size = readAtOnce): Generator<T[]> {
+  for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size)
+}

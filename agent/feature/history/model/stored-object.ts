@@ -1,0 +1,88 @@
+import { parseExactJson } from '../../../../api/object/long-number.ts'
+import type { ApiObject } from '../../../../api/object/object.ts'
+import { objectKey, parseKey } from '../../../../api/resource/cache/key.ts'
+import type { Registry } from '../../../../api/resource/registry.ts'
+import { parseApiVersion } from '../../../../api/schema/resource.ts'
+import type { ObjectName } from './kinds.ts'
+
+export type Owner = NonNullable<ApiObject['metadata']['ownerReferences']>[number]
+
+/** Undefined for a key that is no object's, as those of members, or the marks of quotas (`quota.skein`). */
+export function nameOf(key: string): ObjectName | undefined {
+  const parsed = parseKey(key)
+  if (parsed === undefined) return undefined
+  const { prefix, namespace, name } = parsed
+  const [, group = '', resource = ''] = prefix.split('/')
+  if (group === 'quota.skein') return undefined
+  return { resource: group === 'core' ? resource : `${resource}.${group}`, namespace, name }
+}
+
+/** Of `deployments.apps`. */
+export function groupAndResource(qualified: string): { group: string; resource: string } {
+  const [resource = '', ...group] = qualified.split('.')
+  return { group: group.join('.'), resource }
+}
+
+export function keyOf(resource: string, namespace: string, name: string): string {
+  return objectKey(groupAndResource(resource), namespace, name)
+}
+
+const decoder = new TextDecoder()
+
+export function parsedObject(value: Uint8Array | null | undefined): ApiObject | undefined {
+  return value ? (parseExactJson(decoder.decode(value)) as ApiObject) : undefined
+}
+
+/** What is being deleted is as good as gone: nothing calls it back. */
+export function living(object: ApiObject | undefined): ApiObject | undefined {
+  return object?.metadata.deletionTimestamp === undefined ? object : undefined
+}
+
+export function controllerOf(object: ApiObject | undefined): Owner | undefined {
+  return object?.metadata?.ownerReferences?.find(({ controller }) => controller)
+}
+
+/** Undefined when the owner's kind is not served. */
+export function keyOfOwner(
+  registry: Registry,
+  namespace: string,
+  { apiVersion, kind, name }: Owner,
+): string | undefined {
+  const { group } = parseApiVersion(apiVersion)
+  const found = registry.resources.find((one) => one.group === group && one.kind === kind)
+  return found?.storage && registry.keyOf(found, found.namespaced ? namespace : '', name)
+}
+
+/** As this node has it now. Shared: not to be changed. */
+export function presentObject({ cache }: Registry, key: string): ApiObject | undefined {
+  return cache.of(parseKey(key)!.prefix).get(key)?.object
+}
+
+const reports = new Set([
+  'events',
+  'leases.coordination.k8s.io',
+  'csinodes.storage.k8s.io',
+  'volumeattachments.storage.k8s.io',
+  'csistoragecapacities.storage.k8s.io',
+  'resourceslices.resource.k8s.io',
+])
+const madeForOwners = new Set([
+  'pods',
+  'replicasets.apps',
+  'controllerrevisions.apps',
+  'jobs.batch',
+  'endpointslices.discovery.k8s.io',
+  'resourceclaims.resource.k8s.io',
+])
+
+/** Whether the cluster makes it by itself from other objects, and makes it again. */
+export function isDerived({ resource, name }: ObjectName, object: ApiObject): boolean {
+  const { labels = {} } = object.metadata
+  if (madeForOwners.has(resource)) return controllerOf(object) !== undefined
+  if (resource === 'endpoints') return 'endpoints.kubernetes.io/managed-by' in labels
+  if (resource === 'ipaddresses.networking.k8s.io') return 'ipaddress.kubernetes.io/managed-by' in labels
+  return reports.has(resource) || (resource === 'configmaps' && name === 'kube-root-ca.crt')
+}
+
+/** Of a kind by which parts of the cluster tell how things are. */
+export const isReport = ({ resource }: ObjectName) => reports.has(resource)

@@ -1,0 +1,135 @@
+import { type ApiObject, valueAt } from '../../../../api/object/object.ts'
+import type { Job } from '../../../../api/schema/generated/types/batch-v1.ts'
+import type { PersistentVolume } from '../../../../api/schema/generated/types/core-v1.ts'
+import { keyOf, living } from '../model/stored-object.ts'
+import { annotation, type Path, without } from './plan/content.ts'
+import type { Plan, Step } from './plan/plan.ts'
+
+export const serviceAddresses: Path[] = [
+  ['spec', 'clusterIP'],
+  ['spec', 'clusterIPs'],
+]
+
+export const bindingAnnotations = [
+  'pv.kubernetes.io/bind-completed',
+  'pv.kubernetes.io/bound-by-controller',
+  'volume.kubernetes.io/selected-node',
+  'volume.kubernetes.io/storage-provisioner',
+  'volume.beta.kubernetes.io/storage-provisioner',
+].map(annotation)
+
+/** A job finds its pods by its uid. */
+export const jobSelection: Path[] = ['controller-uid', 'batch.kubernetes.io/controller-uid'].flatMap((label) => [
+  ['metadata', 'labels', label],
+  ['spec', 'selector', 'matchLabels', label],
+  ['spec', 'template', 'metadata', 'labels', label],
+])
+
+/** Of these objects that are gone, those come back whose owner does: an operator cannot make a password or a claim again. */
+export function createDependents(plan: Plan, gone: Map<string, ApiObject>): void {
+  const uids = new Set([...plan.steps.values()].flatMap(({ now, wanted }) => (now ? [] : wanted!.metadata.uid)))
+  for (const { metadata } of plan.terminating.values()) uids.add(metadata.uid)
+  for (let size = 0; size !== uids.size; ) {
+    size = uids.size
+    for (const [key, object] of gone) {
+      if (!object.metadata.ownerReferences?.some(({ uid }) => uids.has(uid))) continue
+      gone.delete(key)
+      uids.add(object.metadata.uid)
+      plan.create(key, object)
+    }
+  }
+}
+
+/** The fields that an object of this kind cannot come back with; undefined when it stays away. */
+type Revival = (plan: Plan, step: Step, object: ApiObject) => Path[] | undefined
+
+const revivals: Record<string, Revival | undefined> = {
+  persistentvolumeclaims: reviveClaim,
+  persistentvolumes(plan, { key }, { spec }) {
+    if (spec?.persistentVolumeReclaimPolicy === 'Delete') plan.note(key, 'had the policy Delete: its data may be gone')
+    return claimIdentity
+  },
+  services(plan, { key }, { spec }) {
+    if (!plan.present(keyOf('ipaddresses.networking.k8s.io', '', String(spec?.clusterIP)))) return []
+    plan.note(key, `gets another address: ${spec?.clusterIP} is taken`)
+    return serviceAddresses
+  },
+  'jobs.batch'(plan, { key }, object) {
+    const { spec, status } = object as unknown as Job
+    const hasEnded = status?.conditions?.some(
+      ({ type, status }) => ['Complete', 'Failed'].includes(type) && status === 'True',
+    )
+    if (hasEnded) return staysAway(plan, key)
+    return spec?.manualSelector ? [] : jobSelection
+  },
+  pods(plan, { key }, { spec, status }) {
+    // The status of pods is not kept for long: one that was to run once may have.
+    if (spec?.restartPolicy !== 'Always' && status?.phase !== 'Running') return staysAway(plan, key)
+    const hasNode = plan.present(keyOf('nodes', '', String(spec?.nodeName))) !== undefined
+    return [['spec', 'ephemeralContainers'], ...(hasNode ? [] : [['spec', 'nodeName']])]
+  },
+  secrets(plan, { key }, { type }) {
+    if (type !== 'kubernetes.io/service-account-token') return []
+    plan.note(key, 'gets a new token')
+    return [['data', 'token'], annotation('kubernetes.io/service-account.uid')]
+  },
+  'volumesnapshots.snapshot.storage.k8s.io'(plan, { key }, { spec }) {
+    if (valueAt(spec, ['source', 'persistentVolumeClaimName']))
+      plan.note(key, "is taken again: it will hold the PVC's present data, not the data of then")
+    return []
+  },
+  nodes(plan, { key }) {
+    plan.note(key, 'is not brought back: a node registers by itself')
+    return undefined
+  },
+}
+
+function staysAway(plan: Plan, key: string): undefined {
+  plan.note(key, 'is not brought back: it would run once more')
+  return undefined
+}
+
+/** Makes what is to come back fit the cluster of now. */
+export function adaptRecreated(plan: Plan): void {
+  for (const step of [...plan.steps.values()]) {
+    const revival = revivals[step.name.resource]
+    if (step.now !== undefined || revival === undefined) continue
+    const dropped = revival(plan, step, step.wanted!)
+    if (dropped === undefined) plan.steps.delete(step.key)
+    else step.wanted = without(step.wanted!, dropped)
+  }
+}
+
+/** Without them a volume waits for whichever claim has that name. */
+const claimIdentity: Path[] = [
+  ['spec', 'claimRef', 'uid'],
+  ['spec', 'claimRef', 'resourceVersion'],
+]
+
+function reviveClaim(plan: Plan, { key, name }: Step, claim: ApiObject): Path[] {
+  const volumeName = claim.spec?.volumeName as string | undefined
+  if (!volumeName) return bindingAnnotations
+  const volumeKey = keyOf('persistentvolumes', '', volumeName)
+  const planned = plan.steps.get(volumeKey)
+  const now = living(plan.present(volumeKey))
+  const volume = planned ? planned.wanted : now
+  const ref = (volume as PersistentVolume | undefined)?.spec?.claimRef
+  if (volume === undefined || (ref && (ref.namespace !== name.namespace || ref.name !== name.name))) {
+    plan.note(key, `comes back without its data: volume ${volumeName} ${volume ? "is another claim's" : 'is gone'}`)
+    return [...bindingAnnotations, ['spec', 'volumeName']]
+  }
+  if (now === undefined || !ref?.uid) return bindingAnnotations
+  if (now.spec?.persistentVolumeReclaimPolicy === 'Delete') {
+    plan.note(key, `gets volume ${volumeName}, which was about to be deleted: look whether its data is whole`)
+  }
+  if (plan.inquiry.rights.may('update', { resource: 'persistentvolumes', namespace: '', name: volumeName })) {
+    const wanted = without(volume, claimIdentity)
+    // The volume stays Released until the binder has seen it, and in that moment its provisioner would delete it.
+    if (wanted.spec!.persistentVolumeReclaimPolicy !== 'Retain') {
+      wanted.spec!.persistentVolumeReclaimPolicy = 'Retain'
+      plan.note(volumeKey, 'has the policy Retain afterwards, so that it is not deleted before it is bound again')
+    }
+    plan.add({ key: volumeKey, now, wanted })
+  } else plan.note(key, `waits until an administrator takes spec.claimRef.uid out of volume ${volumeName}`)
+  return bindingAnnotations
+}

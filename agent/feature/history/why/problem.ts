@@ -1,0 +1,69 @@
+import type { ApiObject } from '../../../../api/object/object.ts'
+import type { Container, ContainerStatus, Pod, PodSpec } from '../../../../api/schema/generated/types/core-v1.ts'
+
+/** What somebody wrote into a pod, or into the template that it was made from. */
+export interface Setting {
+  /** `the limit`. */
+  called: string
+  in(spec: PodSpec): unknown
+}
+
+/** What is wrong with an object by its status, and the setting that most often is behind that. */
+export interface ObjectProblem {
+  text: string
+  setting?: Setting
+}
+
+export function podProblems({ status = {} }: Pod): ObjectProblem[] {
+  const { initContainerStatuses = [], containerStatuses = [], conditions = [], reason, message } = status
+  const troubles = [...initContainerStatuses, ...containerStatuses].flatMap((one) => containerTrouble(one) ?? [])
+  if (reason) troubles.push({ text: told(reason, message) })
+  for (const { type, status: holds, reason, message } of conditions) {
+    if (type === 'DisruptionTarget' && holds === 'True') troubles.push({ text: told(reason ?? type, message) })
+    if (type === 'PodScheduled' && holds === 'False') troubles.push({ text: told('No node takes it', message) })
+  }
+  return troubles
+}
+
+const pullFailures = new Set(['ErrImagePull', 'ImagePullBackOff', 'InvalidImageName', 'ErrImageNeverPull'])
+
+function containerTrouble({ name, state, lastState }: ContainerStatus): ObjectProblem | undefined {
+  const setting = (called: string, of: (container: Container) => unknown): Setting => ({
+    called,
+    in({ initContainers = [], containers = [] }) {
+      const container = [...initContainers, ...containers].find((one) => one.name === name)
+      return container && of(container)
+    },
+  })
+  const image = setting('the image', ({ image }) => image)
+  const { reason = '', message } = state?.waiting ?? {}
+  const ended = state?.terminated ?? lastState?.terminated
+  if (pullFailures.has(reason)) return { text: `Container ${name} cannot pull its image`, setting: image }
+  if (reason.endsWith('Error')) return { text: told(`Container ${name} cannot start`, message ?? reason) }
+  if (ended?.reason === 'OOMKilled') {
+    const limit = setting('the limit', ({ resources }) => resources?.limits?.memory)
+    return { text: `Container ${name} was OOM-killed`, setting: limit }
+  }
+  return ended?.exitCode ? { text: `Container ${name} ended with status ${ended.exitCode}`, setting: image } : undefined
+}
+
+const badConditions = new Set([
+  'Ready False',
+  'Ready Unknown',
+  'Available False',
+  'Progressing False',
+  'Failed True',
+  'ReplicaFailure True',
+  'Degraded True',
+  'Stalled True',
+])
+
+/** Of any kind, whatever shape its status has. */
+export function conditionProblems({ status }: ApiObject): ObjectProblem[] {
+  const conditions = Array.isArray(status?.conditions) ? status.conditions : []
+  return conditions
+    .filter((one) => badConditions.has(`${one?.type} ${one?.status}`))
+    .map(({ type, status, reason, message }) => ({ text: told(`${type} is ${status}`, message ?? reason) }))
+}
+
+const told = (what: string, why: unknown) => (why ? `${what}: ${String(why).replace(/\.$/, '')}` : what)

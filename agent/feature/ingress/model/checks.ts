@@ -1,0 +1,97 @@
+/**
+ * What people's text has to be like to get into a plan. The API has checked much of it, but annotations are any text, and
+ * Gateway API's definitions are whichever somebody installed.
+ */
+import type { Cors, HeaderChanges } from './gateway-kinds.ts'
+
+/** Why something cannot be served: a sentence, and a reason as conditions and events have it. */
+export class ValidationError extends Error {
+  constructor(
+    message: string,
+    readonly reason = 'UnsupportedValue',
+  ) {
+    super(message)
+  }
+}
+
+/** What `make` gives, or why it refused. */
+export function attempt<T>(make: () => T): T | ValidationError {
+  try {
+    return make()
+  } catch (error) {
+    if (error instanceof ValidationError) return error
+    throw error
+  }
+}
+
+export const quoted = (text: string): string => JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}...` : text)
+
+export function checkedHost(host: string): string {
+  if (host.length <= 253 && /^(\*\.)?[a-z0-9][a-z0-9.-]*$/.test(host)) return host
+  throw new ValidationError(`${quoted(host)} is no host name`)
+}
+
+/** Of a header, a cookie or a query's parameter. */
+export function checkedName(name: string): string {
+  if (name.length <= 256 && /^\w[\w.-]*$/.test(name)) return name
+  throw new ValidationError(`the name ${quoted(name)} may have letters, digits, "_", "." and "-" only`)
+}
+
+export function checkedText(text: string, maxBytes = 4096): string {
+  if (Buffer.byteLength(text) > maxBytes) throw new ValidationError(`${quoted(text)} is longer than ${maxBytes} bytes`)
+  if (/[^\t -~\u0080-\uffff]/.test(text))
+    throw new ValidationError(`${quoted(text)} has a line break or control character`)
+  return text
+}
+
+export function checkedPath(path: string): string {
+  if (path.startsWith('/')) return checkedText(path, 1024)
+  throw new ValidationError(`the path ${quoted(path)} does not begin with "/"`)
+}
+
+export function checkedNumber(value: number, least: number, most: number): number {
+  if (Number.isInteger(value) && value >= least && value <= most) return value
+  throw new ValidationError(`a whole number from ${least} to ${most} is expected`)
+}
+
+export function checkedRedirect(status: number): number {
+  if ([301, 302, 303, 307, 308].includes(status)) return status
+  throw new ValidationError('the status of a redirect is 301, 302, 303, 307 or 308')
+}
+
+/** They say where a message ends: who changes them could put words into the next answer on a client's connection. */
+const framing = new Set(['content-length', 'transfer-encoding', 'connection', 'upgrade'])
+
+export function checkedHeaders(changes: HeaderChanges): HeaderChanges {
+  const given = [...(changes.set ?? []), ...(changes.add ?? [])]
+  for (const { value } of given) checkedText(value)
+  for (const name of [...given.map(({ name }) => name), ...(changes.remove ?? [])]) {
+    if (framing.has(checkedName(name).toLowerCase()))
+      throw new ValidationError(`the header ${name} is the proxy's own to set`)
+  }
+  return changes
+}
+
+export function checkedOrigins(origins: string[]): string[] {
+  if (origins.length > 64) throw new ValidationError('there are more than 64 origins')
+  return origins.map((origin) => checkedText(origin, 253))
+}
+
+const maxWays = 4096
+const maxSettingsBytes = 2 * 1024 * 1024
+
+/** A small object can multiply out to a configuration that would hold up every node. */
+export function checkSize(ways: number, settingsBytes: number): void {
+  const advice = 'it is too large to be served: divide it, since its hosts, paths and backends multiply to more than'
+  if (ways > maxWays) throw new ValidationError(`${advice} ${maxWays} routes`)
+  if (settingsBytes > maxSettingsBytes) throw new ValidationError(`${advice} 2 MiB of settings`)
+}
+
+export function checkedCors(cors: Cors): Cors {
+  for (const list of [cors.allowOrigins, cors.allowMethods, cors.allowHeaders, cors.exposeHeaders]) {
+    checkedText(list?.join(', ') ?? '')
+  }
+  checkedOrigins(cors.allowOrigins ?? [])
+  checkedNumber(cors.maxAge ?? 0, 0, 2 ** 31)
+  return cors
+}

@@ -1,0 +1,30 @@
+import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
+import { AnnotationReader, count, flag, oneOf, sameSite, traefik } from './annotation-reader.ts'
+import { checkedName, ValidationError } from './checks.ts'
+import { digestOf, type StickyCookie } from './model.ts'
+
+/** What Traefik's users write on the Service, not on the Ingress. */
+export function serviceOptions(service: Service): {
+  scheme?: string
+  sticky?: StickyCookie
+  remarks: ValidationError[]
+} {
+  const reader = new AnnotationReader(service)
+  const name = service.metadata!.name!
+  const cookie = `${traefik}service.sticky.cookie`
+  const scheme = reader.read(`${traefik}service.serversscheme`, oneOf('http', 'https', 'h2c'))
+  let sticky: StickyCookie | undefined
+  if (reader.read(cookie, flag)) {
+    reader.read(`${cookie}.httponly`, oneOf('true'))
+    sticky = {
+      name: reader.read(`${cookie}.name`, checkedName) ?? `_${digestOf(name).slice(0, 5)}`,
+      maxAgeSeconds: reader.read(`${cookie}.maxage`, count),
+      isSecure: reader.read(`${cookie}.secure`, flag) ?? false,
+      sameSite: reader.read(`${cookie}.samesite`, sameSite),
+    }
+  }
+  const remarks = reader.remarks.map(
+    ({ message, reason }) => new ValidationError(`on the Service ${name} ${message}`, reason),
+  )
+  return { scheme, sticky, remarks }
+}

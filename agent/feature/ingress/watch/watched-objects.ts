@@ -1,0 +1,82 @@
+import type { Client } from '../../../../api/client/client.ts'
+import type { Informer } from '../../../../api/client/informer.ts'
+import { createInformer } from '../../../../api/client/reflector.ts'
+import type { KubernetesObject } from '../../../../api/object/object.ts'
+import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
+import { customresourcedefinitions } from '../../../../api/schema/generated/resources.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { Objects } from '../model/sources.ts'
+
+/** `before` is absent where the object came or went. */
+export type Changed = (ref: ResourceRef, object: KubernetesObject, before?: KubernetesObject) => void
+
+/** Informers by their kinds. Those of custom kinds run while their definitions are there. */
+export class WatchedObjects implements Objects {
+  changed: Changed = () => {}
+  readonly #client: Client
+  readonly #log: Logger
+  readonly #informers = new Map<ResourceRef, { informer: Informer<KubernetesObject>; served: ResourceRef }>()
+  readonly #custom = new Set<ResourceRef>()
+
+  constructor(
+    client: Client,
+    readonly slicesOf: Objects['slicesOf'],
+    log: Logger,
+  ) {
+    this.#client = client
+    this.#log = log
+    this.follow(customresourcedefinitions)
+  }
+
+  follow(ref: ResourceRef, only: { namespace?: string; fieldSelector?: string } = {}, served = ref): void {
+    const informer = createInformer(this.#client, served, { ...only, log: this.#log })
+    this.#informers.set(ref, { informer, served })
+    const tell = (object: KubernetesObject, before?: KubernetesObject) => {
+      if (ref === customresourcedefinitions) this.followCustom()
+      else this.changed(ref, object, before)
+    }
+    informer.addHandler({ added: tell, deleted: tell, updated: (before, object) => tell(object, before) })
+  }
+
+  /** In the version that the definition stores: earlier releases of Gateway API have some kinds in no `v1`. */
+  followCustom(...more: ResourceRef[]): void {
+    for (const ref of more) this.#custom.add(ref)
+    for (const ref of this.#custom) {
+      const definition = this.get(customresourcedefinitions, `${ref.resource}.${ref.group}`)
+      const isEstablished = definition?.status?.conditions?.some(
+        ({ type, status }) => type === 'Established' && status === 'True',
+      )
+      const versions = isEstablished ? definition!.spec.versions.filter(({ served }) => served) : []
+      const version = (versions.find(({ storage }) => storage) ?? versions[0])?.name
+      const running = this.#informers.get(ref)
+      if (running?.served.version === version) continue
+      running?.informer.stop()
+      this.#informers.delete(ref)
+      if (version) this.follow(ref, {}, { ...ref, version })
+      for (const object of running?.informer.list() ?? []) this.changed(ref, object)
+    }
+  }
+
+  /** By which a kind is written. */
+  served<T extends KubernetesObject>(ref: ResourceRef<T>): ResourceRef<T> {
+    return (this.#informers.get(ref)?.served ?? ref) as ResourceRef<T>
+  }
+
+  /** Resolves when every informer has its first list, those that were started meanwhile too. */
+  async synced(): Promise<void> {
+    // The one that was stopped meanwhile is not waited for.
+    for (const { informer } of this.#informers.values()) await informer.synced().catch(() => {})
+  }
+
+  list<T extends KubernetesObject>(ref: ResourceRef<T>, namespace?: string): T[] {
+    return (this.#informers.get(ref)?.informer.list(namespace) ?? []) as T[]
+  }
+
+  get<T extends KubernetesObject>(ref: ResourceRef<T>, key: string): T | undefined {
+    return this.#informers.get(ref)?.informer.get(key) as T | undefined
+  }
+
+  stop(): void {
+    for (const { informer } of this.#informers.values()) informer.stop()
+  }
+}

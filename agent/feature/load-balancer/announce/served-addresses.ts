@@ -1,0 +1,56 @@
+import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
+import { parseAddress } from '../../../network/address/address.ts'
+import { type NetworkAccess, readyNodes } from '../../../network/network-access.ts'
+import type { Plan } from '../../../network/ownership/announcement-plan.ts'
+import type { ApiAddress } from '../../../network/ownership/api-address.ts'
+import { proxyStateOf } from '../../../network/ownership/ingress-state.ts'
+import { isServedByNodes } from '../../../network/services/service-frontends.ts'
+import { sourceRangesOf } from '../../../network/services/source-ranges.ts'
+import type { DeviceCandidacy } from './devices.ts'
+import type { Ipv6Relay } from './ipv6-relay.ts'
+
+/** An address that this node would answer for, with what it takes to serve there if it is of IPv6. */
+export interface Served {
+  wish: DeviceCandidacy
+  relays: Ipv6Relay[]
+}
+
+/** Of the plan's addresses those at which this node serves every service. */
+export function servedOfPlan(
+  plan: Plan,
+  nodeName: string,
+  access: Pick<NetworkAccess, 'service' | 'slices' | 'nodes'>,
+): Served[] {
+  const proxy = proxyStateOf(access.nodes().find(({ metadata }) => metadata?.name === nodeName) ?? {})
+  const isServedHere = (key: string) => {
+    const service = access.service(key)
+    if (service && isServedByNodes(service)) return proxy.ports.length > 0
+    const keepsLocal = service?.spec?.externalTrafficPolicy === 'Local'
+    return !keepsLocal || readyNodes(access.slices(key)).includes(nodeName)
+  }
+  return plan.addresses.flatMap(({ address, services, group }) => {
+    const own = plan.groups[group]!.find(({ node }) => node === nodeName)
+    if (own === undefined || !services.every(isServedHere)) return []
+    const relays = address.includes(':') ? services.flatMap((key) => relaysOf(address, access.service(key))) : []
+    return { wish: { address, weight: own.weight, devices: own.devices }, relays }
+  })
+}
+
+function relaysOf(address: string, service: Service | undefined): Ipv6Relay[] {
+  const { ports = [], clusterIP: host } = service?.spec ?? {}
+  const allowedFrom = service && sourceRangesOf(service)
+  return ports.flatMap(({ protocol, port }): Ipv6Relay[] => {
+    if (protocol === 'SCTP' || !host) return []
+    return [{ address, protocol: protocol === 'UDP' ? 'udp' : 'tcp', port, to: { host, port }, allowedFrom }]
+  })
+}
+
+/** Every node serves the API. Its address stays where it is when a node returns: watches and shells would be cut for nothing. */
+export function servedOfApi(addresses: readonly ApiAddress[], to: ApiAddress): Served[] {
+  return addresses
+    .filter(({ host }) => parseAddress(host))
+    .map(({ host: address, port }) => ({
+      wish: { address, weight: 0, stays: true },
+      relays: address.includes(':') ? [{ address, protocol: 'tcp', port, to }] : [],
+    }))
+}

@@ -1,0 +1,155 @@
+/**
+ * The one TCP connection that a node makes to an entrance, sealed by Noise, whose handshake proves its cluster. Each message
+ * begins with its kind: words (JSON) or a frame of the tunnels, one of which the entrance opens for each client.
+ */
+import type { Socket } from 'node:net'
+import NoiseSecretStream, { type NoiseKeyPair } from '@hyperswarm/secret-stream'
+import type { Duplex } from 'streamx'
+import { type SessionStream, TunnelSession } from '../../../mesh/tunnel/session.ts'
+import { TunnelStream } from '../../../mesh/tunnel/tunnel-stream.ts'
+import type { Route } from './allow-list.ts'
+
+/** A node's, once the entrance has spoken: at each change, and every few seconds, so that what was refused is tried again. */
+export interface Offer {
+  routes: Route[]
+}
+
+/** The entrance's: at first, and to each offer. */
+export interface OfferResponse {
+  /** Why the cluster may publish nothing. */
+  refusal?: string
+  /** Each with why it is not served, or ''. */
+  routes: [Route, string][]
+}
+
+/** A client of the entrance. */
+export interface ClientStream {
+  client: string
+  clientPort: number
+  /** The entrance's. */
+  port: number
+  /** Absent where the port itself is published. */
+  name?: string
+}
+
+/** What the other end sends is unchecked. A throw refuses a visit; of `said` it ends the line. */
+export interface TunnelConnectionEvents<Heard> {
+  opened?(remoteKey: string): void
+  said(words: Heard): void
+  visited?(visit: ClientStream, tunnel: Duplex): void
+  closed(reason: string): void
+}
+
+const kinds = { words: 1, frame: 2 }
+const keepAliveMs = 2000
+const silenceMs = 15_000
+/** More than a handshake has. */
+const maxStrangerBytes = 1024
+/** Clients' bytes wait while the line is full; answers and refusals do not. */
+const maxUnreadBytes = 4 * 1024 * 1024
+
+export class TunnelConnection<Said, Heard> {
+  readonly #socket: Socket
+  readonly #stream: NoiseSecretStream
+  readonly #session: TunnelSession
+  #unreadBytes = 0
+  #reason: string | undefined
+
+  constructor(socket: Socket, role: 'node' | 'entrance', keyPair: NoiseKeyPair, events: TunnelConnectionEvents<Heard>) {
+    this.#socket = socket.setNoDelay(true)
+    const stream = new NoiseSecretStream(role === 'node', socket as unknown as Duplex, { keyPair })
+    this.#stream = stream
+    this.#session = new TunnelSession({
+      send: (frame) => this.#send(kinds.frame, frame),
+      opening: (opened, request) => take(opened, request, events),
+    })
+    const silence = setTimeout(() => this.close('it does not answer'), silenceMs)
+    let isOpen = false
+    socket.on('data', () => {
+      if (isOpen) silence.refresh()
+      else if (socket.bytesRead > maxStrangerBytes) this.close('another program answers there')
+    })
+    socket.on('error', ({ code, message }: NodeJS.ErrnoException) => this.close(code ?? message))
+    socket.on('end', () => socket.destroy())
+    socket.on('close', () => {
+      clearTimeout(silence)
+      stream.destroy()
+      this.#session.close('the line is gone')
+      events.closed(this.#reason ?? 'it closed the connection')
+    })
+    stream.setKeepAlive(keepAliveMs)
+    stream.on('error', ({ message }: Error) => this.close(message))
+    stream.on('drain', () => {
+      this.#unreadBytes = 0
+      this.#session.drained()
+    })
+    stream.on('data', (message) => this.#received(message as Buffer, events))
+    void stream.opened.then((isOpened) => {
+      isOpen = isOpened
+      if (isOpen && !socket.destroyed) events.opened?.(stream.remotePublicKey.toString('hex'))
+    })
+  }
+
+  say(words: Said): void {
+    this.#send(kinds.words, Buffer.from(JSON.stringify(words)))
+  }
+
+  /** Rejects when the node refuses, has its fill, or does not answer in time. */
+  visit(visit: ClientStream, timeoutMs: number): Promise<Duplex> {
+    return new Promise((resolve, reject) => {
+      const stream = this.#session.open(JSON.stringify(visit), { data() {}, ended() {}, reset() {} })
+      const timer = setTimeout(() => tunnel.destroy(), timeoutMs)
+      const tunnel = tunnelOf(stream, () => {
+        clearTimeout(timer)
+        resolve(tunnel)
+      })
+      tunnel.on('close', () => {
+        clearTimeout(timer)
+        reject(new Error('the node did not take the connection'))
+      })
+    })
+  }
+
+  close(reason = 'closed here'): void {
+    this.#reason ??= reason
+    this.#socket.destroy()
+  }
+
+  #send(kind: number, bytes: Uint8Array): boolean {
+    if (this.#stream.write(Buffer.concat([Uint8Array.of(kind), bytes]))) return true
+    this.#unreadBytes += bytes.length
+    if (this.#unreadBytes > maxUnreadBytes) this.close('it asks and does not read')
+    return false
+  }
+
+  #received(message: Buffer, events: TunnelConnectionEvents<Heard>): void {
+    try {
+      if (message[0] === kinds.frame) this.#session.receive(message.subarray(1))
+      if (message[0] === kinds.words) events.said(JSON.parse(message.toString('utf8', 1)))
+    } catch {
+      this.close('it is not understood')
+    }
+  }
+}
+
+function take(stream: SessionStream, request: string, { visited }: TunnelConnectionEvents<never>): void {
+  if (visited === undefined) throw new Error('nodes open no tunnels')
+  try {
+    visited(JSON.parse(request), tunnelOf(stream))
+    stream.accept()
+  } catch (error) {
+    stream.reset((error as Error).message)
+  }
+}
+
+function tunnelOf(stream: SessionStream, accepted?: () => void): TunnelStream {
+  const tunnel = new TunnelStream(stream)
+  stream.events = {
+    accepted,
+    data: (bytes) => tunnel.received(bytes),
+    ended: () => tunnel.ended(),
+    reset: (why) => tunnel.wasReset(why),
+  }
+  // 'close' follows.
+  return tunnel.on('error', () => {})
+}

@@ -1,0 +1,63 @@
+import { get } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { configmaps } from '../../../api/schema/generated/resources.ts'
+import { challengesName as name } from '../ingress/plan/plan.ts'
+import type { Publish } from './acme-order.ts'
+import type { CertificateOptions } from './options.ts'
+import { settingsNamespace as namespace } from './settings.ts'
+
+/** For a node that runs no proxy, or has another program on port 80, and so never answers. */
+const patienceMs = 30_000
+
+/**
+ * The proxy of every node answers from one ConfigMap, so it does not matter which the authority asks. Each write has all answers of this
+ * leader, so that those of one that was lost go.
+ */
+export function publisher({ client, linkedAddresses }: CertificateOptions, signal: AbortSignal): Publish {
+  const shown = new Set<Record<string, string>>()
+  let written: Promise<unknown> = Promise.resolve()
+  const apply = () => {
+    const object = {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name, namespace },
+      data: Object.assign({}, ...shown),
+    }
+    return client
+      .resource(configmaps, namespace)
+      .patch(name, object, { type: 'apply', force: true, fieldManager: 'skein-certificates' })
+  }
+  const write = () => {
+    written = written.then(apply, apply)
+    return written
+  }
+  return async (answers, work) => {
+    shown.add(answers)
+    try {
+      await write()
+      // An authority asks only once, and a proxy may only just be starting.
+      await Promise.all(linkedAddresses().map((address) => untilAnswered(address, Object.entries(answers)[0]!, signal)))
+      await work()
+    } finally {
+      shown.delete(answers)
+      // What is left does no harm, and goes with the next write.
+      await write().catch(() => {})
+    }
+  }
+}
+
+async function untilAnswered(host: string, [token, answer]: [string, string], signal: AbortSignal): Promise<void> {
+  const path = `/.well-known/acme-challenge/${token}`
+  for (const endMs = performance.now() + patienceMs; performance.now() < endMs; ) {
+    await sleep(500, undefined, { signal })
+    const { promise, resolve } = Promise.withResolvers<unknown>()
+    // Not by fetch, which obeys HTTP_PROXY. An answer is short, and comes in one piece.
+    const request = get({ host, path, agent: false }, (response) =>
+      response.once('data', resolve).on('end', resolve).on('error', resolve),
+    )
+    request.on('error', resolve)
+    const said = await Promise.race([promise, sleep(2000)])
+    request.destroy()
+    if (String(said).trim() === answer) return
+  }
+}

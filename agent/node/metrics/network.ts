@@ -1,0 +1,45 @@
+import type { MetricSample } from '../../../api/server/metrics.ts'
+import { counter, gauge } from '../../framework/metrics.ts'
+import type { TransportMetrics } from '../../network/inter-node/transport-meter.ts'
+import type { NetworkCounters } from '../../network/network.ts'
+
+const rcodeNames = ['NOERROR', 'FORMERR', 'SERVFAIL', 'NXDOMAIN', 'NOTIMP', 'REFUSED']
+
+/** What the network of this node has counted, and how it reaches each other node. Pure. */
+export function networkMetrics(counters: NetworkCounters, ways: ReadonlyMap<string, TransportMetrics>): MetricSample[] {
+  const { dns, forwarder, services, policies } = counters
+  const count = (name: string, help: string, value: number, labels?: Record<string, string>) =>
+    counter(`skein_${name}_total`, help, value, labels)
+  const queries = 'DNS queries received.'
+  const forwards = 'DNS queries that left for other servers, or were answered from what those had said.'
+  const rules = 'Transactions on the table of services.'
+  const policyRules = 'Transactions on the table of network policies.'
+  return [
+    count('dns_queries', queries, dns.udpQueries, { protocol: 'udp' }),
+    count('dns_queries', queries, dns.tcpQueries, { protocol: 'tcp' }),
+    count('dns_malformed_queries', 'DNS queries that could not be read.', dns.malformed),
+    count('dns_cluster_answers', "DNS queries answered from the cluster's own names.", dns.local),
+    count('dns_truncated_answers', 'DNS answers that had to be asked for by TCP.', dns.truncated),
+    ...Object.entries(dns.byRcode).map(([code, value]) =>
+      count('dns_answers', 'DNS answers.', value, { rcode: rcodeNames[Number(code)] ?? code }),
+    ),
+    ...Object.entries(forwarder).map(([result, value]) => count('dns_forwards', forwards, value, { result })),
+    ...Object.entries(services).map(([result, value]) => count('service_rules', rules, value, { result })),
+    ...Object.entries(policies).map(([result, value]) => count('network_policy_rules', policyRules, value, { result })),
+    ...[...ways]
+      .flatMap(([node, figures]) => wayFigures(node, figures))
+      .sort((one, other) => (one.name < other.name ? -1 : one.name > other.name ? 1 : 0)),
+  ]
+}
+
+function wayFigures(node: string, { kind, isWorking, roundTripMs, loss }: TransportMetrics): MetricSample[] {
+  const isUp = isWorking === false || kind === 'none' ? 0 : 1
+  const figures = [
+    gauge('skein_network_way', 'How packets get to a node: 1 when it answers.', isUp, { node, way: kind }),
+  ]
+  const help = 'Of probes that take the way of packets to a node.'
+  if (roundTripMs !== undefined)
+    figures.push(gauge('skein_network_round_trip_seconds', help, roundTripMs / 1000, { node }))
+  if (loss !== undefined) figures.push(gauge('skein_network_loss_ratio', help, loss, { node }))
+  return figures
+}
