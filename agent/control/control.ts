@@ -33,7 +33,7 @@ export interface ControlOptions {
   random?: () => number
 }
 
-/** All loops of a leader, from scheduler to garbage collector. */
+/** The leader's scheduler and controllers. */
 export interface Control {
   /** Resolves when every loop has its first lists and works. Rejects only when stopped before. */
   ready(): Promise<void>
@@ -42,8 +42,8 @@ export interface Control {
 }
 
 /**
- * Starts the loops that only the leader runs. Returns at once. A loop whose writes are refused because the term is
- * over backs off; whoever started the control stops it.
+ * Starts the scheduler and controllers, which only the leader runs, and returns at once. A controller whose writes are
+ * rejected because the term is over backs off; the caller must stop it.
  */
 export function startControl(options: ControlOptions): Control {
   const log = options.log.child('control')

@@ -13,7 +13,7 @@ import {
 import { hardwareFlags } from './hardware/flags.ts'
 import { defaultHardThresholds, parseThreshold, type Threshold } from './model/eviction-thresholds.ts'
 import { sysctlNamespace } from './pod/admission/sysctls.ts'
-import type { ShutdownGrace } from './worker-options.ts'
+import type { ShutdownGrace } from './shutdown/graceful-shutdown.ts'
 
 const evictionFlags = flagGroup(
   {

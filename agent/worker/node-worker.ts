@@ -53,7 +53,7 @@ export interface NodeWorkerDependencies {
   stateDirectory: string
 }
 
-/** The worker once its runtime answers. */
+/** The running worker, created once the container runtime responds. */
 export class NodeWorker implements Worker {
   readonly podStreams: PodStreams
   readonly #given: NodeWorkerDependencies

@@ -25,8 +25,8 @@ const parallelRemovals = 8
 const removalTimeoutMs = 60_000
 
 /**
- * Ends all pods of a worker that has stopped, and the runtime inside the executable, and removes what they left on the
- * machine: processes, mounts, cgroups, state. The data directory itself stays. Safe to repeat after a failure.
+ * Stops all pods of a stopped worker and the embedded runtime, and removes their processes, mounts, cgroups and state.
+ * The data directory is kept. Safe to repeat after a failure.
  */
 export async function removeWorker(options: RemoveWorkerOptions): Promise<void> {
   const { log, cgroupRoot = '' } = options

@@ -11,13 +11,8 @@ import type { HardwareSettings } from './hardware/allocation/settings.ts'
 import type { PullStatus } from './image/images.ts'
 import type { ListedImage } from './image/listing.ts'
 import type { Threshold } from './model/eviction-thresholds.ts'
+import type { ShutdownGrace } from './shutdown/graceful-shutdown.ts'
 import type { VolumeFolder } from './volume/local-path/folder-report.ts'
-
-/** How long pods have to end before their server does, and how much of that is kept for the critical ones. */
-export interface ShutdownGrace {
-  totalMs: number
-  criticalMs: number
-}
 
 export interface WorkerOptions {
   /** Acts as this node, e.g. user `system:node:NAME`. */

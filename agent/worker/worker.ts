@@ -38,8 +38,8 @@ export type { Worker, WorkerOptions, WorkerStatus } from './worker-options.ts'
 const parallelCreations = 6
 
 /**
- * Brings the pods of this node to life. Resolves once the runtime answers and the node is registered. Rejects when it
- * cannot, or with the signal's reason: then nothing of it runs any more but the runtime and the containers.
+ * Starts this node's worker. Resolves once the runtime responds and the node is registered. Rejects on failure or with
+ * the signal's reason; only the runtime and its containers keep running then.
  */
 export async function startWorker(options: WorkerOptions): Promise<Worker> {
   const dataDirectory = resolve(options.dataDirectory)

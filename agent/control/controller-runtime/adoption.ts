@@ -17,11 +17,10 @@ import type { ControlContext } from './context.ts'
 import type { Writer } from './writer.ts'
 
 /**
- * Writes what a claim found to be adopted and released; true when something was written. Before it adopts it asks the
- * server whether the owner still is the same and not being deleted: its informer could be behind.
+ * Adopts and releases the objects in a ClaimResult; true if anything was written. Before adopting, it confirms with the
+ * API server that the owner is unchanged and not terminating, because the informer may lag.
  * Source: k8s.io/kubernetes/pkg/controller/controller_ref_manager.go, AdoptPod, ReleasePod, RecheckDeletionTimestamp.
- *
- * @param finalizer comes and goes with the owner
+ * @param finalizer added on adoption and removed on release
  */
 export async function adoptAndRelease<O extends ApiObject, T extends ApiObject>(
   context: ControlContext,

@@ -1,8 +1,8 @@
 import type { APIService } from '../../../api/schema/generated/types/apiregistration-v1.ts'
 import type { CertificateSigningRequest } from '../../../api/schema/generated/types/certificates-v1.ts'
-import type { NamespaceContent } from '../controller/namespace/content.ts'
+import type { NamespaceContent } from '../object/resources.ts'
 
-/** Somebody who asks for a certificate, as the API server wrote it down. */
+/** The requester of a certificate, as recorded by the API server. */
 export interface Requester {
   name: string
   groups: string[]
@@ -11,31 +11,39 @@ export interface Requester {
 export interface RequestedSubject {
   commonName: string
   organizations: string[]
-  /** Other names, by their kind: `dns`, `ip`, `email`, `url`. */
+  /** Subject alternative names, by type: `dns`, `ip`, `email`, `url`. */
   names: { type: string; value: string }[]
 }
 
-/** What loops have done by who holds the cluster's keys and knows the way to its API servers. */
+/**
+ * Operations that controllers delegate to the node, which holds the cluster's keys and can reach aggregated API
+ * servers.
+ */
 export interface ClusterAuthority {
-  /** Of certificates by which API servers show servers of extensions who they are: the authority, PEM, and the name in them. */
+  /** The front proxy's CA (PEM) and client name, by which aggregated API servers authenticate the API server. */
   frontProxy(): Promise<{ caPem: string; name: string }>
-  /** What is wrong with the server that an APIService names; undefined: it answers. */
+  /** Why the server of an APIService is unavailable; undefined if it responds. */
   probe(service: APIService): Promise<string | undefined>
   /**
-   * Has the servers of extensions delete what they keep in a namespace, and says what is left there. `unknown`: group-versions
-   * whose server could not be asked.
+   * Deletes a namespace's objects in aggregated API servers, and returns what remains. `unknown` lists the group
+   * versions whose server was unreachable.
    */
   clearNamespace(namespace: string): Promise<{ left: NamespaceContent; unknown: string[] }>
   /**
-   * What the server of a metrics API answers to a GET of `path` below the first of these versions that there is. Undefined:
-   * no APIService names one. Rejects with the server's own words.
+   * GETs `path` from a metrics API, in the first of these versions that exists. Undefined if no APIService serves any.
+   * Rejects with the server's message.
    */
   readMetrics(question: { group: string; versions: readonly string[]; path: string }): Promise<unknown>
-  /** Throws for what is no request. */
+  /** Throws if the PEM is not a certificate request. */
   subjectOf(requestPem: string): RequestedSubject
   sign(requestPem: string, usages: readonly string[], lifetimeMs: number): Promise<string>
-  /** Whether a server of this release wrote down who asks; those of earlier ones stored what the request said of that. */
+  /**
+   * Whether an API server of this release recorded the requester. Earlier releases stored whatever the request claimed.
+   */
   isRequesterProven(request: CertificateSigningRequest): Promise<boolean>
-  /** Whether roles let him create this subresource of certificate requests: then his request needs no person's approval. */
+  /**
+   * Whether RBAC lets the requester create this subresource of CertificateSigningRequests, which allows automatic
+   * approval.
+   */
   mayRequest(requester: Requester, subresource: string): boolean
 }

@@ -4,7 +4,7 @@ import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Informers } from './informers.ts'
 
-/** What every loop is given. */
+/** The dependencies of every controller. */
 export interface ControlContext {
   /** Its writes carry the leader's term. */
   client: Client
@@ -14,17 +14,20 @@ export interface ControlContext {
   log: Logger
   /** [0, 1). */
   random: () => number
-  /** When each node was last heard of over the mesh, by its name (`clock.monotonicMs()`), as far as this leader has heard. */
+  /** When this leader last heard from each node over the mesh (`clock.monotonicMs()`), by node name. */
   heard: () => ReadonlyMap<string, number>
-  /** Sees to it that no build that would harm custom objects takes part; else answers with who does, and what to do. */
+  /**
+   * Ensures that no node runs a release that would damage custom resources. Otherwise returns a message with the nodes
+   * and the remedy.
+   */
   readyForCustomObjects: () => Promise<string | undefined>
 }
 
-/** Something the leader runs. */
+/** A controller or scheduler that the leader runs. */
 export interface Runnable {
   readonly name: string
-  /** Resolves once its informers have their first list and it works. */
+  /** Resolves once its informers have synced and it is running. */
   start(): Promise<void>
-  /** Resolves when nothing of it runs any more. */
+  /** Resolves once it has stopped completely. */
   stop(): Promise<void>
 }

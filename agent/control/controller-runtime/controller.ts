@@ -9,7 +9,7 @@ import { Expectations } from './expectations.ts'
 import { queueObserver } from './queue-metrics.ts'
 import { Writer } from './writer.ts'
 
-/** Which keys an event of this resource makes the controller work on. */
+/** Maps the events of a resource to work keys. */
 export interface Watch {
   ref: ResourceRef
   added(object: KubernetesObject): ObjectKey[]
@@ -24,15 +24,18 @@ export interface ControllerDefinition {
   /** Upstream's service account, when it is not the name. */
   account?: string
   watches: Watch[]
-  /** Keys worked on once at the start, whatever there is. */
+  /** Keys reconciled once at the start, even without an event. */
   initial?: ObjectKey[]
   /** Keys worked on at the same time. Default 5. */
   concurrency?: number
-  /** Never worked on before its own writes are seen. Answers with milliseconds after which to look again. */
+  /**
+   * Not called before the key's earlier writes are observed. Resolves to the milliseconds after which to requeue the
+   * key.
+   */
   reconcile(key: ObjectKey, writer: Writer): Promise<number | undefined>
 }
 
-/** A watch whose objects of any kind of event give the same keys; an update gives those of before and after. */
+/** A watch that maps every event by the same function; an update yields the keys of the old and the new object. */
 export function watch<T extends KubernetesObject>(ref: ResourceRef<T>, keysOf: (object: T) => ObjectKey[]): Watch {
   const of = keysOf as (object: KubernetesObject) => ObjectKey[]
   return {
@@ -43,19 +46,19 @@ export function watch<T extends KubernetesObject>(ref: ResourceRef<T>, keysOf: (
   }
 }
 
-/** A resource that is read, and whose events give no work. */
+/** Declares a resource that is only read; its events queue no work. */
 export function reads<T extends KubernetesObject>(ref: ResourceRef<T>): Watch {
   return watch(ref, () => [])
 }
 
 /** Keys that wait for their own writes are looked at again this often. */
 const unseenDelayMs = 10
-/** Causes kept; the rest is written without. */
+/** The limit of remembered causes; further writes carry no cause. */
 const maxCauses = 10_000
 
 /**
- * Informers -> keys -> queue -> reconcile: the shell around every controller's core. A conflict means that somebody
- * else was faster; the informer will show it, and the key is tried again.
+ * Informers -> keys -> queue -> reconcile: the runner of every controller. After a write conflict the key is retried,
+ * once the informer shows the other write.
  */
 export class Controller implements Runnable {
   readonly #context: ControlContext
@@ -88,7 +91,7 @@ export class Controller implements Runnable {
     this.#queue = createWorkQueue({ work: (key) => this.#work(key), ...options })
     for (const { ref, added, updated, deleted } of watches) {
       const informer = informers.of(ref)
-      // A handler added late is told of what is there already.
+      // A handler that is added late receives the existing objects.
       informer.addHandler({
         added: (object) => this.#enqueue(added(object), object),
         updated: (previous, object) => this.#enqueue(updated(previous, object), object),
@@ -145,8 +148,8 @@ export class Controller implements Runnable {
   }
 
   /**
-   * After a write of which nothing is known: the informers have to show the newest state first, with what came of it.
-   * Otherwise the key would be worked on as if nothing had been written, and its pods be made twice.
+   * After a write with an unknown outcome, waits until the informers show the latest state. Otherwise the key would be
+   * reconciled as if nothing had been written, and its pods would be created twice.
    */
   async #settle(key: ObjectKey): Promise<void> {
     const { client, informers, clock } = this.#context

@@ -15,14 +15,14 @@ interface Expected {
 const patienceMs = 5 * 60_000
 
 /**
- * What a loop wrote and its informers have not shown yet. A key with such writes is not worked on: it would act on
- * what it had before, and make its pods twice. Upstream counts creations and deletions; here all informers follow
- * one order of revisions, so that it is enough to wait until they have come as far as the writes.
+ * Tracks a controller's writes that its informers have not shown yet. Such a key is not reconciled, because it would
+ * act on stale data and create its pods twice. Upstream counts creations and deletions; here all informers share one
+ * revision order, so it is enough to wait for the writes' revisions.
  */
 export class Expectations {
   #expected = new Map<ObjectKey, Expected>()
 
-  /** `work` wrote `object`, as the server answered it. */
+  /** Records that the key `work` wrote `object`, as returned by the server. */
   written(work: ObjectKey, seer: Seer, object: KubernetesObject, nowMs: number): void {
     const revision = Number(object.metadata?.resourceVersion)
     if (!(revision > 0)) return

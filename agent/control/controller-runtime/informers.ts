@@ -5,12 +5,15 @@ import { resourcesServed } from '../../../api/schema/resource.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { KubernetesObject, ResourceRef } from '../object/types.ts'
 
-/** What people keep their data in, Helm its releases and operators their objects: of these, loops want little but the owners. */
+/**
+ * Resources that hold bulk data of users, Helm and operators. Controllers need little from them except the owner
+ * references.
+ */
 function isBulky({ group, kind }: ResourceRef): boolean {
   return kind === 'ConfigMap' || kind === 'Secret' || !resourcesServed().some((one) => one.group === group)
 }
 
-/** One informer a resource, shared by all loops of this leader. */
+/** One informer per resource, shared by all controllers of this leader. */
 export class Informers {
   #client: Client
   #log: Logger

@@ -19,7 +19,7 @@ interface Usage {
   bytes: number
 }
 
-/** What a namespace has pending at most, and the part of it that is being created now. */
+/** An upper estimate of a namespace's pending objects, and the part that is being created now. */
 interface Account {
   estimate: Usage
   underWay: Usage

@@ -1,4 +1,7 @@
-/** The queues of controllers, over all leaderships of this process. Upstream: component-base's workqueue metrics. */
+/**
+ * Work queue metrics of the controllers, across all leader terms of this process. Upstream: component-base's workqueue
+ * metrics.
+ */
 import type { QueueObserver } from '../../../api/client/work-queue.ts'
 import { Histogram, type MetricSample } from '../../../api/resource/metrics.ts'
 

@@ -16,11 +16,11 @@ export interface WriterOptions {
   expectations: Expectations
   events: EventSink
   clock: Clock
-  /** Name of the loop, source of its events. */
+  /** The controller's name, used as the source of its events. */
   component: string
   /** The key that is worked on. */
   work: ObjectKey
-  /** The revision whose event made the loop act. */
+  /** The revision whose event triggered the reconcile. */
   cause: string | undefined
 }
 
@@ -106,12 +106,12 @@ export async function slowStart(
   return { succeeded }
 }
 
-/** What events and conditions say of an error: upstream's words alone. */
+/** An error's message for events and conditions, with only upstream's text. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
 
-/** Nothing is made in a namespace that is being deleted, and nothing needs to be. */
+/** Whether a create failed because its namespace is being deleted, which needs no retry. */
 export function isNamespaceTerminating(error: unknown): boolean {
   if (isReason(error, 'Forbidden')) {
     return error.details.causes?.some(({ reason }) => reason === 'NamespaceTerminating') ?? false

@@ -51,7 +51,7 @@ export interface ControllerSettings {
   autoscalerSyncMs?: number
 }
 
-/** Every controller of the leader that is made of a definition. */
+/** All of the leader's controllers that are declared as a ControllerDefinition. */
 export function controllerDefinitions(context: ControlContext, settings: ControllerSettings): ControllerDefinition[] {
   const evictedByRules: EvictedByRules = new Map()
   return [

@@ -16,7 +16,10 @@ import { nameOf } from '../object/meta.ts'
 
 type Kept = KubernetesObject & { metadata?: { generation?: number }; spec?: object }
 
-/** What to do so that an object is as this release has it. Upstream: pkg/registry/flowcontrol/ensurer/strategy.go. */
+/**
+ * The write that brings a default object to this release's version. Upstream:
+ * pkg/registry/flowcontrol/ensurer/strategy.go.
+ */
 export function planDefaultObject<T extends Kept>(
   current: T | undefined,
   wanted: T | undefined,
@@ -39,7 +42,7 @@ function booleanOf(text: string | undefined): boolean | undefined {
   return /^(0|f|F|false|FALSE|False)$/.test(text) ? false : undefined
 }
 
-/** Whether its priority level is there, as upstream words it; undefined: the condition says so already. */
+/** A FlowSchema's Dangling condition with upstream's text; undefined if it is already correct. */
 export function danglingCondition({ spec, status }: FlowSchema, isThere: boolean, nowMs: number) {
   const name = JSON.stringify(spec!.priorityLevelConfiguration.name)
   const begin = `This FlowSchema references the PriorityLevelConfiguration object named ${name}`
@@ -55,7 +58,7 @@ export function danglingCondition({ spec, status }: FlowSchema, isThere: boolean
 
 const ofLevel = 'level/'
 
-/** Keeps upstream's default objects, and tells of each FlowSchema whether its priority level is there. */
+/** Maintains upstream's default flow control objects, and each FlowSchema's Dangling condition. */
 export function flowControlController({ informers, clock }: ControlContext): ControllerDefinition {
   const schemas = informers.of(flowschemas)
   const levels = informers.of(prioritylevelconfigurations)

@@ -20,10 +20,9 @@ export interface PodGarbage {
 }
 
 /**
- * Pods that nobody will clean up: too many ended ones, those whose node is gone for a while, those deleted before
- * they had a node, and those being deleted on a node that was declared out of service.
+ * The pods to garbage-collect: surplus terminated pods, pods of long-deleted nodes, terminating unscheduled pods, and
+ * terminating pods on out-of-service nodes.
  * Source: pkg/controller/podgc/gc_controller.go.
- *
  * @param missingSinceMs when each absent node was first missed
  */
 export function garbagePods(

@@ -14,8 +14,9 @@ import { type ControllerDefinition, reads, watch } from '../controller-runtime/c
 import { nameOf } from '../object/meta.ts'
 
 /**
- * Says of each ValidatingAdmissionPolicy, once for each of its generations, which expressions do not fit the kinds that it
- * is for. Source: pkg/controller/validatingadmissionpolicystatus.
+ * Type-checks each generation of a ValidatingAdmissionPolicy against the kinds that it matches, and reports the results
+ * in its status.
+ * Source: pkg/controller/validatingadmissionpolicystatus.
  */
 export function policyStatusController({ informers }: ControlContext): ControllerDefinition {
   const policies = informers.of(validatingadmissionpolicies)

@@ -14,7 +14,7 @@ const annotations = {
 }
 
 /**
- * Every namespace has the authority by which pods verify the API server, and nobody else's.
+ * Publishes the cluster's root CA, and no other, in every namespace so that pods can verify the API server.
  * Source: pkg/controller/certificates/rootcacertpublisher/publisher.go.
  */
 export function rootCaController({ informers }: ControlContext, clusterCaPem: string): ControllerDefinition {

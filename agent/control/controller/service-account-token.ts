@@ -9,7 +9,7 @@ import { keyOf, nameOf, namespaceOf, uidOf, withMetadata } from '../object/meta.
 const tokenType = 'kubernetes.io/service-account-token'
 const nameAnnotation = 'kubernetes.io/service-account.name'
 const uidAnnotation = 'kubernetes.io/service-account.uid'
-/** The longest that a token may be asked for: 136 years. It is good as long as its Secret is there. */
+/** The longest lifetime that can be requested: 136 years. The token is valid while its Secret exists. */
 const expirationSeconds = 2 ** 32
 
 function accountNameOf(secret: Secret): string | undefined {
@@ -21,7 +21,7 @@ function base64(text: string): string {
 }
 
 /**
- * Secrets that ask for a lasting token of a ServiceAccount get it, and go with the account.
+ * Fills service account token Secrets with a long-lived token, and deletes them with their ServiceAccount.
  * Source: k8s.io/kubernetes/pkg/controller/serviceaccount/tokens_controller.go.
  */
 export function serviceAccountTokenController({ client, informers }: ControlContext, clusterCaPem: string) {
@@ -31,7 +31,7 @@ export function serviceAccountTokenController({ client, informers }: ControlCont
       .list(namespaceOf(account))
       .filter((secret) => accountNameOf(secret) === nameOf(account))
       .map(keyOf)
-  /** Asked of the newest state: the account may have been made a moment before its Secret. */
+  /** Reads the latest state, because the ServiceAccount may have been created just before its Secret. */
   const accountOf = async (secret: Secret): Promise<ServiceAccount | undefined> => {
     try {
       const account = await client.resource(serviceaccounts, namespaceOf(secret)).get(accountNameOf(secret)!)

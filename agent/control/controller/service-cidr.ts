@@ -7,7 +7,7 @@ import { type ControllerDefinition, watch } from '../controller-runtime/controll
 import { hasFinalizer, isDeleting, keyOf, nameOf, withFinalizer, withoutFinalizer } from '../object/meta.ts'
 
 const finalizer = 'networking.k8s.io/service-cidr-finalizer'
-/** Until every node knows that the range gives no more addresses. */
+/** Time for every node to stop allocating addresses from the range. */
 const graceMs = 10_000
 
 const ready = { status: 'True', reason: '', message: 'Kubernetes Service CIDR is ready' } as const
@@ -21,13 +21,13 @@ const rangesOf = ({ spec }: ServiceCIDR): AddressRange[] =>
   (spec?.cidrs ?? []).flatMap((cidr) => AddressRange.parse(cidr) ?? [])
 
 /**
- * Lets services have addresses of further ranges, and a range go once no service has an address that is of it alone.
+ * Marks additional ServiceCIDRs ready, and lets a deleted one go once no Service address depends on it alone.
  * Source: k8s.io/kubernetes/pkg/controller/servicecidrs/servicecidrs_controller.go.
  */
 export function serviceCidrController({ informers, clock }: ControlContext): ControllerDefinition {
   const all = informers.of(servicecidrs)
   const addresses = informers.of(ipaddresses)
-  /** Such addresses keep a range that is deleted. */
+  /** Addresses covered only by this range block its deletion. */
   const isNeeded = (one: ServiceCIDR) => {
     const others = all.list().filter((other) => nameOf(other) !== nameOf(one) && !isDeleting(other))
     const kept = others.flatMap(rangesOf)
@@ -41,7 +41,7 @@ export function serviceCidrController({ informers, clock }: ControlContext): Con
   return {
     name: 'service-cidr-controller',
     watches: [
-      // One that comes may be all that another waited for.
+      // A new range may unblock the deletion of another.
       watch(servicecidrs, (one: ServiceCIDR) => [keyOf(one), ...deleted(all.list())]),
       watch(ipaddresses, () => deleted(all.list())),
     ],

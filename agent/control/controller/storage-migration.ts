@@ -26,8 +26,9 @@ const isOpen = (one: StorageVersionMigration) => !isMigration('Succeeded', one) 
 const createdMs = ({ metadata }: StorageVersionMigration) => millisOf(metadata!.creationTimestamp!)
 
 /**
- * Has all objects of a resource stored anew, in the version that is stored now; a definition then names no other as stored. The
- * migrations of one resource take turns. Source: pkg/controller/storageversionmigrator.
+ * Rewrites all objects of a resource in the current storage version, then removes other stored versions from its CRD.
+ * Migrations of one resource run one at a time.
+ * Source: pkg/controller/storageversionmigrator.
  */
 export class StorageMigrationController implements ControllerDefinition {
   readonly name = 'storage-version-migrator-controller'

@@ -8,7 +8,7 @@ interface Condition {
   lastTransitionTime?: string
 }
 
-/** With the condition in the place of the one of its type; the time of transition stays while its status does. */
+/** Replaces the condition of the same type. The transition time is kept while the status is unchanged. */
 export function putCondition<T extends Condition>(
   conditions: readonly T[] | undefined = [],
   condition: Omit<T, 'lastTransitionTime'>,

@@ -1,9 +1,9 @@
 import { type ApiObject, controllerOf, isDeleting, uidOf } from './meta.ts'
 import type { LabelPredicate } from './selector.ts'
 
-/** What a controller finds when it looks for its own among the objects of a namespace. */
+/** The objects of a namespace that a controller owns, adopts or releases. */
 export interface ClaimResult<T> {
-  /** Its own already, and those it may take as its own (`adopt`). */
+  /** The objects that it already controls, and those in `adopt`. */
   owned: T[]
   /** Match the selector and have no controller. */
   adopt: T[]

@@ -6,13 +6,13 @@ interface DevicePlace {
   device: string
 }
 
-/** An empty selector takes every device, and a rule without one none. */
+/** An empty selector matches every device; a rule without a selector matches none. */
 export function selectsDevice({ spec: { deviceSelector: selector } }: DeviceTaintRule, place: DevicePlace): boolean {
   if (!selector) return false
   return (['driver', 'pool', 'device'] as const).every((part) => (selector[part] ?? place[part]) === place[part])
 }
 
-/** What administrators have put on a device, beside the taints that its driver tells. */
+/** The taints that DeviceTaintRules put on a device, in addition to its driver's taints. */
 export function taintsByRules(rules: readonly DeviceTaintRule[], place: DevicePlace): DeviceTaint[] {
   return rules.filter((rule) => selectsDevice(rule, place)).map(({ spec }) => spec.taint!)
 }

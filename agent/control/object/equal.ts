@@ -1,7 +1,4 @@
-/**
- * Equality as the API server sees it, which leaves out zeros, empty text, lists and maps: writing one for the other
- * would change nothing.
- */
+/** Equality as the API server sees it: zeros and empty strings, lists and maps equal an absent field. */
 export function isEquivalent(a: unknown, b: unknown): boolean {
   if (isEmpty(a) && isEmpty(b)) return true
   if (a === b) return true

@@ -5,7 +5,7 @@ export interface ApiObject extends KubernetesObject {
   metadata?: ObjectMeta
 }
 
-/** Of most kinds' names. */
+/** The maximum name length of most kinds. */
 export const maxNameLength = 253
 
 export function nameOf(object: KubernetesObject): string {

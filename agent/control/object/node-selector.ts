@@ -40,7 +40,7 @@ function matchesRequirement({ operator, values = [] }: NodeSelectorRequirement, 
       return value !== undefined && values.includes(value)
     case 'NotIn':
       return value === undefined || !values.includes(value)
-    // Every object has a `constructor`, which is no text.
+    // Checks for a string, because every object has a `constructor` property.
     case 'Exists':
       return typeof value === 'string'
     case 'DoesNotExist':

@@ -3,7 +3,7 @@ import { type ApiObject, controllerReference, maxNameLength, nameOf, namespaceOf
 import type { ResourceRef } from './types.ts'
 
 /**
- * A pod as a controller makes it of a template; without `name` the server finds one.
+ * Builds a controller's pod from a template; without `name` the server generates one.
  * Source: pkg/controller/controller_utils.go, GetPodFromTemplate and getPodsPrefix.
  */
 export function podFromTemplate(template: PodTemplateSpec, ref: ResourceRef, owner: ApiObject, name?: string): Pod {

@@ -1,13 +1,17 @@
 import type { CustomResourceDefinition } from '../../../api/schema/generated/types/apiextensions-v1.ts'
 import { resourcesServed } from '../../../api/schema/resource.ts'
+import type { ApiObject } from './meta.ts'
 import type { ResourceRef } from './types.ts'
+
+/** What is left in a namespace, by resource. */
+export type NamespaceContent = { ref: ResourceRef; objects: readonly ApiObject[] }[]
 
 /** Served twice: the same objects are seen under another name. */
 const mirrored = new Set(['events.k8s.io/events'])
 
 /**
- * One name for each built-in resource whose objects can be listed, watched and deleted: what a namespace has to be
- * emptied of, and what can own or be owned.
+ * One reference for each built-in resource that supports list, watch and delete. Namespace deletion and garbage
+ * collection cover these resources.
  */
 export function deletableResources(): ResourceRef[] {
   const seen = new Set<string>()
@@ -22,10 +26,7 @@ export function deletableResources(): ResourceRef[] {
   return refs
 }
 
-/**
- * The resource that a definition adds, in the version its objects are stored in; undefined while it is not served, which
- * the definition's status tells.
- */
+/** The resource of a CRD in its storage version; undefined while the CRD is not served. */
 export function customResource({ spec, status }: CustomResourceDefinition): ResourceRef | undefined {
   const isServed = status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True')
   if (!isServed) return undefined

@@ -6,7 +6,7 @@ export type LabelPredicate = (labels: Labels | undefined) => boolean
 const none: Labels = {}
 
 /**
- * A metav1.LabelSelector made ready to be asked often. An empty selector matches everything, an absent one nothing.
+ * Compiles a metav1.LabelSelector for repeated use. An empty selector matches everything, an absent one nothing.
  * Source: k8s.io/apimachinery/pkg/apis/meta/v1/helpers.go, LabelSelectorAsSelector.
  */
 export function labelPredicate(selector: LabelSelector | undefined): LabelPredicate {
@@ -38,7 +38,7 @@ function matchesExpression(operator: string, values: string[] | undefined, value
   }
 }
 
-/** A selector that nobody may use, because it would take in every object of the namespace. */
+/** Whether a selector is empty, which controllers reject because it would match every object of the namespace. */
 export function selectsEverything(selector: LabelSelector | undefined): boolean {
   return (
     selector !== undefined &&

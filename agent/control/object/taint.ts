@@ -24,7 +24,7 @@ export function isTolerated(taint: Taint, tolerations: readonly Toleration[] | u
   return tolerations?.some((toleration) => tolerates(toleration, taint)) ?? false
 }
 
-/** The first taint that keeps the pod from being put on the node. */
+/** The first taint that prevents scheduling the pod on the node. */
 export function untoleratedTaint(
   taints: readonly Taint[],
   tolerations: readonly Toleration[] | undefined,

@@ -18,25 +18,25 @@ const defaultClassAnnotation = 'storageclass.kubernetes.io/is-default-class'
 export const localPathProvisioner = 'skein/local-path'
 export const noProvisioner = 'kubernetes.io/no-provisioner'
 
-/** '' means: none, and none wanted. */
+/** The StorageClass name; '' means explicitly no class. */
 export function classOf(object: PersistentVolume | PersistentVolumeClaim): string {
   return object.metadata?.annotations?.[classAnnotation] ?? object.spec?.storageClassName ?? ''
 }
 
-/** The class of claims that name none: the youngest that is marked as the default. */
+/** The default StorageClass: the newest one marked as default. */
 export function defaultClass(classes: readonly StorageClass[]): StorageClass | undefined {
   const marked = classes.filter(({ metadata }) => metadata?.annotations?.[defaultClassAnnotation] === 'true')
   const age = ({ metadata }: StorageClass) => metadata?.creationTimestamp ?? ''
   return marked.sort((a, b) => (age(a) > age(b) ? -1 : age(a) < age(b) ? 1 : nameOf(a) < nameOf(b) ? -1 : 1))[0]
 }
 
-/** A folder is made where a pod needs it, whatever the class says: nobody else could choose the node. */
+/** local-path always waits for a pod, whatever the class says, because only the scheduler can choose the node. */
 export function waitsForConsumer(storageClass: StorageClass | undefined): boolean {
   const { volumeBindingMode, provisioner } = storageClass ?? {}
   return volumeBindingMode === 'WaitForFirstConsumer' || provisioner === localPathProvisioner
 }
 
-/** The volume's claimRef speaks of this claim. */
+/** Whether the PV's claimRef refers to this PVC. */
 export function isReservedForClaim(volume: PersistentVolume, claim: PersistentVolumeClaim): boolean {
   const ref = volume.spec?.claimRef
   return (
@@ -47,12 +47,12 @@ export function isReservedForClaim(volume: PersistentVolume, claim: PersistentVo
   )
 }
 
-/** The volume is bound to this claim for good. */
+/** Whether the PV is completely bound to this PVC. */
 export function isBoundTo(volume: PersistentVolume, claim: PersistentVolumeClaim): boolean {
   return volume.spec?.claimRef?.uid === uidOf(claim) && isReservedForClaim(volume, claim)
 }
 
-/** A folder that a node made for a claim: nothing holds it to its size, and with the node its data is gone. */
+/** Whether the PV is a local-path directory: its size is not enforced, and its data is lost with its node. */
 export function isLocalPath({ metadata }: PersistentVolume): boolean {
   return metadata?.annotations?.[provisionedByAnnotation] === localPathProvisioner
 }
@@ -70,10 +70,10 @@ export function requestedSize({ spec }: PersistentVolumeClaim): string {
   return spec?.resources?.requests?.storage ?? '0'
 }
 
-/** Why a volume that the user chose for the claim cannot be it; undefined when it can. */
+/** Why a PV that the user chose cannot satisfy the PVC; undefined if it can. */
 export function mismatch(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
   if (compareQuantities(capacityOf(volume), requestedSize(claim)) < 0) return 'requested PV is too small'
-  // Whoever sets a volume aside for a claim has chosen it, of whatever class it is.
+  // A PV reserved for the PVC matches regardless of its class.
   if (classOf(volume) !== classOf(claim) && !isReservedForClaim(volume, claim)) return 'storageClassName does not match'
   if (
     (volume.spec?.volumeAttributesClassName ?? '') !== (claim.spec?.volumeAttributesClassName ?? '') &&

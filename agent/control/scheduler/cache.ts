@@ -5,7 +5,7 @@ import type { Labels } from '../object/selector.ts'
 import type { Snapshot, StorageView } from './framework/snapshot.ts'
 import { NodeInfo, type PodInfo, podInfo } from './model/node-info.ts'
 
-/** What the cluster knows of elsewhere. */
+/** The lookups that the cache delegates to informers. */
 export interface CacheSources {
   labelsOfNamespace(name: string): Labels
   storage: StorageView
@@ -14,8 +14,8 @@ export interface CacheSources {
 }
 
 /**
- * Nodes with their pods, kept current by events and by the scheduler's own decisions: a pod counts where it was put
- * before the API server shows it there. Decisions are made in one turn, so that this is its own snapshot.
+ * The nodes with their pods, updated by events and by the scheduler's own decisions: an assumed pod counts on its node
+ * before the API server shows it there. A decision is synchronous, so the cache is its own snapshot.
  */
 export class SchedulerCache implements Snapshot {
   #nodes = new Map<string, NodeInfo>()
@@ -119,7 +119,7 @@ export class SchedulerCache implements Snapshot {
     if (homeless?.size === 0) this.#homeless.delete(nodeName)
   }
 
-  /** Room was made for the pod on this node. */
+  /** Records that a preemption freed resources for the pod on this node. */
   nominate(pod: Pod, nodeName: string): void {
     this.denominate(uidOf(pod))
     const pods = this.#nominated.get(nodeName) ?? new Map<string, PodInfo>()
@@ -127,7 +127,7 @@ export class SchedulerCache implements Snapshot {
     pods.set(uidOf(pod), podInfo(pod))
   }
 
-  /** True when room was kept for the pod. */
+  /** Returns true if the pod had been nominated. */
   denominate(uid: string): boolean {
     let wasNominated = false
     for (const [nodeName, pods] of this.#nominated) {

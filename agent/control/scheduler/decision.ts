@@ -23,7 +23,7 @@ function enoughFeasible(nodes: number): number {
   return Math.max(minFeasible, Math.floor((nodes * percentage) / 100))
 }
 
-/** Filters that are ready to be asked about nodes. */
+/** A filter prepared for one pod. */
 export interface PreparedFilter {
   filter: Filter
   check: NodeFilter
@@ -47,7 +47,7 @@ export function prepareFilters(pod: PodInfo, snapshot: Snapshot, only?: (filter:
   return { filters }
 }
 
-/** The first filter's objection to the node. */
+/** The first filter's rejection of the node, if any. */
 export function firstRejection(
   filters: readonly PreparedFilter[],
   node: NodeInfo,
@@ -60,11 +60,11 @@ export function firstRejection(
 }
 
 /**
- * Chooses a node: filters, then scores. A node that a preemption keeps for pods of the same or higher priority must
- * do both with and without them.
- * Source: pkg/scheduler/schedule_one.go, schedulePod; pkg/scheduler/framework/runtime, RunFilterPluginsWithNominatedPods.
- *
- * @param start where in the list of nodes to begin: where the last look at a large cluster ended
+ * Chooses a node: filters, then scores. A node with nominated pods of equal or higher priority must pass both with and
+ * without them.
+ * Source: pkg/scheduler/schedule_one.go, schedulePod; pkg/scheduler/framework/runtime,
+ * RunFilterPluginsWithNominatedPods.
+ * @param start the index of the first node to try; in a large cluster, where the last search stopped
  */
 export function decide(pod: PodInfo, snapshot: Snapshot, start = 0): Decision {
   const rejections = new Map<string, Rejection>()

@@ -1,4 +1,4 @@
-/** How long scheduling takes, over all leaderships of this process. Upstream: pkg/scheduler/metrics. */
+/** Scheduling metrics, across all leader terms of this process. Upstream: pkg/scheduler/metrics. */
 import { exponentialBuckets, Histogram, type MetricSample, secondsSince } from '../../../api/resource/metrics.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { uidOf } from '../object/meta.ts'

@@ -14,7 +14,7 @@ export type Preemption =
   /** With `isWaiting`, room that was made for the pod before may still come; else nothing is kept for it any longer. */
   | { kind: 'none'; explanation: string; isWaiting: boolean }
 
-/** Reason of the condition DisruptionTarget of pods that went for another one. */
+/** The DisruptionTarget reason of preempted pods. */
 export const preemptedReason = 'PreemptionByScheduler'
 
 interface Candidate {
@@ -28,9 +28,8 @@ const notHelpful = 'Preemption is not helpful for scheduling'
 const noVictims = 'No preemption victims found for incoming pod'
 
 /**
- * Finds the node where the least harm makes room: pods of lower priority that would go.
+ * Finds the node where preempting lower-priority pods does the least harm, and the victims.
  * Source: pkg/scheduler/framework/preemption/preemption.go and plugins/defaultpreemption.
- *
  * @param rejections why each node was refused
  */
 export function preempt(pod: PodInfo, snapshot: Snapshot, rejections: ReadonlyMap<string, Rejection>): Preemption {

@@ -4,7 +4,7 @@ import { backoffMs } from '../../../mesh/clock/backoff.ts'
 import { keyOf, uidOf } from '../object/meta.ts'
 import { Heap } from './heap.ts'
 
-/** What happened in the cluster that could make room for a pod. */
+/** A cluster change that could make a pending pod schedulable. */
 export type ClusterEvent =
   | 'node added'
   | 'node updated'

@@ -33,7 +33,7 @@ const maxBindings = 64
 const sliceMs = 5
 const forgottenCheckMs = 30_000
 
-/** The loop around the scheduler's core: events in, decisions out, one binding each. */
+/** Runs the scheduler: takes cluster events, makes decisions, and binds each pod. */
 export class Scheduler implements Runnable {
   readonly name = component
   readonly #context: ControlContext

@@ -9,7 +9,7 @@ import type { VolumeChoice } from './filter/volume.ts'
 const timeoutMs = 600_000
 
 /**
- * Sets aside the chosen volumes, asks for the others to be made on the node, and waits until all are bound.
+ * Reserves the chosen PVs, requests provisioning of the others on the node, and waits until all PVCs are bound.
  * Source: k8s.io/kubernetes/pkg/scheduler/framework/plugins/volumebinding/binder.go, BindPodVolumes.
  */
 export async function bindVolumes(

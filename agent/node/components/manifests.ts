@@ -131,10 +131,12 @@ export const runtime = defineFeature({
   readiness: 'runtime',
   warnings: () => [
     import('../../worker/image/integrity/warnings.ts'),
-    import('../../worker/node/warnings.ts'),
+    import('../../worker/manifest/warnings.ts'),
     import('../../worker/runtime/warnings.ts'),
+    import('../../worker/shutdown/warnings.ts'),
     import('../../worker/static/warnings.ts'),
-    import('../../worker/volume/warnings.ts'),
+    import('../../worker/volume/local-device/warnings.ts'),
+    import('../../worker/volume/local-path/warnings.ts'),
   ],
   load: () => import('./runtime.ts'),
 })

@@ -5,19 +5,22 @@ import { SecurityError } from './security-error.ts'
 
 const annotationPrefix = 'container.apparmor.security.beta.kubernetes.io/'
 
-/** What confines a container; undefined: the runtime's own profile, where the host has AppArmor. Throws SecurityError. */
+/**
+ * A container's AppArmor profile; undefined means the runtime's default profile if the host has AppArmor. Throws
+ * SecurityError.
+ */
 export function appArmor(pod: Pod, container: Container) {
   const profile = profileOf(pod, container)
   if (profile === undefined) return undefined
   if (profile.type === 'Unconfined') return { profileType: SecurityProfile_ProfileType.Unconfined }
   if (!isEnabled()) throw new SecurityError('Cannot enforce AppArmor: AppArmor is not enabled on the host')
   if (profile.type === 'RuntimeDefault') return { profileType: SecurityProfile_ProfileType.RuntimeDefault }
-  // One that the kernel has not loaded is refused by the runtime.
+  // The runtime rejects a profile that the kernel has not loaded.
   if (!profile.localhostProfile) throw new SecurityError('missing localhost apparmor profile name')
   return { profileType: SecurityProfile_ProfileType.Localhost, localhostRef: profile.localhostProfile }
 }
 
-/** Upstream: apparmor.GetProfile. Annotations are how pods of before Kubernetes 1.30 say it. */
+/** Upstream: apparmor.GetProfile. Before Kubernetes 1.30, pods set the profile by annotation. */
 function profileOf(pod: Pod, container: Container): AppArmorProfile | undefined {
   const annotation = pod.metadata?.annotations?.[`${annotationPrefix}${container.name}`]
   const annotated = annotation === undefined ? undefined : annotatedProfile(annotation)

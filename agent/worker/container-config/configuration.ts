@@ -6,30 +6,18 @@ import { containerSizeOf } from '../model/pod-size.ts'
 import { cpuAndMemory, oomScoreAdjust } from '../model/resources.ts'
 import { processLimitBytes, SizeBudget } from '../model/size-budget.ts'
 import { expand } from '../model/variable-expansion.ts'
-import {
-  type ContainerConfigSchema,
-  type DeviceSchema,
-  type LinuxContainerResourcesSchema,
-  type MountSchema,
-  type PodSandboxConfigSchema,
-  type PortMappingSchema,
-  Protocol,
-} from '../runtime/generated/cri/api_pb.ts'
+import type { ContainerConfig, Device, LinuxResources, Mount, SandboxConfig } from '../runtime/cri-types.ts'
+import { type PortMappingSchema, Protocol } from '../runtime/generated/cri/api_pb.ts'
 import { afterAnnotation, imageAnnotation, podLabels, sizeAnnotation } from '../runtime/pod-state.ts'
 import type { DnsConfiguration } from './dns.ts'
 import { containerSecurity, type ImageUser, sandboxSecurity } from './security-context.ts'
 import type { UserRange } from './user-namespace.ts'
 
-export type SandboxConfig = MessageInitShape<typeof PodSandboxConfigSchema>
-export type ContainerConfig = MessageInitShape<typeof ContainerConfigSchema>
-export type Mount = MessageInitShape<typeof MountSchema>
-export type Device = MessageInitShape<typeof DeviceSchema>
-
-/** What a pod's sandbox needs beyond the object. */
+/** The inputs of a sandbox's configuration besides the Pod object. */
 export interface SandboxSettings {
   attempt: number
   hostname: string
-  /** Absolute; holds one folder a container. */
+  /** An absolute path that contains one directory per container. */
   logDirectory: string
   cgroupParent: string
   users?: UserRange
@@ -41,7 +29,10 @@ function labelsOf(pod: Pod): Record<string, string> {
   return { [podLabels.name]: name!, [podLabels.namespace]: namespace!, [podLabels.uid]: uid! }
 }
 
-/** The runtime keeps the name, uid, namespace and attempt unique: the same sandbox cannot be made twice. */
+/**
+ * Builds the CRI sandbox configuration. The runtime keeps name, UID, namespace and attempt unique, so a sandbox cannot
+ * be created twice.
+ */
 export function sandboxConfig(pod: Pod, settings: SandboxSettings): SandboxConfig {
   const { name, namespace, uid, labels } = pod.metadata!
   const sysctls = Object.fromEntries(
@@ -49,7 +40,7 @@ export function sandboxConfig(pod: Pod, settings: SandboxSettings): SandboxConfi
   )
   return {
     metadata: { name, namespace, uid, attempt: settings.attempt },
-    // containerd refuses a hostname for pods that have the host's.
+    // containerd rejects a hostname for pods on the host network.
     hostname: pod.spec!.hostNetwork ? '' : settings.hostname,
     logDirectory: settings.logDirectory,
     dnsConfig: settings.dns,
@@ -64,9 +55,9 @@ export function sandboxConfig(pod: Pod, settings: SandboxSettings): SandboxConfi
   }
 }
 
-/** What a runtime with machines of its own makes them for: what all containers need together, and what it needs beside them. */
+/** The total container resources and the overhead, which VM-based runtimes use to size the sandbox. */
 function sandboxResources({ spec }: Pod) {
-  // Of a pod that is resized, what it is to have.
+  // Without the status, so that a pod being resized counts with its desired resources.
   const pod = { spec }
   const whole = { requests: textsOf(podRequests(pod, false)), limits: textsOf(podLimits(pod, false)) }
   const { overhead } = spec!
@@ -76,7 +67,7 @@ function sandboxResources({ spec }: Pod) {
   }
 }
 
-/** A name stands for one port of a container, whatever an older API server took. */
+/** Duplicate port names in a container, which an older API server may have accepted, are skipped. */
 function portMappings({ spec }: Pod): MessageInitShape<typeof PortMappingSchema>[] {
   return spec!.containers.flatMap(({ ports = [] }) =>
     ports
@@ -90,12 +81,12 @@ function portMappings({ spec }: Pod): MessageInitShape<typeof PortMappingSchema>
   )
 }
 
-/** Of the node. */
+/** The node's properties that affect a container's cgroup settings. */
 export interface NodeResources {
   /** For the OOM score. */
   memoryCapacityBytes: number
   cgroupVersion: 1 | 2
-  /** The kernel can bound what a cgroup swaps. */
+  /** The kernel can limit a cgroup's swap. */
   limitsSwap: boolean
 }
 
@@ -103,7 +94,7 @@ export interface ContainerSettings extends NodeResources {
   attempt: number
   imageRef: string
   imageUser: ImageUser
-  /** Of the container whose processes an ephemeral one sees. */
+  /** The ID of the container whose process namespace an ephemeral container joins. */
   targetId?: string
   /** See `ContainerState.afterMs`. */
   afterMs?: number
@@ -148,8 +139,6 @@ export function containerConfig(pod: Pod, container: Container, settings: Contai
   }
 }
 
-export type LinuxResources = MessageInitShape<typeof LinuxContainerResourcesSchema>
-
 function linuxResources(resources: ResourceRequirements) {
   const { cpuShares, cpuQuotaMicros, cpuPeriodMicros, memoryLimitBytes } = cpuAndMemory(resources)
   return {
@@ -160,7 +149,7 @@ function linuxResources(resources: ResourceRequirements) {
   } satisfies LinuxResources
 }
 
-/** What a container's own cgroup gets; the runtime takes the same for one that runs. */
+/** A container's cgroup settings, for creation and for updates while it runs. */
 export function containerResources(
   pod: Pod,
   container: Container,
@@ -170,8 +159,8 @@ export function containerResources(
   // Programs look at their own cgroup to see what they may use.
   const resources = linuxResources({ requests, limits: { ...pod.spec!.resources?.limits, ...limits } })
   const result = { ...resources, oomScoreAdj: BigInt(oomScoreAdjust(pod, container, memoryCapacityBytes)) }
-  // No container swaps. With version 1 the bound is that of both together.
+  // Swap is disabled. In cgroup v1 the limit covers memory and swap together.
   if (cgroupVersion === 1) return { ...result, memorySwapLimitInBytes: limitsSwap ? resources.memoryLimitInBytes : 0n }
-  // As upstream: a container dies as a whole.
+  // As upstream, an OOM kill stops all processes of the container.
   return { ...result, unified: { 'memory.oom.group': '1', ...(limitsSwap && { 'memory.swap.max': '0' }) } }
 }

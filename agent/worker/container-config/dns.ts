@@ -42,7 +42,7 @@ export function podDns(pod: Pod, cluster: ClusterDns, host: DnsConfiguration): D
   }
 }
 
-/** A pod has IPv4 only, and a loopback of its own. */
+/** Pods have only IPv4, and their own loopback interface. */
 const isReachedFromPods = (server: string): boolean => !server.includes(':') && !server.startsWith('127.')
 
 function unique(texts: string[]): string[] {
@@ -64,7 +64,7 @@ export function parseResolvConf(text: string): DnsConfiguration {
   return result
 }
 
-/** The pod's name for itself, and its fully qualified one when `subdomain` gives it one. Upstream: GeneratePodHostNameAndDomain. */
+/** The pod's hostname, and its FQDN if `subdomain` is set. Upstream: GeneratePodHostNameAndDomain. */
 export function podHostname(pod: Pod, domain: string): { hostname: string; fqdn?: string } {
   const { hostname: asked, subdomain, hostnameOverride } = pod.spec!
   if (hostnameOverride) return { hostname: hostnameOverride }
@@ -88,7 +88,7 @@ export function hostsFile(pod: Pod, ips: readonly string[], name: { hostname: st
   return `${lines.join('\n')}\n${hostAliases(pod)}`
 }
 
-/** Lines for hostAliases; of a pod in the host's network they follow the host's own file. */
+/** The hosts file lines for hostAliases. For a pod on the host network they are appended to the host's file. */
 export function hostAliases(pod: Pod): string {
   const aliases = pod.spec!.hostAliases ?? []
   if (aliases.length === 0) return ''

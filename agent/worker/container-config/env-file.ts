@@ -1,6 +1,6 @@
 /**
- * The value of a variable in a file that a container of the pod has written; undefined where it has none, or an empty one.
- * Lines are `NAME='any text'`, comments and blank; a value may have several lines. Throws for anything else before it.
+ * Reads a variable from an env file written by one of the pod's containers; undefined if it is missing or empty. Lines
+ * are `NAME='any text'`, comments or blank, and a value may span lines. Throws on invalid syntax before the variable.
  * Upstream: pkg/kubelet/util/env.
  */
 export function readEnvFileVariable(text: string, name: string): string | undefined {
@@ -20,7 +20,7 @@ export function readEnvFileVariable(text: string, name: string): string | undefi
       const line = rest.slice(0, at).split('\n').length
       throw new Error(`invalid environment variable format at line ${line}: it must be NAME='value'`)
     }
-    // What stands behind a space is none, as in a shell.
+    // As in a shell, text after a space is not part of the value.
     if (found === name) return value || undefined
     at = assignment.lastIndex
   }

@@ -4,18 +4,18 @@ import { mebibyte, processLimitBytes, SizeBudget } from '../model/size-budget.ts
 import { expand } from '../model/variable-expansion.ts'
 import { readEnvFileVariable } from './env-file.ts'
 
-/** Objects that a container's environment may name; undefined where there is none of that name. */
+/** The objects that a container's environment may refer to; undefined for a missing object. */
 export interface EnvironmentSources {
   configMaps: ReadonlyMap<string, ConfigMap | undefined>
   secrets: ReadonlyMap<string, Secret | undefined>
   /** Services of the pod's namespace, and `kubernetes` of the default namespace. */
   services: readonly Service[]
   fields: FieldContext
-  /** The text of a file in a volume of the pod. Throws where there is none that can be read. */
+  /** Reads a file in a volume of the pod. Throws if it is missing or unreadable. */
   file(volume: string, path: string): string
 }
 
-/** What a pod's environment asks for and is not there: CreateContainerConfigError. */
+/** The environment refers to something that is missing: CreateContainerConfigError. */
 export class EnvironmentError extends Error {
   override readonly name = 'EnvironmentError'
 }

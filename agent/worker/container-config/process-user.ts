@@ -1,6 +1,6 @@
 /**
- * Whom a container's processes run as. The CRI of containerd 1.7 neither tells it, nor can it leave out the groups that an
- * image gives its user; both stand in the container's description, which containerd's own service reads and writes.
+ * The user and groups of a container's processes. The CRI of containerd 1.7 can neither report them nor drop the groups
+ * that an image gives its user, so this file reads and writes the OCI spec through containerd's own API.
  */
 import type { ContainerUser, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { containerdHeaders, type RuntimeConnection } from '../runtime/connection.ts'
@@ -23,7 +23,10 @@ async function describe({ containers }: RuntimeConnection, id: string) {
   return { typeUrl, description: JSON.parse(Buffer.from(value).toString(), keepLarge) as Description }
 }
 
-/** `supplementalGroupsPolicy: Strict`, between making and starting a container. It holds for exec and probes too. */
+/**
+ * Applies `supplementalGroupsPolicy: Strict` between creating and starting a container. It also affects exec and
+ * probes.
+ */
 export async function dropImageGroups(connection: RuntimeConnection, pod: Pod, id: string): Promise<void> {
   if (pod.spec!.securityContext?.supplementalGroupsPolicy !== 'Strict') return
   const { typeUrl, description } = await describe(connection, id)
@@ -33,7 +36,9 @@ export async function dropImageGroups(connection: RuntimeConnection, pod: Pod, i
   await connection.containers.update({ container: { id, spec }, updateMask: { paths: ['spec'] } }, call)
 }
 
-/** For the statuses of pods that say something of their groups: it costs a call for each container. */
+/**
+ * Reads containers' users for the status, only for pods that configure groups, because it costs one call per container.
+ */
 export async function readUsers(
   connection: RuntimeConnection,
   pod: Pod,
@@ -42,7 +47,7 @@ export async function readUsers(
   const { supplementalGroups: groups, supplementalGroupsPolicy } = pod.spec!.securityContext ?? {}
   if (!groups && !supplementalGroupsPolicy) return
   for (const container of containers.filter(({ user, state }) => !user && state !== 'created')) {
-    // What only the status shows must not hold the pod up; it is asked for again at the next look.
+    // A status-only field must not block the pod; the next sync retries.
     const user = (await describe(connection, container.id).catch(() => undefined))?.description.process.user
     container.user = user && { linux: { uid: user.uid, gid: user.gid, supplementalGroups: user.additionalGids } }
   }

@@ -6,12 +6,12 @@ import { SecurityError } from './security-error.ts'
 /** Where people and operators put profiles for the kubelet. */
 export const seccompDirectory = '/var/lib/kubelet/seccomp'
 
-/** Which system calls a container may make. A file that is not there, or is no profile, is for the runtime to refuse. */
+/** A container's seccomp profile. The runtime rejects a missing or invalid profile file. */
 export function seccomp(profile: SeccompProfile | undefined) {
   if (profile?.type === 'RuntimeDefault') return { profileType: SecurityProfile_ProfileType.RuntimeDefault }
   if (profile?.type !== 'Localhost') return { profileType: SecurityProfile_ProfileType.Unconfined }
   const path = normalize(profile.localhostProfile ?? '')
-  // The API refuses this; a pod may have been stored by an earlier release.
+  // The API rejects such paths, but an earlier release may have stored the pod.
   if (path === '.' || path.startsWith('/') || path.split('/').includes('..'))
     throw new SecurityError(`localhostProfile must name a file below ${seccompDirectory}`)
   return { profileType: SecurityProfile_ProfileType.Localhost, localhostRef: join(seccompDirectory, path) }

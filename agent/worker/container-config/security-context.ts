@@ -17,15 +17,15 @@ import type { UserRange } from './user-namespace.ts'
 type ContainerSecurity = MessageInitShape<typeof LinuxContainerSecurityContextSchema>
 type SandboxSecurity = MessageInitShape<typeof LinuxSandboxSecurityContextSchema>
 
-/** Who an image says it runs as. */
+/** The user configured in an image. */
 export interface ImageUser {
   uid?: number
   username?: string
 }
 
 /**
- * As upstream, which follows Docker's; `thermal_throttle` of every processor tells what others do on the machine. Asked
- * for of privileged containers too: the runtime hides nothing from these.
+ * As upstream, which follows Docker. Each CPU's `thermal_throttle` is masked because it leaks other workloads'
+ * activity. The list is also sent for privileged containers, for which the runtime ignores it.
  */
 const maskedPaths = [
   '/proc/asound',
@@ -74,12 +74,15 @@ function groupsPolicy(pod: Pod): SupplementalGroupsPolicy {
   return policy === 'Strict' ? SupplementalGroupsPolicy.Strict : SupplementalGroupsPolicy.Merge
 }
 
-/** Ephemeral containers too: the runtime compares each with its sandbox as it is described then. */
+/**
+ * Includes ephemeral containers, because the runtime checks each container against the sandbox configuration sent with
+ * it.
+ */
 function isPrivileged(pod: Pod): boolean {
   return allContainers(pod).some(({ securityContext }) => securityContext?.privileged)
 }
 
-/** @param users where the pod has its own */
+/** @param users the pod's ID range, if it has a user namespace */
 export function sandboxSecurity(pod: Pod, users?: UserRange): SandboxSecurity {
   const context = pod.spec!.securityContext ?? {}
   return {
@@ -95,9 +98,10 @@ export function sandboxSecurity(pod: Pod, users?: UserRange): SandboxSecurity {
 }
 
 /**
- * The container's own settings over the pod's over the image's. Upstream: determineEffectiveSecurityContext.
- * @param targetId of the container whose processes it sees (ephemeral containers)
- * @param users where the pod has its own
+ * The effective security context: the container's settings override the pod's, which override the image's. Upstream:
+ * determineEffectiveSecurityContext.
+ * @param targetId the container whose process namespace an ephemeral container joins
+ * @param users the pod's ID range, if it has a user namespace
  */
 export function containerSecurity(
   pod: Pod,
@@ -109,12 +113,13 @@ export function containerSecurity(
   const shared = pod.spec!.securityContext ?? {}
   const own = container.securityContext ?? {}
   const user = own.runAsUser ?? shared.runAsUser
-  // An image that names nobody runs as root; said, since a group is taken beside a user only.
+  // An image without a user runs as root. This is explicit because the runtime accepts a group only together with a
+  // user.
   const uid = user ?? image.uid ?? (image.username ? undefined : 0)
   if (own.runAsNonRoot ?? shared.runAsNonRoot) refuseRoot(container, user, image)
   const username = uid === undefined ? image.username : undefined
   const group = own.runAsGroup ?? shared.runAsGroup
-  // The API refuses this since; a pod may have been stored before. What is below /proc/sys is the host's.
+  // The API rejects this now, but the pod may have been stored earlier. /proc/sys belongs to the host.
   const isUnmasked = own.procMount === 'Unmasked'
   if (isUnmasked && !own.privileged && users === undefined)
     throw new SecurityError('`hostUsers` must be false to use `Unmasked`')

@@ -1,4 +1,4 @@
-/** A pod asks for what its image, or this node, does not allow: CreateContainerConfigError. */
+/** The pod requests something that its image or this node does not allow: CreateContainerConfigError. */
 export class SecurityError extends Error {
   override readonly name = 'SecurityError'
 }

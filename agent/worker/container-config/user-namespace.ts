@@ -1,19 +1,19 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Users of the host, by whose ids a pod with users of its own (`hostUsers: false`) is known outside: its root is `firstId`. */
+/** The host user IDs of a pod with a user namespace (`hostUsers: false`). The pod's root is `firstId`. */
 export interface UserRange {
   firstId: number
   count: number
 }
 
 const count = 65_536
-/** Above those of systemd's containers and of people's own (`/etc/subuid`), below 2^31. */
+/** Above the ranges of systemd's containers and of `/etc/subuid`, and below 2^31. */
 const firstRange = 29_000
 
 /**
- * The range of a pod, which no other pod of this node has; kept in the pod's folder until that goes.
- * @param directory holds one folder a pod uid
+ * The pod's ID range, unique on this node and stored in the pod's directory.
+ * @param directory contains one directory per pod UID
  */
 export function userRangeOf(directory: string, uid: string): UserRange {
   const known = numberOf(directory, uid)

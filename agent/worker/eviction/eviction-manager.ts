@@ -13,9 +13,12 @@ import { evictionMessage, rankForEviction } from './rank.ts'
 
 /** Upstream's monitoringInterval. */
 const intervalMs = 10_000
-/** For an evicted pod to give back what it had; then the next goes. Upstream's podCleanupTimeout. */
+/** How long an evicted pod may take to release its resources before the next eviction. Upstream's podCleanupTimeout. */
 const patienceMs = 30_000
-/** For pods that have ended to give back what only their logs need: without a majority one may wait to tell its status. */
+/**
+ * How long to wait for terminated pods to remove their containers and logs. Without quorum a pod may be blocked on its
+ * status update.
+ */
 const endedPatienceMs = 2000
 
 export interface EvictionManagerOptions {
@@ -24,20 +27,20 @@ export interface EvictionManagerOptions {
   dataDirectory: string
   thresholds: readonly Threshold[]
   images: Pick<ImageGarbageCollector, 'collect'>
-  /** Instead of the machine's. */
+  /** Replaces the observation of the real machine. */
   look?: () => Promise<NodeObservations>
 }
 
 /**
- * Keeps the machine from running out of memory, disk or processes: says what is short in the node's conditions, gives back
- * what nobody needs, and ends one pod at a time, looking again before each.
+ * Keeps the machine from running out of memory, disk or PIDs: sets the node's pressure conditions, reclaims unused
+ * resources, and evicts one pod at a time, observing again before each eviction.
  */
 export class EvictionManager {
   readonly #options: EvictionManagerOptions
   #watched = emptyThresholdHistory
-  /** Since when an evicted pod has not given everything back. */
+  /** When the wait for an evicted pod's cleanup began. */
   #waitsSinceMs: number | undefined
-  /** What the log was told of. */
+  /** The state that was last logged. */
   #told = ''
   #timer: ReturnType<typeof setInterval> | undefined
   #running: Promise<void> | undefined
@@ -95,7 +98,7 @@ export class EvictionManager {
         pod.status?.reason === 'Evicted' && !memory.isGivenBack && runtime.containers.length > 0
       const holders = podSet.all().filter(holdsFiles)
       await Promise.race([Promise.all(podSet.all().map((actor) => actor.giveBack())), Bun.sleep(endedPatienceMs)])
-      // On a full disk the runtime may be unable even to forget an image.
+      // On a full disk the runtime may fail even to remove an image.
       await images.collect({ isShort: true }).catch((error: unknown) => {
         parts.log.warn('unused images could not be removed', { error: runtimeMessage(error) })
       })

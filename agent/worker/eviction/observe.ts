@@ -11,7 +11,7 @@ export interface NodeObservations {
 
 type Part = [EvictionSignal, Observation][]
 
-/** What the machine has left. What cannot be read is not there, and nobody is ended for it. */
+/** Reads the machine's available resources. A signal that cannot be read is omitted and causes no eviction. */
 export async function observe(dataDirectory: string, connection: RuntimeConnection): Promise<NodeObservations> {
   const images = await imageDirectory(connection).catch(() => undefined)
   const none = (): Part => []
@@ -39,7 +39,7 @@ async function memory(): Promise<Part> {
   return [['memory.available', memoryIn(text, cache)]]
 }
 
-/** @param zfsCache what ZFS says of its own cache, which the kernel counts as used though it is given back like others */
+/** @param zfsCache the ZFS ARC statistics; the kernel counts this cache as used although it is reclaimable */
 export function memoryIn(meminfo: string, zfsCache: string): Observation {
   const bytes = (line: RegExp) => Number(line.exec(meminfo)?.[1]) * 1024
   const cached = (line: RegExp) => Number(line.exec(zfsCache)?.[1] ?? 0)

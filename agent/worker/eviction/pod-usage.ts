@@ -7,13 +7,13 @@ import { podLabels } from '../runtime/pod-state.ts'
 import { bytesOf, diskUsage, inodesOf } from '../volume/filesystem/disk-usage.ts'
 import type { PodResourceUsage } from './rank.ts'
 
-/** Which of a pod's files count: where images have a disk of their own, containers write their own files there. */
+/** Which of a pod's files count. If images have their own file system, containers' writable layers are stored there. */
 export interface CountedFilesystems {
   ownFiles: boolean
   volumesAndLogs: boolean
 }
 
-/** What each pod takes of what is short; those that cannot be measured are left out. */
+/** Measures each pod's usage of the starved resource. Pods that cannot be measured are omitted. */
 export async function measurePods(
   parts: WorkerContext,
   actors: readonly PodWorker[],

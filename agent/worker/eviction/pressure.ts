@@ -13,7 +13,7 @@ export interface Observation {
 
 export type Observations = ReadonlyMap<EvictionSignal, Observation>
 
-/** What has to be known of earlier looks. */
+/** The state carried over from earlier observations. */
 export interface ThresholdHistory {
   /** Since when a threshold has been met without a break, by its text. */
   metSinceMs: ReadonlyMap<string, number>
@@ -38,7 +38,9 @@ function isSound({ available, capacity }: Observation): boolean {
   return Number.isFinite(available) && available >= 0 && capacity > 0 && available <= capacity
 }
 
-/** Upstream: the manager's synchronize, up to where it acts. */
+/**
+ * Evaluates the thresholds against the observations. Upstream: the eviction manager's synchronize, without the actions.
+ */
 export function evaluatePressure(
   thresholds: readonly Threshold[],
   observations: Observations,

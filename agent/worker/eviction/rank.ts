@@ -1,10 +1,10 @@
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { podRequests } from '../../../api/schema/quota/pod-resources.ts'
+import { isCritical } from '../model/critical-pod.ts'
 import type { StarvedResource } from '../model/eviction-thresholds.ts'
 import { wholeUnits } from '../model/resources.ts'
-import { isStatic } from '../model/static-pod.ts'
 
-/** What a pod takes of what is short, in bytes or pieces. */
+/** A pod's usage of the starved resource, in bytes or as a count. */
 export interface PodResourceUsage {
   pod: Pod
   total: number
@@ -12,21 +12,13 @@ export interface PodResourceUsage {
   containers: ReadonlyMap<string, number>
 }
 
-const criticalPriority = 2_000_000_000
-
-/**
- * From a file of the node, or by its priority, which not everybody may give: annotations are whoever's made the pod.
- * Upstream: IsCriticalPod.
- */
-export const isCritical = (pod: Pod): boolean => isStatic(pod) || (pod.spec?.priority ?? 0) >= criticalPriority
-
 function requested({ spec }: Pod, resource: StarvedResource): number {
   return Number((podRequests({ spec }, false).get(resource)?.nanos ?? 0n) / 1_000_000_000n)
 }
 
 /**
- * Who is ended first: who takes more than it asked for, then by priority, then who is furthest above. A pod of which nothing was
- * measured is not among them, nor one that the node cannot do without. Upstream: rankMemoryPressure and its neighbours.
+ * Sorts pods for eviction: first those that exceed their requests, then by priority, then by the size of the excess.
+ * Critical and unmeasured pods are omitted. Upstream: rankMemoryPressure and related functions.
  */
 export function rankForEviction(uses: readonly PodResourceUsage[], resource: StarvedResource): PodResourceUsage[] {
   return uses
@@ -41,7 +33,7 @@ export function rankForEviction(uses: readonly PodResourceUsage[], resource: Sta
     .map(({ use }) => use)
 }
 
-/** As the pod's status says it. Upstream: evictionMessage. */
+/** The message in an evicted pod's status. Upstream: evictionMessage. */
 export function evictionMessage(
   resource: StarvedResource,
   { pod, containers }: PodResourceUsage,

@@ -1,24 +1,24 @@
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { wholeUnits } from '../model/resources.ts'
 
-/** What a pod takes on its node's disk, in bytes, by name. */
+/** A pod's ephemeral storage usage in bytes, by volume or container name. */
 export interface PodDiskUsage {
-  /** Of emptyDir volumes that are not in memory. */
+  /** Disk-backed emptyDir volumes. */
   volumes: ReadonlyMap<string, number>
-  /** What containers wrote into their images' files, and their logs. */
+  /** The containers' writable layers and logs. */
   containers: ReadonlyMap<string, number>
 }
 
 const ephemeralStorage = 'ephemeral-storage'
 
-/** Whether a pod's containers have limits of what they may write. */
+/** Whether any container of the pod has an ephemeral storage limit. */
 export function hasStorageLimit({ spec }: Pod): boolean {
   return spec!.containers.some(({ resources }) => wholeUnits(resources?.limits?.[ephemeralStorage]) !== undefined)
 }
 
 /**
- * Which limit a pod has passed, in the kubelet's words; undefined where none. Those of emptyDir volumes come before that of the
- * pod, which is the sum of its containers', and that before each container's. Upstream: localStorageEviction.
+ * The kubelet's message for the first exceeded storage limit; undefined if there is none. Checks emptyDir volumes, then
+ * the pod's total (the sum of its containers' limits), then each container. Upstream: localStorageEviction.
  */
 export function storageExcess({ spec }: Pod, { volumes, containers }: PodDiskUsage): string | undefined {
   for (const { name, emptyDir } of spec!.volumes ?? []) {

@@ -14,7 +14,7 @@ import { hasStorageLimit, storageExcess } from './storage-excess.ts'
 const intervalMs = 10_000
 const callTimeoutMs = 15_000
 
-/** Evicts pods that take more of the disk than they may; volumes in memory are bounded by the kernel. */
+/** Evicts pods that exceed their ephemeral storage limits. The kernel limits memory-backed volumes. */
 export class StorageLimits {
   readonly #connection: RuntimeConnection
   readonly #podSet: PodWorkers
@@ -59,7 +59,7 @@ export class StorageLimits {
     }
   }
 
-  /** Those with a limit of their own are counted until they are over it, where nothing else counts. */
+  /** If the pod has no overall limit, a volume is counted only until it exceeds its own limit. */
   async #volumesOf({ uid, pod }: PodWorker, isLimited: boolean): Promise<Map<string, number>> {
     const used = new Map<string, number>()
     for (const { name, emptyDir } of pod.spec!.volumes ?? []) {
@@ -78,7 +78,7 @@ export class StorageLimits {
     for (const { attributes, writableLayer } of stats) {
       const name = attributes?.labels[podLabels.container] ?? ''
       const container = latest(runtime.containers, name)
-      // Of a run that has ended the next one has another layer.
+      // Skips exited instances, because the next instance has a new writable layer.
       if (container === undefined || container.id !== attributes?.id) continue
       const logBytes = await diskUsage(dirname(container.logPath)).catch(() => 0)
       used.set(name, Number(writableLayer?.usedBytes?.value ?? 0n) + logBytes)

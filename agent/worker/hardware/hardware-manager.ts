@@ -2,14 +2,14 @@ import { join } from 'node:path'
 import type { Container, NodeStatus, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { canonicalQuantity, quantityValue } from '../../../api/schema/quantity.ts'
 import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
-import type { ContainerConfig, LinuxResources } from '../container-config/configuration.ts'
 import { cgroupPageSize, hugePagesIn, readHugePages, totalOf } from '../host/huge-pages.ts'
 import { readMeminfoBytes } from '../host/kernel-files.ts'
+import { HardwareUnavailableError, RejectionError } from '../model/admission-error.ts'
 import { allContainers } from '../model/state.ts'
 import { allocatableOf, capacityOf, type MachineInfo } from '../node/node-object.ts'
-import { HardwareUnavailableError, RejectionError } from '../pod/admission/isolation.ts'
 import { withoutMemorySettings } from '../runtime/cgroup-controllers.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
+import type { ContainerConfig, LinuxResources } from '../runtime/cri-types.ts'
 import type { HostFacts } from '../runtime/host.ts'
 import type { ResourceDemand } from './allocation/alignment.ts'
 import { assign } from './allocation/assignment.ts'
@@ -28,14 +28,14 @@ export interface HardwareContext extends DeviceContext {
 
 const readSwapBytes = () => readMeminfoBytes('/proc/meminfo', 'SwapTotal')
 
-/** What pods have of a node beyond shares of cpu and memory: devices, huge pages, swap, processors of their own. */
+/** Manages pods' hardware other than CPU shares and memory limits: devices, huge pages, swap and exclusive CPUs. */
 export class HardwareManager {
   readonly holdings: AllocationCheckpoint
   readonly devices: DeviceManager
-  /** Only where the node asks for it. */
+  /** Present only if the node's settings enable a static policy. */
   readonly pinning: Pinning | undefined
   readonly #parts: HardwareContext
-  /** One pod at a time chooses. */
+  /** Only one pod allocates at a time. */
   readonly #turn = new Semaphore(1)
   #hugePages = readHugePages()
   #endService: (() => void) | undefined
@@ -89,7 +89,7 @@ export class HardwareManager {
     )
   }
 
-  /** Looks at the machine; gives a patch for the node's status, which says `told` so far. */
+  /** Reads the machine and returns a patch for the node's status. `told` is the current status. */
   status(told: NodeStatus | undefined) {
     const { machine } = this.#parts
     this.#hugePages = readHugePages()
@@ -102,7 +102,7 @@ export class HardwareManager {
     }
   }
 
-  /** Before each sandbox. Throws a WaitError or a RejectionError. */
+  /** Called before each sandbox creation. Throws HardwareUnavailableError or RejectionError. */
   async admit(pod: Pod): Promise<void> {
     try {
       await this.#assign(pod)
@@ -126,7 +126,7 @@ export class HardwareManager {
         holdings: await assign(pod, { ...this.#parts.settings, numaNodes, demands, held, before }),
       })
     })
-    // Not with every try: two pods whose plugin fails would wake each other for ever.
+    // Not on every retry: two pods with a failing plugin would wake each other forever.
     if (before.length === 0) this.#parts.changed()
     await this.pinning?.enforce(this.#parts)
   }
@@ -136,7 +136,7 @@ export class HardwareManager {
     return { pieces: [...pieces, ...this.devices.piecesOf(pod, container)], bytes }
   }
 
-  /** A container as it is to be made, with what it has of the hardware. What its pod says itself comes first. */
+  /** Adds the allocated hardware to a container's configuration. The pod's own settings take precedence. */
   async equip(pod: Pod, container: Container, config: ContainerConfig): Promise<ContainerConfig> {
     const all = await this.devices.equipmentOf(pod, container)
     const variables = all.flatMap((one) => Object.entries(one.variables ?? {}).map(([key, value]) => ({ key, value })))
@@ -160,11 +160,11 @@ export class HardwareManager {
     } as ContainerConfig
   }
 
-  /** What a container's cgroup gets on this node. */
+  /** Adjusts a container's cgroup settings for this node's hardware. */
   tune(pod: Pod, container: Container, resources: LinuxResources): LinuxResources {
     const { settings, machine, facts } = this.#parts
     const tuned = { ...resources, ...this.pinning?.setsOf(pod.metadata!.uid!, container.name) }
-    // A quota would only hold it up on processors that nobody else may use.
+    // A quota would only throttle a container that has exclusive CPUs.
     if (this.hasOwnCpus(pod, container)) tuned.cpuQuota = -1n
     if (settings.hasLimitedSwap) {
       const bytes = swapBytesOf(pod, container, { memoryBytes: machine.memoryBytes, swapBytes: readSwapBytes() })
@@ -180,14 +180,17 @@ export class HardwareManager {
     return facts.limitsMemory ? tuned : withoutMemorySettings(tuned)
   }
 
-  /** Of one container, or of any. */
+  /** Whether the given container, or any container of the pod, has exclusive CPUs. */
   hasOwnCpus(pod: Pod, container?: Container): boolean {
     if (!this.#parts.settings.pinsCpus) return false
     const { holdings } = this.holdings.of(pod.metadata!.uid!)
     return holdings.some((one) => one.resource === 'cpu' && (!container || one.container === container.name))
   }
 
-  /** Once no container of the pod runs, before its folder goes. Rejects while a driver does not take its devices back. */
+  /**
+   * Called once all containers have stopped, before the pod's directory is removed. Rejects while a driver fails to
+   * release its devices.
+   */
   async release(uid: string): Promise<void> {
     if (!this.holdings.all.has(uid)) return
     await this.devices.release(uid)
@@ -197,7 +200,7 @@ export class HardwareManager {
   }
 }
 
-/** Of entries with the same key the first stays. */
+/** Of entries with the same key, the first is kept. */
 function joined<T>(key: keyof T, own: T[] | undefined, more: T[]): T[] {
   const all = [...(own ?? [])]
   for (const entry of more) if (!all.some((other) => other[key] === entry[key])) all.push(entry)

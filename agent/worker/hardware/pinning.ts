@@ -2,8 +2,8 @@ import type { Container, Pod } from '../../../api/schema/generated/types/core-v1
 import { hasOwnResources } from '../../../api/schema/quota/pod-resources.ts'
 import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import { hugePagesIn } from '../host/huge-pages.ts'
+import { RejectionError } from '../model/admission-error.ts'
 import { milliCpu, wholeUnits } from '../model/resources.ts'
-import { RejectionError } from '../pod/admission/isolation.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import { ContainerState } from '../runtime/generated/cri/api_pb.ts'
 import { podLabels } from '../runtime/pod-state.ts'
@@ -19,7 +19,7 @@ const call = { timeoutMs: 15_000 }
 /** Only pods whose every container says exactly what it needs. */
 const isPinnable = (pod: Pod) => pod.status?.qosClass === 'Guaranteed' && !hasOwnResources(pod)
 
-/** Kubernetes' static policies: processors that a container has for itself, and memory of certain NUMA nodes. */
+/** The static CPU and memory manager policies: exclusive CPUs, and memory from specific NUMA nodes. */
 export class Pinning {
   readonly #settings: HardwareSettings
   readonly #holdings: AllocationCheckpoint

@@ -1,8 +1,11 @@
 import type { Container, Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import { isCritical } from '../eviction/rank.ts'
+import { isCritical } from '../model/critical-pod.ts'
 import { wholeUnits } from '../model/resources.ts'
 
-/** Kubernetes' LimitedSwap: a container that may grow beyond its request has the same part of the swap as of the memory. */
+/**
+ * A container's swap limit under LimitedSwap: a burstable container gets the same share of swap as it requests of
+ * memory.
+ */
 export function swapBytesOf(
   pod: Pod,
   { resources }: Container,

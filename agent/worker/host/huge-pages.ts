@@ -7,12 +7,12 @@ import { listKernelDirectory, readText } from './kernel-files.ts'
 
 const prefix = 'hugepages-'
 
-/** By resource, such as `memory` or `hugepages-2Mi`. */
+/** Bytes by resource name, such as `memory` or `hugepages-2Mi`. */
 export type BytesByResource = Record<string, number>
 
 export const totalOf = (bytes: BytesByResource): number => Object.values(bytes).reduce((sum, one) => sum + one, 0)
 
-/** What is set aside, of the machine or of one of its NUMA nodes; 0 for sizes of which nothing is. */
+/** The reserved huge pages of the machine or of one NUMA node; 0 for sizes without a reservation. */
 export function readHugePages(folder = '/sys/kernel/mm'): BytesByResource {
   const sizes = listKernelDirectory(join(folder, 'hugepages')).map((name) => {
     const kibibytes = Number.parseInt(name.slice(prefix.length), 10)
@@ -32,7 +32,10 @@ export const hugePagesOf = ({ spec }: Pod): BytesByResource => hugePagesIn(texts
 /** `2MB` for `hugepages-2Mi`, as cgroups call it. */
 export const cgroupPageSize = (resource: string): string => resource.slice(prefix.length).replace(/i$/, 'B')
 
-/** In bytes, of an emptyDir whose medium is `HugePages` or `HugePages-2Mi`. Throws unless the pod asks for just such pages. */
+/**
+ * The page size in bytes of an emptyDir with medium `HugePages` or `HugePages-2Mi`. Throws unless the pod requests
+ * exactly one matching size.
+ */
 export function pageSizeOf(medium: string, pod: Pod): number {
   const [, named] = medium.split('-')
   const asked = Object.keys(hugePagesOf(pod)).map((name) => quantityValue(name.slice(prefix.length)))

@@ -1,4 +1,4 @@
-/** Files of /sys and /proc come and go with the hardware: one that cannot be read is as one that says nothing. */
+/** Files in /sys and /proc appear and disappear with the hardware, so an unreadable file is treated as empty. */
 import { readdirSync, readFileSync } from 'node:fs'
 
 export function readText(file: string): string {
@@ -9,7 +9,7 @@ export function readText(file: string): string {
   }
 }
 
-/** Sorted; with `onlyFolders` without links, which lead in circles there. */
+/** The sorted entry names. `onlyFolders` excludes symbolic links, which form loops in /sys. */
 export function listKernelDirectory(folder: string, { onlyFolders = false } = {}): string[] {
   try {
     const entries = readdirSync(folder, { withFileTypes: true }).filter((entry) => !onlyFolders || entry.isDirectory())
@@ -19,7 +19,7 @@ export function listKernelDirectory(folder: string, { onlyFolders = false } = {}
   }
 }
 
-/** One figure of a `meminfo`. */
+/** Reads one field of a `meminfo` file. */
 export function readMeminfoBytes(file: string, figure: 'MemTotal' | 'SwapTotal'): number {
   return (Number.parseInt(readText(file).split(`${figure}:`)[1] ?? '', 10) || 0) * 1024
 }

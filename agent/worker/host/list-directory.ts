@@ -1,6 +1,9 @@
 import { readdirSync } from 'node:fs'
 
-/** None of a folder that is gone: systemd removes empty cgroups at any time, and people clear /var/log. */
+/**
+ * A directory's entries; empty if it is gone. systemd removes empty cgroups at any time, and administrators clear
+ * /var/log.
+ */
 export function listDirectory(directory: string): string[] {
   try {
     return readdirSync(directory)

@@ -2,7 +2,7 @@ import { dlopen, FFIType, type Pointer, ptr, read } from 'bun:ffi'
 import { closeSync, constants, openSync, readFileSync } from 'node:fs'
 import { getSystemErrorMap } from 'node:util'
 
-/** mount(2) and its kin, by bun:ffi: 0.1 ms a call, where spawning mount(8) takes 2 ms. */
+/** mount(2) and related system calls through bun:ffi: 0.1 ms per call, while spawning mount(8) takes 2 ms. */
 
 const libc = dlopen('libc.so.6', {
   mount: {
@@ -27,7 +27,7 @@ export const mountFlags = {
   shared: 1 << 20,
 } as const
 
-/** As libc's O_PATH: names a place, and neither reads nor blocks. */
+/** libc's O_PATH: the descriptor refers to a location, and opening it neither reads nor blocks. */
 export const oPath = 0o10000000
 
 /** A failed system call; `code` is the errno's name, e.g. `ENOENT`. */
@@ -56,22 +56,23 @@ export function mount(source: string, target: string, type: string, flags: numbe
   check(libc.mount(text(source), text(target), text(type), flags, text(data)), `cannot mount ${type} at ${target}`)
 }
 
-/** Numbers of system calls that libc has no function for, the same on all machines. */
+/** Numbers of system calls without a libc wrapper; the same on all architectures. */
 const calls = { openTree: 428, moveMount: 429, mountSetattr: 442 } as const
 const [atCwd, emptyPath, recursive] = [-100, 0x1000, 0x8000]
 
-/** How a bound tree differs from what it is of. */
+/** The attributes of a recursive bind mount. */
 export interface TreeAttributes {
-  /** With all that is mounted below, where an ordinary read-only bind is so at its top alone. */
+  /** Recursively read-only. An ordinary read-only bind affects only the top mount. */
   isReadOnly?: boolean
   /**
-   * Open; files have owners as it maps them: what root has outside is root's inside. `nosuid` and `nodev` are left out, as
-   * inside nobody could keep them. ext4, XFS, Btrfs and tmpfs can do so, network file systems mostly not.
+   * An open user namespace descriptor for an ID-mapped mount: files owned by root outside are owned by root inside.
+   * `nosuid` and `nodev` are cleared, because they could not be preserved inside. ext4, XFS, Btrfs and tmpfs support
+   * this; most network file systems do not.
    */
   userNamespace?: number
 }
 
-/** Binds `source`, with all that is mounted below, to `target`. Throws where a file system cannot have the attributes. */
+/** Recursively bind-mounts `source` at `target`. Throws if a file system does not support the attributes. */
 export function bindTree(source: string, target: string, { isReadOnly = false, userNamespace }: TreeAttributes): void {
   const what = `cannot mount ${source}, with all below it, ${isReadOnly ? 'read-only' : 'with users of its own'}`
   const closeOnExec = 0o2000000
@@ -90,12 +91,9 @@ export function bindTree(source: string, target: string, { isReadOnly = false, u
   }
 }
 
-/**
- * Detaches at once, even while it is in use (MNT_DETACH), with all that is mounted below; never by way of a link
- * (UMOUNT_NOFOLLOW).
- */
+/** Lazily unmounts (MNT_DETACH) the target and all mounts below it, without following a link (UMOUNT_NOFOLLOW). */
 export function unmount(target: string): void {
-  // Only then: a network disk whose server is gone would keep us waiting.
+  // Only if there are submounts, because an unreachable network file system would block the call.
   if (mountsBelow([target]).length > 0) keepToItself(target)
   check(libc.umount2(text(target), 2 | 8), `cannot unmount ${target}`)
 }
@@ -107,8 +105,8 @@ export function unmountBelow(directories: readonly string[]): void {
 }
 
 /**
- * Where mounts are shared, as systemd makes them, a bind of a folder is one with that folder: a disk that is unmounted
- * below the one would be unmounted below the other too.
+ * Stops mount propagation. With shared mounts (systemd's default), unmounting a disk below a bind mount would also
+ * unmount it below the original directory.
  */
 function keepToItself(target: string): void {
   const place = openSync(target, oPath | constants.O_NOFOLLOW)
@@ -119,7 +117,9 @@ function keepToItself(target: string): void {
   }
 }
 
-/** Mount points below any of these directories (resolved paths), the newest first: they may lie upon older ones. */
+/**
+ * The mount points below any of these directories (resolved paths), newest first, because they may cover older mounts.
+ */
 export function mountsBelow(directories: readonly string[]): string[] {
   return readFileSync('/proc/self/mounts', 'latin1')
     .split('\n')
@@ -128,13 +128,15 @@ export function mountsBelow(directories: readonly string[]): string[] {
     .reverse()
 }
 
-/** A path of the kernel's lists of mounts, which were read as latin1. */
+/** Decodes a path from the kernel's mount table, which was read as latin1. */
 function decoded(path = ''): string {
   const bytes = path.replace(/\\([0-7]{3})/g, (_, code) => String.fromCharCode(parseInt(code, 8)))
   return Buffer.from(bytes, 'latin1').toString()
 }
 
-/** Lets mounts below a directory (resolved path) pass between host and containers. With systemd they do already. */
+/**
+ * Makes mounts below a directory (resolved path) propagate between host and containers. With systemd they already do.
+ */
 export function shareMounts(directory: string): void {
   const holder = readFileSync('/proc/self/mountinfo', 'latin1')
     .trim()

@@ -27,8 +27,8 @@ interface DockerEntry {
 }
 
 /**
- * What the pull secrets (kubernetes.io/dockerconfigjson, dockercfg) offer for an image, the most specific entry first.
- * Upstream: credentialprovider.BasicDockerKeyring.
+ * The credentials for an image from pull secrets (kubernetes.io/dockerconfigjson, dockercfg), the most specific entry
+ * first. Upstream: credentialprovider.BasicDockerKeyring.
  */
 export function pullCredentials(image: string, secrets: readonly Secret[]): SecretCredentials[] {
   const reference = parseReference(image)

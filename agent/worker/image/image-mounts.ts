@@ -10,12 +10,12 @@ const call = { headers: containerdHeaders, timeoutMs: 60_000 }
 const maxOptionBytes = 4000
 
 export interface Layer {
-  /** Of its archive without compression: the same on every node. */
+  /** The digest of the uncompressed layer (diff ID), the same on every node. */
   digest: string
   folder: string
 }
 
-/** Images as folders. The CRI of containerd 1.7 knows none, so its snapshots are mounted here. */
+/** Mounts images as directories. The CRI of containerd 1.7 has no image volumes, so snapshots are mounted directly. */
 export class ImageMounts {
   readonly #connection: RuntimeConnection
   readonly #snapshotter: string
@@ -28,12 +28,12 @@ export class ImageMounts {
   }
 
   /**
-   * Mounts all files of an image that is here, read-only.
-   * @param key by which it is released; done again with the same, it is the same snapshot
+   * Mounts a present image read-only.
+   * @param key identifies the snapshot for `release`; the same key reuses the same snapshot
    */
   async mount(imageRef: string, key: string, target: string): Promise<void> {
     const { parent } = await this.#describe(imageRef)
-    // First: by the folder it is known what is to be released.
+    // Created first, because the directory is the record of what must be released.
     mkdirSync(target, { recursive: true })
     const [first] = await this.#view(key, parent)
     if (!first) throw new Error(`the container runtime names no files of the image ${imageRef}`)
@@ -41,7 +41,7 @@ export class ImageMounts {
     else bindTree(first.source, target, { isReadOnly: true })
   }
 
-  /** When nothing of it is mounted any more. One that is not there is fine. */
+  /** Removes the snapshot once it is unmounted. A missing snapshot is not an error. */
   async release(key: string): Promise<void> {
     try {
       await this.#connection.snapshots.remove({ snapshotter: this.#snapshotter, key }, call)
@@ -50,15 +50,15 @@ export class ImageMounts {
     }
   }
 
-  /** Of an image's layers, the lowest first. */
+  /** The digests of an image's layers, the lowest first. */
   async digestsOf(image: string): Promise<string[]> {
     return (await this.#describe(image)).digests
   }
 
-  /** With overlayfs, where each has a folder. */
+  /** The image's layers; requires overlayfs, where each layer has a directory. */
   async layersOf(image: string): Promise<Layer[]> {
     const { parent, digests } = await this.#describe(image)
-    // Always the same, so that one which a killed agent has left holds no layers for ever.
+    // A fixed key, so that a snapshot left by a killed agent does not pin layers forever.
     const key = 'skein-layers'
     return this.#turns.run(key, async () => {
       await this.release(key)
@@ -84,7 +84,7 @@ export class ImageMounts {
   async #view(key: string, parent: string): Promise<Mount[]> {
     const { snapshots } = this.#connection
     const snapshotter = this.#snapshotter
-    // Else it would be collected as nobody's.
+    // Without this label containerd would garbage-collect the snapshot.
     const labels = { 'containerd.io/gc.root': new Date().toISOString() }
     try {
       return (await snapshots.view({ snapshotter, key, parent, labels }, call)).mounts
@@ -104,7 +104,7 @@ function mountLayers({ options }: Mount, target: string): void {
     mount('overlay', target, 'overlay', flags, data)
     return
   }
-  // Of many layers the folders are named by short names, which the kernel resolves while it mounts.
+  // With many layers, the directories are given short names that the kernel resolves during the mount.
   const places: number[] = []
   const shortened = (folder: string) => {
     const place = openSync(folder, oPath | constants.O_DIRECTORY)

@@ -2,12 +2,18 @@ import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { rename, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { ServedImage } from '../oci/registry.ts'
-import type { WorkerContext } from '../pod/context/worker-context.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
+import type { Images } from './images.ts'
 import { repositoryOf } from './pull-access.ts'
+import type { PullRecords } from './pull-records.ts'
 
-type Parts = Pick<WorkerContext, 'images' | 'pullRecords' | 'log'>
+interface Dependencies {
+  images: Images
+  pullRecords: PullRecords
+  log: Logger
+}
 
 /**
  * By image name, what may not take that name from another image: the manifest digests that were loaded from the folder already,
@@ -20,7 +26,7 @@ type Outdated = Record<string, string[]>
  * when it is new, so that a restart does not roll back a later import or pull.
  */
 export class ImageImports {
-  readonly #parts: Parts
+  readonly #dependencies: Dependencies
   readonly #folder: string | undefined
   readonly #file: string
   readonly #turns = new KeyedMutex()
@@ -28,8 +34,8 @@ export class ImageImports {
   #outdated: Outdated | undefined
 
   /** @param file where it keeps its record */
-  constructor(parts: Parts, folder: string | undefined, file: string) {
-    this.#parts = parts
+  constructor(dependencies: Dependencies, folder: string | undefined, file: string) {
+    this.#dependencies = dependencies
     this.#folder = folder
     this.#file = file
     try {
@@ -65,14 +71,14 @@ export class ImageImports {
         for (const { name, manifest } of offered) seen[name] = [...(seen[name] ?? []), manifest]
       } catch (error) {
         if (signal.aborted) return
-        this.#parts.log.error('image archive not loaded', { file, error: runtimeMessage(error) })
+        this.#dependencies.log.error('image archive not loaded', { file, error: runtimeMessage(error) })
       }
     }
     if (Object.keys(seen).length > 0) await this.#note(seen)
   }
 
   async #mayLoad({ name, manifest }: ServedImage, file: string, free: Set<string>): Promise<boolean> {
-    const present = await this.#parts.images.list()
+    const present = await this.#dependencies.images.list()
     const holder = present.find(({ repoTags }) => repoTags.includes(name))
     const digestName = `${repositoryOf(name)}@${manifest}`
     if (holder === undefined) free.add(name)
@@ -81,13 +87,14 @@ export class ImageImports {
     const isOutdated = outdated
       ? outdated.includes(manifest) || outdated.includes(identityOf(file))
       : present.some(({ repoDigests }) => repoDigests.includes(digestName))
-    if (isOutdated) this.#parts.log.info('image in archive skipped: a newer image has its tag', { image: name, file })
+    if (isOutdated)
+      this.#dependencies.log.info('image in archive skipped: a newer image has its tag', { image: name, file })
     return !isOutdated
   }
 
   async #import(file: string, isWanted?: (image: ServedImage) => Promise<boolean>): Promise<string[]> {
-    const names = await this.#parts.images.importArchive(file, isWanted)
-    await this.#parts.pullRecords.imported(names)
+    const names = await this.#dependencies.images.importArchive(file, isWanted)
+    await this.#dependencies.pullRecords.imported(names)
     return names
   }
 
@@ -101,7 +108,7 @@ export class ImageImports {
   /** Forgets names that no image has any more. Writes only if something changed. */
   #note(changes: Outdated): Promise<void> {
     return this.#turns.run(this.#file, async () => {
-      const tags = new Set((await this.#parts.images.list()).flatMap(({ repoTags }) => repoTags))
+      const tags = new Set((await this.#dependencies.images.list()).flatMap(({ repoTags }) => repoTags))
       const before = JSON.stringify(this.#outdated)
       const entries = Object.entries({ ...this.#outdated, ...changes })
       this.#outdated = Object.fromEntries(entries.filter(([name]) => tags.has(name)))
@@ -111,7 +118,9 @@ export class ImageImports {
         await writeFile(`${this.#file}.new`, text, { flush: true })
         await rename(`${this.#file}.new`, this.#file)
       } catch (error) {
-        this.#parts.log.warn('could not record which image archives were loaded', { error: (error as Error).message })
+        this.#dependencies.log.warn('could not record which image archives were loaded', {
+          error: (error as Error).message,
+        })
       }
     })
   }

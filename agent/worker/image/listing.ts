@@ -23,8 +23,9 @@ export class ImageRemovalError extends Error {
 export const shortId = (id: string): string => id.replace(/^sha256:/, '').slice(0, 12)
 
 /**
- * The images that `names` mean: by tag, by digest, or by at least 12 digits of the ID. Throws ImageRefusal unless all may go.
- * @param untagged also all unused images without a tag
+ * Selects images to remove by tag, digest or at least 12 digits of the ID. Throws ImageRemovalError unless all can be
+ * removed.
+ * @param untagged also select all unused images without a tag
  */
 export function selectImages(
   images: readonly ListedImage[],
@@ -50,7 +51,7 @@ export function selectImages(
   return [...new Set([...named, ...leftOver])]
 }
 
-/** With all defaults, as the runtime lists it; what is no image name stays as it is. */
+/** The fully qualified image name, as the runtime lists it. An invalid name is returned unchanged. */
 export function fullName(name: string): string {
   const reference = parseReference(name)
   return reference ? formatReference(reference.digest ? { ...reference, tag: undefined } : reference) : name

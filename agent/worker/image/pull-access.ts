@@ -2,41 +2,41 @@
 export type PullAccess =
   /** It was pulled without credentials, or imported. */
   | 'anyone'
-  /** Who has one of these, by which it was pulled. */
+  /** Pods that have one of the pull secrets with which it was pulled. */
   | readonly CredentialHash[]
 
-/** Of a pull secret, for one image. */
+/** Identifies the pull secret and credentials used for one image. */
 export interface CredentialHash {
-  /** The secret's uid: it may have got a new password since. */
+  /** The secret's UID, which still matches after the password changes. */
   secret: string
   hash: string
 }
 
-/** What was pulled by pods, as it is kept over restarts. */
+/** The persistent record of the images that pods have pulled. */
 export interface PullState {
   /** By image id and repository. */
   images: Record<string, Record<string, PullAccess>>
-  /** Names whose pull did not end: whether it brought the image is not known. */
+  /** Image names whose pull did not finish, so it is unknown whether the image arrived. */
   begun: string[]
 }
 
 /** An image as a container names it. */
 export interface NamedImage {
   id: string
-  /** With all defaults: `docker.io/library/nginx:1`. */
+  /** Fully qualified: `docker.io/library/nginx:1`. */
   name: string
   /** `docker.io/library/nginx` */
   repository: string
-  /** By which the runtime knows it. */
+  /** The names under which the runtime knows the image. */
   knownNames: readonly string[]
 }
 
-/** Beyond it the oldest proofs of an image are forgotten: who has those asks the registry again. */
+/** Beyond this limit an image's oldest credential hashes are dropped; pods with those credentials pull again. */
 const maxProofs = 100
 
 /**
- * Whether a container may use an image that is here. One that no pod has pulled came otherwise, and is everybody's:
- * imported, or pulled before this was remembered. Upstream: pullmanager with the policy NeverVerifyPreloadedImages.
+ * Whether a container may use an image that is already present. An image with no recorded pull (imported, or pulled by
+ * an older release) is open to all pods. Upstream: pullmanager with the policy NeverVerifyPreloadedImages.
  */
 export function mayUseImage(
   { images, begun }: PullState,
@@ -51,14 +51,14 @@ export function mayUseImage(
   }
   const isOf = (pulled: string) => pulled === name || (name.includes('@') && repositoryOf(pulled) === repository)
   if (begun.some(isOf)) return false
-  // By its id, or a name that nobody gave it, an image of others could be meant.
+  // An image ID or an unrecorded name could refer to another pod's private image.
   return knownNames.includes(name) || (images[id] === undefined && begun.length === 0)
 }
 
-/** Of a name with all defaults. */
+/** The repository of a fully qualified image name. */
 export const repositoryOf = (name: string): string => name.replace(/(:[^:@/]*)?(@[^@/]*)?$/, '')
 
-/** The state once an image was pulled, by whose proof, or without any. Of images that are gone nothing is kept. */
+/** The state after an image was pulled, with or without credentials. Drops the records of removed images. */
 export function withPulled(
   { images, begun }: PullState,
   { id, name, repository }: Pick<NamedImage, 'id' | 'name' | 'repository'>,

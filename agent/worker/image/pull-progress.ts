@@ -5,7 +5,7 @@ import type {
   Status,
 } from '../runtime/generated/github.com/containerd/containerd/api/services/content/v1/content_pb.ts'
 
-/** Of an image's layers, compressed as the registry has them. */
+/** Progress over an image's layers, in compressed bytes. */
 export interface PullProgress {
   receivedBytes: number
   totalBytes: number
@@ -23,8 +23,8 @@ const sourceLabel = 'containerd.io/distribution.source.'
 const configLabel = 'containerd.io/gc.ref.content.config'
 
 /**
- * How far the pull of an image is, as containerd's content store has it: what it fetches now, and the manifest that
- * says how much that will be. Undefined before the manifest is there, after the last layer, and with other runtimes.
+ * Reads a pull's progress from containerd's content store. Undefined before the manifest has arrived, after the last
+ * layer, and with other runtimes.
  */
 export async function readPullProgress(
   { content }: RuntimeConnection,
@@ -54,7 +54,7 @@ export async function readPullProgress(
 
 const layerRef = (digest: string) => `layer-${digest}`
 
-/** Pure: from the manifest, what is complete (digests), and what is on its way. */
+/** Computes the progress from the manifest, the completed digests and the active downloads. Pure. */
 export function pullProgress(
   { layers = [] }: ImageManifest,
   complete: ReadonlySet<string>,

@@ -8,27 +8,27 @@ import type { RuntimeConnection } from '../runtime/connection.ts'
 import { type Credentials, pullCredentials } from './credentials.ts'
 import { type CredentialHash, mayUseImage, type PullState, repositoryOf, withPulled } from './pull-access.ts'
 
-/** A way to pull an image, and the proof that stands for it afterwards. */
+/** Credentials for pulling an image, and the hash that is recorded if the pull succeeds. */
 export interface PullCandidate {
   credentials: Credentials
   proof: CredentialHash
 }
 
 interface Remembered extends PullState {
-  /** Ids of the images that came from files; from before this was remembered there are none. */
+  /** IDs of the images imported from archives; absent in files of older releases. */
   imported?: string[]
   /** Those of them that were imported under a digest instead of a tag. */
   importedByDigest?: string[]
 }
 
 interface Saved extends Remembered {
-  /** Makes the hashes worthless elsewhere. */
+  /** Makes the hashes useless on other machines. */
   salt: string
 }
 
 /**
- * Remembers over restarts which images pods have pulled, and by which credentials: only hashes of these. A file that
- * cannot be read counts as none, so that images go on working.
+ * Records on disk which images pods have pulled, and hashes of the credentials used. An unreadable file is treated as
+ * empty, so that images keep working.
  */
 export class PullRecords {
   readonly #file: string
@@ -36,7 +36,7 @@ export class PullRecords {
   readonly #log: Logger
   readonly #salt: string
   #state: Remembered
-  /** Of an agent that ended meanwhile: only a pull that succeeds tells whose the image is. */
+  /** Pulls interrupted by an agent restart. Only a successful pull establishes who may use these images. */
   readonly #interrupted: ReadonlySet<string>
   readonly #running = new Map<string, number>()
   #saved: Promise<void> = Promise.resolve()
@@ -51,21 +51,21 @@ export class PullRecords {
     this.#interrupted = new Set(state.begun)
   }
 
-  /** What the secrets offer for an image, the most specific first. */
+  /** The pull secrets' credentials for an image, the most specific first. */
   offers(image: string, secrets: readonly Secret[]): PullCandidate[] {
     return pullCredentials(image, secrets).map(({ credentials, secret }) => {
       return { credentials, proof: { secret: secret.metadata!.uid!, hash: this.#hash(credentials) } }
     })
   }
 
-  /** The id of an image that is here, unless it has to be pulled by who wants it. */
+  /** The ID of the image if it is present and these credentials allow using it without a pull. */
   async usable(image: string, offers: readonly PullCandidate[]): Promise<string | undefined> {
     const known = await this.#named(image)
     const proofs = offers.map(({ proof }) => proof)
     return known !== undefined && mayUseImage(this.#state, known, proofs) ? known.id : undefined
   }
 
-  /** Pulls, and remembers by what it succeeded. */
+  /** Pulls the image and records the credentials that succeeded. */
   async pull(image: string, offer: PullCandidate | undefined, pull: () => Promise<string>): Promise<string> {
     const name = nameOf(image)
     this.#running.set(name, (this.#running.get(name) ?? 0) + 1)
@@ -88,12 +88,12 @@ export class PullRecords {
     }
   }
 
-  /** Whoever may import images gives them to all. */
+  /** Imported images are available to all pods. */
   async imported(images: readonly string[]): Promise<void> {
     for (const image of images) {
       const known = await this.#named(image)
       if (known === undefined) continue
-      // What no pod has pulled is everybody's anyway.
+      // An image with no recorded pull is already available to all pods.
       if (this.#state.images[known.id] !== undefined) await this.#pulled(image, known.id, undefined)
       const isByDigest = image.includes('@')
       if (this.isImported(known.id) && (!isByDigest || this.isImportedByDigest(known.id))) continue
@@ -112,12 +112,12 @@ export class PullRecords {
     return this.#state.importedByDigest?.includes(id) === true
   }
 
-  /** Whether an image came from a file, and no pod could pull it since: removed, it would be gone for good. */
+  /** Whether an image was imported and never pulled since, so that removing it would lose it permanently. */
   isImported(id: string): boolean {
     return this.#state.imported?.includes(id) === true
   }
 
-  /** @param ref as the runtime answers a pull: an id, or (CRI-O) a name with digest */
+  /** @param ref the runtime's response to the pull: an ID, or (CRI-O) a name with a digest */
   async #pulled(image: string, ref: string, proof: CredentialHash | undefined): Promise<void> {
     const { images } = await this.#connection.images.listImages({}, { timeoutMs: 30_000 })
     const id = images.find((one) => one.repoDigests.includes(ref))?.id ?? ref
@@ -139,7 +139,7 @@ export class PullRecords {
     return createHash('sha256').update(this.#salt).update(JSON.stringify(credentials)).digest('base64url')
   }
 
-  /** Resolves once it is on the disk, whole. */
+  /** Resolves once the state is completely on disk. */
   #set(state: Remembered): Promise<void> {
     this.#state = state
     const text = JSON.stringify({ salt: this.#salt, ...state } satisfies Saved)
@@ -157,7 +157,7 @@ export class PullRecords {
   }
 }
 
-/** With all defaults; what is no image name stays as it is, and no image is known by it. */
+/** The fully qualified name. An invalid name is returned unchanged, and matches no image. */
 function nameOf(image: string): string {
   const reference = parseReference(image)
   return reference === undefined ? image : formatReference(reference)

@@ -10,7 +10,7 @@ export interface LogLine {
 
 const space = 0x20
 
-/** Undefined when it is no such line (a crash may leave half of one). `line` is without its newline. */
+/** Parses a line without its newline; undefined if it is malformed (a crash may leave half a line). */
 export function parseLogLine(line: Uint8Array): LogLine | undefined {
   const first = line.indexOf(space)
   const second = line.indexOf(space, first + 1)
@@ -26,17 +26,17 @@ export function parseLogLine(line: Uint8Array): LogLine | undefined {
 
 export interface LineFormat {
   timestamps: boolean
-  /** Lines of before are left out. */
+  /** Earlier lines are omitted. */
   sinceMs?: number
   stdout?: boolean
   stderr?: boolean
 }
 
-/** Turns lines of a CRI log into what people see. Keeps whether the last piece was partial, so one a log. */
+/** Formats CRI log lines for output. It remembers whether the last piece was partial, so use one instance per log. */
 export class LineFormatter {
   readonly #format: LineFormat
   #continues = false
-  /** `sinceMs` as the newest lines write it, and their zone. */
+  /** `sinceMs` formatted in the time zone of the latest lines. */
   #since = { zone: '', text: '' }
 
   constructor(format: LineFormat) {
@@ -56,7 +56,7 @@ export class LineFormatter {
     return Buffer.concat(parts)
   }
 
-  /** Texts of one zone sort as their times do: the other is written anew only where the zone changes. */
+  /** Timestamps in one zone sort as text, so `sinceMs` is reformatted only when the zone changes. */
   #isBefore(time: string, sinceMs: number): boolean {
     const zone = /(?:Z|[+-]\d\d:\d\d)$/.exec(time)?.[0] ?? 'Z'
     if (zone !== this.#since.zone) this.#since = { zone, text: localTime(sinceMs, zone) }

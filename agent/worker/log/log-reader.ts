@@ -13,7 +13,7 @@ export interface LogReadOptions extends LineFormat {
 
 const chunkBytes = 64 << 10
 const pollMs = 100
-/** File systems tell the time of a change no finer than this. */
+/** The coarsest resolution of file modification times. */
 const fileTimeMs = 2000
 const newline = 0x0a
 
@@ -29,7 +29,7 @@ export function readLog(reading: LogReadOptions): ReadableStream<Uint8Array> {
         else controller.enqueue(value)
       },
       async cancel() {
-        // A generator that waits for more does not return before it has some.
+        // A generator that is waiting for more data cannot return until it is woken.
         cancelled.abort()
         await lines.return(undefined)
       },
@@ -57,16 +57,19 @@ async function* readLines(reading: LogReadOptions, cancelled: AbortSignal): Asyn
   }
 }
 
-/** Whole lines, several at a time: of the rotated files, then of the present one, which is followed over rotations. */
+/**
+ * Yields batches of whole lines: from the rotated files, then from the current file, which is followed across
+ * rotations.
+ */
 async function* readBatches(reading: LogReadOptions, cancelled: AbortSignal): AsyncGenerator<Buffer> {
   const files = await openAll(reading)
   let handle = files.at(-1)!
-  // Seen to be rotated at the last read: what the runtime wrote while it changed files is still to be read.
+  // The last read detected a rotation; data written during the switch must still be read.
   let isRotated = false
   try {
     const sizes = await Promise.all(files.map(async (file) => (await file.stat()).size))
     const start = await startOf(files, sizes, reading.tailLines)
-    // What is written from now on is for those who follow: a tail would get longer by it.
+    // Without `follow`, later writes are ignored, because they would lengthen the tail.
     const lastBytes = reading.follow ? Number.POSITIVE_INFINITY : sizes.at(-1)!
     let { position } = start
     for (const skipped of files.splice(0, start.index)) await skipped.close()
@@ -91,13 +94,13 @@ async function* readBatches(reading: LogReadOptions, cancelled: AbortSignal): As
         await handle.close()
         handle = next
         position = 0
-        // What a crash has left of a line is not the beginning of the next file's first.
+        // A partial line left by a crash must not be joined with the next file's first line.
         rest = Buffer.alloc(0)
         isRotated = false
         continue
       }
       isRotated = await isReplaced(handle, reading.file)
-      // It had ended before this read found nothing new.
+      // The container had exited before this read found nothing new.
       if (!running && !isRotated) return
       await Bun.sleep(pollMs)
     }
@@ -106,10 +109,10 @@ async function* readBatches(reading: LogReadOptions, cancelled: AbortSignal): As
   }
 }
 
-/** The files of a log as they are now, the oldest first: what is rotated away while a slow reader reads stays its own. */
+/** Opens all current files of a log, oldest first, so that a slow reader keeps files that are rotated away. */
 async function openAll({ file, sinceMs = 0 }: LogReadOptions): Promise<FileHandle[]> {
   const present = await open(file, 'r').catch(async (error) => {
-    // Renamed a moment ago, and not begun anew yet.
+    // The log was just renamed, and the new file does not exist yet.
     const last = (await rotatedFiles(file)).at(-1)
     if (last === undefined) throw error
     return await open(last, 'r')
@@ -133,7 +136,10 @@ async function isReplaced(handle: FileHandle, file: string): Promise<boolean> {
   return present !== undefined && present.ino !== own.ino
 }
 
-/** The file that was begun after the opened one: a slow reader may be several behind. When that is gone, the oldest. */
+/**
+ * Opens the file that follows the open one, or the oldest file if that is gone. A slow reader may be several files
+ * behind.
+ */
 async function openNext(handle: FileHandle, file: string): Promise<FileHandle> {
   const { ino } = await handle.stat()
   for (;;) {

@@ -1,13 +1,18 @@
 import { rename, rm, stat } from 'node:fs/promises'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import type { PodWorkers } from '../pod/pod-workers.ts'
+import type { PodRuntimeState } from '../model/state.ts'
 import { type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
 import { maxLogBytes, maxLogFiles, rotatedFiles, rotatedName } from './rotated-files.ts'
 
 /** Upstream's default of containerLogMonitorInterval. */
 const intervalMs = 10_000
-/** A log that grows fast is looked at more often. Names of rotated files tell seconds apart. */
+/** A fast-growing log is checked more often, but rotated file names have a resolution of one second. */
 const minIntervalMs = 1000
+
+/** The pods whose logs are rotated. */
+interface NodePods {
+  all(): readonly { runtime: PodRuntimeState }[]
+}
 
 /** A log that grows. */
 export interface LogGrowth {
@@ -16,15 +21,15 @@ export interface LogGrowth {
   bytesPerMs: number
 }
 
-/** In how long to look again, so that none gets much larger than it may. Pure. */
+/** The delay until the next check, chosen so that no log grows far beyond its limit. Pure. */
 export function nextCheckMs(logs: readonly LogGrowth[]): number {
   const fullMs = logs.map(({ sizeBytes, bytesPerMs }) => (maxLogBytes - sizeBytes) / bytesPerMs)
   return Math.max(minIntervalMs, Math.min(intervalMs, ...fullMs))
 }
 
 /**
- * The time that a log is renamed to: what is read and removed first is told by the names alone, so it is always after that of the file
- * rotated last, also when that was named by a clock that was ahead. Pure.
+ * The timestamp for a rotated file's name. Files are ordered by name alone, so it is always later than the previous
+ * file's, even if the clock was ahead then. Pure.
  */
 export function rotationMs(last: string | undefined, nowMs: number): number {
   const [, ...parts] = last?.match(/\.(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)$/) ?? []
@@ -36,17 +41,17 @@ export function rotationMs(last: string | undefined, nowMs: number): number {
 /** Keeps container logs bounded: a large one is renamed, and the runtime opens a new one. */
 export class LogRotation {
   readonly #connection: RuntimeConnection
-  readonly #podSet: PodWorkers
+  readonly #pods: NodePods
   readonly #log: Logger
-  /** At the last look, by container id. */
+  /** Sizes at the last check, by container ID. */
   #seen = new Map<string, { sizeBytes: number; atMs: number }>()
   #timer: ReturnType<typeof setTimeout> | undefined
   #isStopped = false
   #running: Promise<void> | undefined
 
-  constructor(connection: RuntimeConnection, podSet: PodWorkers, log: Logger) {
+  constructor(connection: RuntimeConnection, pods: NodePods, log: Logger) {
     this.#connection = connection
-    this.#podSet = podSet
+    this.#pods = pods
     this.#log = log
   }
 
@@ -67,12 +72,12 @@ export class LogRotation {
     }, delayMs)
   }
 
-  /** Resolves to when to look again. */
+  /** Resolves to the delay until the next check. */
   async #rotateAll(): Promise<number> {
     const before = this.#seen
     this.#seen = new Map()
     const growing: LogGrowth[] = []
-    for (const { runtime } of this.#podSet.all()) {
+    for (const { runtime } of this.#pods.all()) {
       for (const { id, state, logPath } of runtime.containers) {
         if (state !== 'running') continue
         try {

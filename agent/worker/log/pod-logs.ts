@@ -17,17 +17,18 @@ import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { listDirectory } from '../host/list-directory.ts'
 import type { ContainerState } from '../model/state.ts'
 
-/** Of ext4 and most others. */
+/** The file name limit of ext4 and most other file systems. */
 const maxNameBytes = 255
 
 /** Where the kubelet has containers' logs, and where everything that collects logs looks for them. */
 export const hostLogDirectory = '/var/log'
 
 /**
- * The folders of pods' logs, laid out as the kubelet's: `pods/NAMESPACE_NAME_UID/CONTAINER/ATTEMPT.log` in /var/log, and a
- * link to each in `containers`. They are real folders there, since collectors see no more of the host than /var/log. Other
- * nodes and other Kubernetes may have theirs beside: those of this one are in the node's own directory, as links. Where
- * /var/log cannot be written, or lies on another disk than what an older build left, the logs are in that directory itself.
+ * Manages pod log directories in the kubelet's layout: `/var/log/pods/NAMESPACE_NAME_UID/CONTAINER/ATTEMPT.log`, with a
+ * link to each log in `/var/log/containers`. The real directories are in /var/log because log collectors mount nothing
+ * else. Other nodes or Kubernetes installations may share /var/log, so links in the node's own directory record which
+ * logs belong to this node. If /var/log is not writable, or is on another disk than an older release's logs, the logs
+ * are stored in the node's own directory.
  */
 export class PodLogs {
   readonly #own: OwnDirectory
@@ -37,7 +38,7 @@ export class PodLogs {
   readonly #shown = new Set<string>()
   readonly #isShown: boolean
 
-  /** @param directory the node's own; made where it is missing */
+  /** @param directory the node's own log directory; created if missing */
   constructor(directory: string, hostDirectory: string, log: Logger) {
     mkdirSync(directory, { recursive: true, mode: 0o700 })
     this.#own = new OwnDirectory(directory)
@@ -63,7 +64,7 @@ export class PodLogs {
     return lstatSync(join(this.#own.path, name), { throwIfNoEntry: false })?.isSymbolicLink() ?? false
   }
 
-  /** Of an older build: the runtime goes on writing, and finds it by its old name. */
+  /** Moves a directory of an older release to /var/log. The runtime keeps writing, and reaches it by the old path. */
   #moveOut(name: string): void {
     try {
       renameSync(join(this.#own.path, name), join(this.#pods, name))
@@ -73,19 +74,19 @@ export class PodLogs {
     }
   }
 
-  /** A pod's folder, made where it is missing. */
+  /** A pod's log directory, created if missing. */
   folderOf({ metadata }: Pod): string {
     const name = `${metadata!.namespace}_${metadata!.name}_${metadata!.uid}`
     const own = join(this.#own.path, name)
     const isInside = !this.#isShown || (existsSync(own) && !this.#isLink(name))
     const folder = isInside ? own : join(this.#pods, name)
-    // Before the folder: what is there without a link would be nobody's.
+    // Create the link first: a directory without a link would have no owner.
     if (!isInside && !this.#isLink(name)) symlinkSync(folder, own)
     mkdirSync(folder, { recursive: true, mode: 0o755 })
     return folder
   }
 
-  /** Links the logs of containers that have begun where collectors look for them. */
+  /** Links the logs of started containers into /var/log/containers. */
   show({ metadata }: Pod, containers: readonly ContainerState[]): void {
     if (!this.#isShown) return
     for (const { id, name, logPath } of containers) {
@@ -101,14 +102,14 @@ export class PodLogs {
     }
   }
 
-  /** By way of /var/log, for those who see nothing else. */
+  /** The path through /var/log, for collectors that mount nothing else. */
   #outside(logPath: string): string {
     const name = relative(this.#own.path, logPath)
     const isMoved = !name.startsWith('..') && this.#isLink(name.split('/')[0]!)
     return isMoved ? join(this.#pods, name) : logPath
   }
 
-  /** The link of one run. */
+  /** Removes the link of one container instance. */
   hide(containerId: string): void {
     this.#shown.delete(containerId)
     this.#unlink((name) => name.endsWith(`-${containerId}.log`))
@@ -121,23 +122,23 @@ export class PodLogs {
       try {
         if (isMeant(name, readlinkSync(link))) unlinkSync(link)
       } catch {
-        // No link, or gone meanwhile: another's.
+        // Not a link, or already removed: it belongs to someone else.
       }
     }
   }
 
-  /** Whether it lies in the folder of one of this node's pods. */
+  /** Whether the path is in the log directory of one of this node's pods. */
   has(logPath: string): boolean {
     return [this.#own.path, this.#pods].some((directory) => logPath.startsWith(`${directory}/`))
   }
 
-  /** Of the pods that have a folder, by uid. */
+  /** The names of the pods' log directories, by UID. */
   async names(): Promise<Map<string, string>> {
     const names = await readdir(this.#own.path)
     return new Map(names.map((name) => [name.slice(name.lastIndexOf('_') + 1), name]))
   }
 
-  /** By uid: of a pod that only the disk remembers, neither name nor namespace is known. */
+  /** Takes a UID, because the name and namespace of an orphaned pod are unknown. */
   async remove(uid: string): Promise<void> {
     const name = (await this.names()).get(uid)
     if (name === undefined) return
@@ -150,7 +151,7 @@ export class PodLogs {
     if (existsSync(this.#pods)) await new OwnDirectory(this.#pods).remove(join(this.#pods, name))
   }
 
-  /** Leaves /var/log as it was; the logs stay in the node's own directory. */
+  /** Removes this node's entries from /var/log; the logs are kept in the node's own directory. */
   async takeBack(): Promise<void> {
     for (const name of await readdir(this.#own.path)) {
       if (!this.#isLink(name)) continue
@@ -170,11 +171,11 @@ export class PodLogs {
   }
 }
 
-/** Whoever needs it makes it again. */
+/** The directory is re-created on demand. */
 function removeIfEmpty(directory: string): void {
   try {
     rmdirSync(directory)
   } catch {
-    // Others have theirs there.
+    // Other programs still have files there.
   }
 }

@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path'
 export const maxLogBytes = 10 << 20
 export const maxLogFiles = 5
 
-/** What a log file is renamed to, as upstream does: sorted by name, they are in the order in which they were written. */
+/** The name of a rotated log file, as upstream. The names sort chronologically. */
 export function rotatedName(file: string, timeMs: number): string {
   const time = new Date(timeMs).toISOString().replace(/[-:T]|\..*/g, '')
   return `${file}.${time.slice(0, 8)}-${time.slice(8)}`

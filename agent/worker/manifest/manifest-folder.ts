@@ -7,55 +7,53 @@ import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Warning } from '../../framework/warning.ts'
-import {
-  manifestFieldsIgnored,
-  manifestFolderUnreadable,
-  manifestInvalid,
-  tooManyManifests,
-} from '../static/warnings.ts'
 import { readManifest } from './manifest.ts'
+import { manifestFieldsIgnored, manifestFolderUnreadable, manifestInvalid, tooManyManifests } from './warnings.ts'
 
 const maxBytes = 10 * 1024 * 1024
 const maxFiles = 1000
 
 export interface FolderContent {
   pods: Pod[]
-  /** Every file was understood: whoever is not in `pods` is not wanted. */
+  /** Every file was parsed, so a pod that is not in `pods` is not wanted. */
   isWhole: boolean
 }
 
 export interface ManifestFolderOptions {
-  /** Absolute; a folder, or a single file. It need not be there. */
+  /** An absolute path of a directory or a single file. It need not exist. */
   path: string
   nodeName: string
   clock: Clock
   log: Logger
   changed(content: FolderContent): void
-  /** Default 1000. Looked at anew, so that links, network disks and folders that are made later need no watch of their own. */
+  /** Default 1000. Polling handles links, network file systems and directories created later without special cases. */
   lookIntervalMs?: number
 }
 
 interface KnownFile {
-  /** As it was when it was read. */
+  /** The file's fingerprint when it was read. */
   print: string
-  /** As it was at the last look, when that was not the same; undefined: it was not there. */
+  /** The differing fingerprint at the last poll; an undefined `print` means the file was missing. */
   next?: { print: string | undefined }
   pod?: Pod
   /** What is wrong with it. */
   fault?: Warning
 }
 
-/** What editors and package managers leave beside a file, or have there while they write it. */
+/** Backup and temporary files of editors and package managers. */
 const leftover = /^\.|^#.*#$|^4913$|~$|\.(?:bak|tmp|temp|part|orig|old|save|sw[a-p]|dpkg-\w+|rpm\w+|ucf-\w+)$/i
 
 export const isManifestName = (name: string): boolean => !leftover.test(name)
 
-/** Reads the pods of a folder, and again when a file has changed and then stood still for a second: it may be half-written. */
+/**
+ * Reads static pods from a directory. A changed file is re-read once it has been unchanged for a second, because it may
+ * be half-written.
+ */
 export class ManifestFolder {
   readonly #options: ManifestFolderOptions
   readonly #files = new Map<string, KnownFile>()
   #fault: Warning | undefined
-  /** What is said of pods that stand in two files. */
+  /** Messages about pods that are defined in two files. */
   #doubles: Warning[] = []
   #timer: ReturnType<typeof setTimeout> | undefined
   #looking: Promise<void> = Promise.resolve()
@@ -71,7 +69,7 @@ export class ManifestFolder {
     return [this.#fault, ...ofFiles, ...this.#doubles].flatMap((fault) => fault ?? [])
   }
 
-  /** Resolves once what is there was read. */
+  /** Resolves once the existing files have been read. */
   start(): Promise<void> {
     const { lookIntervalMs = 1000 } = this.#options
     this.#looking = this.#look().finally(() => {
@@ -103,7 +101,7 @@ export class ManifestFolder {
     if (hasChanged || this.#fault?.line !== before) this.#tell()
   }
 
-  /** Paths in their order. Throws where the folder is there and cannot be read, or anybody could write to it. */
+  /** The sorted paths. Throws if the directory exists but is unreadable or world-writable. */
   async #list(): Promise<string[]> {
     const { path } = this.#options
     const found = await statOf(path)
@@ -117,7 +115,7 @@ export class ManifestFolder {
       .map((name) => join(path, name))
   }
 
-  /** True when it was read, or is gone. */
+  /** True if the file was read or has been removed. */
   async #lookAt(path: string): Promise<boolean> {
     const found = await statOf(path)
     const print = found && `${found.dev} ${found.ino} ${found.size} ${found.mtimeMs} ${found.ctimeMs}`
@@ -173,7 +171,7 @@ export class ManifestFolder {
 
 const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
-/** Of what a link leads to, or of the link where that is nothing; undefined where there is none either. */
+/** The stats of a link's target, or of the link itself if it dangles; undefined if the path does not exist. */
 async function statOf(path: string): Promise<Stats | undefined> {
   for (const look of [stat, lstat]) {
     try {

@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
 import type { PodSpec } from '../../../api/schema/generated/types/core-v1.ts'
-import { isCritical } from '../eviction/rank.ts'
+import { isCritical } from '../model/critical-pod.ts'
 import { isStatic } from '../model/static-pod.ts'
 import { readManifest } from './manifest.ts'
 

@@ -10,7 +10,7 @@ import { hashAnnotation, isConfigAnnotation } from '../model/static-pod.ts'
 import { referencedResources } from './references.ts'
 
 const podKind = { group: '', version: 'v1', kind: 'Pod' }
-/** The API's admission gives pods these; it does not see static ones. */
+/** Admission sets these priorities for ordinary pods, but does not see static pods. */
 const systemPriorities: Record<string, number> = {
   'system-cluster-critical': 2_000_000_000,
   'system-node-critical': 2_000_001_000,
@@ -26,13 +26,13 @@ export interface ManifestSource {
 
 export interface Manifest {
   pod: Pod
-  /** What of the text has no effect, e.g. `unknown field "spec.foo"`. */
+  /** Parts of the manifest that are ignored, e.g. `unknown field "spec.foo"`. */
   leftOut: string[]
 }
 
 /**
- * The pod of a file as people save it: YAML or JSON, with or without a byte order mark. Throws an Error that says what is wrong
- * with it. Upstream: pkg/kubelet/config/common.go.
+ * Parses a static pod manifest: YAML or JSON, with or without a byte order mark. Throws a descriptive error. Upstream:
+ * pkg/kubelet/config/common.go.
  */
 export function readManifest(bytes: Uint8Array, source: ManifestSource): Manifest {
   if (documentCount(bytes) > 1) throw new Error('it holds several documents: give each pod a file of its own')
@@ -53,7 +53,7 @@ export function readManifest(bytes: Uint8Array, source: ManifestSource): Manifes
   return { pod, leftOut: strictErrors }
 }
 
-/** What was saved from a cluster has more than people write; of that only labels and annotations are the pod's own. */
+/** A manifest saved from a cluster has server-set metadata; only its labels and annotations are kept. */
 function staticPod({ apiVersion, kind, metadata, spec }: Pod, { path, nodeName, seen }: ManifestSource): Pod {
   const { name, namespace, labels, annotations = {} } = metadata!
   const own = Object.fromEntries(Object.entries(annotations).filter(([key]) => !isConfigAnnotation(key)))
@@ -76,7 +76,7 @@ function staticPod({ apiVersion, kind, metadata, spec }: Pod, { path, nodeName, 
       ...(spec ?? { containers: [] }),
       nodeName,
       ...(priority !== undefined && { priority }),
-      // Trouble of the node does not end them.
+      // Node problems do not evict static pods.
       tolerations: [
         ...(spec?.tolerations ?? []).filter(({ key, effect }) => key || effect !== 'NoExecute'),
         { operator: 'Exists', effect: 'NoExecute' },
@@ -93,7 +93,7 @@ function sorted(value: unknown): string {
   })
 }
 
-/** A marker at the begin of a line ends a document wherever it stands. Comments and directives alone are none. */
+/** A marker at the start of a line always ends a document. Comments and directives alone are not a document. */
 function documentCount(bytes: Uint8Array): number {
   const text = new TextDecoder(bytes[0] === 0xff ? 'utf-16le' : 'utf-8').decode(bytes)
   const parts = text.split(/^(?:---|\.\.\.)(?:\s|$)/m)

@@ -1,8 +1,8 @@
 import type { Container, PodSpec, Volume } from '../../../api/schema/generated/types/core-v1.ts'
 
 /**
- * Which objects of the cluster a pod needs, by the plural of their kind: without the API it could not start. Undefined:
- * none. Upstream: HasAPIObjectReference.
+ * The API resources (plural names) that a pod refers to and could not start without; undefined if there are none.
+ * Upstream: HasAPIObjectReference.
  */
 export function referencedResources(spec: PodSpec): string | undefined {
   const { volumes = [] } = spec

@@ -1,4 +1,4 @@
-/** What the worker of this process has done, and how long it took. Upstream: pkg/kubelet/metrics. */
+/** Counters and durations of the worker's operations. Upstream: pkg/kubelet/metrics. */
 import { Counter, Histogram, type MetricSample, secondsSince } from '../../../api/resource/metrics.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ContainerState } from '../model/state.ts'
@@ -61,7 +61,7 @@ const operationOf = (method: string) =>
 
 export async function timedRuntimeCall<Result>(method: string, call: () => Promise<Result>): Promise<Result> {
   const labels = { operation_type: operationOf(method) }
-  // From zero, so that the first failure is a rise.
+  // Start at zero, so that the first failure shows as an increase.
   runtimeErrors.add(labels, 0)
   try {
     return await runtimeCalls.time(labels, call)
@@ -108,7 +108,7 @@ export function countTermination({ spec }: Pod, { name, exitCode, reason }: Cont
 
 export function kubeletMetrics(): MetricSample[] {
   const ofStarts = [starts, failedStarts, mappedStarts, failedMappedStarts]
-  // From zero, so that the first is a rise.
+  // Start at zero, so that the first event shows as an increase.
   for (const counter of ofStarts) counter.add({}, 0)
   const all = [runtimeCalls, runtimeErrors, steps, cgroups, relists, relistIntervals, evictions, podStarts]
   return [

@@ -1,4 +1,4 @@
-/** How the probes of containers went. Upstream: pkg/kubelet/prober. */
+/** Metrics of container probe results. Upstream: pkg/kubelet/prober. */
 import { Counter, type MetricSample } from '../../../api/resource/metrics.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { PodWorkerState } from '../model/state.ts'
@@ -8,7 +8,7 @@ interface Probed {
   memory: PodWorkerState
 }
 
-/** They outlast the container that failed them, and go with its pod. */
+/** Counters outlive a restarted container, and are dropped with the pod. */
 const counters = new WeakMap<PodWorkerState, Counter>()
 
 /** @param type `Liveness`, `Readiness` or `Startup` */

@@ -1,4 +1,4 @@
-/** The volumes of this process's pods: how long they took, how many there are, how full those of claims are. */
+/** Volume metrics: setup duration, counts, and the usage of PVC volumes. */
 import type { StatsFs } from 'node:fs'
 import { statfs } from 'node:fs/promises'
 import { Counter, Histogram, type MetricSample, secondsSince } from '../../../api/resource/metrics.ts'
@@ -9,9 +9,9 @@ interface Mounted {
   isBlock?: boolean
 }
 
-/** For a file system to say how full it is. */
+/** The timeout for reading a file system's usage. */
 const patienceMs = 2000
-/** Each that does not answer, as of a server that is gone, holds one of the threads that all file calls share. */
+/** Each hanging call (e.g. to an unreachable server) blocks a thread of the pool that all file operations share. */
 const maxUnanswered = 1
 
 const durations = new Histogram(
@@ -30,7 +30,7 @@ function pluginOf(volume: Volume): string {
   return `kubernetes.io/${kind === 'configMap' ? 'configmap' : kind.replace(/[A-Z]+/g, '-$&').toLowerCase()}`
 }
 
-/** Sets a volume up; later updates of its content are not counted. */
+/** Times a volume's setup; later content updates are not counted. */
 export async function timedMount<Path extends Mounted>(pod: Pod, volume: Volume, mount: () => Promise<Path>) {
   const uid = pod.metadata!.uid!
   if (mounts.get(uid)?.has(volume.name)) return await mount()
@@ -47,7 +47,7 @@ export async function timedMount<Path extends Mounted>(pod: Pod, volume: Volume,
   }
 }
 
-/** Before the volumes of a pod are taken away. */
+/** Called before a pod's volumes are torn down. */
 export function forgetMounts(uid: string): void {
   mounts.delete(uid)
 }

@@ -2,11 +2,11 @@ import type { Container, Pod, ResourceFieldSelector } from '../../../api/schema/
 import { parseQuantity } from '../../../api/schema/quantity.ts'
 import { allContainers } from './state.ts'
 
-/** What the downward API may tell beside the object itself. */
+/** The downward API's inputs besides the Pod object. */
 export interface FieldContext {
   hostIPs: readonly string[]
   podIPs: readonly string[]
-  /** The node's allocatable resources: what an absent limit stands for. */
+  /** The node's allocatable resources, which are the default for an absent limit. */
   allocatable: Readonly<Record<string, string>>
 }
 

@@ -1,7 +1,7 @@
 import { parseQuantity } from '../../../api/schema/quantity.ts'
 import { wholeUnits } from './resources.ts'
 
-/** What is watched, in the kubelet's words. */
+/** The kubelet's eviction signals, each with its node condition and resource. */
 export const signals = {
   'memory.available': { condition: 'MemoryPressure', resource: 'memory' },
   'nodefs.available': { condition: 'DiskPressure', resource: 'ephemeral-storage' },
@@ -19,13 +19,13 @@ export interface Threshold {
   signal: EvictionSignal
   /** As it was written: `100Mi`, `10%`. */
   value: string
-  /** How long less than that is borne; 0 for a hard one. */
+  /** The grace period of a soft threshold; 0 for a hard threshold. */
   graceMs: number
 }
 
 /**
- * Upstream's DefaultEvictionHard, but for the disks' shares, which are k3s': a server here often holds more than pods, and the 10 and
- * 15 % of the kubelet would end them on disks that have hundreds of gigabytes left.
+ * Upstream's DefaultEvictionHard, with k3s' disk percentages. Edge servers often store more than pods, and the
+ * kubelet's 10% and 15% would evict pods from disks with hundreds of gigabytes free.
  */
 export const defaultHardThresholds = [
   'memory.available<100Mi',
@@ -35,7 +35,7 @@ export const defaultHardThresholds = [
   'imagefs.inodesFree<5%',
 ]
 
-/** Reads `memory.available<100Mi`, and with `isSoft` `memory.available<500Mi=90s`. Throws with what is wrong. */
+/** Parses `memory.available<100Mi`, or with `isSoft` `memory.available<500Mi=90s`. Throws a descriptive error. */
 export function parseThreshold(text: string, isSoft = false): Threshold {
   const [, signal = '', value = '', seconds] = /^([\w.]+)<([^=]+)(?:=(\d+)s)?$/.exec(text) ?? []
   const example = isSoft ? 'memory.available<500Mi=90s' : 'memory.available<100Mi'
@@ -51,7 +51,7 @@ export function parseThreshold(text: string, isSoft = false): Threshold {
   return { signal: signal as EvictionSignal, value, graceMs: Number(seconds ?? 0) * 1000 }
 }
 
-/** In the signal's own units. */
+/** The threshold as an absolute amount, in the signal's unit. */
 export function thresholdQuantity({ value }: Threshold, capacity: number): number {
   return value.endsWith('%') ? (capacity * Number(value.slice(0, -1))) / 100 : (wholeUnits(value) ?? 0)
 }

@@ -1,14 +1,14 @@
 import type { Container, Pod, ResourceRequirements } from '../../../api/schema/generated/types/core-v1.ts'
 import { milliCpu, wholeUnits } from './resources.ts'
 
-/** What a container was made with, or has been given since. */
+/** The resources applied to a container, at creation or by a later resize. */
 export interface ContainerSize {
   own: ResourceRequirements
-  /** Of its pod as a whole: these limits hold for containers that have none. */
+  /** The pod-level resources, whose limits apply to containers without their own. */
   whole?: ResourceRequirements
 }
 
-/** What a pod may have on this node: what its object says, or said before a resize for which there is no room. */
+/** A pod's allocated resources: those in its spec, or the previous ones while a resize does not fit. */
 export interface PodSize {
   whole?: ResourceRequirements
   /** By container name. */
@@ -29,7 +29,7 @@ export const containerSizeOf = ({ spec }: Pod, { resources: own = {} }: Containe
   return { own, ...(spec!.resources && { whole: spec!.resources }) }
 }
 
-/** The pod as it would say this size itself; the same object where it does. */
+/** The pod with `size` in its spec; the same object if nothing differs. */
 export function withSize(pod: Pod, size: PodSize): Pod {
   if (isSameSize(sizeOf(pod), size)) return pod
   const of = (containers: Container[]) =>
@@ -49,14 +49,14 @@ function amount(resource: Resource, text: string | undefined): number {
   return (resource === 'cpu' ? milliCpu(text) : wholeUnits(text)) ?? 0
 }
 
-/** Which of the two are not the same, by value. */
+/** Which of CPU and memory differ in value. */
 function differences(a: ResourceRequirements = {}, b: ResourceRequirements = {}): Resource[] {
   return resources.filter((name) =>
     (['requests', 'limits'] as const).some((kind) => amount(name, a[kind]?.[name]) !== amount(name, b[kind]?.[name])),
   )
 }
 
-/** What a container feels of a change; `isWhole`: only its pod's own cgroup does. */
+/** The resources that change for a container. `isWhole` means that only the pod's cgroup changes. */
 export function changesOf(given: ContainerSize, wanted: ContainerSize): { felt: Resource[]; isWhole: boolean } {
   const effective = ({ own, whole }: ContainerSize) => ({
     requests: own.requests,

@@ -51,9 +51,9 @@ export function cpuWeight(shares: number): number {
 }
 
 /**
- * What a pod's own cgroup gets: what the pod as a whole was given, else what its containers were. Of these a limit holds
- * only when every container has one: the others would be bounded by their neighbours'. Init containers run before the
- * others, sidecars beside them. Upstream: ResourceConfigForPod.
+ * The settings of a pod's cgroup: the pod-level resources, or else the containers' total. A container total is a limit
+ * only if every container has a limit. Init containers run before the others, and sidecars alongside them. Upstream:
+ * ResourceConfigForPod.
  */
 export function podCpuAndMemory(pod: Pod): CpuAndMemory {
   const spec = pod.spec!
@@ -71,7 +71,7 @@ export function podCpuAndMemory(pod: Pod): CpuAndMemory {
   const cpuLimitOf = ({ limits }: ResourceRequirements) => milliCpu(limits?.cpu) || undefined
   const memoryLimitOf = ({ limits }: ResourceRequirements) => wholeUnits(limits?.memory) || undefined
   const whole = spec.resources ?? {}
-  // What its class of runtimes needs beside the containers.
+  // The RuntimeClass overhead.
   const beside = { cpu: milliCpu(spec.overhead?.cpu) ?? 0, memory: wholeUnits(spec.overhead?.memory) ?? 0 }
   const more = (limit: number | undefined, overhead: number) => (limit === undefined ? undefined : limit + overhead)
   const request = (cpuRequestOf(whole) ?? sum((resources) => cpuRequestOf(resources) ?? 0) ?? 0) + beside.cpu
@@ -85,7 +85,7 @@ export function podCpuAndMemory(pod: Pod): CpuAndMemory {
   }
 }
 
-/** The larger of each; no limit is the largest. */
+/** The maximum of each setting; no limit counts as the largest. */
 export function maxResources(a: CpuAndMemory, b: CpuAndMemory): CpuAndMemory {
   const larger = (one: number | undefined, other: number | undefined) => one && other && Math.max(one, other)
   return {
@@ -99,7 +99,10 @@ export function maxResources(a: CpuAndMemory, b: CpuAndMemory): CpuAndMemory {
 const guaranteedOomScore = -997
 const bestEffortOomScore = 1000
 
-/** How likely the kernel ends a container when memory runs out. Upstream: GetContainerOOMScoreAdjust. */
+/**
+ * A container's oom_score_adj: how likely the kernel kills it when memory runs out. Upstream:
+ * GetContainerOOMScoreAdjust.
+ */
 export function oomScoreAdjust(pod: Pod, container: Container, capacityBytes: number): number {
   const priority = pod.spec?.priority ?? 0
   if (priority >= 2_000_000_000 || pod.status?.qosClass === 'Guaranteed') return guaranteedOomScore

@@ -24,8 +24,8 @@ export class SizeBudget {
 }
 
 /**
- * For a container's environment, and again for its command line: twice what Linux starts a program with by default.
- * The runtime keeps a copy for each container, so the containers of a pod share 32 MiB.
+ * The size limit of a container's environment, and separately of its command line: twice Linux's default limit for
+ * starting a program. The runtime keeps a copy per container, so the containers of a pod share 32 MiB.
  */
 export function processLimitBytes({ spec }: Pod): number {
   const containers = spec!.containers.length + (spec!.initContainers?.length ?? 0)

@@ -1,7 +1,7 @@
 import type { Container, ContainerUser, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ContainerSize, PodSize } from './pod-size.ts'
 
-/** What the runtime holds of one pod; times in milliseconds since the Unix epoch, 0 when not yet. */
+/** The runtime's state of one pod. Times are milliseconds since the Unix epoch, or 0 if not yet reached. */
 export interface PodRuntimeState {
   /** Newest (highest attempt) first. */
   sandboxes: SandboxState[]
@@ -21,7 +21,7 @@ export interface SandboxState {
 export interface ContainerState {
   id: string
   name: string
-  /** Restart count when it was made. */
+  /** The restart count at creation. */
   attempt: number
   sandboxId: string
   state: 'created' | 'running' | 'exited' | 'unknown'
@@ -33,15 +33,15 @@ export interface ContainerState {
   message: string
   image: string
   imageRef: string
-  /** What its pod said when it was made; the runtime may know that image by another name. */
+  /** The image in the pod spec at creation; the runtime may report another name for it. */
   askedImage?: string
   /** Absolute path of the log file. */
   logPath: string
-  /** What it was made with; of containers of older builds it is not known. */
+  /** The resources at creation; unknown for containers created by older releases. */
   size?: ContainerSize
-  /** `lastRestartAllMs` as it was known when it was made. */
+  /** The value of `lastRestartAllMs` when the container was created. */
   afterMs?: number
-  /** It was ended for another size or image: it begins anew, whatever its pod's restartPolicy says of its end. */
+  /** It was stopped for a resize or an image change, so it restarts regardless of the pod's restartPolicy. */
   isReplaced?: boolean
   /** See `readUsers`. */
   user?: ContainerUser
@@ -53,11 +53,14 @@ export interface Waiting {
   message?: string
 }
 
-/** `image`: as the pod named it. */
+/** The pull state of a container's image. `image` is the name in the pod spec. */
 export type ImageState = { image?: string } & (
   | { state: 'pulling' }
   | { state: 'ready'; imageRef: string }
-  /** `waiting` is ErrImagePull, later ImagePullBackOff, or what no retry mends at once, e.g. ErrImageNeverPull. */
+  /**
+   * `waiting` is ErrImagePull, later ImagePullBackOff, or an error that an immediate retry cannot fix, e.g.
+   * ErrImageNeverPull.
+   */
   | { state: 'failed'; waiting: Waiting; retryAtMs: number; delayMs: number }
 )
 
@@ -66,21 +69,26 @@ export interface ProbeResults {
   startup?: 'unknown' | 'success' | 'failure'
   readiness?: 'unknown' | 'success' | 'failure'
   liveness?: 'unknown' | 'success' | 'failure'
-  /** Of the probe that failed, instead of the pod's. */
+  /** The failed probe's grace period, which overrides the pod's. */
   terminationGracePeriodSeconds?: number
 }
 
-/** `reason` is a word, e.g. `Evicted`; `message` is for people. */
+/** Why the node fails a pod. `reason` is one word, e.g. `Evicted`; `message` is for people. */
 export interface PodFailure {
   reason: string
   message: string
   /** Not the pod's own fault: its owner need not count it as a failure. */
   isDisruption?: boolean
-  /** Until then its containers may take to end, and it has not failed while they run. Absent: they end at once. */
+  /**
+   * The containers' termination deadline; the pod is not reported as failed while they run. If absent, they are killed
+   * at once.
+   */
   deadlineMs?: number
 }
 
-/** What the worker knows of a pod beyond its object and the runtime; lost at a restart, and rebuilt. */
+/**
+ * The worker's in-memory state of a pod, besides the Pod object and the runtime's state. It is rebuilt after a restart.
+ */
 export interface PodWorkerState {
   /** By container name. */
   backOffs: Map<string, BackOff>
@@ -96,28 +104,30 @@ export interface PodWorkerState {
     | { state: 'ready' }
     | { state: 'failed'; message: string; retryAtMs: number; delayMs: number }
   sandboxFailure?: { message: string; retryAtMs: number; delayMs: number; isForHardware?: boolean }
-  /** Why the pod is ended for good, or never begins: for its status. */
+  /** Why the pod is terminated permanently or was rejected, for its status. */
   verdict?: PodFailure
-  /** The node has found room for it. */
+  /** The node has admitted the pod's resource requests. */
   isTaken?: boolean
-  /** Volumes and cgroups are given back. */
+  /** Volumes and cgroups have been released. */
   released: boolean
-  /** It has ended, and the disk is short: containers and their logs go before the object does. */
+  /**
+   * The pod has terminated under disk pressure, so its containers and logs are removed before the object is deleted.
+   */
   isGivenBack?: boolean
   resize: ResizeState
 }
 
-/** How far the node is with what a pod's object says of cpu and memory. */
+/** The progress of an in-place resize. */
 export interface ResizeState {
-  /** What the pod may have; undefined before it was looked at. */
+  /** The allocated resources; undefined before the first sync. */
   size?: PodSize
-  /** There is no room yet for what the object says. */
+  /** The desired resources do not fit on the node yet. */
   pending?: { message: string; generation: number | undefined; sinceMs: number; isInfeasible?: boolean }
-  /** There is, and the containers are being given it. */
+  /** The resize is admitted and is being applied to the containers. */
   progress?: { generation: number | undefined; error?: string; retryAtMs: number }
-  /** What containers were given since they were made, by their id. */
+  /** The resources applied to containers after their creation, by container ID. */
   given: Map<string, ContainerSize>
-  /** Ids of those that are ended for it. */
+  /** IDs of the containers that are being restarted for the resize. */
   restarting: Set<string>
 }
 
@@ -164,7 +174,9 @@ export function allContainers(pod: Pod): Container[] {
   return [...(spec.initContainers ?? []), ...spec.containers, ...((spec.ephemeralContainers ?? []) as Container[])]
 }
 
-/** Images of volumes are pulled as those of containers are. No container can have such a name. */
+/**
+ * Prefix of the pseudo-container names under which volume images are pulled. No real container can have such a name.
+ */
 export const imageVolumePrefix = 'volume/'
 
 export function imageVolumes(pod: Pod): Container[] {
@@ -179,7 +191,7 @@ export function formatPod(pod: Pod): string {
   return `${name}_${namespace}(${uid})`
 }
 
-/** A probe's result as it counts: success where there is no such probe, unknown before the first one has ended. */
+/** A probe's effective result: success if there is no such probe, unknown until its first run has finished. */
 export function probeResult(probe: unknown, result: ProbeResults['startup']): 'unknown' | 'success' | 'failure' {
   return probe === undefined ? 'success' : (result ?? 'unknown')
 }

@@ -4,15 +4,18 @@ const prefix = 'kubernetes.io/config.'
 export const hashAnnotation = `${prefix}hash`
 const mirrorAnnotation = `${prefix}mirror`
 
-/** From a file of this node. By its uid: the API gives others, and annotations are whoever's made the pod. */
+/**
+ * Whether a pod comes from a manifest on this node. Decided by the UID's format, which the API never generates;
+ * annotations could be forged.
+ */
 export const isStatic = ({ metadata }: Pod): boolean => isStaticUid(metadata?.uid ?? '')
 
 export const isStaticUid = (uid: string): boolean => /^[0-9a-f]{32}$/.test(uid)
 
-/** An object that shows a static pod in the cluster. Nothing is run for it. */
+/** Whether a pod is a mirror pod: the API object that represents a static pod. Nothing runs for it. */
 export const isMirror = ({ metadata }: Pod): boolean => metadata?.annotations?.[mirrorAnnotation] !== undefined
 
-/** A mirror shows this very pod, and is not being deleted. */
+/** Whether `mirror` represents exactly this static pod and is not being deleted. */
 export function isMirrorOf(mirror: Pod, pod: Pod): boolean {
   const { annotations, deletionTimestamp } = mirror.metadata!
   return deletionTimestamp === undefined && annotations?.[mirrorAnnotation] === hashOf(pod)
@@ -20,7 +23,7 @@ export function isMirrorOf(mirror: Pod, pod: Pod): boolean {
 
 const hashOf = ({ metadata }: Pod): string => metadata!.annotations![hashAnnotation]!
 
-/** What the API is to be given. Upstream: CreateMirrorPod. */
+/** Builds the mirror pod to create in the API. Upstream: CreateMirrorPod. */
 export function mirrorOf({ apiVersion, kind, metadata, spec }: Pod, node: Node): Pod {
   const { name, namespace, labels, annotations } = metadata!
   const owner = {
@@ -44,5 +47,5 @@ export function mirrorOf({ apiVersion, kind, metadata, spec }: Pod, node: Node):
   }
 }
 
-/** Annotations that only nodes give. */
+/** Whether an annotation is one of `kubernetes.io/config.*`, which only nodes set. */
 export const isConfigAnnotation = (annotation: string): boolean => annotation.startsWith(prefix)

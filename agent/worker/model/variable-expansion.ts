@@ -11,7 +11,9 @@ export function expand(text: string, variables: ReadonlyMap<string, string>, bud
   return expandBy(text, budget, (name) => variables.get(name))
 }
 
-/** As `expand`, for a subPathExpr, where no variable may be without a value. Throws with the names that have none, as upstream. */
+/**
+ * Like `expand`, for a subPathExpr, where every variable must have a value. Throws with the missing names, as upstream.
+ */
 export function expandStrict(text: string, variables: ReadonlyMap<string, string>): string {
   const missing = new Set<string>()
   const budget = new SizeBudget(maxPathBytes, 'the expanded subPathExpr', 'use shorter variables')
@@ -24,7 +26,7 @@ export function expandStrict(text: string, variables: ReadonlyMap<string, string
   return expanded
 }
 
-/** Each sign is looked at once: the text is as long as whoever wrote the pod wanted. */
+/** Visits each character once, because the pod's author controls the text's length. */
 function expandBy(text: string, budget: SizeBudget, read: (name: string) => string | undefined): string {
   const parts: string[] = []
   const add = (part: string) => {

@@ -10,7 +10,7 @@ import type {
 import { skewWarningMs } from '../../../mesh/clock/cluster-clock.ts'
 import type { PressureCondition } from '../model/eviction-thresholds.ts'
 
-/** What a node has and is; read from the machine. */
+/** The machine's capacity and system information. */
 export interface MachineInfo {
   info: NodeSystemInfo
   cpus: number
@@ -45,7 +45,10 @@ export function allocatableOf(facts: MachineInfo): Record<string, string> {
   }
 }
 
-/** What the runtime inside the executable can do with the worker's help; 6.3 is the first Linux that maps the owners of a tmpfs. */
+/**
+ * The features of the embedded runtime together with the worker. Linux 6.3 is the first that supports ID-mapped tmpfs
+ * mounts.
+ */
 export function embeddedRuntimeFeatures({ info }: MachineInfo): NodeStatus {
   const [major = 0, minor = 0] = info.kernelVersion.split('.').map((part) => Number.parseInt(part, 10))
   const isAtLeast = (first: number, second: number) => (major - first || minor - second) >= 0
@@ -74,7 +77,10 @@ export interface Readiness {
   message?: string
 }
 
-/** Whether this machine's clock is wrong; undefined while it was compared with no other. Positive: it is ahead. */
+/**
+ * Whether this machine's clock is skewed. `skewMs` is positive if it is ahead, and undefined before any comparison with
+ * another node.
+ */
 export function clockCondition(skewMs: number | undefined): { isSkewed: boolean; message: string } {
   if (skewMs === undefined) return { isSkewed: false, message: "the clock was compared with no other node's yet" }
   if (Math.abs(skewMs) <= skewWarningMs) return { isSkewed: false, message: 'the clock agrees with cluster time' }
@@ -101,7 +107,10 @@ function pressureVerdicts(pressure: readonly PressureCondition[]): [string, bool
   })
 }
 
-/** Conditions as upstream's kubelet writes them; the heartbeat is the Lease, so times move only when something does. */
+/**
+ * The Node conditions, as the kubelet writes them. The Lease is the heartbeat, so timestamps change only when a
+ * condition does.
+ */
 export function nodeConditions(
   known: readonly NodeCondition[],
   readiness: Readiness,
@@ -126,7 +135,7 @@ export function nodeConditions(
   })
 }
 
-/** The largest first; those of one size always in the same order, whichever the runtime tells first: each change is written. */
+/** The images for the Node's status, largest first. The order is deterministic, because every change causes a write. */
 export function nodeImages(
   list: readonly { repoTags: string[]; repoDigests: string[]; size: bigint }[],
 ): ContainerImage[] {

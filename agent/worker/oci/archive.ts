@@ -22,15 +22,14 @@ interface References {
 const maxJsonBytes = 8 << 20
 /** An index names manifests, or further indexes; images have two levels at most. */
 const maxDepth = 8
-/** What an archive's images refer to, counted for each of them. */
+/** Limits the references of all images in an archive, counted per image. */
 const maxReferences = 10_000
 const nameAnnotation = 'io.containerd.image.name'
 const referenceAnnotation = 'org.opencontainers.image.ref.name'
 
 /**
- * Reads what images an archive holds: an OCI image layout, or what `docker save` writes. Layers stay in the file, and
- * the result points into it. Manifests are held to their digests here; layers to their sizes, and to their digests by
- * the runtime that takes them. Throws ArchiveError.
+ * Reads the images in an OCI image layout or a `docker save` archive. Layers stay in the file, and the result points
+ * into it. Manifest digests and layer sizes are verified here; the runtime verifies layer digests. Throws ArchiveError.
  */
 export async function readImageArchive(file: string): Promise<ServedImage[]> {
   const archive = new Archive(file, await readTarIndex(file))
@@ -49,7 +48,7 @@ class Archive {
   readonly #file: string
   /** By digest: what several images share is read once. */
   readonly #read = new Map<string, References>()
-  /** Digests by where the content lies. */
+  /** Digests by the content's offset in the archive. */
   readonly #digests = new Map<number, string>()
   #references = 0
 
@@ -76,7 +75,7 @@ class Archive {
     return images
   }
 
-  /** `docker save` keeps no manifest: it is made here from the configuration and the layers' hashes. */
+  /** `docker save` stores no OCI manifest, so one is built from the configuration and the layers' hashes. */
   async readDocker(): Promise<ServedImage[]> {
     const list = await this.#readJson('manifest.json')
     const images: ServedImage[] = []
@@ -105,7 +104,7 @@ class Archive {
     return entry
   }
 
-  /** With a digest given, the content has to have it. */
+  /** Verifies the content if a digest is given. */
   async #readJson(name: string, digest?: string): Promise<unknown> {
     const { offset, sizeBytes } = this.#entry(name)
     if (sizeBytes > maxJsonBytes) throw this.error(`${name} is too large`)
@@ -209,7 +208,7 @@ function blobPath(digest: string): string {
   return `blobs/${digest.replace(':', '/')}`
 }
 
-/** Makes an OCI manifest, adds it to `blobs` and returns its digest. */
+/** Builds an OCI manifest, adds it to `blobs` and returns its digest. */
 export function addManifest(blobs: Map<string, Blob>, config: Descriptor, layers: Descriptor[]): string {
   const mediaType = 'application/vnd.oci.image.manifest.v1+json'
   const bytes = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType, config, layers }))

@@ -4,7 +4,9 @@ import { writeTar } from '../../payload/tar.ts'
 import { addManifest } from './archive.ts'
 import type { Blob, ServedImage } from './registry.ts'
 
-/** Holds a pod's namespaces. Not in any registry: made from the payload's program and served by ImageRegistry. */
+/**
+ * The image that holds a pod's namespaces. It is built from the payload's pause program and served by ImageRegistry.
+ */
 export const pauseImageName = 'skein.local/pause:1'
 
 /** An image of one static program. The same program gives the same digests. */

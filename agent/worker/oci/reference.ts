@@ -1,4 +1,4 @@
-/** An image's name with all its defaults, as containerd and Docker read it. */
+/** A fully qualified image name, as containerd and Docker interpret it. */
 export interface ImageReference {
   /** Registry host, e.g. `docker.io`. */
   host: string
@@ -9,7 +9,7 @@ export interface ImageReference {
   digest?: string
 }
 
-/** Reads `nginx`, `user/app:1`, `registry:5000/app@sha256:...`; undefined when it is no image name. */
+/** Parses `nginx`, `user/app:1` or `registry:5000/app@sha256:...`; undefined if the text is not an image name. */
 export function parseReference(text: string): ImageReference | undefined {
   const [place = '', digest, ...others] = text.split('@')
   if (others.length > 0 || (digest !== undefined && !isDigest(digest))) return undefined

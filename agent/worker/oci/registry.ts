@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { formatReference, parseReference } from './reference.ts'
 
-/** Content of a digest: bytes at hand, or a part of a file. */
+/** The content of a digest: bytes in memory, or a range of a file. */
 export type Blob = { mediaType: string } & ({ bytes: Uint8Array } | { file: string; offset: number; sizeBytes: number })
 
 export interface ServedImage {
@@ -14,33 +14,32 @@ export interface ServedImage {
   blobs: Map<string, Blob>
 }
 
-/** Where containerd looks how a registry is reached: one folder a host, as its certs.d. */
+/** containerd's registry host configuration (certs.d): one directory per host. */
 export interface RegistryDirectories {
-  /** People's own settings, and `_default`. */
+  /** The administrator's settings, and `_default`. */
   configuration: string
-  /** Counts before the other; only there while images of a host that has settings are imported. */
+  /** Takes precedence over `configuration`. Filled only while importing images of a host that has its own settings. */
   imports: string
 }
 
 const hostOf = ({ name }: ServedImage): string => parseReference(name)!.host
 
 /**
- * A read-only OCI registry on loopback (OCI distribution-spec 1.1, the pull part), which containerd asks before any
- * other: images that this process holds are pulled from here, all else from where it is at home. So the pause image
- * and imported archives come in the same way as any other image.
+ * A read-only OCI registry on loopback (the pull part of OCI distribution-spec 1.1). containerd tries it first, and
+ * falls back to an image's real registry. The pause image and imported archives therefore arrive by ordinary pulls.
  */
 export class ImageRegistry {
   readonly #images = new Map<string, ServedImage>()
   readonly #server: ReturnType<typeof Bun.serve>
   readonly #directories: RegistryDirectories
 
-  /** Tells containerd of itself, which looks there at every pull. */
+  /** Registers itself in containerd's host configuration, which containerd reads on every pull. */
   constructor(directories: RegistryDirectories) {
     this.#directories = directories
     this.#server = Bun.serve({ hostname: '127.0.0.1', port: 0, fetch: (request) => this.#answer(new URL(request.url)) })
     this.#announce(join(directories.configuration, '_default'))
     mkdirSync(directories.imports, { recursive: true, mode: 0o700 })
-    // An agent that was killed while it imported may have left some.
+    // An agent killed during an import may have left entries behind.
     for (const host of readdirSync(directories.imports)) this.#conceal(host)
   }
 
@@ -57,7 +56,7 @@ export class ImageRegistry {
   serve(image: ServedImage): void {
     this.#images.set(image.name, image)
     const host = hostOf(image)
-    // Somebody's own settings for it count instead of `_default`: meanwhile ours go before them.
+    // A host's own settings replace `_default`, so they are overridden during the import.
     const hasOwn = [host, host.replace(/:(\d+)$/, '_$1_')].some((name) =>
       existsSync(join(this.#directories.configuration, name)),
     )

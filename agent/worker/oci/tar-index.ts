@@ -5,19 +5,19 @@ export class ArchiveError extends Error {
   override readonly name = 'ArchiveError'
 }
 
-/** The place of a file's content in its archive. */
+/** The position of a file's content in its archive. */
 export interface TarEntry {
   offset: number
   sizeBytes: number
 }
 
 const blockBytes = 512
-/** Names and numbers too long for a header of their own. */
+/** Limits extended headers, which hold long names and large numbers. */
 const maxHeaderBytes = 1 << 20
-/** Images have some hundreds; each is remembered, with its name. */
+/** Images have a few hundred entries; each is kept in memory with its name. */
 const maxEntries = 100_000
 const maxNamesLength = 16 << 20
-/** From one link to the next; layers are repeated by one. */
+/** The longest chain of links; a repeated layer needs only one. */
 const maxLinks = 8
 
 const compressions: [magic: number[], name: string, tool: string][] = [
@@ -28,11 +28,11 @@ const compressions: [magic: number[], name: string, tool: string][] = [
 ]
 
 /**
- * Name -> place of every regular file of a tar archive; hard and symbolic links (docker save repeats layers so) are
- * followed. Throws ArchiveError.
+ * Maps the name of every regular file in a tar archive to its position. Follows hard and symbolic links, which `docker
+ * save` uses for repeated layers. Throws ArchiveError.
  */
 export async function readTarIndex(file: string): Promise<Map<string, TarEntry>> {
-  // Opening a pipe would wait for who writes.
+  // Opening a FIFO would block until there is a writer.
   if (!(await Bun.file(file).stat()).isFile()) throw new ArchiveError(`${file}: is no regular file`)
   const handle = await open(file, 'r')
   try {
@@ -42,7 +42,7 @@ export async function readTarIndex(file: string): Promise<Map<string, TarEntry>>
   }
 }
 
-/** What stands before an entry and is about it. */
+/** Values from extended headers that apply to the next entry. */
 interface Overrides {
   name?: string
   link?: string
@@ -108,7 +108,7 @@ class TarIndex {
     const link = overrides.link ?? textOf(header, 157, 257)
     this.#namesLength += name.length + link.length
     if (this.#namesLength > maxNamesLength) throw this.#error(`has names of more than ${maxNamesLength} characters`)
-    // Of two with one name the last one counts.
+    // If two entries have the same name, the last one wins.
     this.#links.delete(name)
     if (type === '0' || type === '7') this.#entries.set(name, entry)
     if (type === '1') this.#links.set(name, normalize(link))
@@ -160,7 +160,7 @@ function paxField(line: string): [string, string] {
   return [line.slice(line.indexOf(' ') + 1, equals), line.slice(equals + 1)]
 }
 
-/** A name from the archive's root, however it was written. */
+/** Normalizes a name to be relative to the archive's root. */
 export function normalize(name: string): string {
   const parts: string[] = []
   for (const part of name.split('/')) {

@@ -4,7 +4,7 @@ import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { mountsBelow, shareMounts, unmount, unmountBelow } from '../host/mount.ts'
 
-/** As the manifests of drivers name it. */
+/** The path that drivers' manifests expect. */
 export const kubeletPath = '/var/lib/kubelet'
 
 /** What drivers expect to find in it, and all that a node uses of it. */
@@ -14,9 +14,9 @@ const folders = ['plugins', 'plugins_registry', 'pods', 'device-plugins', 'pod-r
 const kubeletMarks = ['cpu_manager_state', 'memory_manager_state', 'config.yaml']
 
 /**
- * Where a node meets its drivers. That is /var/lib/kubelet itself, unless a kubelet or other nodes have the same machine:
- * then it is a folder of the node's own, which its pods get for that path. `kubelet` in the worker's directory is the one
- * or a link to the other, so that the choice is made once.
+ * The directory that a node shares with its drivers. It is /var/lib/kubelet, unless a kubelet or other nodes run on the
+ * same machine; then pods get a private directory mounted at that path. `kubelet` in the worker's directory is that
+ * directory or a link to /var/lib/kubelet, which records the choice.
  */
 export class KubeletDirectory {
   /** On the host, resolved. */
@@ -69,7 +69,9 @@ function take(directory: string): boolean {
   }
 }
 
-/** Once all pods have ended: unmounts what drivers have mounted, and removes the folders that hold no data. */
+/**
+ * Called after all pods have terminated: unmounts the drivers' mounts, and removes the directories that hold no data.
+ */
 export function cleanKubeletDirectory(dataDirectory: string): void {
   const entry = join(dataDirectory, 'kubelet')
   if (!existsSync(entry)) return

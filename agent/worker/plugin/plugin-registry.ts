@@ -17,8 +17,9 @@ export interface Plugin {
 }
 
 /**
- * Takes a plugin into use, or throws why not: the plugin is told that, and asked again later. Resolves to what is called
- * when its socket has gone, but not when the agent stops. While a plugin is replaced, two may have one name.
+ * Registers a plugin. If it throws, the plugin is told the reason and retried later. Resolves to a callback for when
+ * the plugin's socket is removed, which is not called when the agent stops. During an upgrade two plugins may have the
+ * same name.
  */
 export type PluginHandler = (plugin: Plugin) => Promise<() => void | Promise<void>>
 

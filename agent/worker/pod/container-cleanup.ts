@@ -7,13 +7,13 @@ import type { ContainerState } from '../model/state.ts'
 import { releaseSubPaths, terminationLog } from '../volume/mounts.ts'
 import type { WorkerContext } from './context/worker-context.ts'
 
-/** Removes what this node keeps of one run of a container: its log, rotated files too, its last words and its subPaths. */
+/** Removes the files of one container instance: its logs, its termination message and its subPath mounts. */
 export async function removeContainerFiles(parts: WorkerContext, pod: Pod, container: ContainerState): Promise<void> {
   const { id, name, attempt, logPath } = container
   const directory = parts.volumes.directoryOf(pod.metadata!.uid!)
   releaseSubPaths(directory, name, attempt)
   parts.logs.hide(id)
-  // The runtime makes a log's folder when it starts a container: one that was only made has none.
+  // The runtime creates the log directory when it starts a container, so a container that never started has none.
   const isLogged = parts.logs.has(logPath) && existsSync(dirname(logPath))
   const logs = isLogged ? [logPath, ...(await rotatedFiles(logPath))] : []
   for (const file of [...logs, terminationLog(directory, name, attempt)]) await rm(file, { force: true })

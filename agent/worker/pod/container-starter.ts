@@ -5,7 +5,7 @@ import type { KubernetesObject } from '../../../api/object/object.ts'
 import type { ResourceRef } from '../../../api/object/resource-ref.ts'
 import { configmaps, runtimeclasses, secrets } from '../../../api/schema/generated/resources.ts'
 import type { Container, EphemeralContainer, Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import { containerConfig, type SandboxConfig, sandboxConfig } from '../container-config/configuration.ts'
+import { containerConfig, sandboxConfig } from '../container-config/configuration.ts'
 import { podDns, podHostname } from '../container-config/dns.ts'
 import { containerEnvironment, environmentReferences } from '../container-config/environment.ts'
 import { dropImageGroups } from '../container-config/process-user.ts'
@@ -13,6 +13,7 @@ import { type UserRange, userRangeOf } from '../container-config/user-namespace.
 import type { FieldContext } from '../model/downward-api.ts'
 import { type ContainerState, latest, type SandboxState } from '../model/state.ts'
 import { isCode, runtimeMessage } from '../runtime/connection.ts'
+import type { SandboxConfig } from '../runtime/cri-types.ts'
 import { readInVolume } from '../volume/filesystem/sub-path.ts'
 import { mapMounts } from '../volume/id-mapped-mounts.ts'
 import { containerDevices, containerMounts, subPathsOf } from '../volume/mounts.ts'
@@ -63,7 +64,7 @@ export interface StartSettings {
   created(containerId: string): void
 }
 
-/** Makes and starts a container; resolves to its id. Throws StartError. */
+/** Creates and starts a container; resolves to its ID. Throws StartError. */
 export async function startContainer(
   parts: WorkerContext,
   pod: Pod,
@@ -167,7 +168,9 @@ async function readEnvironment(
   return containerEnvironment(pod, container, sources)
 }
 
-/** What the runtime calls the pod's RuntimeClass; empty for its standard. Never another in its place. */
+/**
+ * The runtime handler of the pod's RuntimeClass; empty for the default handler. Never falls back to another handler.
+ */
 export async function runtimeHandlerOf(client: Client, pod: Pod): Promise<string> {
   const { runtimeClassName: name } = pod.spec!
   if (!name) return ''
@@ -176,7 +179,7 @@ export async function runtimeHandlerOf(client: Client, pod: Pod): Promise<string
   return found.handler
 }
 
-/** Objects by name from this node's state; undefined where there is none. */
+/** Reads objects by name from this node's local state; undefined for a missing object. */
 export async function readAll<T extends KubernetesObject>(
   client: Client,
   ref: ResourceRef<T>,

@@ -5,6 +5,7 @@ import { pods } from '../../../api/schema/generated/resources.ts'
 import type { Container } from '../../../api/schema/generated/types/core-v1.ts'
 import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import { countFailedStart, countPodStart } from '../metrics/kubelet-metrics.ts'
+import { HardwareUnavailableError, RejectionError } from '../model/admission-error.ts'
 import { allContainers, imageVolumePrefix, imageVolumes, latest } from '../model/state.ts'
 import { isStatic } from '../model/static-pod.ts'
 import { callTimeoutMs, isNotFound, runtimeMessage } from '../runtime/connection.ts'
@@ -12,13 +13,7 @@ import { removeWithTask } from '../runtime/orphaned-task.ts'
 import { SetupError } from '../volume/driver/setup-error.ts'
 import type { VolumePaths } from '../volume/pod-volumes.ts'
 import { withUsedVolumes } from '../volume/used-volumes.ts'
-import {
-  checkIsolation,
-  failsWhenRejected,
-  HardwareUnavailableError,
-  RejectionError,
-  requestsSelinux,
-} from './admission/isolation.ts'
+import { checkIsolation, failsWhenRejected, requestsSelinux } from './admission/isolation.ts'
 import { pressureRejection } from './admission/node-pressure.ts'
 import { removeContainerFiles } from './container-cleanup.ts'
 import {
@@ -39,7 +34,10 @@ const stopMarginMs = 120_000
 const firstRetryMs = 1000
 const maxRetryMs = 60_000
 
-/** Does a plan's actions. What takes long (pulls, kills, hooks) goes on beside, and wakes the pod when it is done. */
+/**
+ * Executes a plan's actions. Slow actions (pulls, kills, hooks) run in the background and wake the pod's worker when
+ * they finish.
+ */
 export class PodExecutor {
   readonly #context: PodContext
   readonly #puller: ImagePuller

@@ -1,7 +1,10 @@
 import type { AllocationCheckpoint } from '../hardware/allocation/checkpoint.ts'
 import type { PodWorker } from './pod-worker.ts'
 
-/** After a change of the hardware: pods that wait for some try again at once, and those that have some tell how it is. */
+/**
+ * Called after a hardware change: pods that wait for hardware retry at once, and pods that hold hardware update their
+ * status.
+ */
 export function wakeAffectedPods(actors: readonly PodWorker[], holdings: AllocationCheckpoint): void {
   for (const actor of actors) {
     const { sandboxFailure, failures } = actor.memory

@@ -12,7 +12,7 @@ import type { PodContext } from './context/pod-context.ts'
 const firstPullNewsMs = 10_000
 const maxPullSilenceMs = 300_000
 
-/** Sees to it that a container's image is here, and that its pod may have it. */
+/** Ensures that a container's image is present and that the pod is allowed to use it. */
 export class ImagePuller {
   readonly #context: PodContext
 

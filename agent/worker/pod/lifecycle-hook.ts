@@ -2,7 +2,7 @@ import type { Container, LifecycleHandler, Pod } from '../../../api/schema/gener
 import { checkedAction } from '../probe/host-check.ts'
 import { HttpGetError, httpGet } from '../probe/http-get.ts'
 
-/** How to run a command in a container and how to sleep: what hooks and probes need of the shell. */
+/** The side effects that hooks and probes need: running a command in a container, and sleeping. */
 export interface HookRunner {
   execSync(containerId: string, command: string[], timeoutMs: number): Promise<{ exitCode: number; output: string }>
   sleep(ms: number): Promise<void>
@@ -29,7 +29,7 @@ export async function runHook(
     const asking = { podIP, purpose: 'lifecycle', timeoutMs: place.timeoutMs } as const
     const checked = await checkedAction(pod, action, container)
     try {
-      // Any answer will do: that it was asked is the point.
+      // Any HTTP response counts as success.
       await httpGet(checked, container, asking)
     } catch (error) {
       if (!(error instanceof HttpGetError && error.isPlain)) throw error

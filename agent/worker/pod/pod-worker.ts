@@ -21,16 +21,16 @@ import { StaticRecord } from './status/static-record.ts'
 import { podStatus, type StatusInput } from './status/status.ts'
 import { type PodRecord, StatusWriter } from './status/status-writer.ts'
 
-/** What the API tells of volumes comes at once; this is for tokens, and for what was missed. */
+/** Changes in the API refresh volumes at once; this interval covers tokens and missed events. */
 const volumeRefreshMs = 60_000
 const syncBackoff = { firstMs: 500, maxMs: 30_000 }
-/** A plan leads to another as long as something was done; more in a row than this means that they go in circles. */
+/** The worker plans again after each executed plan; more consecutive steps than this indicate a loop. */
 const maxStepsAtOnce = 200
 
 /**
- * Brings one pod to what it should be: reads what the runtime holds, plans, acts, and again, until nothing is left to
- * do. Only it acts on the pod, one action after the other, each planned from a fresh reading; so an agent that ended
- * between any two calls finds the state and goes on.
+ * Reconciles one pod: reads the runtime's state, plans, executes, and repeats until nothing is left to do. Only this
+ * worker acts on the pod. Each plan starts from a fresh read, so an agent killed between any two calls resumes
+ * correctly.
  */
 export class PodWorker {
   readonly uid: string
@@ -48,7 +48,7 @@ export class PodWorker {
   #forgotten = false
   #stopped = false
   #dirty = false
-  /** Only the time for its volumes has come: what the runtime holds is as it was read. */
+  /** Only the volume refresh is due, so the last runtime state is still valid. */
   #isAsRead = false
   #run: Promise<void> | undefined
   #timer: ReturnType<typeof setTimeout> | undefined
@@ -103,7 +103,7 @@ export class PodWorker {
     return this.#runtime
   }
 
-  /** What it takes of the node; undefined once it takes nothing more. */
+  /** The node resources that the pod holds; undefined once it holds none. */
   get claim(): PodReservation | undefined {
     const { phase } = this.pod.status ?? {}
     if (this.#gone || phase === 'Succeeded' || phase === 'Failed') return undefined
@@ -118,7 +118,7 @@ export class PodWorker {
   observe(pod: Pod): void {
     const before = this.pod.metadata!
     const { labels, annotations } = pod.metadata!
-    // An ephemeral container may ask for a volume that nobody has used.
+    // An ephemeral container may mount a volume that was unused so far.
     const { ephemeralContainers = [] } = pod.spec!
     const added = ephemeralContainers.slice(this.pod.spec!.ephemeralContainers?.length ?? 0)
     if (added.some(({ volumeMounts }) => volumeMounts?.length)) this.memory.volumes = { state: 'none' }
@@ -128,23 +128,23 @@ export class PodWorker {
     this.wake()
   }
 
-  /** What volumes are made of has changed. */
+  /** Called when a source of the pod's volumes has changed. */
   refreshVolumes(): void {
     this.#refreshAtMs = 1
     this.wake()
   }
 
-  /** What shows a static pod in the cluster; undefined where it is no such pod. */
+  /** The record of a static pod; undefined for other pods. */
   get staticRecord(): StaticRecord | undefined {
     return this.#writer instanceof StaticRecord && !this.#gone ? this.#writer : undefined
   }
 
-  /** Of the object in the cluster: of a static pod its mirror's. */
+  /** The UID of the API object; for a static pod, that of its mirror pod. */
   get clusterUid(): string {
     return this.staticRecord?.shown?.metadata?.uid ?? this.uid
   }
 
-  /** An object of the cluster shows this static pod, or none does. */
+  /** Sets or clears the mirror pod of this static pod. */
   show(mirror: Pod | undefined): void {
     const record = this.staticRecord
     const { shown } = record ?? {}
@@ -154,7 +154,7 @@ export class PodWorker {
     this.wake()
   }
 
-  /** The file of a static pod is gone, or says something else. */
+  /** Called when a static pod's manifest was removed or changed. */
   end(): void {
     const { pod } = this
     if (pod.metadata!.deletionTimestamp) return
@@ -170,7 +170,7 @@ export class PodWorker {
     this.wake()
   }
 
-  /** Ends the pod for good, with this reason in its status; does nothing when it ends already. */
+  /** Terminates the pod permanently with this message in its status. Does nothing if it is already terminating. */
   evict(message: string, { isDisruption = false } = {}): void {
     const { phase } = this.pod.status ?? {}
     const isEnding = this.#gone || this.pod.metadata!.deletionTimestamp || phase === 'Succeeded' || phase === 'Failed'
@@ -180,12 +180,12 @@ export class PodWorker {
     this.wake()
   }
 
-  /** It was evicted, and has not given everything back yet. */
+  /** The pod was evicted and has not yet released all its resources. */
   get isEvicted(): boolean {
     return this.memory.verdict?.reason === 'Evicted' && !this.memory.released
   }
 
-  /** Of a pod that has ended, what only its logs need. Resolves once that is gone. */
+  /** Removes a terminated pod's containers and logs. Resolves once they are gone. */
   async giveBack(): Promise<void> {
     const { phase } = this.pod.status ?? {}
     if (phase !== 'Succeeded' && phase !== 'Failed') return
@@ -204,7 +204,7 @@ export class PodWorker {
     })
   }
 
-  /** No further action is begun; containers stay as they are. */
+  /** Starts no further actions; containers keep running. */
   async stop(): Promise<void> {
     this.#stopped = true
     this.#writer.stop()
@@ -234,7 +234,7 @@ export class PodWorker {
         this.#backoff.reset()
       } catch (error) {
         const fields = { pod: this.pod.metadata!.name, error: runtimeMessage(error) }
-        // The first failure may be a call of an agent that was killed, still under way in the runtime.
+        // The first failure may come from a killed agent's call that is still in progress in the runtime.
         const { log } = this.#parts
         if (this.#backoff.failures === 0) log.debug('pod not brought up to date, trying again', fields)
         else log.warn('pod not brought up to date, trying again', fields)
@@ -267,7 +267,7 @@ export class PodWorker {
     this.#resizer.settle()
     forgetOldImages(this.pod, this.#runtime, this.memory)
     this.#parts.logs.show(this.pod, this.#runtime.containers)
-    // Of a pod that was there before this agent.
+    // Reserves the ports of a pod that was running before the agent started.
     if (this.#runtime.sandboxes[0]?.ready) this.#parts.hostPorts.take(this.pod)
     this.#syncProbes()
     if (this.#refreshAtMs === 1 && this.memory.volumes.state === 'failed') {
@@ -336,7 +336,7 @@ export class PodWorker {
     }
   }
 
-  /** Services lead to a static pod by its mirror; policies hold it also while it has none. */
+  /** Services select a static pod through its mirror pod; network policies apply even while it has none. */
   #tell(pod: Pod, status: PodStatus | undefined): void {
     this.#parts.podStatus(pod, status)
     const shown = this.staticRecord?.shown
@@ -374,7 +374,7 @@ export class PodWorker {
     )
   }
 
-  /** What ended containers wrote as their last words, read once. */
+  /** Reads the termination message of each exited container once. */
   #readTerminationMessages(): void {
     for (const container of this.#runtime.containers) {
       if (container.state !== 'exited' || this.#messagesRead.has(container.id)) continue

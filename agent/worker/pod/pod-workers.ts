@@ -11,12 +11,12 @@ import { PodWorker } from './pod-worker.ts'
 import type { PodNeighbors } from './resize/pod-resizer.ts'
 
 const housekeepingIntervalMs = 60_000
-/** Until a leader is heard; each try waits for one a while itself. */
+/** The retry interval until a leader is reachable; each attempt also waits for a leader. */
 const retryMs = 2_000
 
 /**
- * The pods of this node: one actor for each in the API, for each of its own folder, and for each that only the runtime or the
- * disk knows.
+ * Keeps one PodWorker for each pod of this node: pods in the API, static pods, and orphans that exist only in the
+ * runtime or on disk.
  */
 export class PodWorkers {
   readonly #parts: WorkerContext
@@ -25,11 +25,11 @@ export class PodWorkers {
   readonly #actors = new Map<string, PodWorker>()
   #timer: ReturnType<typeof setTimeout> | undefined
   #stopped = false
-  /** A majority has said once, since the start, which pods there are. */
+  /** A quorum read has listed this node's pods at least once since the start. */
   #hasHeard = false
-  /** The last look was in vain, and that was said. */
+  /** The last attempt failed, and that was logged. */
   #isWaiting = false
-  /** By uid: pods that went from this node's own state before that. */
+  /** UIDs of pods that disappeared from the local state before the first quorum read. */
   readonly #unsure = new Set<string>()
   readonly #changeListeners = new Set<() => void>()
   #static: FolderContent = { pods: [], isWhole: false }
@@ -56,23 +56,23 @@ export class PodWorkers {
         if (!isMirror(pod)) this.#observe(pod)
       },
       updated: (previous, pod) => {
-        // Deleted and made again under the same name between two looks.
+        // The pod was deleted and re-created with the same name between two events.
         if (previous.metadata?.uid !== pod.metadata?.uid) this.#vanish(previous)
         if (!isMirror(pod)) this.#observe(pod)
       },
       deleted: (pod) => this.#vanish(pod),
     })
     await this.#informer.synced()
-    // Not awaited: a node that is cut off serves its pods all the same.
+    // Not awaited, so that a disconnected node still runs its pods.
     void this.#keepHouse()
   }
 
-  /** By the uid of a mirror also its static pod. */
+  /** Also finds a static pod by the UID of its mirror pod. */
   get(uid: string): PodWorker | undefined {
     return this.#actors.get(uid) ?? this.all().find(({ clusterUid }) => clusterUid === uid)
   }
 
-  /** What the folder of this node says now. */
+  /** Applies the current content of the static pod directory. */
   setStatic(content: FolderContent): void {
     this.#static = content
     this.#syncStatic()
@@ -82,7 +82,7 @@ export class PodWorkers {
     return [...this.#actors.values()]
   }
 
-  /** Called when an actor has come or gone. */
+  /** Calls the listener when a pod worker is added or removed. */
   onChange(listener: () => void): void {
     this.#changeListeners.add(listener)
   }
@@ -97,7 +97,10 @@ export class PodWorkers {
     await Promise.all(this.all().map((actor) => actor.stop()))
   }
 
-  /** Ends those that are not wanted any more. Another of the same name begins once the last one has ended. */
+  /**
+   * Terminates static pods that are no longer wanted. A replacement with the same name starts after the old pod has
+   * terminated.
+   */
   #syncStatic(): void {
     const wanted = new Map(this.#static.pods.map((pod) => [pod.metadata!.uid!, pod]))
     const taken = new Set<string>()
@@ -114,7 +117,7 @@ export class PodWorkers {
     const actor = this.#actors.get(pod.metadata!.uid!)
     if (actor) {
       actor.observe(pod)
-      // It has ended, and takes nothing more.
+      // The pod has terminated and holds no more resources.
       if (actor.claim === undefined) this.#neighbourhood.roomMade()
     } else this.#add(pod, false)
   }
@@ -150,9 +153,9 @@ export class PodWorkers {
   }
 
   /**
-   * Whatever the runtime, the cgroups or the disk hold of pods that are not in the API is ended and removed. What this node
-   * has of the API does not say that: after a crash it lacks the newest pods until a leader is heard. So a majority is asked,
-   * after the look at what is here. False when nobody answered, or too early.
+   * Terminates and removes pods that exist in the runtime, in cgroups or on disk, but not in the API. The local state
+   * may lack the newest pods after a crash, so a quorum read follows the local scan. Returns false if that read failed
+   * or came too early.
    */
   async #removeOrphans(): Promise<boolean> {
     const { client, connection, volumes, cgroups, log, nodeName } = this.#parts
@@ -167,7 +170,7 @@ export class PodWorkers {
       for (const uid of this.#actors.keys()) orphans.delete(uid)
       this.#removeStatic(orphans)
       if (this.#hasHeard && orphans.size === 0) return true
-      // Without a resourceVersion: answered only when this node's state is as new as what a majority has.
+      // A list without a resourceVersion is linearizable.
       const { items } = await client.resource(pods).list({ fieldSelector: `spec.nodeName=${nodeName}` })
       const known = new Set(items.map(({ metadata }) => metadata!.uid!))
       for (const pod of orphans.values()) {
@@ -186,12 +189,14 @@ export class PodWorkers {
     }
   }
 
-  /** Static pods of an earlier run whose files are gone, or say something else: no majority knows of them. */
+  /**
+   * Removes static pods of an earlier run whose manifests were removed or changed. The API does not know these pods.
+   */
   #removeStatic(orphans: Map<string, RuntimePod>): void {
     for (const [uid, pod] of orphans) {
       if (!isStaticUid(uid)) continue
       orphans.delete(uid)
-      // A file that is not understood may be its own.
+      // A manifest that failed to parse may be this pod's.
       if (!this.#static.isWhole) continue
       this.#parts.log.info('pod without a manifest is removed', { pod: pod.name, namespace: pod.namespace, uid })
       this.#addGone(pod)
@@ -202,7 +207,10 @@ export class PodWorkers {
     this.#add({ apiVersion: 'v1', kind: 'Pod', metadata: { ...pod }, spec: { containers: [] } }, true)
   }
 
-  /** Ends those that are gone indeed. False when one went after the majority was asked: that is looked at once more. */
+  /**
+   * Terminates the pods that are confirmed deleted. Returns false if a pod disappeared after the quorum read, which
+   * needs another read.
+   */
   #endUnsure(known: Set<string>): boolean {
     for (const uid of this.#unsure) {
       if (known.has(uid)) continue

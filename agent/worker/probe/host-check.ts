@@ -8,12 +8,12 @@ import { EgressFilter } from '../../network/address/egress-filter.ts'
 import { portNumber } from './http-get.ts'
 
 /**
- * The address to dial for it. A name is resolved here, once, so that it cannot lead elsewhere after the check.
- * Throws where the pod could not get there itself: the node's own sockets and link-local addresses.
+ * The address to connect to. A name is resolved only here, so it cannot resolve differently after the check. Throws for
+ * addresses that the pod itself could not reach: the node's own sockets and link-local addresses.
  */
 export async function checkedHost({ spec, metadata }: Pod, host: string, port: number): Promise<string> {
   const isOwnPort = spec?.containers?.some(({ ports }) => ports?.some(({ hostPort }) => hostPort === port))
-  // Both are the administrator's to allow, by Pod Security.
+  // The administrator controls both through Pod Security.
   if (spec?.hostNetwork || isOwnPort) return host
   const found = isIP(host) ? [{ address: host, family: 0 }] : await lookup(host, { all: true })
   const parsed = parseAddress((found.find(({ family }) => family === 4) ?? found[0])?.address ?? '')
@@ -25,7 +25,7 @@ export async function checkedHost({ spec, metadata }: Pod, host: string, port: n
   )
 }
 
-/** The same action, sent to the checked address under the name that it asked for. */
+/** The same action, sent to the checked address with the original host name. */
 export async function checkedAction(pod: Pod, action: HTTPGetAction, container: Container): Promise<HTTPGetAction> {
   const { host: name, httpHeaders = [] } = action
   if (!name) return action

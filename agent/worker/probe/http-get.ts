@@ -22,7 +22,7 @@ export interface HttpGetOptions {
   timeoutMs: number
 }
 
-/** What a server answered in the end. */
+/** The final response, after redirects. */
 export interface HttpGetResponse {
   status: number
   /** It sends elsewhere than to the host that was asked, where nobody goes. */
@@ -31,7 +31,7 @@ export interface HttpGetResponse {
   body?: string
 }
 
-/** What was asked for, and why there is no answer, as Go's client puts it. */
+/** A failed request, with the message of Go's HTTP client. */
 export class HttpGetError extends Error {
   override readonly name = 'HttpGetError'
   /** @param isPlain the server speaks HTTP where HTTPS was asked for */

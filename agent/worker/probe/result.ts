@@ -1,7 +1,7 @@
-/** How a probe went, once. */
+/** The outcome of one probe run. */
 export interface ProbeOutcome {
   succeeded: boolean
-  /** It counts as a success, and people should know of it. */
+  /** Counts as a success, but is reported in an event. */
   isWarning?: boolean
   /** For the event. */
   message: string

@@ -20,7 +20,7 @@ export interface Threshold {
 
 export const newThreshold: Threshold = { result: 'unknown', last: undefined, run: 0 }
 
-/** What one more outcome makes of a probe's result. Pure. */
+/** The probe's state after one more outcome. Pure. */
 export function nextThreshold(state: Threshold, succeeded: boolean, probe: Probe): Threshold {
   const { successThreshold, failureThreshold } = probeTimes(probe)
   const run = state.last === succeeded ? state.run + 1 : 1

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import type { Warning } from '../../framework/warning.ts'
-import type { LinuxResources } from '../container-config/configuration.ts'
+import type { LinuxResources } from './cri-types.ts'
 import { cgroupControllerMissing } from './warnings.ts'
 
 /** The cgroup controllers that pods need, and what it costs to lack each. */

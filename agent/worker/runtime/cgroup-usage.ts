@@ -1,19 +1,22 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** What all in a cgroup have used: processor time since it was made, and the memory that it cannot easily give back. */
+/** A cgroup's cumulative CPU time and its working set memory. */
 export interface CgroupUsage {
   cpuNanos: number
   workingSetBytes: number
 }
 
-/** Where a cgroup lies in the hierarchy of each of the two controllers; with version 2 that is the same. */
+/** A cgroup's directories in the CPU and memory hierarchies; identical in cgroup v2. */
 export interface UsageDirectories {
   cpu: string
   memory: string
 }
 
-/** Of a container: each runtime puts its id in a name of its own. Undefined where it is gone, or nothing is counted. */
+/**
+ * Finds a container's cgroup by its ID, since each runtime names it differently. Undefined if it is gone or has no
+ * counters.
+ */
 export function readContainerUsage(
   pod: UsageDirectories,
   containerId: string,
@@ -36,12 +39,12 @@ export function readContainerUsage(
       workingSetBytes: Math.max(0, used - inactive),
     }
   } catch {
-    // It ended meanwhile, or the kernel has no such controller.
+    // The container has exited, or the kernel lacks the controller.
     return undefined
   }
 }
 
-/** Of a line `name 123`; throws when there is none. */
+/** Parses a line `name 123`; throws if there is none. */
 function numberIn(text: string, name: string): number {
   const at = `\n${text}`.indexOf(`\n${name} `)
   if (at === -1) throw new Error(`the kernel tells no ${name}`)

@@ -29,7 +29,7 @@ import { setSlice, stopSlice } from './systemd-slice.ts'
 
 const hierarchy = '/sys/fs/cgroup'
 
-/** The cgroups above containers: `kubepods`, one for each class of service, one for each pod. */
+/** Manages the cgroups above containers: `kubepods`, one per QoS class, and one per pod. */
 export class PodCgroups {
   readonly #facts: HostFacts
   /** '' on a node of its own, e.g. `/test` for a second one on the same machine. */

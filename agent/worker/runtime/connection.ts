@@ -49,7 +49,7 @@ export function connectRuntime(socketPath: string): RuntimeConnection {
   }
 }
 
-/** For a call whose time comes from an object: Connect gives up at once on one of more than 24.8 days. */
+/** Caps a timeout taken from an object: Connect fails at once on a timeout above 24.8 days. */
 export const callTimeoutMs = (ms: number): number => Math.min(2 ** 31 - 1, ms)
 
 export function isCode(error: unknown, code: Code): boolean {

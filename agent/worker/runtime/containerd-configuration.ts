@@ -18,8 +18,8 @@ export interface ContainerdPaths {
 const quote = (value: string) => JSON.stringify(value)
 
 /**
- * containerd 1.7's config.toml. Pulled images are synced to the disk before they count as there: else a power cut leaves
- * some with empty files, which nothing mends. `revision` is written into it so that another build of the runtime makes another text.
+ * Generates containerd 1.7's config.toml. Pulled images are synced to disk, because a power failure would otherwise
+ * leave images with empty files. `revision` is included so that another build of the runtime changes the text.
  */
 export function containerdConfiguration(
   paths: ContainerdPaths,

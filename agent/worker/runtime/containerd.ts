@@ -49,8 +49,8 @@ const maxRestartDelayMs = 30_000
 const maxLogBytes = 16 << 20
 
 /**
- * containerd from the payload: started detached, so that it and all containers live on when this process ends, even
- * by kill -9; found again by the next one, and started again when it dies or hangs.
+ * Supervises the embedded containerd. It is started detached, so it and all containers survive this process, even kill
+ * -9. The next agent adopts it, and it is restarted if it dies or hangs.
  */
 export class Containerd {
   readonly socketPath: string

@@ -4,7 +4,7 @@ import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { mount, unmount } from '../host/mount.ts'
 import { readControllerFacts } from './cgroup-controllers.ts'
 
-/** What containers can be given on this machine, found out by looking. */
+/** The container features that this machine supports, found by probing. */
 export interface HostFacts {
   cgroupVersion: 1 | 2
   /** The memory controller is there: Raspberry Pi OS boots without it. */

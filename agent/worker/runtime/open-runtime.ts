@@ -24,12 +24,12 @@ export interface RuntimeOptions {
   log: Logger
 }
 
-/** Where the runtime listens that makes a node's containers. */
+/** The path of the container runtime's socket. */
 export function runtimeSocketOf({ runtimeEndpoint }: RuntimeOptions, stateDirectory: string): string {
   return runtimeEndpoint?.replace(/^unix:\/\//, '') ?? join(stateDirectory, 'containerd.sock')
 }
 
-/** A runtime that answers. */
+/** A container runtime that is connected and responding. */
 export interface OpenRuntime {
   connection: RuntimeConnection
   /** Of the host, as this runtime has them. */
@@ -43,7 +43,7 @@ export interface OpenRuntime {
   close(terminate: boolean): Promise<void>
 }
 
-/** Connects to the runtime that is there, or starts the one inside the executable (or adopts it, when it runs already). */
+/** Connects to an external runtime, or starts the embedded runtime (or adopts it if it is already running). */
 export async function openRuntime(
   options: RuntimeOptions,
   dataDirectory: string,
@@ -129,7 +129,7 @@ function refuseForeignSocket(path: string): void {
   )
 }
 
-/** Every pod's sandbox is made from it. It is in the executable; containerd gets it from our own registry. */
+/** Makes containerd pull the pause image, which every sandbox uses, from the in-process registry. */
 export async function loadPauseImage({ connection, containerd, pauseDigest }: OpenRuntime): Promise<void> {
   if (containerd === undefined) return
   const options = { timeoutMs: 60_000 }

@@ -8,9 +8,8 @@ const secondCheckMs = 8000
 const intervalMs = 60_000
 
 /**
- * containerd 1.7.24 forgets a shim when the call that makes a sandbox or container is broken off at the wrong moment,
- * as by an agent that is killed: the shim lives on, known to nobody. Those are ended here, once they were seen twice
- * without a container of their id.
+ * containerd 1.7.24 loses track of a shim if the call that creates a sandbox or container is cancelled at the wrong
+ * moment, e.g. when the agent is killed. This class kills shims that were seen twice without a matching container.
  */
 export class OrphanedShims {
   readonly #connection: RuntimeConnection
@@ -65,13 +64,13 @@ export class OrphanedShims {
       try {
         process.kill(process_, 'SIGKILL')
       } catch {
-        // It has ended by itself.
+        // It has already exited.
       }
     }
   }
 }
 
-/** Pid -> the id that it was started for. */
+/** Maps each shim's PID to the sandbox or container ID that it was started for. */
 export function shimsOf(socketPath: string): Map<number, string> {
   const shims = [...runtimeProcesses('containerd-shim-runc-v2')]
   return new Map(

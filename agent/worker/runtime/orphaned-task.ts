@@ -4,10 +4,10 @@ const leftTask = /cannot delete running task ([0-9a-f]+)/
 const timeoutMs = 10_000
 
 /**
- * Removes a container or sandbox by the CRI; one that is missing counts as removed. containerd 1.7.24 keeps the task of
- * a container whose start was broken off (by an agent that was killed) between making the task and asking for its pid:
- * the CRI takes the container for exited, and every removal fails with "cannot delete running task". Such a task is
- * ended by containerd's own service first.
+ * Removes a container or sandbox through the CRI; a missing one counts as removed. If an agent is killed after
+ * containerd 1.7.24 has created a task but before it has read the task's PID, the task is orphaned: the CRI reports the
+ * container as exited, and every removal fails with "cannot delete running task". Such a task is first killed through
+ * containerd's own API.
  */
 export async function removeWithTask(connection: RuntimeConnection, remove: () => Promise<unknown>): Promise<void> {
   for (const ended = new Set<string>(); ; ) {
@@ -26,7 +26,7 @@ export async function removeWithTask(connection: RuntimeConnection, remove: () =
 
 async function endTask({ tasks }: RuntimeConnection, containerId: string): Promise<void> {
   const options = { headers: containerdHeaders, timeoutMs }
-  // Both fail where it has ended already, or its shim has; only whether it can be deleted then matters.
+  // Both calls fail if the task or its shim has already exited; only the deletion that follows matters.
   await tasks.kill({ containerId, signal: sigkill, all: true }, options).catch(() => {})
   await tasks.wait({ containerId }, options).catch(() => {})
   await tasks.delete({ containerId }, options)

@@ -17,11 +17,11 @@ export const podLabels = {
   container: 'io.kubernetes.container.name',
 } as const
 
-/** Of a container, as JSON: the resources that it was made with. */
+/** Container annotation: the resources at creation, as JSON. */
 export const sizeAnnotation = 'skein.container.resources'
-/** Of a container: the image as its pod named it. */
+/** Container annotation: the image name in the pod spec. */
 export const imageAnnotation = 'skein.container.image'
-/** Of a container whose pod may restart as a whole: see `ContainerState.afterMs`. */
+/** Container annotation in pods with a RestartAllContainers rule: see `ContainerState.afterMs`. */
 export const afterAnnotation = 'skein.container.after'
 
 const callTimeoutMs = 15_000
@@ -72,7 +72,7 @@ export async function listPodFingerprints({ runtime }: RuntimeConnection): Promi
   return new Map([...lines].map(([uid, texts]) => [uid, texts.sort().join('\n')]))
 }
 
-/** What was read of a pod, by ids: asked for again only once the lists tell another state. */
+/** Cached sandbox and container statuses by ID. They are fetched again only when the listed state changes. */
 export interface KnownPodState {
   containers: Map<string, ContainerState>
   /** Addresses of sandboxes that are ready. */

@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
 
-/** The runtime's programs that live on when the agent ends. */
+/** The runtime's programs that outlive the agent. */
 export type RuntimeProgram = 'containerd' | 'containerd-shim-runc-v2'
 
 /**
- * Command lines of the processes that run this program for us, by pid. Anybody can start a process with any command
- * line, and a container may have our folders' names within its own files. So it counts only for processes that have our
- * user in every respect and the same root directory as we: who can make one of those needs no pretence.
+ * The command lines of this agent's processes of `program`, by PID. Anybody can forge a command line, and a container
+ * may contain the same paths. So only processes with the agent's user IDs and root directory count: whoever can start
+ * one of those already has the agent's privileges.
  */
 export function runtimeProcesses(program: RuntimeProgram): Map<number, string[]> {
   const found = new Map<number, string[]>()
@@ -18,11 +18,11 @@ export function runtimeProcesses(program: RuntimeProgram): Map<number, string[]>
   return found
 }
 
-/** Of one process; empty when it is gone, a zombie, or not ours. */
+/** The command line of one process; empty if it is gone, a zombie, or not this agent's. */
 export function runtimeCommandLine(pid: number, program: RuntimeProgram): string[] {
   const proc = `/proc/${pid}`
   try {
-    // What an upgrade has replaced still runs from the file that was removed.
+    // After an upgrade, the old process still runs from the deleted file.
     if (basename(readlinkSync(`${proc}/exe`).replace(/ \(deleted\)$/, '')) !== program) return []
     const users = /^Uid:\t(.+)$/m.exec(readFileSync(`${proc}/status`, 'latin1'))![1]!.split('\t')
     if (users.some((uid) => Number(uid) !== process.geteuid!())) return []
@@ -30,7 +30,7 @@ export function runtimeCommandLine(pid: number, program: RuntimeProgram): string
     if (root.dev !== own.dev || root.ino !== own.ino) return []
     return readFileSync(`${proc}/cmdline`, 'utf8').split('\0').slice(0, -1)
   } catch {
-    // It has ended meanwhile, or belongs to somebody whom we may not look at.
+    // The process has exited, or is not accessible.
     return []
   }
 }

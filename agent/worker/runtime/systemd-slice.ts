@@ -28,9 +28,9 @@ export function sliceProperties(limits: CpuAndMemory, cgroupVersion: 1 | 2): [st
 }
 
 /**
- * Gives a slice its limits, and starts it where it is not there. systemd has to know them: what others write into its
- * cgroups it takes back at the next daemon-reload. Until a reboot or `stopSlice`, no file is left. Throws with
- * busctl's own words; busctl is a part of systemd.
+ * Sets a slice's limits, and starts the slice if needed. Limits must go through systemd, which reverts direct cgroup
+ * writes at the next daemon-reload. The slice is transient: it lasts until a reboot or `stopSlice`. Throws with the
+ * message of busctl, which is part of systemd.
  */
 export async function setSlice(slice: string, limits: CpuAndMemory, cgroupVersion: 1 | 2): Promise<void> {
   const properties = sliceProperties(limits, cgroupVersion)
@@ -43,7 +43,7 @@ export async function setSlice(slice: string, limits: CpuAndMemory, cgroupVersio
   if (set !== '') throw new Error(`slice ${slice}: ${set}`)
 }
 
-/** Ends what is in it and removes it; nothing happens when it is not there. */
+/** Kills the slice's processes and removes it. Does nothing if it does not exist. */
 export async function stopSlice(slice: string): Promise<void> {
   await call('StopUnit', 'ss', slice, 'replace')
 }

@@ -1,18 +1,28 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Warning } from '../../framework/warning.ts'
-import { isCritical } from '../eviction/rank.ts'
+import { isCritical } from '../model/critical-pod.ts'
 import { isAlive } from '../model/state.ts'
-import { gracefulShutdownUnavailable } from '../node/warnings.ts'
 import type { WorkerContext } from '../pod/context/worker-context.ts'
 import type { PodWorker } from '../pod/pod-worker.ts'
 import type { PodWorkers } from '../pod/pod-workers.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
-import type { ShutdownGrace } from '../worker-options.ts'
 import { ensureInhibitDelay, inhibitShutdown, isShuttingDown } from './inhibitor-lock.ts'
+import { gracefulShutdownUnavailable } from './warnings.ts'
+
+/**
+ * How long pods have to terminate before the server shuts down, and the part of that time reserved for critical pods.
+ */
+export interface ShutdownGrace {
+  totalMs: number
+  criticalMs: number
+}
 
 const retryMs = 10_000
 const checkMs = 100
-/** After each group's time, for the kill, the last status and the volumes; without a majority it passes in vain. */
+/**
+ * Extra time after each group's grace period for the kill, the final status and the volumes. Without quorum it is
+ * waited out in full.
+ */
 const settleMs = 5000
 
 const verdict = {
@@ -21,7 +31,7 @@ const verdict = {
   isDisruption: true,
 }
 
-/** Ordinary pods first, then the critical ones, which they may need to the last. */
+/** Terminates ordinary pods first, then the critical pods that they may depend on. */
 export async function terminatePods(
   actors: PodWorker[],
   { totalMs, criticalMs }: ShutdownGrace,
@@ -43,13 +53,13 @@ export async function terminatePods(
   }
 }
 
-/** Before the server powers off or reboots, its pods end as if they were deleted, and are made anew elsewhere. */
+/** Terminates pods gracefully before the server powers off or reboots, so that they are re-created elsewhere. */
 export class GracefulShutdown {
-  /** What keeps it from working. */
+  /** Problems that prevent graceful shutdown. */
   warnings: Warning[] = []
   readonly #stopping = new AbortController()
 
-  /** @param tell has the node's status written */
+  /** @param tell triggers a node status update */
   constructor(
     readonly parts: WorkerContext,
     readonly podSet: PodWorkers,
@@ -70,7 +80,7 @@ export class GracefulShutdown {
     const { parts, grace } = this
     while (!signal.aborted) {
       try {
-        // A shutdown can be called off.
+        // A shutdown can be cancelled.
         parts.isShuttingDown = await isShuttingDown()
         if (!parts.isShuttingDown) {
           await ensureInhibitDelay(grace.totalMs + 2 * settleMs)

@@ -1,9 +1,9 @@
-/** systemd-logind holds a shutdown back for those who have asked it to, and tells them when one begins. */
+/** Uses systemd-logind's inhibitor locks, which delay a shutdown and notify their holders when it begins. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 
 const manager = 'org.freedesktop.login1.Manager'
-/** Gone with the next boot. Read after that of unattended-upgrades, which sets the same. */
+/** Removed by a reboot. The name sorts after the file of unattended-upgrades, which sets the same option. */
 const settingFile = '/run/systemd/logind.conf.d/zz-skein.conf'
 
 async function run(...command: string[]): Promise<string> {
@@ -21,7 +21,7 @@ async function property(name: string): Promise<string | undefined> {
 
 export const isShuttingDown = async (): Promise<boolean> => (await property('PreparingForShutdown')) === 'true'
 
-/** Sees to it that logind waits so long; by itself it does for five seconds. */
+/** Ensures that logind allows a delay of `delayMs`; its default is five seconds. */
 export async function ensureInhibitDelay(delayMs: number): Promise<void> {
   const isAllowed = async () => Number(await property('InhibitDelayMaxUSec')) >= delayMs * 1000
   if (await isAllowed()) return
@@ -32,7 +32,7 @@ export async function ensureInhibitDelay(delayMs: number): Promise<void> {
   if (!(await isAllowed())) throw new Error(`systemd-logind has not taken ${setting} from ${settingFile}`)
 }
 
-/** Waits for a shutdown, and holds it back until `prepare` is done. Rejects when the lock is lost, or with the signal. */
+/** Waits for a shutdown and delays it until `prepare` resolves. Rejects when the lock is lost or the signal aborts. */
 export async function inhibitShutdown(prepare: () => Promise<void>, signal: AbortSignal): Promise<void> {
   const command = [
     // An agent that is killed must not leave its lock.
@@ -51,7 +51,7 @@ export async function inhibitShutdown(prepare: () => Promise<void>, signal: Abor
   ]
   const child = Bun.spawn(command, { stdin: 'ignore', stderr: 'pipe', signal })
   try {
-    // Any user can send such a signal: logind itself is asked.
+    // Any user can send this D-Bus signal, so confirm it with logind.
     for await (const _ of child.stdout) if (await isShuttingDown()) return await prepare()
     throw new Error((await child.stderr.text()).trim() || 'systemd-inhibit has ended')
   } finally {

@@ -12,7 +12,9 @@ import { mirrorPodRefused } from './warnings.ts'
 
 const retryMs = 5000
 
-/** What is to be done so that every static pod has one object that shows it. `kept` are those that do. */
+/**
+ * The writes that give every static pod exactly one mirror pod. `kept` lists the mirror pods that are already correct.
+ */
 export interface MirrorPlan {
   kept: Map<string, Pod>
   remove: Pod[]
@@ -20,8 +22,8 @@ export interface MirrorPlan {
 }
 
 /**
- * Pods that end keep their mirror, and get no other. Of mirrors that show none of these pods only those go that `isOver` names.
- * Upstream: tryReconcileMirrorPods.
+ * A terminating pod keeps its mirror pod and gets no new one. A mirror pod that matches no pod is deleted only if
+ * `isOver` says so. Upstream: tryReconcileMirrorPods.
  */
 export function planMirrors(
   running: readonly Pod[],
@@ -42,15 +44,18 @@ export function planMirrors(
   return plan
 }
 
-/** Shows the static pods of this node in the API, again and again: whoever deletes such an object does not end the pod. */
+/**
+ * Maintains a mirror pod in the API for each static pod of this node. A deleted mirror pod is re-created, and the
+ * static pod keeps running.
+ */
 export class MirrorPods {
   readonly #parts: WorkerContext
   readonly #podSet: PodWorkers
   readonly #informer: Informer<Pod>
   readonly #isWhole: () => boolean
-  /** By pod: why the cluster takes no mirror of it. */
+  /** Why the API rejects the mirror pod, by pod. */
   readonly #refusals = new Map<string, Warning>()
-  /** Uids of mirrors that showed a pod of this run. */
+  /** UIDs of the mirror pods that matched a static pod since the agent started. */
   readonly #kept = new Set<string>()
   #running: Promise<void> | undefined
   #isDue = false
@@ -102,7 +107,7 @@ export class MirrorPods {
     const { kept, remove, create } = planMirrors(
       actors.map(({ pod }) => pod),
       this.#informer.list().filter(isMirror),
-      // The pod of another may run on, and its file be one that is not understood.
+      // Another mirror pod's static pod may still be running, with a manifest that failed to parse.
       ({ metadata }) => this.#isWhole() || this.#kept.has(metadata!.uid!),
     )
     for (const { metadata } of kept.values()) this.#kept.add(metadata!.uid!)
@@ -140,7 +145,7 @@ export class MirrorPods {
       return true
     } catch (error) {
       if (isReason(error, 'AlreadyExists') && (await this.#isShown(pod))) return true
-      // Whatever else it is passes: the node is not registered yet, or there is no majority.
+      // Other errors are transient: the node is not registered yet, or there is no quorum.
       const isRefused = error instanceof ApiError && [400, 403, 409, 422].includes(error.code)
       const warning = mirrorPodRefused(keyOf(pod), String(error))
       if (isRefused && this.#refusals.get(keyOf(pod))?.line !== warning.line) {
@@ -151,7 +156,7 @@ export class MirrorPods {
     }
   }
 
-  /** It was made a moment ago, and the informer does not know yet. */
+  /** Finds a mirror pod that was just created and is not yet in the informer's cache. */
   async #isShown(pod: Pod): Promise<boolean> {
     const { namespace, name } = pod.metadata!
     const there = await this.#parts.client

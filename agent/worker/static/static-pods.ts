@@ -6,7 +6,7 @@ import type { WorkerContext } from '../pod/context/worker-context.ts'
 import type { PodWorkers } from '../pod/pod-workers.ts'
 import { MirrorPods } from './mirror-pods.ts'
 
-/** Runs the pods of a folder of this node, whether the cluster answers or not, and shows them there. */
+/** Runs the static pods of this node, whether or not the API is available, and maintains their mirror pods. */
 export class StaticPods {
   readonly #folder: ManifestFolder
   readonly #mirrors: MirrorPods

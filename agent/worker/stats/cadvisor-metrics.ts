@@ -11,7 +11,7 @@ import type { NodeUsage } from './summary.ts'
 
 /** A container, a pod's sandbox or the machine. */
 interface Counted extends Partial<CgroupCounters> {
-  /** As text: they stand in twenty lines. */
+  /** Formatted once, because they are repeated in twenty lines. */
   labels: string
   startSeconds?: number
   seenSeconds?: number
@@ -90,7 +90,7 @@ function countPod(files: CgroupFiles, parent: string, { pod, claim, runtime }: P
       seenSeconds: Math.floor(nowMs / 1000),
     })
   }
-  // The traffic of a pod in the host's network cannot be told from the machine's.
+  // The traffic of a pod on the host network cannot be separated from the machine's.
   const [sandbox] = runtime.sandboxes
   const path = sandbox?.ready && !pod.spec!.hostNetwork && files.find(parent, sandbox.id)
   if (!path) return counted
@@ -121,7 +121,7 @@ function* families(all: readonly Counted[]): Generator<string> {
   }
 }
 
-/** @param samples each line without the name that it begins with */
+/** @param samples the lines without the metric name */
 function family(name: string, help: string, samples: readonly string[]): string {
   if (samples.length === 0) return ''
   const type: MetricSample['type'] = name.endsWith('_total') ? 'counter' : 'gauge'

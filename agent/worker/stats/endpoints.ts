@@ -14,13 +14,13 @@ import { type PodResources, resourceMetrics, statsSummary } from './summary.ts'
 import { readNodeUsage, readPodUsage } from './usage.ts'
 import { UsageMeter } from './usage-meter.ts'
 
-/** What a worker says of itself and its pods, as a kubelet does. A page is made when it is asked for. */
+/** Serves the kubelet's stats, metrics and pod list endpoints. Each response is generated on request. */
 export class StatsEndpoints {
   readonly #parts: WorkerContext
   readonly #podSet: PodWorkers
   readonly #dataDirectory: string
   readonly #meter: UsageMeter
-  /** Who asks for a page that is being made gets that one. */
+  /** Concurrent requests for one path share a response. */
   readonly #making = new Map<string, Promise<string>>()
 
   constructor(parts: WorkerContext, podSet: PodWorkers, pods: Informer<Pod>, dataDirectory: string) {
@@ -29,7 +29,7 @@ export class StatsEndpoints {
     this.#dataDirectory = dataDirectory
     this.#meter = new UsageMeter({ podSet, cgroups: parts.cgroups, dataDirectory, clock: parts.clock, log: parts.log })
     timeStarts(pods)
-    // From zero, so that the first is a rise.
+    // Start at zero, so that the first event shows as an increase.
     for (const signal of Object.keys(signals)) countEviction(signal, 0)
   }
 
@@ -41,7 +41,7 @@ export class StatsEndpoints {
     return this.#meter.stop()
   }
 
-  /** Rejects for a path that is no worker's. */
+  /** Rejects for an unknown path. */
   async page(path: string): Promise<ReadableStream<Uint8Array>> {
     const text = this.#making.get(path) ?? this.#text(path).finally(() => this.#making.delete(path))
     this.#making.set(path, text)
@@ -87,7 +87,7 @@ export class StatsEndpoints {
 
 const isRunning = ({ runtime }: PodWorker) => runtime.sandboxes[0]?.ready === true
 
-/** What the runtime has of it, whatever the API says. */
+/** The pod as the runtime reports it, regardless of the API. */
 function asRunning({ pod, runtime }: PodWorker): Pod {
   const { name, namespace, uid } = pod.metadata!
   const running = runtime.containers.filter(({ state }) => state === 'running')

@@ -1,4 +1,4 @@
-/** What the kernel has counted of a cgroup and of a network namespace. What it does not tell is undefined. */
+/** Reads the kernel's counters of a cgroup and a network namespace. Unavailable counters are undefined. */
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 
 export interface DiskCounters {
@@ -31,7 +31,7 @@ export interface InterfaceCounters {
   transmit: number[]
 }
 
-/** A scrape reads a thousand small files, none of which tells its size. */
+/** Reused because a scrape reads a thousand small files, none of which reports its size. */
 const buffer = Buffer.allocUnsafe(16_384)
 
 /** Empty where it is gone, or the kernel has no such controller. */
@@ -53,7 +53,7 @@ function readText(path: string): string {
 
 const numberOf = (text: string, unit = 1) => (text === '' ? undefined : Number.parseInt(text, 10) / unit)
 
-/** Of a line `name 123`. */
+/** Parses a line `name 123`. */
 function numberIn(text: string, name: string, unit = 1): number | undefined {
   const at = text.indexOf(`\n${name} `) + 1
   if (at === 0 && !text.startsWith(`${name} `)) return undefined
@@ -72,7 +72,7 @@ export class CgroupFiles {
     this.#hierarchy = hierarchy
   }
 
-  /** The path of a container or sandbox in its pod's: each runtime puts the id in a name of its own. */
+  /** The cgroup path of a container or sandbox, found by its ID because each runtime names it differently. */
   find(pod: string, id: string): string | undefined {
     try {
       const name = readdirSync(this.#folder('cpuacct', pod)).find((one) => one.includes(id))
@@ -97,7 +97,7 @@ export class CgroupFiles {
     }
   }
 
-  /** Of the network namespace that the processes of this cgroup are in. */
+  /** The interfaces of the network namespace of this cgroup's processes. */
   interfaces(path: string): InterfaceCounters[] {
     const pid = numberOf(readText(`${this.#folder('cpuacct', path)}/cgroup.procs`))
     return pid ? interfacesOf(pid) : []
@@ -146,7 +146,10 @@ export class CgroupFiles {
   }
 }
 
-/** Without loopback, the host's ends of pods' links, and what never carried a packet, as the tunnels of every namespace. */
+/**
+ * Omits loopback, the host ends of pods' veth pairs, and interfaces without traffic, such as the default tunnels of
+ * every namespace.
+ */
 export function interfacesOf(pid: number): InterfaceCounters[] {
   const rows = rowsOf(readText(`/proc/${pid}/net/dev`).replaceAll(':', ' ')).slice(2)
   return rows.flatMap(([name = '', ...columns]) => {
@@ -156,7 +159,7 @@ export function interfacesOf(pid: number): InterfaceCounters[] {
   })
 }
 
-/** `/dev/sda` by `8:0`. */
+/** Maps device numbers such as `8:0` to names such as `/dev/sda`. */
 export function diskNames(): Map<string, string> {
   const rows = rowsOf(readText('/proc/diskstats'))
   return new Map(rows.map(([major, minor, name]) => [`${major}:${minor}`, `/dev/${name}`]))

@@ -1,7 +1,7 @@
-/** Pods in a row; then others have the thread. */
+/** How many pods are read before yielding to the event loop. */
 const podsAtOnce = 8
 
-/** Reads the kernel's files of many pods without holding up the loop. */
+/** Maps over pods in batches, so that reading kernel files of many pods does not block the event loop. */
 export async function mapYielding<Pod, Counted>(
   pods: readonly Pod[],
   count: (pod: Pod) => Counted,

@@ -1,7 +1,7 @@
 /** Rates of use from two looks at the counters. Pure. */
 import type { PodUsage, Usage, UsageReport, Window } from '../../../api/server/pod/pod-streams.ts'
 
-/** Counters as they were at a moment; `atMs` is monotonic. */
+/** Counter values at one moment; `atMs` is monotonic. */
 export interface CounterSample {
   atMs: number
   /** Since its start. */
@@ -16,7 +16,7 @@ export interface ContainerSample extends CounterSample {
   ageMs: number
 }
 
-/** What one look found. */
+/** The counters of the node and its containers at one moment. */
 export interface NodeSample {
   atMs: number
   /** Cluster time of `atMs`. */
@@ -29,7 +29,7 @@ export interface NodeSample {
 /** Of less time a rate says little. Upstream: metrics-server tells of containers once they run for 10 s. */
 const shortestMs = 4000
 
-/** What was used between the two. Left out is what has no counter of its own before: nobody knows its rate. */
+/** The usage between two samples. Entries without an earlier sample are omitted, because their rate is unknown. */
 export function usageBetween(before: NodeSample, last: NodeSample): Omit<UsageReport, 'nextMs'> {
   const endOf = (counted: CounterSample) => Math.round(last.nowMs + counted.atMs - last.atMs)
   const node = last.node && before.node && usage(before.node, last.node)

@@ -20,7 +20,7 @@ interface Needs {
   log: Logger
 }
 
-/** Looks at the counters of this node and its containers again and again: they are files of the kernel, and cost little. */
+/** Periodically samples the counters of this node and its containers from kernel files, which is cheap. */
 export class UsageMeter {
   readonly #needs: Needs
   #last: NodeSample | undefined

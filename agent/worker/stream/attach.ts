@@ -5,8 +5,8 @@ import { type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts
 import { connectToRuntime } from './runtime-connection.ts'
 
 /**
- * Joins a running container's own streams. The runtime holds them, so they come through its streaming server; it also
- * decides what the end of the input means: the container's own end of input where that is `stdinOnce`.
+ * Attaches to a running container through the runtime's streaming server. The runtime also handles the end of input:
+ * with `stdinOnce` it closes the container's stdin.
  */
 export async function attachToContainer(
   { runtime }: RuntimeConnection,

@@ -149,8 +149,8 @@ async function waitForEnd(connection: RuntimeConnection, ids: { containerId: str
 }
 
 /**
- * Ends what an agent that was killed left running. A shim that waits for the reader of a FIFO that nobody will open
- * cannot even report that its container has ended, so the FIFOs are opened until the commands are gone.
+ * Kills exec sessions left by a killed agent. A shim blocked on a FIFO without a reader cannot even report its
+ * container's exit, so the FIFOs are opened until the commands are gone.
  */
 export async function killOrphanedExecs(connection: RuntimeConnection, stateDirectory: string): Promise<void> {
   const root = join(stateDirectory, 'exec')

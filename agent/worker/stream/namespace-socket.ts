@@ -2,7 +2,7 @@ import { dlopen, FFIType, ptr } from 'bun:ffi'
 import { closeSync, openSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 
-/** Sockets within a pod's network namespace: a socket stays in the one in which its thread was when it was made. */
+/** Sockets inside a pod's network namespace. A socket belongs to the namespace that its thread was in at creation. */
 
 const { i32, u32, ptr: pointer } = FFIType
 const libc = dlopen('libc.so.6', {
@@ -26,7 +26,7 @@ export async function connectInNamespace(pid: number, port: number, ipVersion: 4
   const fd = beginInside(`/proc/${pid}/ns/net`, port, ipVersion)
   try {
     const giveUpMs = performance.now() + connectTimeoutMs
-    // Of a loopback the answer is there at once, unless the listener has no room for more.
+    // On loopback the result is immediate, unless the listener's backlog is full.
     while (!isConnected(fd)) {
       if (errorOf(fd) !== 0 || performance.now() > giveUpMs) {
         closeSync(fd)
@@ -41,7 +41,9 @@ export async function connectInNamespace(pid: number, port: number, ipVersion: 4
   return connect({ fd, allowHalfOpen: true } as unknown as Parameters<typeof connect>[0] & object)
 }
 
-/** A socket that connects. Nothing here may wait: all else of this thread would be in the pod's network too. */
+/**
+ * Starts a non-blocking connect. Nothing here may await, or other work of this thread would run in the pod's namespace.
+ */
 function beginInside(namespace: string, port: number, ipVersion: 4 | 6): number {
   const { family, size } = loopback[ipVersion]
   const address = Buffer.alloc(size)
@@ -54,7 +56,7 @@ function beginInside(namespace: string, port: number, ipVersion: 4 | 6): number 
   try {
     if (libc.setns(target, cloneNewNet) !== 0) throw new Error("the pod's network cannot be entered")
     const fd = libc.socket(family, ofStreams | nonBlocking | closeOnExec, 0)
-    // Nothing could go on in the network of a pod.
+    // The process cannot continue in a pod's network namespace.
     if (libc.setns(own, cloneNewNet) !== 0) process.abort()
     if (fd < 0) throw new Error('no socket can be made')
     libc.connect(fd, ptr(address), size)

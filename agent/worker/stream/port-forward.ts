@@ -8,8 +8,8 @@ import { socketStream } from './socket-stream.ts'
 const connectTimeoutMs = 5000
 
 /**
- * A connection to a port of a pod: to what listens on its loopback, else on its address. Made in the pod's network by
- * ourselves: containerd's port-forward gives the second direction one second once the first has ended.
+ * Connects to a pod's port on its loopback, or else on its IP address. containerd's port-forward is not used because it
+ * closes the second direction one second after the first has ended.
  */
 export async function forwardPort(
   { tasks }: RuntimeConnection,

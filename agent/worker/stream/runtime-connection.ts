@@ -6,8 +6,8 @@ const openTimeoutMs = 15_000
 const maxHeadBytes = 16 * 1024
 
 /**
- * A connection to the runtime's streaming server (remotecommand over SPDY, v4.channel.k8s.io): its streams can be ended
- * one by one, and whoever is slow holds the other side back. Over a WebSocket, neither.
+ * Connects to the runtime's streaming server (remotecommand over SPDY, v4.channel.k8s.io). Unlike its WebSocket
+ * protocol, SPDY can close single streams and has backpressure.
  */
 export async function connectToRuntime(url: string, closed: () => void): Promise<SpdyConnection> {
   const { hostname, port, host, pathname, search } = new URL(url)

@@ -6,8 +6,8 @@ import { StopSignal } from '../../../mesh/concurrency/stop-signal.ts'
 const maxUnreadBytes = 64 * 1024
 
 /**
- * A connection as two streams that end as it does: an end of one direction is an end there, and what breaks off breaks
- * the stream, after what came before. `abort` resets the connection; `cancel` closes it.
+ * Wraps a socket as two streams. A half-close ends the matching stream, and a broken connection errors the stream after
+ * the data already received. `abort` resets the connection; `cancel` closes it.
  */
 export function socketStream(socket: Socket): ByteStream {
   socket.on('error', () => {})

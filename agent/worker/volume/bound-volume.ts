@@ -17,7 +17,7 @@ export interface BoundVolume {
   isWritten: boolean
 }
 
-/** What is behind a pod's volume that is a claim. Throws why the pod cannot have it. */
+/** Resolves a pod's PVC volume to its PVC and PV. Throws the reason if the pod cannot use it. */
 export async function boundVolume(client: Client, pod: Pod, own: Volume): Promise<BoundVolume> {
   // The leader makes the claim of an ephemeral volume, under this name.
   const claimNameOf = ({ name, ephemeral, persistentVolumeClaim }: Volume) =>

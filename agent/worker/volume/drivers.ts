@@ -7,7 +7,7 @@ import { unmountAllIn } from './filesystem/mount-point.ts'
 import { localDeviceFolder } from './local-device/local-device.ts'
 import { nfsFolder } from './nfs.ts'
 
-/** What brings volumes from elsewhere. Each is loaded and started when it is first needed: most nodes need none. */
+/** The providers of external volumes. Each is loaded and started on first use, because most nodes need none. */
 export class VolumeDrivers {
   /** Has a pod look at its volumes again. */
   wake: (uid: string) => void = () => {}

@@ -12,7 +12,7 @@ export async function createEmptyDir(directory: string, pod: Pod, medium = '', s
   if (!isMade && !isMounted) return
   const group = pod.spec!.securityContext?.fsGroup
   if (group !== undefined) await chown(directory, 0, group)
-  // Sticky in memory, as a tmpfs is that the kubelet mounts.
+  // A memory-backed emptyDir is sticky, like the tmpfs that the kubelet mounts.
   await chmod(directory, 0o777 | (group === undefined ? 0 : 0o2000) | (medium === 'Memory' ? 0o1000 : 0))
 }
 

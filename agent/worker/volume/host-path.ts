@@ -1,7 +1,7 @@
 import { closeSync, constants, fchmodSync, lstatSync, mkdirSync, openSync, type Stats, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 
-/** The host has something else at a hostPath than its type says. */
+/** The file at a hostPath does not match the volume's type. */
 export class HostPathError extends Error {
   override readonly name = 'HostPathError'
 }
@@ -14,7 +14,7 @@ const checks: Record<string, { what: string; is: (stat: Stats) => boolean }> = {
   BlockDevice: { what: 'a block device', is: (stat) => stat.isBlockDevice() },
 }
 
-/** Checks a hostPath volume by its type, and makes what the type says to make. Upstream: host_path.go. */
+/** Checks a hostPath volume against its type, and creates the path if the type says so. Upstream: host_path.go. */
 export function prepareHostPath(path: string, type = ''): void {
   if (type === '') {
     // The runtime makes a missing directory when it mounts; making it here gives the same on every runtime.

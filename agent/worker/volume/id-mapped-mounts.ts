@@ -1,14 +1,14 @@
 import { closeSync, constants, openSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Mount } from '../container-config/configuration.ts'
 import { bindTree } from '../host/mount.ts'
 import { containerdHeaders, type RuntimeConnection } from '../runtime/connection.ts'
+import type { Mount } from '../runtime/cri-types.ts'
 import { createMountPoint } from './filesystem/sub-path.ts'
 
 /**
- * The same mounts for a container whose pod has users of its own: files belong to the same ids inside as outside, as with
- * upstream's idmap mounts. containerd does so from 2.0 on; before, all files would be nobody's.
- * @param folder holds the mount points of one container, as `releaseSubPaths` looks for them
+ * Converts a container's mounts to ID-mapped mounts for a pod with a user namespace, so that files have the same IDs
+ * inside as outside. containerd does this itself only from 2.0; without it all files would belong to `nobody`.
+ * @param folder contains one container's mount points, where `releaseSubPaths` expects them
  */
 export async function mapMounts(
   { tasks }: RuntimeConnection,

@@ -2,11 +2,11 @@ import { existsSync, readdirSync, statSync } from 'node:fs'
 import { chmod, copyFile, mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Container, Pod, VolumeMount } from '../../../api/schema/generated/types/core-v1.ts'
-import type { Device, Mount } from '../container-config/configuration.ts'
 import { hostAliases, hostsFile } from '../container-config/dns.ts'
 import { SecurityError } from '../container-config/security-error.ts'
 import { bindTree } from '../host/mount.ts'
 import { expandStrict } from '../model/variable-expansion.ts'
+import type { Device, Mount } from '../runtime/cri-types.ts'
 import { MountPropagation } from '../runtime/generated/cri/api_pb.ts'
 import { requireResponsive } from './filesystem/mount-point.ts'
 import { bindSubPath, createMountPoint, releaseSubPath } from './filesystem/sub-path.ts'
@@ -34,7 +34,7 @@ function propagationOf(container: Container, { mountPropagation }: VolumeMount) 
   return propagations[mountPropagation ?? ''] ?? MountPropagation.PROPAGATION_PRIVATE
 }
 
-/** Holds a mount for each subPath of each run of a container. */
+/** The directory with one mount per subPath and container instance. */
 export const subPathsOf = (directory: string, volume: string, container: string): string =>
   join(directory, 'volume-subpaths', volume, container)
 
@@ -54,7 +54,7 @@ export function terminationLog(directory: string, container: string, attempt: nu
   return join(directory, 'containers', container, String(attempt))
 }
 
-/** A container's mounts: its volumes, /etc/hosts and the file for its last words. */
+/** A container's mounts: its volumes, /etc/hosts and the termination message file. */
 export async function containerMounts(pod: Pod, container: Container, settings: MountSettings): Promise<Mount[]> {
   const { volumes, directory, environment, attempt } = settings
   const mounts: Mount[] = []
@@ -102,7 +102,7 @@ function bindReadOnly(path: string, { readOnly, recursiveReadOnly }: VolumeMount
   }
 }
 
-/** What a container gets of volumes as devices. Upstream: makeBlockVolumes. */
+/** A container's raw block volumes. Upstream: makeBlockVolumes. */
 export function containerDevices({ name: container, volumeDevices = [] }: Container, volumes: VolumePaths): Device[] {
   return volumeDevices.map(({ name, devicePath }) => {
     const volume = volumes.get(name)

@@ -9,11 +9,11 @@ import { isMounted, runHostCommand } from './filesystem/mount-point.ts'
 const timeoutMs = 60_000
 const turns = new KeyedMutex()
 
-/** Where the kubelet has them: programs for backups look there. */
+/** The same location as the kubelet's, where backup tools look. */
 export const nfsFolder = (kubelet: string, uid: string): string =>
   join(kubelet, 'pods', uid, 'volumes/kubernetes.io~nfs')
 
-/** Mounts a share unless it is there. By the host's mount.nfs; without one the kernel does it alone. */
+/** Mounts an NFS share unless it is mounted. Uses the host's mount.nfs if there is one, else the kernel directly. */
 export function mountNfs(source: NFSVolumeSource, options: readonly string[], target: string): Promise<void> {
   return turns.run(target, () => mountShare(source, options, target))
 }

@@ -25,10 +25,10 @@ import { applyFsGroup } from './filesystem/fs-group.ts'
 import { openTmpfsDirectory } from './filesystem/tmpfs.ts'
 import { prepareHostPath } from './host-path.ts'
 import { LocalDevices, localDeviceFolder } from './local-device/local-device.ts'
+import { missingFolderAdvice } from './local-path/warnings.ts'
 import { mountNfs, nfsFolder } from './nfs.ts'
 import { dataFiles, downwardFiles, VolumeContentError } from './projected/content.ts'
 import { checkContentSize, VolumeSources } from './projected/content-size.ts'
-import { missingFolderAdvice } from './warnings.ts'
 
 export interface PodVolumesOptions extends DriverOptions {
   /** Absent: the runtime's images cannot be mounted. */
@@ -39,10 +39,10 @@ export interface PodVolumesOptions extends DriverOptions {
 const imagesFolder = 'image-volumes'
 const imageKey = (uid: string, name: string) => `skein-volume/${uid}/${name}`
 
-/** Where a volume lies on the host, by volume name. */
+/** The host path of each volume, by volume name. */
 export type VolumePaths = Map<string, VolumePath>
 
-/** The volumes of this node's pods: made, kept up to date, and removed with everything mounted below. */
+/** Sets up, updates and tears down the volumes of this node's pods. */
 export class PodVolumes {
   readonly drivers: VolumeDrivers
   readonly devices: LocalDevices

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { Container, VolumeMountStatus } from '../../../api/schema/generated/types/core-v1.ts'
 import { subPathsOf } from './mounts.ts'
 
-/** Of a running container that asks for `recursiveReadOnly`: what it got. */
+/** The actual mount modes of a running container that requests `recursiveReadOnly`. */
 export function readOnlyMountsOf(
   directory: string,
   container: Container,

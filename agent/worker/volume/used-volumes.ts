@@ -2,8 +2,8 @@ import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { allContainers } from '../model/state.ts'
 
 /**
- * The pod without the volumes that no container asks for, as upstream: a Secret that is missing there keeps nobody from
- * starting, and no driver is troubled. Empty folders and images stay, for which other parts look.
+ * The pod without the volumes that no container mounts, as upstream: a missing Secret in an unused volume does not
+ * block the pod, and no driver is called. emptyDir and image volumes are kept, because other code looks them up.
  */
 export function withUsedVolumes(pod: Pod): Pod {
   const used = new Set(

@@ -11,7 +11,8 @@ const [namespace, name] = ['kube-system', 'extension-apiserver-authentication']
 const key = keyFor(namespace, name)
 
 /**
- * Tells servers of extensions whom to believe: users with the cluster's certificates, and API servers that speak for others.
+ * Publishes the CAs that aggregated API servers must trust: for client certificates, and for the API server as front
+ * proxy.
  * Source: pkg/controlplane/controller/clusterauthenticationtrust.
  */
 export function extensionAuthenticationController(

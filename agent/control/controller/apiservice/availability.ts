@@ -23,7 +23,7 @@ const lookMs = 30_000
 const shortestLookMs = 500
 
 /**
- * Says of each APIService whether its server answers: requests go to those alone.
+ * Sets each APIService's Available condition. Requests are proxied only to available servers.
  * Source: k8s.io/kube-aggregator/pkg/controllers/status/remote.
  */
 export function apiServiceAvailabilityController(

@@ -36,8 +36,8 @@ storagemigration.k8s.io v1 15800 15`
 const managed = 'kube-aggregator.kubernetes.io/automanaged'
 
 /**
- * Tells by APIServices which groups and versions are served here: the built-in ones, seen to once by each leader, and those of
- * definitions, always. Who replaces one by his own, without our label, keeps it.
+ * Maintains an APIService for each locally served group version: built-in ones once per leader, and those of CRDs
+ * continuously. An APIService without the auto-registration label is left alone.
  * Source: k8s.io/kube-aggregator/pkg/controllers/autoregister, pkg/controlplane/controller/crdregistration.
  */
 export function apiServiceRegistrationController({ informers }: ControlContext): ControllerDefinition {

@@ -60,7 +60,10 @@ const notScaledToZero: Condition = {
   message: 'the HPA controller did not scale the workload to zero',
 }
 
-/** Looks at one autoscaler after the other, and scales. Source: pkg/controller/podautoscaler/horizontal.go, reconcileAutoscaler. */
+/**
+ * Reconciles HorizontalPodAutoscalers one at a time.
+ * Source: pkg/controller/podautoscaler/horizontal.go, reconcileAutoscaler.
+ */
 export class Autoscaler {
   readonly #options: AutoscalerOptions
   readonly #pods: SelectedPods

@@ -14,7 +14,7 @@ export interface Combined {
 }
 
 /**
- * The metric that asks for the most replicas decides. While some say nothing, the others may add replicas and not take any away.
+ * The metric that proposes the most replicas wins. While some metrics fail, the others may scale up but not down.
  * Source: pkg/controller/podautoscaler/horizontal.go, computeReplicasForMetrics.
  */
 export function combine(answers: readonly (MetricResult | MetricFailure)[], current: number): Combined {

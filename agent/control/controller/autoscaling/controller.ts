@@ -19,8 +19,9 @@ const defaultSyncMs = 15_000
 const maxAttempts = 5
 
 /**
- * Scales workloads by what their pods use, or by other figures: every 15 seconds, the first time 15 seconds after an autoscaler was
- * made or this began. Source: k8s.io/kubernetes/pkg/controller/podautoscaler.
+ * Scales workloads by resource usage or other metrics every 15 seconds, starting 15 seconds after the autoscaler was
+ * created or the controller started.
+ * Source: k8s.io/kubernetes/pkg/controller/podautoscaler.
  */
 export function autoscalingController(
   { client, informers, clock }: ControlContext,

@@ -3,13 +3,16 @@ const keptMs = 3600_000
 /** One each 15 s for an hour are 240; more come when somebody changes the autoscaler all the time. */
 const maxKept = 1000
 
-/** Replicas, or by how many they changed, and when. */
+/** A timestamped replica count, or change of the count. */
 export interface ScaleEvent {
   replicas: number
   atMs: number
 }
 
-/** What was wanted for a workload lately, and what was done. In memory alone: a new leader begins with what there is. */
+/**
+ * A workload's recent recommendations and scale events. Kept in memory only, so a new leader starts from the current
+ * state.
+ */
 export class ScalingHistory {
   readonly recommendations: ScaleEvent[] = []
   readonly ups: ScaleEvent[] = []

@@ -9,7 +9,7 @@ export interface KindReference {
   kind: string
 }
 
-/** Where objects of a kind are, built in or custom; the version does not matter. Throws with upstream's words for others. */
+/** The resource of a built-in or custom kind, regardless of version. Throws upstream's message for an unknown kind. */
 export function resourceOf(informers: Informers, { apiVersion = '', kind }: KindReference): ResourceRef {
   if (apiVersion.split('/').length > 2) throw new Error(`unexpected GroupVersion string: ${apiVersion}`)
   const { group } = parseApiVersion(apiVersion)

@@ -24,22 +24,22 @@ export interface PodMetrics {
 
 const nanosOfMilli = 1_000_000n
 
-/** Rounded up, as upstream rounds; 0 for what is no quantity. */
+/** A quantity in thousandths, rounded up as upstream; 0 if the text is not a quantity. */
 export function exactMillis(text: string | undefined): bigint {
   const nanos = parseQuantity(text ?? '')?.nanos ?? 0n
   const whole = nanos / nanosOfMilli
   return nanos > 0n && nanos % nanosOfMilli !== 0n ? whole + 1n : whole
 }
 
-/** Of `1h2m3.5s`; 0 for less than a second, and for what is no duration. */
+/** Parses a duration such as `1h2m3.5s`; 0 if it is invalid or less than a second. */
 export function durationMs(text = ''): number {
   const [, hours = '0', minutes = '0', seconds = '0'] = /^(?:(\d+)h)?(?:(\d+)m)?(?:(\d+(?:\.\d+)?)s)?$/.exec(text) ?? []
   return ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1000
 }
 
 /**
- * How much of a resource each pod uses: all its containers together, or one of them. A pod of which a container was not
- * measured is not there. Source: pkg/controller/podautoscaler/metrics/client.go.
+ * Each pod's usage of a resource, for all containers or one. A pod with an unmeasured container is omitted.
+ * Source: pkg/controller/podautoscaler/metrics/client.go.
  */
 export function usageOf(metrics: readonly PodMetrics[], resource: string, container = ''): Measurements {
   const usage: Measurements = new Map()

@@ -37,7 +37,7 @@ export interface MetricSourcesOptions {
 }
 
 /**
- * The three metrics APIs as one autoscaler asks them, once each time it looks. All methods reject with upstream's words.
+ * One autoscaler's client of the three metrics APIs, for one sync. All methods reject with upstream's messages.
  * Source: pkg/controller/podautoscaler/metrics/client.go and k8s.io/metrics/pkg/client.
  */
 export class MetricSources {

@@ -36,7 +36,7 @@ export interface MetricResult {
   status: MetricStatus
 }
 
-/** Why a metric says nothing: the words for the condition, and the message around them for all metrics together. */
+/** Why a metric could not be computed: the text for its condition, and the message that summarizes all metrics. */
 export class MetricFailure extends Error {
   constructor(
     readonly reason: string,

@@ -28,7 +28,7 @@ export interface Decision {
 
 const downscaleWindowSeconds = 300
 
-/** Reads what was wanted before, and writes down what is wanted now. */
+/** Stabilizes and limits the desired replica count using the history, and records the new recommendation. */
 export function normalize(wish: NormalizationInput, history: ScalingHistory, nowMs: number): Decision {
   const stable = wish.behavior ? stableByRules(wish, history, nowMs) : stableByDefault(wish, history, nowMs)
   history.recommend(wish.desired, nowMs)

@@ -8,7 +8,7 @@ import type { Measurements } from './measurement.ts'
 import { groupPods } from './pod-groups.ts'
 import { requestsOf } from './requests.ts'
 
-/** How far from its target a metric may be before anything is done: parts of it, below and above. */
+/** The fractions by which a metric may be below or above its target without scaling. */
 export interface Tolerances {
   down: number
   up: number
@@ -43,7 +43,7 @@ interface Ratio extends Omit<Proposal, 'replicas'> {
   ratio: number
 }
 
-/** By percent of what the pods ask for. */
+/** Proposes replicas from usage as a percentage of the pods' requests. */
 export function byUtilization(
   workload: Workload,
   measured: Measurements,
@@ -65,7 +65,7 @@ export function byUtilization(
   return byPods(workload, measured, resource, ratioOf, assumed)
 }
 
-/** By an average over the pods. `resource` is undefined for metrics that are none of a resource. */
+/** Proposes replicas from an average over the pods. `resource` is undefined for non-resource metrics. */
 export function byAverage(
   workload: Workload,
   measured: Measurements,
@@ -110,7 +110,7 @@ function byPods(
   return answer(isOtherWay ? current : replicas)
 }
 
-/** By one value for the whole workload. */
+/** Proposes replicas from one value for the whole workload. */
 export function byValue({ pods, replicas, tolerances }: Workload, usage: bigint, target: bigint): Proposal {
   const ratio = Number(usage) / Number(target)
   if (replicas === 0) return { replicas: roundedUp(ratio), usage }
@@ -123,7 +123,7 @@ export function byValue({ pods, replicas, tolerances }: Workload, usage: bigint,
   return { replicas: roundedUp(ratio * readyCount), usage }
 }
 
-/** By one value of which each replica has its share. `replicas` are those that there are. */
+/** Proposes replicas from one value divided among the replicas. `replicas` is the current count. */
 export function byAverageValue(
   { replicas, tolerances }: Pick<Workload, 'replicas' | 'tolerances'>,
   usage: bigint,
@@ -135,7 +135,7 @@ export function byAverageValue(
   return { replicas: isKept ? replicas : roundedUp(Number(usage) / Number(target)), usage: capped(share) }
 }
 
-/** What the series of an external metric are together. */
+/** The sum of an external metric's series. */
 export function totalOf(values: readonly bigint[]): bigint {
   return capped(sumOf(values))
 }

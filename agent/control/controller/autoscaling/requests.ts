@@ -4,8 +4,8 @@ import { podRequest } from '../../scheduler/model/resources.ts'
 import { exactMillis } from './measurement.ts'
 
 /**
- * What each pod asks for of a resource, in thousandths, by its name: the sum of its containers, one of them, or what is said
- * of the pod as a whole. Throws with upstream's words where nothing was asked for: there is nothing to take a percentage of.
+ * Each pod's request of a resource in thousandths, by pod name: for all containers, one container, or the pod level.
+ * Throws upstream's message if a request is missing, because no percentage can be computed.
  * Source: pkg/controller/podautoscaler/replica_calculator.go, calculateRequests.
  */
 export function requestsOf(pods: readonly Pod[], resource: string, container = ''): Map<string, bigint> {

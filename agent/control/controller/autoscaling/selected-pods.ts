@@ -5,7 +5,7 @@ import { messageOf } from '../../controller-runtime/writer.ts'
 import { nameOf, splitKey } from '../../object/meta.ts'
 import type { ObjectKey } from '../../object/types.ts'
 
-/** Why an autoscaler cannot have its pods: reason and message of its event, and what its condition says. */
+/** Why an autoscaler's selector is unusable: the reason and message of its event, and the text of its condition. */
 export class SelectorFailure extends Error {
   constructor(
     readonly event: string,
@@ -17,7 +17,7 @@ export class SelectorFailure extends Error {
   }
 }
 
-/** Which pods each autoscaler goes by: two that share some would work against each other. */
+/** Tracks which pods each autoscaler selects, because autoscalers that share pods would conflict. */
 export class SelectedPods {
   readonly #client: Client
   readonly #names = new Map<ObjectKey, ReadonlySet<string>>()

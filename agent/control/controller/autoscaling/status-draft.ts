@@ -7,7 +7,7 @@ import type {
 import { putCondition } from '../../object/condition.ts'
 import type { Condition } from './normalize.ts'
 
-/** The status of an autoscaler as it becomes while it is looked at. */
+/** Builds an autoscaler's status during a sync. */
 export class StatusDraft {
   readonly #nowMs: number
   readonly #observedGeneration: number | undefined

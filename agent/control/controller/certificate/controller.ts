@@ -25,8 +25,9 @@ const unproven = {
 const longestWaitMs = dayMs
 
 /**
- * Requests for certificates: kubelets' own are approved by their rights, approved ones signed where the signer is the cluster, and
- * all of them removed after their time. Source: pkg/controller/certificates/{approver,signer,cleaner}.
+ * Handles CertificateSigningRequests: approves authorized kubelet requests, signs approved requests for the built-in
+ * signers, and deletes expired requests.
+ * Source: pkg/controller/certificates/{approver,signer,cleaner}.
  */
 export function certificateController(
   { informers, clock, log }: ControlContext,

@@ -15,17 +15,17 @@ const cleanup = 'customresourcecleanup.apiextensions.k8s.io'
 const concurrency = 16
 const firstWaitMs = 50
 const maxWaitMs = 5000
-/** Until every node is upgraded. */
+/** The retry interval until every node is upgraded. */
 const askAgainMs = 2000
 
 /**
- * Gives definitions their names, and says when they are served; ends what they define before them.
+ * Accepts the names of CRDs, marks them Established, and deletes their custom resources before the CRD itself.
  * Source: pkg/controller/{status,establish,finalizer} of k8s.io/apiextensions-apiserver.
  */
 export function customResourceDefinitionController(context: ControlContext): ControllerDefinition {
   const definitions = context.informers.of(customresourcedefinitions)
   const waits = new Map<string, number>()
-  /** A name that one gives up is there for the others. */
+  /** A name that one CRD releases becomes available to the others in its group. */
   const ofGroup = ({ spec }: CustomResourceDefinition) =>
     definitions
       .list()
@@ -45,7 +45,7 @@ export function customResourceDefinitionController(context: ControlContext): Con
         deleted: (definition) => ofGroup(definition as CustomResourceDefinition),
       },
     ],
-    // Two that want one name must not be judged at once.
+    // Two CRDs that want the same name must not be processed concurrently.
     concurrency: 1,
     async reconcile(key, writer) {
       const definition = definitions.get(key)
@@ -60,7 +60,7 @@ export function customResourceDefinitionController(context: ControlContext): Con
         else await tell(definition, writer, context.clock.nowMs())
         return isEmpty ? undefined : waitMs
       }
-      // Also for one that is established: an early build did that whoever took part.
+      // Also for an established CRD: an early release established CRDs without checking the other nodes.
       const why = await context.readyForCustomObjects()
       const nowMs = context.clock.nowMs()
       const status =
@@ -82,7 +82,7 @@ async function tell(definition: CustomResourceDefinition, writer: Writer, nowMs:
   await writer.updateStatus(customresourcedefinitions, { ...definition, status })
 }
 
-/** Deletes all objects of the definition; true when none is left. */
+/** Deletes all custom resources of the CRD; true when none remain. */
 async function endInstances({ client }: ControlContext, definition: CustomResourceDefinition): Promise<boolean> {
   const ref = customResource(definition)
   if (!ref) return true
@@ -103,7 +103,7 @@ async function endInstances({ client }: ControlContext, definition: CustomResour
     }
     return (await client.resource(ref).list()).items.length === 0
   } catch (error) {
-    // This node does not serve it yet, or no more.
+    // This node does not serve the resource yet, or no longer.
     if (isReason(error, 'NotFound')) return false
     throw error
   }

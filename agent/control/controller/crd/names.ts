@@ -4,14 +4,14 @@ import type {
 } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import { nameOf } from '../../object/meta.ts'
 
-/** What a definition may be called, and why not all that it asks for. */
+/** A CRD's accepted names, and the conflict that prevents accepting the others. */
 interface Accepted {
   names: CustomResourceDefinitionNames
   conflict?: { reason: string; message: string }
 }
 
 /**
- * The names that the others of the group leave. Who has a name keeps it.
+ * The names that do not conflict with other CRDs of the group. A name stays with the CRD that has it.
  * Source: k8s.io/apiextensions-apiserver/pkg/controller/status/naming_controller.go.
  */
 export function acceptedNames(

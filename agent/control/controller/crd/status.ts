@@ -25,7 +25,7 @@ export function withCondition(
 
 const noNames = { plural: '', kind: '' }
 
-/** With the reason why it is not served yet, which its names and faults have nothing to do with. */
+/** The status of a CRD that is not served yet for a reason other than its names or validity. */
 export function waitingStatus(
   { status }: CustomResourceDefinition,
   message: string,
@@ -39,7 +39,7 @@ export function waitingStatus(
 }
 
 /**
- * What the definition is called, and whether its objects are served.
+ * A CRD's accepted names and conditions.
  * Source: pkg/controller/{status,establish,apiapproval} of k8s.io/apiextensions-apiserver.
  */
 export function crdStatus(
@@ -73,8 +73,8 @@ export function crdStatus(
 const maxFaultLength = 1000
 
 /**
- * Why the definition must not be served: older releases stored whatever it said. Objects of a kind that is built in would
- * be stored over those that there are, and end with the definition.
+ * Why the CRD must not be served; older releases stored CRDs without validation. Objects of a CRD that duplicates a
+ * built-in kind would overwrite the real objects and be deleted with the CRD.
  */
 function faultOf(definition: CustomResourceDefinition, isUnchecked: boolean): string | undefined {
   const { group, names } = definition.spec
@@ -85,17 +85,20 @@ function faultOf(definition: CustomResourceDefinition, isUnchecked: boolean): st
   const kind = { group: 'apiextensions.k8s.io', version: 'v1', kind: 'CustomResourceDefinition' }
   const causes = validateObject({ ...definition }, kind, false)
   const text = causes.map(({ field, message }) => `${field}: ${message}`).join(', ')
-  // What is wrong is quoted, be it all versions with their schemas.
+  // Truncated because the error quotes the invalid value, which may be all versions with their schemas.
   return text === '' ? undefined : text.slice(0, maxFaultLength)
 }
 
-/** What this release takes in is checked then, which is dear for large schemas, and has its versions written down. */
+/**
+ * Validation is expensive for large schemas. CRDs accepted by this release were validated at admission, and have stored
+ * versions recorded.
+ */
 function mayBeWrong({ status }: CustomResourceDefinition): boolean {
   const wasJudged = ({ reason = '' }: CustomResourceDefinitionCondition) => ['Invalid', upgradeNeeded].includes(reason)
   return !status?.storedVersions?.length || status.conditions?.some(wasJudged) === true
 }
 
-/** Older releases do not write down in which versions objects are stored. */
+/** Older releases do not record the stored versions. */
 function storedVersionsOf({ spec, status }: CustomResourceDefinition): string[] {
   const stored = status?.storedVersions ?? []
   const names = spec.versions.filter(({ storage }) => storage).map(({ name }) => name)
@@ -104,7 +107,7 @@ function storedVersionsOf({ spec, status }: CustomResourceDefinition): string[] 
 
 const approvalKey = 'api-approved.kubernetes.io'
 
-/** Groups of the community need the word of its API reviewers. Source: GetAPIApprovalState of pkg/apihelpers. */
+/** Kubernetes-owned groups need the API approval annotation. Source: GetAPIApprovalState of pkg/apihelpers. */
 function approvalOf({ metadata, spec }: CustomResourceDefinition): Omit<Condition, 'type'> | undefined {
   if (!/(^|\.)(k8s|kubernetes)\.io$/.test(spec.group)) return undefined
   const text = metadata?.annotations?.[approvalKey]

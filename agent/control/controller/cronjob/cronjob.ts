@@ -27,9 +27,8 @@ export interface CronJobPlan {
 }
 
 /**
- * One sync: what finished is noted, what is due starts unless the policy forbids it, what is old goes.
+ * Plans one sync: records finished Jobs, starts a due Job unless the policy forbids it, and deletes old Jobs.
  * Source: k8s.io/kubernetes/pkg/controller/cronjob/{cronjob_controllerv2,utils}.go.
- *
  * @param jobs those that the CronJob controls
  */
 export function planCronJob(cron: CronJob, jobs: readonly Job[], nowMs: number): CronJobPlan {

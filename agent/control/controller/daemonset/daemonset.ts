@@ -38,7 +38,7 @@ export interface DaemonSetPlan {
 }
 
 /**
- * One sync: a daemon on every node it belongs on, one each; two while an update with a surge goes on.
+ * Plans one sync: one daemon pod on every eligible node, or two during an update with surge.
  * Source: k8s.io/kubernetes/pkg/controller/daemon/{daemon_controller,update}.go.
  */
 export function planDaemonSet(input: DaemonSetInput): DaemonSetPlan {

@@ -17,7 +17,7 @@ export interface RollingUpdateInput {
   nowMs: number
 }
 
-/** Old pods that go, and nodes that get a new one beside the old. */
+/** The old pods to delete, and the nodes that get a new pod beside the old one. */
 export interface RollingUpdatePlan {
   remove: Pod[]
   create: string[]
@@ -37,10 +37,7 @@ function isNew(pod: Pod, updateHash: string): boolean {
   return pod.metadata?.labels?.[revisionHashLabel] === updateHash
 }
 
-/**
- * Running pods of one node that are too many. With a surge an old one may stay until the new one is available, unless it
- * is of no use itself.
- */
+/** The surplus running pods of one node. With surge, a working old pod may stay until the new pod is available. */
 export function surplusPods(
   running: readonly Pod[],
   { set, updateHash, nowMs }: Omit<RollingUpdateInput, 'nodes' | 'byNode'>,
@@ -54,14 +51,14 @@ export function surplusPods(
   return isReplaced ? [...surplus, old] : surplus
 }
 
-/** What the update may do now. */
+/** Plans the next step of a rolling update. */
 export function planRollingUpdate(input: RollingUpdateInput): RollingUpdatePlan {
   const desired = input.nodes.filter((node) => placementOn(input.set, node).shouldRun)
   const maxSurge = surgeOf(input.set, desired.length)
   return maxSurge > 0 ? rollWithSurge(input, desired, maxSurge) : { remove: makeRoom(input, desired), create: [] }
 }
 
-/** Old pods make room for new ones as far as may be missing. */
+/** Deletes old pods as far as maxUnavailable allows. */
 function makeRoom({ set, byNode, updateHash, nowMs }: RollingUpdateInput, desired: readonly Node[]): Pod[] {
   const { maxUnavailable = 1 } = set.spec?.updateStrategy?.rollingUpdate ?? {}
   const most = Math.max(1, scaledValue(maxUnavailable, desired.length, 'up'))
@@ -72,13 +69,16 @@ function makeRoom({ set, byNode, updateHash, nowMs }: RollingUpdateInput, desire
     const pod = byNode.get(nameOf(node))?.find((other) => !isDeleting(other))
     const isUp = pod !== undefined && isAvailable(pod, set.spec?.minReadySeconds ?? 0, nowMs)
     if (!isUp) unavailable++
-    // One that is missing already: replacing it costs nothing.
+    // The pod is already unavailable, so replacing it costs nothing.
     if (pod && !isNew(pod, updateHash)) (isUp ? available : useless).push(pod)
   }
   return [...useless, ...available.slice(0, Math.max(0, most - unavailable))]
 }
 
-/** New pods come beside the old ones; those on nodes that the set leaves go when enough others are available. */
+/**
+ * Creates new pods beside the old ones. Pods on nodes that are no longer eligible are deleted once enough others are
+ * available.
+ */
 function rollWithSurge(input: RollingUpdateInput, desired: readonly Node[], maxSurge: number): RollingUpdatePlan {
   const { set, byNode, updateHash, nowMs } = input
   const isUp = (pod: Pod | undefined) => pod !== undefined && isAvailable(pod, set.spec?.minReadySeconds ?? 0, nowMs)

@@ -11,7 +11,7 @@ export function replicasOf(object: Deployment | ReplicaSet): number {
   return object.spec?.replicas ?? 1
 }
 
-/** Pods the ReplicaSets are asked to have. */
+/** The total desired replicas of the ReplicaSets. */
 export function sumReplicas(sets: readonly ReplicaSet[]): number {
   return sets.reduce((sum, rs) => sum + replicasOf(rs), 0)
 }
@@ -23,7 +23,7 @@ export function sumStatus(
   return sets.reduce((sum, rs) => sum + (rs.status?.[field] ?? 0), 0)
 }
 
-/** Available pods that are meant to stay: a status not yet renewed after scaling down counts no more than asked for. */
+/** Available pods, capped at the desired replicas because the status may be stale after scaling down. */
 export function availableOf(rs: ReplicaSet): number {
   return Math.min(rs.status?.availableReplicas ?? 0, replicasOf(rs))
 }
@@ -32,7 +32,7 @@ export function isRolling(deployment: Deployment): boolean {
   return deployment.spec?.strategy?.type !== 'Recreate'
 }
 
-/** How many pods more than asked there may be, and how many fewer available ones. Never both 0. */
+/** The resolved maxSurge and maxUnavailable; never both 0. */
 export function limitsOf(deployment: Deployment): { maxSurge: number; maxUnavailable: number } {
   const replicas = replicasOf(deployment)
   const rolling = deployment.spec?.strategy?.rollingUpdate
@@ -72,7 +72,7 @@ function prune(metadata: Record<string, unknown>): Record<string, unknown> {
   )
 }
 
-/** Replicas are asked of it. */
+/** Whether the ReplicaSet has any desired replicas. */
 export function isScaledUp(rs: ReplicaSet): boolean {
   return replicasOf(rs) > 0
 }

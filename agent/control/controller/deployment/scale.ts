@@ -28,8 +28,8 @@ export function newReplicaSetSize(deployment: Deployment, sets: readonly Replica
 }
 
 /**
- * How far old ReplicaSets can shrink without fewer than the minimum being available: first the pods that are not
- * available anyway, then as many available ones as there are too many.
+ * How far old ReplicaSets can shrink while keeping the minimum available: first their unavailable pods, then surplus
+ * available pods.
  * Source: pkg/controller/deployment/rolling.go, reconcileOldReplicaSets.
  */
 export function oldReplicaSetSizes(deployment: Deployment, newRs: ReplicaSet, oldSets: readonly ReplicaSet[]): Sizes {
@@ -66,8 +66,8 @@ export function isScalingEvent(deployment: Deployment, sets: readonly ReplicaSet
 }
 
 /**
- * Sizes after a change of replicas, or while paused: the only running ReplicaSet takes all of it; a complete rollout
- * has none but the new one; in the middle of a rolling update each gets its share.
+ * The sizes after a change of replicas, or while paused. A single active ReplicaSet gets all replicas; after a complete
+ * rollout only the new one has any; during a rolling update they scale proportionally.
  * Source: pkg/controller/deployment/sync.go, scale.
  */
 export function scaledSizes(

@@ -13,7 +13,7 @@ import { maxUnavailableOf, replicasOf, sumReplicas, sumStatus } from './replica-
 /** Upstream's "no deadline". */
 const noDeadline = 2147483647
 
-/** What a sync did that the Progressing condition has to tell. */
+/** What a sync did, for the Progressing condition. */
 export interface ProgressNote {
   status: 'True' | 'Unknown' | 'False'
   reason: string
@@ -28,7 +28,8 @@ export function conditionOf(
 }
 
 /**
- * The conditions with one set. Same status and reason: left as it is; same status: the time of transition stays.
+ * Sets one condition. With the same status and reason it is unchanged; with the same status its transition time is
+ * kept.
  * Source: util/deployment_util.go, SetDeploymentCondition.
  */
 export function withCondition(
@@ -113,7 +114,7 @@ function isTimedOut(deployment: Deployment, status: DeploymentStatus, nowMs: num
 }
 
 /**
- * The status after a sync that worked on the rollout: how it progresses, and what keeps pods from being made.
+ * The status after a rollout sync: the progress, and any failure to create pods.
  * Source: progress.go, syncRolloutStatus.
  */
 export function rolloutStatus(
@@ -181,7 +182,7 @@ export function untilDeadlineMs(deployment: Deployment, status: DeploymentStatus
   return Math.max(0, deadlineMs - nowMs) + 1000
 }
 
-/** The status after the new ReplicaSet could not be made. Source: sync.go, getNewReplicaSet. */
+/** The status after creating the new ReplicaSet failed. Source: sync.go, getNewReplicaSet. */
 export function withFailure(deployment: Deployment, reason: string, message: string, nowMs: number): DeploymentStatus {
   const { status = {} } = deployment
   if (!hasDeadline(deployment)) return status
@@ -190,7 +191,7 @@ export function withFailure(deployment: Deployment, reason: string, message: str
 }
 
 /**
- * The Deployment with what a pause or its end says in the Progressing condition: the clock of the deadline stops.
+ * Updates the Progressing condition for a pause or resume, which stops or restarts the progress deadline.
  * Source: sync.go, checkPausedConditions.
  */
 export function withPausedCondition(deployment: Deployment, nowMs: number): Deployment {

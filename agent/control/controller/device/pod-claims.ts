@@ -22,7 +22,7 @@ import {
 } from '../../object/meta.ts'
 import { isFinished } from '../../object/pod.ts'
 
-/** Of the ResourceClaims that a pod names. */
+/** The keys of the ResourceClaims that a pod refers to. */
 export const claimKeysOf = (pod: Pod): string[] => podClaimNames(pod).map((name) => keyFor(namespaceOf(pod), name))
 
 /** Both names stay recognisable in the 57 letters that are kept of a generated name. */
@@ -32,7 +32,7 @@ function prefixOf(podName: string, claimName: string): string {
   return `${cut(podName)}-${cut(claimName)}-`
 }
 
-/** Makes the claims of pods from templates, and enters pods that no scheduler has seen as users of theirs. */
+/** Creates pods' ResourceClaims from templates, and reserves claims for pods that bypassed the scheduler. */
 export function podDeviceClaimsController({ informers }: ControlContext): ControllerDefinition {
   const pods = informers.indexed(podsRef, 'device claim', claimKeysOf)
   const claims = informers.of(resourceclaims)

@@ -24,7 +24,7 @@ function podUidsOf(claim: ResourceClaim): string[] {
   return [...(claim.status?.reservedFor ?? []), ...(claim.metadata?.ownerReferences ?? [])].map(({ uid }) => uid)
 }
 
-/** Takes pods that are done off their claims, and the devices back with the last one. */
+/** Removes finished pods from their ResourceClaims, and deallocates the devices after the last pod. */
 export function deviceReleaseController({ informers, client }: ControlContext): ControllerDefinition {
   const pods = informers.of(podsRef)
   const claims = informers.indexed(resourceclaims, 'pod', podUidsOf)

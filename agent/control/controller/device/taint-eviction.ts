@@ -34,7 +34,7 @@ function taintedIn({ spec: { driver, pool, devices = [] } }: ResourceSlice): str
   return devices.filter(({ taints }) => taints).map(({ name }) => deviceKey({ driver, pool: pool.name, device: name }))
 }
 
-/** When the pod has to go because of the taints of its devices; undefined: never, or it is going already. */
+/** When the pod must be evicted for its devices' taints; undefined if never, or if it is already terminating. */
 export function deviceEvictionTimeMs(
   pod: Pod,
   claims: Pick<Informer<ResourceClaim>, 'get'>,
@@ -49,7 +49,10 @@ export function deviceEvictionTimeMs(
   return times.length === 0 ? undefined : Math.min(...times)
 }
 
-/** Ends pods whose device has a NoExecute taint, of its driver or of a rule, once their claim tolerates it no longer. */
+/**
+ * Evicts pods whose device has a NoExecute taint, from its driver or a DeviceTaintRule, once their claim no longer
+ * tolerates it.
+ */
 export function deviceTaintEvictionController(
   { informers, clock }: ControlContext,
   evicted: EvictedByRules,

@@ -22,7 +22,7 @@ const counted = (count: number, one: string, many = `${one}s`) => `${count} ${co
 const placesOf = (pods: Pod[]) => counted(new Set(pods.map(namespaceOf)).size, 'namespace', 'different namespaces')
 
 /**
- * Tells in a DeviceTaintRule how many pods it ends, or would end: people try a rule with the effect `None` first.
+ * Reports in a DeviceTaintRule's status how many pods it evicts, or would evict; the effect `None` serves as a dry run.
  * Source: pkg/controller/devicetainteviction, maybeUpdateRuleStatus.
  */
 export function taintRuleStatusController(

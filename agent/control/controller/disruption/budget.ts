@@ -155,7 +155,7 @@ function withCondition(
   return [...others, { type: 'DisruptionAllowed', status, reason, message, observedGeneration, lastTransitionTime }]
 }
 
-/** Pods that have ended are none that could be disrupted. */
+/** Terminated pods do not count, because they cannot be disrupted. */
 export function isCounted(pod: Pod): boolean {
   return !isFinished(pod)
 }

@@ -17,8 +17,9 @@ const overCapacityAnnotation = 'endpoints.kubernetes.io/over-capacity'
 const maxAddresses = 1000
 
 /**
- * The older form of a service's endpoints, for clients that know no slices: pods that are ready and pods that are
- * not, by the ports they serve. Source: pkg/controller/endpoint/endpoints_controller.go, syncService.
+ * The Endpoints object of a Service, for clients that do not use EndpointSlices: ready and unready pods, grouped by
+ * ports.
+ * Source: pkg/controller/endpoint/endpoints_controller.go, syncService.
  */
 export function endpointsOf(service: Service, pods: readonly Pod[], current: Endpoints | undefined): Endpoints {
   const labels: Record<string, string> = { ...service.metadata?.labels, [managedByLabel]: 'endpoint-controller' }

@@ -100,7 +100,7 @@ const mirrorIndex = 'mirror'
 
 const mirrorKeysOf = serviceKeysOf(mirroredBy)
 
-/** Services without a selector have the Endpoints that users give them, as slices too. */
+/** Mirrors the user-managed Endpoints of Services without a selector into EndpointSlices. */
 export function endpointSliceMirroringController({ informers }: ControlContext): ControllerDefinition {
   const services = informers.of(servicesRef)
   const all = informers.of(endpointsRef)

@@ -11,7 +11,7 @@ export interface ServedPort {
   appProtocol?: string
 }
 
-/** The service's endpoints are ours to keep: somebody else keeps those of services without a selector. */
+/** Whether the controllers manage the Service's endpoints; they do not for a Service without a selector. */
 export function hasEndpoints(service: Service): boolean {
   const { selector, type } = service.spec ?? {}
   return type !== 'ExternalName' && selector !== undefined && Object.keys(selector).length > 0

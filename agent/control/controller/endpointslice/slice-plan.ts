@@ -14,7 +14,7 @@ export interface SlicePlan {
   remove: EndpointSlice[]
 }
 
-/** From slices to `namespace/service`, for those that `manager` keeps: an index, and the keys to work on. */
+/** Maps a slice managed by `manager` to `namespace/service`, for use as an index and as work keys. */
 export function serviceKeysOf(manager: string): (slice: EndpointSlice) => ObjectKey[] {
   return (slice) => {
     const { labels = {} } = slice.metadata ?? {}

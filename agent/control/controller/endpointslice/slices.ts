@@ -16,7 +16,7 @@ import { isReady } from '../../object/pod.ts'
 import { addressesOf, hostnameOf, isHeadless, isReachable, type ServedPort, servedPorts } from './service-pods.ts'
 import { managedByLabel, type SlicePlan, serviceNameLabel } from './slice-plan.ts'
 
-/** Who keeps these slices. */
+/** The managed-by label value of these slices. */
 export const sliceManager = 'endpointslice-controller.k8s.io'
 const headlessLabel = 'service.kubernetes.io/headless'
 

@@ -12,7 +12,7 @@ interface Seen {
 }
 
 /**
- * When that happened for which a service's endpoints are written: clients measure by it how fast endpoints follow.
+ * Tracks the time of the change that triggered an endpoints update. Clients use it to measure propagation latency.
  * Source: k8s.io/endpointslice/util/trigger_time_tracker.go.
  */
 export class TriggerTimes {
@@ -45,14 +45,14 @@ export class TriggerTimes {
   }
 }
 
-/** The object as it is written for a change of this time. */
+/** The object with the trigger time annotation. */
 export function withTriggerTime<T extends ApiObject>(object: T, time: string | undefined): T {
   const { [annotation]: _, ...annotations } = object.metadata?.annotations ?? {}
   if (time) annotations[annotation] = time
   return withMetadata(object, { annotations: Object.keys(annotations).length > 0 ? annotations : undefined })
 }
 
-/** Annotations as a copy of the object has them. */
+/** The object's annotations without the trigger time. */
 export function withoutTriggerTime({ metadata }: ApiObject): Record<string, string> {
   const { [annotation]: _, ...annotations } = metadata?.annotations ?? {}
   return annotations

@@ -13,16 +13,16 @@ import type { OwnerReference, ResourceRef } from '../../object/types.ts'
 import { decideCollection, type OwnerState } from './decision.ts'
 import { foregroundFinalizer, type Item, OwnershipGraph, orphanFinalizer } from './graph.ts'
 
-/** Not owned by anything that matters, and many. */
+/** Resources that are numerous and have no relevant owners. */
 const ignored = new Set(['/events'])
 const concurrency = 20
-/** Owners known to be gone, so that a thousand dependents ask once. */
+/** The cache size for owners known to be gone, so that many dependents cause one lookup. */
 const maxAbsent = 500
 /** How often an owner is checked again while it waits for dependents that no informer shows. */
 const firstWaitMs = 100
 const maxWaitMs = 30_000
 
-/** Collects what its owners left behind: one graph over all resources, fed by their informers. */
+/** Deletes objects whose owners are gone, using one ownership graph over all resources, fed by their informers. */
 export class GarbageCollector implements Runnable {
   readonly name = 'generic-garbage-collector'
   readonly #context: ControlContext
@@ -31,11 +31,11 @@ export class GarbageCollector implements Runnable {
   /** By `group/resource`, the version that a CRD serves now: not always the one in which an object was first seen. */
   readonly #served = new Map<string, ResourceRef>()
   readonly #absent = new Set<string>()
-  /** When definitions were established, by what they define. */
+  /** When each CRD was established, by its resource. */
   readonly #servedSince = new WeakMap<ResourceRef, number>()
-  /** Objects with an owner of a kind that is not served: looked at again when there are more kinds. */
+  /** Objects with an owner of a kind that is not served. They are checked again when new kinds appear. */
   readonly #undecided = new Set<string>()
-  /** By the uid of such an owner: how long it waited last. */
+  /** The last retry delay of each such owner, by UID. */
   readonly #waitsMs = new Map<string, number>()
   #queue: WorkQueue | undefined
   #isStopped = false
@@ -68,7 +68,7 @@ export class GarbageCollector implements Runnable {
     if (!ref) return
     const kind = kindOf(apiVersionOf(ref), ref.kind)
     const isKnown = this.#refs.has(kind)
-    // One that is defined anew may have another scope.
+    // A re-created CRD may have a different scope.
     this.#refs.set(kind, ref)
     this.#served.set(`${ref.group}/${ref.resource}`, ref)
     const established = definition.status?.conditions?.find(({ type }) => type === 'Established')
@@ -110,7 +110,7 @@ export class GarbageCollector implements Runnable {
       await this.#settle(item)
     } catch (error) {
       if (this.#isStopped) return
-      // Gone, or changed: the informer will tell, but not again if it has told already.
+      // The object is gone or changed. The informer will report that, unless it already has.
       if (isReason(error, 'NotFound') && !this.#graph.get(uid)) return
       throw error
     }
@@ -145,8 +145,8 @@ export class GarbageCollector implements Runnable {
   }
 
   /**
-   * Whether the store holds dependents that the graph has not shown yet, and that the owner has to wait for. The informer of
-   * a CRD starts late, may lag, or may never sync; an owner that went meanwhile would take its orphans along.
+   * Whether the store holds dependents that the graph has not seen yet. A CRD's informer starts late, may lag, or may
+   * never sync; if the owner were removed meanwhile, dependents that should be orphaned would be deleted.
    */
   async #hasUnseenDependents(item: Item): Promise<boolean> {
     const { client, events } = this.#context
@@ -168,11 +168,11 @@ export class GarbageCollector implements Runnable {
     return true
   }
 
-  /** The graph knows the living; whether one that it does not know is gone, only the server can tell. */
+  /** An owner in the graph exists; for any other owner the API server must be asked. */
   async #stateOf(item: Item, owner: OwnerReference): Promise<OwnerState> {
     const known = this.#graph.get(owner.uid)
     if (known) {
-      // An owner in another namespace is none at all.
+      // An owner in another namespace counts as absent.
       if (known.namespace !== '' && known.namespace !== item.namespace) return 'absent'
       return known.isForeground ? 'waiting' : 'solid'
     }
@@ -196,14 +196,14 @@ export class GarbageCollector implements Runnable {
       }
     }
     if (await this.#isOlderThanKind(item, ref)) return 'solid'
-    // That depends on who asks where a definition has come later than some dependents.
+    // Not cached for CRDs, where the result depends on whether the dependent is older than the CRD.
     if (!this.#servedSince.has(ref)) this.#remember(owner.uid)
     return 'absent'
   }
 
   /**
-   * Earlier releases served no custom resources, and kept what names one as its owner, such as data restored from another
-   * cluster: its owner was never here, and so has not ended.
+   * Earlier releases served no custom resources but kept objects that name one as their owner, e.g. data restored from
+   * another cluster. Such an owner never existed here, so it does not count as deleted.
    */
   async #isOlderThanKind(item: Item, ref: ResourceRef): Promise<boolean> {
     const sinceMs = this.#servedSince.get(ref)
@@ -269,7 +269,7 @@ export class GarbageCollector implements Runnable {
     }
   }
 
-  /** Only if the owners still are those that were judged. */
+  /** Deletes only if the owners have not changed since the decision. */
   async #delete(item: Item, policy: 'Background' | 'Foreground' | 'Orphan'): Promise<void> {
     const object = await this.#fresh(item)
     if (!object) return
@@ -287,12 +287,12 @@ export class GarbageCollector implements Runnable {
 }
 
 /**
- * Whether an object that was not found is not there: a definition, or a version of it, can be gone while what it defined
- * is not. Lists answer 404 then alone.
+ * Whether a 404 means that the object is gone: a CRD or one of its versions can be removed while its objects remain. A
+ * list returns 404 only in that case.
  */
 async function isServed(place: ResourceClient<KubernetesObject>): Promise<boolean> {
   try {
-    // Of one name, since all objects would be dear.
+    // Lists one name only, because listing all objects would be expensive.
     await place.list({ resourceVersion: '0', fieldSelector: 'metadata.name=any' })
     return true
   } catch (error) {

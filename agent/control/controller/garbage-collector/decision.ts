@@ -1,19 +1,19 @@
 import type { OwnerReference } from '../../object/types.ts'
 import type { Item } from './graph.ts'
 
-/** How an owner stands: there, waiting for its dependents before it goes, or gone. */
+/** An owner's state: existing, waiting for its dependents' deletion, or gone. */
 export type OwnerState = 'solid' | 'waiting' | 'absent'
 
 /** What is to be done with an object. */
 export type GcDecision =
   | { kind: 'keep' }
-  /** Its dependents lose their reference to it, then it loses the finalizer. */
+  /** Remove its dependents' references to it, then its finalizer. */
   | { kind: 'orphan dependents' }
-  /** All that blocks it is gone: it loses the finalizer. */
+  /** All blocking dependents are gone: remove its finalizer. */
   | { kind: 'finish foreground' }
-  /** These dependents hold it up and have to be looked at. */
+  /** These dependents block its deletion and must be processed. */
   | { kind: 'await dependents'; dependents: string[] }
-  /** References to these owners go; another one keeps the object. */
+  /** Remove the references to these owners; another owner keeps the object alive. */
   | { kind: 'drop owners'; uids: string[] }
   | { kind: 'delete'; policy: 'Background' | 'Foreground' | 'Orphan'; unblock: string[] }
 
@@ -36,7 +36,7 @@ export function decideCollection(
     return uids.length > 0 ? { kind: 'drop owners', uids } : { kind: 'keep' }
   }
   if (by.waiting.length > 0 && dependents.length > 0) {
-    // A dependent of it that waits too would wait for ever if the two own each other.
+    // If the two own each other and both wait for their dependents, they would wait forever.
     const isCircular = dependents.some(({ isForeground }) => isForeground)
     return { kind: 'delete', policy: 'Foreground', unblock: isCircular ? by.waiting : [] }
   }

@@ -14,7 +14,7 @@ export interface Item {
   name: string
   owners: readonly OwnerReference[]
   isDeleting: boolean
-  /** Its dependents are to be let go. */
+  /** Its dependents must be orphaned. */
   isOrphaning: boolean
   /** It waits for its dependents to go first. */
   isForeground: boolean
@@ -22,7 +22,7 @@ export interface Item {
 
 const nobody: readonly OwnerReference[] = []
 
-/** Who owns whom, by uid. Every change answers with the uids that have to be looked at again. Pure. */
+/** The owner references between objects, by UID. Every change returns the UIDs that must be processed again. Pure. */
 export class OwnershipGraph {
   #items = new Map<string, Item>()
   /** Dependents by their owner's uid, also of owners that are not known. */
@@ -62,7 +62,7 @@ export class OwnershipGraph {
       work.add(uid)
       for (const dependent of this.#dependents.get(uid) ?? []) work.add(dependent)
     }
-    // A dependent that is on its way out lets an owner that waits for it look again.
+    // When a dependent starts terminating, an owner that waits for it is processed again.
     if (item.isDeleting && !previous?.isDeleting) for (const owner of item.owners) this.#addWaiting(owner.uid, work)
     return [...work]
   }
@@ -91,7 +91,7 @@ export class OwnershipGraph {
       const dependents = this.#dependents.get(owner) ?? new Set()
       this.#dependents.set(owner, dependents)
       dependents.add(item.uid)
-      // An owner that is not known may be gone, or only not seen yet; one that waits takes the newcomer with it.
+      // An unknown owner may be gone or not yet seen. An owner in foreground deletion deletes the new dependent too.
       const known = this.#items.get(owner)
       if (!before.has(owner) && (!known || known.isForeground)) work.add(item.uid)
       if (!before.has(owner) && known?.isOrphaning) work.add(owner)

@@ -21,13 +21,15 @@ export function finishTimeMs(pod: Pod): number {
   return times.find((time) => !Number.isNaN(time)) ?? millisOf(pod.metadata?.creationTimestamp)
 }
 
-/** Failures in a row since the last success, and when the newest was. Kept by the shell from sync to sync. */
+/**
+ * The consecutive failures since the last success, and the time of the latest. The controller keeps it between syncs.
+ */
 export interface BackoffRecord {
   count: number
   lastMs: number
 }
 
-/** The row after these newly finished pods. */
+/** Updates the record with newly finished pods. */
 export function updateBackoffRecord(
   row: BackoffRecord | undefined,
   succeeded: readonly Pod[],

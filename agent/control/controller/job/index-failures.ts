@@ -13,20 +13,20 @@ function countIn(pod: Pod, annotation: string): number {
   return /^\d{1,9}$/.test(text) ? Number(text) : 0
 }
 
-/** The failed pod was the last that its index may have. */
+/** Whether this failed pod exhausted its index's backoff limit. */
 export function isLastOfIndex({ spec }: Job, pod: Pod): boolean {
   const { isCounted, failsIndex } = matchPodFailurePolicy(spec?.podFailurePolicy, pod)
   return failsIndex || (isCounted && countIn(pod, failuresAnnotation) >= spec!.backoffLimitPerIndex!)
 }
 
-/** Of two failed pods of an index, the one that a successor follows. */
+/** Of two failed pods of an index, the one that the replacement succeeds. */
 export function laterOf(a: Pod | undefined, b: Pod): Pod {
   if (!a) return b
   const failures = (pod: Pod) => countIn(pod, failuresAnnotation) + countIn(pod, ignoredAnnotation)
   return failures(a) <= failures(b) && finishTimeMs(b) >= finishTimeMs(a) ? b : a
 }
 
-/** What the successor of a failed pod is annotated with; without one it is the first. */
+/** The annotations of a failed pod's replacement, or of an index's first pod. */
 export function failureAnnotations({ spec }: Job, before: Pod | undefined): Record<string, string> {
   if (!before) return { [failuresAnnotation]: '0' }
   const { isCounted } = matchPodFailurePolicy(spec?.podFailurePolicy, before)

@@ -43,7 +43,7 @@ function isFinal(type: string): boolean {
 }
 
 /**
- * One sync: what has ended is counted, then the job ends, rests, or gets the pods that it lacks.
+ * Plans one sync: counts finished pods, then finishes the Job, suspends it, or creates the missing pods.
  * Source: k8s.io/kubernetes/pkg/controller/job/job_controller.go, syncJob.
  */
 export function planJob(job: Job, pods: readonly Pod[], row: BackoffRecord | undefined, nowMs: number): JobPlan {

@@ -18,8 +18,9 @@ export function isTrue(job: Job, type: string): boolean {
 }
 
 /**
- * What an ended pod counts as. One that is deleted without having ended counts as failed, unless its replacement
- * waits for the end; when the job has failed, it waits for none. Source: job_controller.go, isPodFailed.
+ * The outcome of a finished pod. A pod deleted before finishing counts as failed, unless its replacement waits for it
+ * to finish; a failed Job never waits.
+ * Source: job_controller.go, isPodFailed.
  */
 export function outcomeOf(pod: Pod, job: Job): Outcome | undefined {
   const phase = phaseOf(pod)
@@ -29,9 +30,9 @@ export function outcomeOf(pod: Pod, job: Job): Outcome | undefined {
 }
 
 /**
- * Moves ended pods from the cluster into the numbers of the status. A pod counts exactly once: its uid goes into the
- * status while its finalizer still holds it, then the finalizer goes, then the uid becomes a number. For the successes
- * of an indexed job its index is enough.
+ * Counts finished pods into a Job's status, each exactly once: its UID is added to the status while its finalizer holds
+ * it, then the finalizer is removed, then the UID is replaced by a count. For an indexed Job's successes the index is
+ * enough.
  * Source: k8s.io/kubernetes/pkg/controller/job/job_controller.go, trackJobStatusAndRemoveFinalizers.
  */
 export class PodCounter {
@@ -46,9 +47,9 @@ export class PodCounter {
   readonly done: Set<number>
   /** Undefined unless every index has a limit of its own. */
   readonly failedIndexes: Set<number> | undefined
-  /** The last failed pod of an index, which waits for its successor to take over its count. */
+  /** The last failed pod of each index, kept until its replacement takes over the failure count. */
   readonly heldBack = new Map<number, Pod>()
-  /** Numbers of those whose finalizer is gone. */
+  /** The counts of pods whose finalizer has been removed. */
   readonly #counted: Record<Outcome, number>
 
   constructor(job: Job, pods: readonly Pod[]) {
@@ -78,18 +79,18 @@ export class PodCounter {
     return this.#isIndexed ? this.done.size : this.#counted.succeeded + this.#uncounted.succeeded.length
   }
 
-  /** With those that wait for their successor. */
+  /** Includes the pods that wait for their replacement. */
   get failed(): number {
     const waiting = [...this.heldBack.values()].filter((pod) => this.#isCounted(pod))
     return this.#counted.failed + this.#uncounted.failed.length + waiting.length
   }
 
-  /** Every pod that has ended is in the numbers. */
+  /** Every finished pod has been counted. */
   get isWhole(): boolean {
     return this.#uncounted.succeeded.length + this.#uncounted.failed.length === 0
   }
 
-  /** No index gets another pod: those that waited for a successor are counted too. */
+  /** Called when no more pods will be created: also counts the pods that waited for a replacement. */
   settle(): void {
     for (const pod of this.heldBack.values()) this.#take(pod, 'failed')
     this.heldBack.clear()

@@ -6,7 +6,7 @@ import type {
 import type { ContainerStatus, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { keyOf } from '../../object/meta.ts'
 
-/** What a Job makes of a failed pod. */
+/** How a Job treats a failed pod. */
 export interface PodFailureAction {
   /** Against the limits of the job. */
   isCounted: boolean
@@ -51,7 +51,7 @@ function conditionMatch(pod: Pod, patterns: readonly { type: string; status?: st
 }
 
 /**
- * Pods on their way out count as running: their replacements wait, and how they end is known only then.
+ * Whether terminating pods count as running, so that replacements wait until their outcome is known.
  * Source: job_controller.go, onlyReplaceFailedPods.
  */
 export function replacesOnlyFailed({ spec }: Job): boolean {

@@ -2,7 +2,7 @@ import type { SuccessPolicy } from '../../../../api/schema/generated/types/batch
 import { parseRanges } from './indexes.ts'
 
 /**
- * Which rule says that the indexes done so far are enough; undefined when none does.
+ * The rule that the completed indexes satisfy; undefined if there is none.
  * Source: k8s.io/kubernetes/pkg/controller/job/success_policy.go.
  */
 export function matchedRule(

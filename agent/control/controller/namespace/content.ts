@@ -1,12 +1,10 @@
 import { timestamp } from '../../../../api/object/time.ts'
 import type { Namespace, NamespaceCondition } from '../../../../api/schema/generated/types/core-v1.ts'
 import { type ApiObject, isDeleting } from '../../object/meta.ts'
+import type { NamespaceContent } from '../../object/resources.ts'
 import type { ResourceRef } from '../../object/types.ts'
 
-/** What is left in a namespace, by resource. */
-export type NamespaceContent = { ref: ResourceRef; objects: readonly ApiObject[] }[]
-
-/** Objects that nobody has asked to go yet. */
+/** The objects whose deletion has not been requested yet. */
 export function undeleted(content: NamespaceContent): { ref: ResourceRef; object: ApiObject }[] {
   return content.flatMap(({ ref, objects }) =>
     objects.filter((object) => !isDeleting(object)).map((object) => ({ ref, object })),
@@ -18,7 +16,7 @@ export function isEmpty(content: NamespaceContent): boolean {
 }
 
 /**
- * What a deletion that goes on shows to those who wait for it.
+ * The conditions of a namespace that is being deleted.
  * Source: pkg/controller/namespace/deletion/status_condition_utils.go.
  */
 export function namespaceConditions(

@@ -12,9 +12,9 @@ import { type ControllerDefinition, reads, watch } from '../../controller-runtim
 import { messageOf, type Writer } from '../../controller-runtime/writer.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { type ApiObject, isDeleting, nameOf, namespaceOf, uidOf } from '../../object/meta.ts'
-import { customResource, deletableResources } from '../../object/resources.ts'
+import { customResource, deletableResources, type NamespaceContent } from '../../object/resources.ts'
 import type { ResourceRef } from '../../object/types.ts'
-import { isEmpty, type NamespaceContent, namespaceConditions, undeleted } from './content.ts'
+import { isEmpty, namespaceConditions, undeleted } from './content.ts'
 
 const contentFinalizer = 'kubernetes'
 /** How often a namespace that is not empty yet is looked at. */
@@ -24,8 +24,8 @@ const maxWaitMs = 5000
 const concurrency = 16
 
 /**
- * Pods go first, and nothing else before the last of them is gone: what they need while they end, and what keeps others
- * away from them, has to outlive them.
+ * Deletes a terminating namespace's content. Pods go first, because the objects that they use and the policies that
+ * protect them must outlive them.
  * Source: k8s.io/kubernetes/pkg/controller/namespace/deletion/namespaced_resources_deleter.go.
  */
 export function namespaceController(

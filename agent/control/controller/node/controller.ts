@@ -32,8 +32,9 @@ export function podNodeNames(pod: Pod): string[] {
 }
 
 /**
- * Watches over the nodes' signs of life. Liveness goes by this clock's time since a change was seen, never by a time
- * in an object. Source: pkg/controller/nodelifecycle/node_lifecycle_controller.go.
+ * Monitors node heartbeats. Liveness is measured on the local clock since a change was observed, never by a timestamp
+ * in an object.
+ * Source: pkg/controller/nodelifecycle/node_lifecycle_controller.go.
  */
 export function nodeLifecycleController(context: ControlContext): ControllerDefinition {
   const { informers, clock } = context

@@ -16,8 +16,8 @@ const firstMs = 6000
 const freshMs = 8000
 
 /**
- * Renews the Leases of all nodes that were heard of over the mesh, at one moment, so that the log has one write for all of them:
- * at rest that is most of what is written. Whether a node lives is not judged by these.
+ * Renews the Leases of all nodes heard over the mesh at the same moment, so that the log gets one write for all; these
+ * are most of an idle cluster's writes. Node liveness does not depend on these Leases.
  */
 export function leaseRenewalController(context: ControlContext): ControllerDefinition {
   const { informers, clock, heard } = context

@@ -2,11 +2,11 @@ import { isEqualJson } from '../../../../api/object/json-value.ts'
 import { timestamp } from '../../../../api/object/time.ts'
 import type { Node, NodeCondition, Taint } from '../../../../api/schema/generated/types/core-v1.ts'
 
-/** Source of rules and figures: pkg/controller/nodelifecycle/node_lifecycle_controller.go and its defaults. */
+/** Source of rules and values: pkg/controller/nodelifecycle/node_lifecycle_controller.go and its defaults. */
 
-/** The state of a node that gave no sign of life for this time is unknown. */
+/** A node's state becomes Unknown after this long without a heartbeat. */
 export const gracePeriodMs = 50_000
-/** The same for a node that never gave one. */
+/** The same for a node that has never sent a heartbeat. */
 export const startupGracePeriodMs = 60_000
 
 const prefix = 'node.kubernetes.io'
@@ -32,7 +32,7 @@ export function readiness(node: Node): string {
   return node.status?.conditions?.find(({ type }) => type === 'Ready')?.status ?? 'Unknown'
 }
 
-/** The conditions of a node that is not heard of any longer; undefined when they say so already. */
+/** The conditions of a node that has stopped sending heartbeats; undefined if they are already set. */
 export function unknownConditions(node: Node, nowMs: number): NodeCondition[] | undefined {
   const conditions = node.status?.conditions ?? []
   const now = timestamp(nowMs)
@@ -54,10 +54,10 @@ export function unknownConditions(node: Node, nowMs: number): NodeCondition[] | 
 }
 
 /**
- * The taints that follow from the node's conditions; those of others stay.
- *
- * @param mayEvict false: taints that evict are not added now (they come one node after the other)
- * @param mustSpare true: they are taken away, because all nodes are gone and the fault is likely ours
+ * The taints that follow from the node's conditions; other taints are kept.
+ * @param mayEvict false: NoExecute taints are not added now, because they are rate-limited
+ * @param mustSpare true: NoExecute taints are removed, because all nodes are unreachable and the fault is probably the
+ * leader's
  */
 export function conditionTaints(node: Node, mayEvict: boolean, mustSpare: boolean, nowMs: number): Taint[] {
   const current = node.spec?.taints ?? []
@@ -83,7 +83,7 @@ export function conditionTaints(node: Node, mayEvict: boolean, mustSpare: boolea
   return [...others, ...kept]
 }
 
-/** The node should get a taint that evicts and has none. */
+/** Whether the node needs a NoExecute taint and has none. */
 export function needsEviction(node: Node): boolean {
   const key = executeTaints[readiness(node)]
   if (!key) return false
@@ -101,8 +101,8 @@ const largeZone = 50
 const unhealthyShare = 0.55
 
 /**
- * How fast nodes of each zone may be emptied: slowly when most of a large zone is gone, not at all when most of a
- * small one is; `isAllGone` when no node at all is ready.
+ * The eviction rate of each zone: slow if most of a large zone is down, zero if most of a small zone is. `isAllGone` is
+ * true if no node is ready.
  */
 export function zoneEvictionRates(nodes: readonly Node[]): { paces: Map<string, number>; isAllGone: boolean } {
   const zones = new Map<string, { ready: number; lost: number }>()

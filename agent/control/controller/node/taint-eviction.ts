@@ -12,10 +12,9 @@ import { tolerates } from '../../object/taint.ts'
 import { nodeNameIndex, podNodeNames } from './controller.ts'
 
 /**
- * When a pod has to leave its node because of taints that evict: at once when it does not tolerate one of them, after
- * the shortest time that it tolerates them for, or never (undefined).
+ * When a pod must be evicted for NoExecute taints: at once if it does not tolerate one, after its shortest toleration
+ * otherwise, or never (undefined).
  * Source: pkg/controller/tainteviction/taint_eviction.go, processPodOnNode.
- *
  * @returns milliseconds since the epoch
  */
 export function evictionTimeMs(
@@ -41,7 +40,7 @@ export function evictionTimeMs(
   return earliest
 }
 
-/** Works on pods one by one, when their time has come. */
+/** Evicts each pod from a tainted node when its toleration expires. */
 export function taintEvictionController({ informers, clock }: ControlContext): ControllerDefinition {
   const nodes = informers.of(nodesRef)
   const pods = informers.indexed(podsRef, nodeNameIndex, podNodeNames)
@@ -77,7 +76,7 @@ export function taintEvictionController({ informers, clock }: ControlContext): C
   }
 }
 
-/** @param of what has the taint, as reasons name it: nothing for a node */
+/** @param of the kind of tainted object, as it appears in the reason; empty for a node */
 export async function evictForTaint(pod: Pod, of: '' | 'Device', writer: Writer, nowMs: number): Promise<void> {
   writer.event(pod, 'Normal', `${of}TaintManagerEviction`, `Marking for deletion Pod ${keyOf(pod)}`)
   const message = `${of} Taint manager: deleting due to NoExecute taint`.trim()

@@ -28,9 +28,10 @@ const changedDelayMs = 50
 const resyncMs = 60_000
 
 /**
- * Keeps the usage in the status of quotas: gives back what is freed, and counts anew when the limits change. Everything
- * is counted at the quota's revision or later, and written only if the quota is as it was: what admission charges
- * meanwhile is never lost. Source: k8s.io/kubernetes/pkg/controller/resourcequota/resource_quota_controller.go.
+ * Maintains the usage in ResourceQuota statuses: releases freed usage, and recounts when limits change. It counts at
+ * the quota's revision or later and writes only if the quota is unchanged, so concurrent charges by admission are never
+ * lost.
+ * Source: k8s.io/kubernetes/pkg/controller/resourcequota/resource_quota_controller.go.
  */
 export class QuotaUsage implements Runnable {
   readonly name = 'resourcequota-controller'

@@ -41,7 +41,10 @@ export function replicaSetController(context: ControlContext): ControllerDefinit
   })
 }
 
-/** The same loop, as upstream. Source: k8s.io/kubernetes/pkg/controller/replication/{replication_controller,conversion}.go. */
+/**
+ * Uses the ReplicaSet logic, as upstream.
+ * Source: k8s.io/kubernetes/pkg/controller/replication/{replication_controller,conversion}.go.
+ */
 export function replicationController(context: ControlContext): ControllerDefinition {
   return replicaController(context, {
     ref: replicationcontrollers,

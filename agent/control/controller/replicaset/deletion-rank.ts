@@ -22,8 +22,8 @@ interface Ranked {
 }
 
 /**
- * The pods in the order in which they are given up, first to go first: unassigned, pending, not ready, cheap,
- * doubled up on a node, ready for a short time, often restarted, young.
+ * Sorts pods for deletion, first to delete first: unassigned, pending, not ready, low deletion cost, sharing a node,
+ * recently ready, often restarted, newest.
  * Source: k8s.io/kubernetes/pkg/controller/controller_utils.go, ActivePodsWithRanks.Less.
  */
 export function byDeletionRank(pods: readonly Pod[], podsOnNode: (nodeName: string) => number, nowMs: number): Pod[] {

@@ -9,7 +9,7 @@ import { byDeletionRank } from './deletion-rank.ts'
 /** Most pods created or deleted in one go. Source: pkg/controller/replicaset/replica_set.go, BurstReplicas. */
 const burstReplicas = 500
 
-/** A ReplicaSet or a ReplicationController: what both have in the same place. */
+/** The fields common to a ReplicaSet and a ReplicationController. */
 export interface ReplicaOwner extends ApiObject {
   spec?: { replicas?: number; minReadySeconds?: number; template?: PodTemplateSpec }
   status?: { conditions?: ReplicaSetCondition[] }
@@ -23,9 +23,8 @@ export interface ReplicaSetPlan {
 }
 
 /**
- * What is missing from, or too much for, the specification.
+ * The pods to create or delete to match the spec.
  * Source: pkg/controller/replicaset/replica_set.go, manageReplicas.
- *
  * @param owned pods that belong to the ReplicaSet
  * @param related active pods of ReplicaSets with the same controller, for spreading what stays over nodes
  */

@@ -34,7 +34,7 @@ export function claimName(set: StatefulSet, template: PersistentVolumeClaim, ord
   return `${nameOf(template)}-${podName(set, ordinal)}`
 }
 
-/** The claims that a pod of this ordinal uses, as they are made. */
+/** The PVCs to create for the pod of this ordinal. */
 export function claimsFor(set: StatefulSet, ordinal: number): PersistentVolumeClaim[] {
   return (set.spec?.volumeClaimTemplates ?? []).map((template) => ({
     apiVersion: 'v1',
@@ -79,7 +79,7 @@ export function withIdentity(set: StatefulSet, ordinal: number, pod: Pod): Pod {
   }
 }
 
-/** Clients find a pod by its name as a label; another label is only written with it. */
+/** Checks only the pod name label, by which clients find a pod; the other label is written together with it. */
 export function hasIdentity(pod: Pod): boolean {
   return pod.metadata?.labels?.[podNameLabel] === nameOf(pod)
 }

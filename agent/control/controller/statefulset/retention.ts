@@ -4,10 +4,9 @@ import type { PersistentVolumeClaim, Pod } from '../../../../api/schema/generate
 import { controllerReference, nameOf, uidOf, withMetadata } from '../../object/meta.ts'
 
 /**
- * The claim with the owners that its set's retention policy gives it: the set when claims go with it, the pod when
- * they go with a scaling down, nobody when they stay. undefined: it is as it should be.
+ * The PVC with the owners that the retention policy requires: the StatefulSet if PVCs are deleted with it, the pod if
+ * they are deleted on scale-down, or none. Undefined if the PVC is already correct.
  * Source: pkg/controller/statefulset/stateful_set_utils.go, isClaimOwnerUpToDate and updateClaimOwnerRefForSetAndPod.
- *
  * @param isCondemned the pod goes because the set is scaled down
  */
 export function withRetentionOwners(
@@ -38,10 +37,10 @@ function ownerOf(set: StatefulSet, pod: Pod, goesWithPod: boolean, goesWithSet: 
 }
 
 /**
- * The claim belongs to an earlier pod of this name, which went when the set was scaled down: garbage collection is about to
- * delete it. Source: stateful_pod_control.go, PodClaimIsStale.
- *
- * @param pod not made yet
+ * Whether the PVC belongs to an earlier pod of this name that was scaled down, so that garbage collection is about to
+ * delete it.
+ * Source: stateful_pod_control.go, PodClaimIsStale.
+ * @param pod not created yet
  */
 export function hasStaleOwner(claim: PersistentVolumeClaim, pod: Pod): boolean {
   return claim.metadata?.ownerReferences?.some(({ kind, name }) => kind === 'Pod' && name === nameOf(pod)) ?? false

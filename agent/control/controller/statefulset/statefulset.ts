@@ -46,8 +46,8 @@ export interface StatefulSetPlan {
 }
 
 /**
- * One sync. Ordered sets take one step at a time and wait for it; parallel ones do all at once; either way updates
- * come from the highest ordinal down, and a pod is only ever made when the one of its name is gone.
+ * Plans one sync. Ordered StatefulSets take one step at a time; parallel ones take all at once. Updates go from the
+ * highest ordinal down, and a pod is created only after its predecessor of the same name is gone.
  * Source: k8s.io/kubernetes/pkg/controller/statefulset/stateful_set_control.go, updateStatefulSet.
  */
 export function planStatefulSet(input: StatefulSetInput): StatefulSetPlan {

@@ -4,9 +4,12 @@ import type { Node, PersistentVolume, Pod } from '../../../../api/schema/generat
 import type { VolumeAttachment } from '../../../../api/schema/generated/types/storage-v1.ts'
 import { isDeleting } from '../../object/meta.ts'
 
-/** How long a node that is not ready may keep a volume which none of its pods needs. */
+/** How long a node that is not ready may keep a volume that none of its pods needs. */
 export const maxWaitForUnmountMs = 6 * 60_000
-/** How long one stays whose driver has just said that it attaches nothing: a mount may be under way that counts on it. */
+/**
+ * How long an attachment is kept after its driver declares that it needs none, because a mount in progress may rely on
+ * it.
+ */
 export const maxWaitForMountMs = 60_000
 
 export interface VolumeUse {

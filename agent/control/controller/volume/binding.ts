@@ -27,7 +27,7 @@ import {
   waitsForConsumer,
 } from '../../object/volume-match.ts'
 
-/** What a look at a claim or volume writes: at most one change of each, then it is looked at again. */
+/** The writes of one sync of a PVC or PV: at most one change to each, followed by another sync. */
 export interface BindingPlan {
   volume?: PersistentVolume
   volumePhase?: { volume: PersistentVolume; phase: string }
@@ -178,9 +178,9 @@ function pending(claim: PersistentVolumeClaim): BindingPlan {
 }
 
 /**
- * A volume that was set aside for a claim which then got another one, without its claim: free again, or as the user had
- * it. Undefined when it is no such volume. One that was made for the claim stays as it is, where upstream deletes it:
- * older builds let people name another volume in a bound claim, and the first may have its data.
+ * Releases a PV that was reserved for a PVC that then bound another PV; undefined for other PVs. Unlike upstream, a PV
+ * provisioned for the PVC is kept: older releases allowed changing a bound PVC's volume, so the first PV may hold its
+ * data.
  * Source: pv_controller.go, syncVolume and unbindVolume.
  */
 export function unbound(
@@ -207,8 +207,8 @@ function isMadeForClaim({ metadata, spec }: PersistentVolume): boolean {
 }
 
 /**
- * The phase of a volume: free, bound, or left by its claim. What was left with policy Delete is deleted by its
- * provisioner. Source: pv_controller.go, syncVolume.
+ * A PV's phase: Available, Bound or Released. The provisioner deletes released PVs with the policy Delete.
+ * Source: pv_controller.go, syncVolume.
  */
 export function volumePhase(
   volume: PersistentVolume,
@@ -221,10 +221,16 @@ export function volumePhase(
   return 'Bound'
 }
 
-/** Why a volume was released that its claim never had: it was made again from a saved file, maybe in another cluster. */
+/**
+ * The reason of a released PV that was never bound to its PVC: it was re-created from a saved file, perhaps in another
+ * cluster.
+ */
 export const neverBound = 'NeverBound'
 
-/** The volume's status in a new phase. What was never bound keeps its data, whatever its policy (local-path.ts). */
+/**
+ * The PV's status in a new phase. The local-path provisioner keeps the data of a never-bound PV regardless of its
+ * policy.
+ */
 export function statusIn({ status }: PersistentVolume, phase: string): PersistentVolumeStatus {
   const { reason: _reason, message: _message, ...rest } = status ?? {}
   if (phase !== 'Released' || status?.phase === 'Bound') return { ...rest, phase }

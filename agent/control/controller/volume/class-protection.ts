@@ -24,7 +24,7 @@ function classesOfVolume({ spec }: PersistentVolume): string[] {
 }
 
 /**
- * A class of volume attributes that is deleted goes only when no claim and no volume has it.
+ * Delays the deletion of a VolumeAttributesClass until no PVC or PV uses it.
  * Source: k8s.io/kubernetes/pkg/controller/volume/vacprotection/vac_protection_controller.go.
  */
 export function attributesClassProtectionController({ informers }: ControlContext): ControllerDefinition {

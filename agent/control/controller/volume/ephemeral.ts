@@ -26,7 +26,7 @@ function ephemeralClaim(pod: Pod, volume: Volume): PersistentVolumeClaim | undef
 }
 
 /**
- * Makes the claims of pods' ephemeral volumes; garbage collection removes them with the pod.
+ * Creates the PVCs of pods' ephemeral volumes; garbage collection deletes them with the pod.
  * Source: k8s.io/kubernetes/pkg/controller/volume/ephemeral/controller.go.
  */
 export function ephemeralVolumeController({ informers }: ControlContext): ControllerDefinition {

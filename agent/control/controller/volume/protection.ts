@@ -50,7 +50,7 @@ function uses(pod: Pod): boolean {
 }
 
 /**
- * A claim that is deleted goes only when no pod uses it. One that is bound tells since when no pod does.
+ * Delays the deletion of a PVC until no pod uses it, and records since when a bound PVC has been unused.
  * Source: k8s.io/kubernetes/pkg/controller/volume/pvcprotection/pvc_protection_controller.go.
  */
 export function claimProtectionController({ client, informers, clock }: ControlContext): ControllerDefinition {
@@ -87,7 +87,7 @@ export function claimProtectionController({ client, informers, clock }: ControlC
 }
 
 /**
- * A volume that is deleted goes only when it is not bound, and does not wait for a node that is gone.
+ * Delays the deletion of a PV while it is bound. Does not wait for a deleted node.
  * Source: k8s.io/kubernetes/pkg/controller/volume/pvprotection/pv_protection_controller.go.
  */
 export function volumeProtectionController({ informers }: ControlContext): ControllerDefinition {

@@ -5,9 +5,9 @@ import type { Pool, PoolDevice } from './pools.ts'
 
 type Share = Readonly<Record<string, string>>
 
-/** What is handed out: whole devices, shares of devices, and what both take of their pools' counters. */
+/** The allocated devices, shares of devices, and their consumption of the pools' counters. */
 export class AllocatedState {
-  /** By device: how many have it, and how many of these have it for themselves. */
+  /** Per device: the number of users, and of exclusive users. */
   readonly #users = new Map<string, number>()
   readonly #owners = new Map<string, number>()
   /** By counter, or by device and capacity. */
@@ -28,12 +28,12 @@ export class AllocatedState {
     for (const name in share) {
       if (this.#usedOf(`${key} ${name}`) + nanosOf(share[name]!) > nanosOf(device.capacity![name]!.value)) return false
     }
-    // Its first user has paid for the device.
+    // The device's counters were charged for its first user.
     if (this.#users.get(key)) return true
     return draws.every(({ counter, amount, limit = 0n }) => this.#usedOf(counter) + amount <= limit)
   }
 
-  /** With -1 it is given back. */
+  /** A sign of -1 releases the device. */
   book({ key, draws }: Pick<PoolDevice, 'key' | 'draws'>, share: Share | undefined, sign: 1 | -1): void {
     const add = (name: string, amount: bigint) => this.#used.set(name, this.#usedOf(name) + BigInt(sign) * amount)
     const before = this.#users.get(key) ?? 0

@@ -7,7 +7,7 @@ import type {
 import type { DeviceAllocation } from './allocator.ts'
 import { appliesToRequest } from './request.ts'
 
-/** What the status of a claim says of those grants that are its own. */
+/** The allocation result for one ResourceClaim's status. */
 export function allocationOf(
   claim: ResourceClaim,
   all: DeviceAllocation[],

@@ -7,18 +7,18 @@ import { consumedCapacity } from './consumed-capacity.ts'
 import { isAvailableOnNode, type Pool, type PoolDevice } from './pools.ts'
 import { AllocationError, appliesToRequest, type RequestAlternative, selects } from './request.ts'
 
-/** The most that the status of one claim can name. */
+/** The most devices that one ResourceClaim's status can list. */
 const maxOfClaim = 32
-/** Of all claims of a pod: the search goes one call deeper for each. */
+/** The limit over all claims of a pod; the search recurses once per device. */
 const maxOfPod = 1024
-/** Beside the bound, so that a large pool can be gone through. */
+/** Extra search steps per device, so that a large pool can be scanned. */
 const stepsOfDevice = 32
 
-/** A device for a wish. */
+/** A device allocated for a request. */
 export interface DeviceAllocation {
   wish: RequestAlternative
   offer: PoolDevice
-  /** Of a device that several may have. */
+  /** The consumed capacity of a shareable device. */
   share?: Record<string, string>
 }
 
@@ -28,9 +28,9 @@ export interface DeviceInventory {
 }
 
 /**
- * Devices for all requests on one node: the first combination that does, in the order of alternatives and pools, which is
- * the one that Kubernetes chooses. Undefined when there is none. The ledger is left as it was.
- * Throws AllocationError, also after `maxSteps`: combinations can be countless, and the API runs on this thread too.
+ * Allocates devices for all requests on one node: the first working combination in the order of alternatives and pools,
+ * as Kubernetes chooses it. Undefined if there is none. The allocated state is left unchanged. Throws AllocationError,
+ * also after `maxSteps`, because the search is exponential and shares its thread with the API.
  */
 export function findDevices(
   requests: RequestAlternative[][],
@@ -66,7 +66,7 @@ class Search {
         `claim ${keyOf(claim)}: number of requested devices ${least} exceeds the claim limit of ${maxOfClaim}`,
       )
     }
-    // What cannot be had even alone is not tried with every choice for the requests before it.
+    // Skip alternatives that cannot be satisfied on their own, instead of retrying them for every earlier choice.
     const isPossible = (wish: RequestAlternative) => this.#freeFor(wish).length >= this.#countOf(wish)
     return this.requests.every((ways) => ways.some(isPossible)) ? this.#meet(0) : undefined
   }
@@ -76,7 +76,7 @@ class Search {
     if (this.#steps > this.maxSteps) throw new AllocationError('timed out trying to allocate devices')
   }
 
-  /** All of no device is not enough. */
+  /** A request for all devices needs at least one. */
   #countOf(wish: RequestAlternative): number {
     return wish.allocationMode === 'All' ? Math.max(1, this.#candidatesOf(wish).length) : (wish.count ?? 1)
   }
@@ -108,7 +108,7 @@ class Search {
     return this.#candidatesOf(wish).filter((grant) => this.#fits(grant))
   }
 
-  /** Meets this request and all after it. */
+  /** Satisfies this request and all later ones. */
   #meet(request: number): DeviceAllocation[] | undefined {
     if (request === this.requests.length) return [...this.#grants]
     if (this.#grants.length >= maxOfPod) throw new AllocationError(`a pod can have ${maxOfPod} devices at most`)
@@ -144,7 +144,7 @@ class Search {
     return undefined
   }
 
-  /** Beside what others have, and what was chosen so far. */
+  /** Whether the device fits beside existing allocations and the choices so far. */
   #fits(grant: DeviceAllocation): boolean {
     const { wish, offer, share } = grant
     const { constraints = [] } = wish.claim.spec.devices!

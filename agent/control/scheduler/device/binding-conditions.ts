@@ -5,7 +5,10 @@ import { deviceKey } from '../../../../api/schema/resource-claims.ts'
 /** How long a driver may take to attach a device, as in Kubernetes. */
 const timeoutMs = 600_000
 
-/** Some devices have to be attached by their driver before a pod is bound; it says so by conditions in the claim. */
+/**
+ * Some devices must be attached by their driver before a pod is bound; the driver reports this by conditions in the
+ * ResourceClaim.
+ */
 export function attachmentOf({ status = {} }: ResourceClaim, nowMs: number): 'done' | 'awaited' | 'failed' | 'timeout' {
   const { allocation, devices = [] } = status
   let isAwaited = false

@@ -19,7 +19,7 @@ import {
 } from '../../object/meta.ts'
 import { attachmentOf } from './binding-conditions.ts'
 
-/** A claim that is to name a pod as its user. */
+/** A ResourceClaim to reserve for a pod. */
 export interface Reservation {
   /** As the decision saw it. */
   claim: ResourceClaim

@@ -7,7 +7,7 @@ import { formatQuantity, parseQuantity } from '../../../../api/schema/quantity.t
 
 export const nanosOf = (text: string): bigint => parseQuantity(text)?.nanos ?? 0n
 
-/** What a request takes of each capacity of a device; undefined when the device cannot give that even when it is free. */
+/** How much of each of a device's capacities a request consumes; undefined if even the unused device is too small. */
 export function consumedCapacity(
   { capacity = {} }: Device,
   wanted: CapacityRequirements = {},
@@ -23,7 +23,7 @@ export function consumedCapacity(
   return share
 }
 
-/** Up to the next amount that the driver hands out. Who names none gets its default, or all. */
+/** Rounds up to the next amount that the driver allows. Without a request, the default amount or the whole capacity. */
 function rounded(asked: string | undefined, { value, requestPolicy = {} }: DeviceCapacity): string | undefined {
   if (asked === undefined) return requestPolicy.default ?? value
   const { validValues, validRange } = requestPolicy

@@ -29,7 +29,10 @@ import { type Pool, poolsOf } from './pools.ts'
 const maxSteps = 50_000
 const leastStepsOfNode = 2500
 
-/** The scheduler's part in dynamic resource allocation: what there is, what is promised, and the way into the claims. */
+/**
+ * The scheduler's side of Dynamic Resource Allocation: tracks devices and in-flight allocations, and writes them to
+ * ResourceClaims.
+ */
 export class DeviceClaims {
   readonly #context: ControlContext
   readonly #claims: Informer<ResourceClaim>

@@ -12,7 +12,7 @@ export interface ExtendedClaim {
   requestMappings: ContainerExtendedResourceRequest[]
 }
 
-/** Of several the newest, then the first by name. */
+/** The DeviceClass of an extended resource; of several the newest, then the first by name. */
 export function classOfResource(resource: string, classes: readonly DeviceClass[]): DeviceClass | undefined {
   const made = ({ metadata }: DeviceClass) => metadata?.creationTimestamp ?? ''
   return classes

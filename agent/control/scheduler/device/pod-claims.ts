@@ -20,7 +20,7 @@ const maxUsers = 256
 /** Devices at one moment. */
 export interface DeviceState {
   claim(key: string): ResourceClaim | undefined
-  /** Devices were chosen for it, and it does not show them yet. */
+  /** Whether devices were allocated for the claim that its status does not show yet. */
   isPromised(claim: ResourceClaim): boolean
   classOf: ClassLookup
   stock(): DeviceInventory
@@ -35,19 +35,19 @@ export interface DeviceChoice {
   extended?: ExtendedClaim
 }
 
-/** What one pod needs by claims, for one attempt to place it. */
+/** One pod's ResourceClaims and device requests, for one scheduling attempt. */
 export class PodClaims {
-  /** Why no node will do. */
+  /** Why the pod fits no node. */
   readonly refusal: string | undefined
   readonly claims: ResourceClaim[] = []
-  /** Claims whose devices kept the pod from a node that would do otherwise. */
+  /** Claims whose allocated devices excluded an otherwise suitable node. */
   readonly hindering = new Set<ResourceClaim>()
   readonly #requests: RequestAlternative[][] = []
   readonly #choices = new Map<string, DeviceChoice | string>()
   /** Names of the nodes on which a selector failed. */
   readonly #fatalNodes = new Set<string>()
 
-  /** @param classNames of the pod's extended resources for which a class stands */
+  /** @param classNames the DeviceClass of each of the pod's extended resources that has one */
   constructor(
     readonly pod: Pod,
     readonly classNames: ReadonlyMap<string, string>,
@@ -66,7 +66,7 @@ export class PodClaims {
       const claim = state.claim(key)
       if (!claim) return `could not find ResourceClaim "${key}"`
       if (isDeleting(claim)) return `resourceclaim "${nameOf(claim)}" is being deleted`
-      // Quotas take it for paid by its owner.
+      // Quota counts such a claim against the pod that owns it.
       if (isExtendedClaim(claim)) return `ResourceClaim ${key} stands for the extended resources of a pod`
       if (entry.resourceClaimTemplateName && !isControlledBy(claim, pod)) {
         return `ResourceClaim ${key} was not created for pod ${keyOf(pod)} (pod is not owner)`
@@ -81,12 +81,12 @@ export class PodClaims {
     return undefined
   }
 
-  /** A node that counts a resource itself, as for a device plugin, hands it out itself. */
+  /** A node that advertises the resource itself, e.g. through a device plugin, also allocates it itself. */
   isClaimed(resource: string, { allocatable }: NodeInfo): boolean {
     return this.classNames.has(resource) && !allocatable[resource]
   }
 
-  /** A text says why the node will not do. */
+  /** Returns the reason as a string if the node does not fit. */
   on(node: NodeInfo): DeviceChoice | string {
     if (!this.#choices.has(node.name))
       this.#choices.set(

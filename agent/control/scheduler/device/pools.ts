@@ -6,7 +6,7 @@ import { nameOf } from '../../object/meta.ts'
 import { matchesNodeSelector } from '../../object/node-selector.ts'
 import { nanosOf } from './consumed-capacity.ts'
 
-/** From which nodes something can be used. */
+/** The nodes from which a device can be used. */
 export type NodeSelection = Pick<Device, 'nodeName' | 'nodeSelector' | 'allNodes'>
 
 /** A device, with what its slice says of it. */
@@ -35,7 +35,9 @@ export function isAvailableOnNode({ nodeName, nodeSelector, allNodes = false }: 
 
 const byText = (a: string, b: string) => (a < b ? -1 : Number(a > b))
 
-/** The newest generation of each pool, in the order in which they are tried: those that make pods wait come last. */
+/**
+ * The newest generation of each pool, in the order to try. Pools with binding conditions, which delay pods, come last.
+ */
 export function poolsOf(slices: readonly ResourceSlice[], rules: readonly DeviceTaintRule[] = []): Pool[] {
   const sorted = slices.toSorted(
     (a, b) =>

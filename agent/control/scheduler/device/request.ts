@@ -8,7 +8,7 @@ import type {
 import { keyOf, nameOf } from '../../object/meta.ts'
 import type { PoolDevice } from './pools.ts'
 
-/** Claims cannot be judged, and the message says why; not: there are too few devices. */
+/** A ResourceClaim cannot be evaluated. Not used for a mere shortage of devices. */
 export class AllocationError extends Error {
   override readonly name = 'AllocationError'
 }
@@ -16,19 +16,19 @@ export class AllocationError extends Error {
 /** A selector failed on a device. As in Kubernetes, this ends the scheduling attempt on all nodes. */
 export class SelectorRuntimeError extends AllocationError {}
 
-/** One way to meet a request of a claim. */
+/** One alternative for satisfying a request of a ResourceClaim. */
 export interface RequestAlternative extends ExactDeviceRequest {
   claim: ResourceClaim
   /** `request`, or `request/alternative`. */
   name: string
-  /** Its place among the alternatives, 0 for the best liked. */
+  /** Its position among the alternatives; 0 is the most preferred. */
   rank: number
   deviceClass: DeviceClass
 }
 
 export type ClassLookup = (name: string) => DeviceClass | undefined
 
-/** For each request the ways to meet it. Throws AllocationError for a class that is not there. */
+/** The alternatives of each request. Throws AllocationError for a missing DeviceClass. */
 export function alternativesOf(claim: ResourceClaim, classOf: ClassLookup): RequestAlternative[][] {
   const ways = ({ name, exactly, firstAvailable = [] }: DeviceRequest) =>
     exactly ? [{ ...exactly, name }] : firstAvailable.map((one) => ({ ...one, name: `${name}/${one.name}` }))
@@ -41,7 +41,9 @@ export function alternativesOf(claim: ResourceClaim, classOf: ClassLookup): Requ
   )
 }
 
-/** Whether a constraint or configuration that names these requests is about the wish; none are all. */
+/**
+ * Whether a constraint or configuration for these requests applies to the alternative. An empty list applies to all.
+ */
 export function appliesToRequest(requests: readonly string[] | undefined, { name }: RequestAlternative): boolean {
   return !requests?.length || requests.some((request) => request === name || name.startsWith(`${request}/`))
 }
@@ -53,7 +55,7 @@ const costOfStep = 10
 
 function testOf(expression: string, spend: (steps: number) => void): DeviceTest {
   if (!tests.has(expression)) {
-    // Only who selects devices needs it.
+    // Loaded lazily, because only device selectors need it.
     const { compileDeviceTest } =
       require('../../../../api/schema/cel/device/selector.ts') as typeof import('../../../../api/schema/cel/device/selector.ts')
     if (tests.size >= maxTests) tests.clear()
@@ -63,7 +65,9 @@ function testOf(expression: string, spend: (steps: number) => void): DeviceTest 
   return tests.get(expression)!
 }
 
-/** By the selectors of its class, then by its own. Throws AllocationError for one that fails. */
+/**
+ * Whether a device matches the selectors of the class and of the request. Throws AllocationError if a selector fails.
+ */
 export function selects(
   wish: RequestAlternative,
   { driver, device }: PoolDevice,

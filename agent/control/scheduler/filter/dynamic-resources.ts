@@ -1,12 +1,8 @@
-import { normalized, type Score } from '../score/score.ts'
 import { type Filter, unresolvable } from './filter.ts'
 
-const name = 'DynamicResources'
-const maxAlternatives = 8
-
-/** As in Kubernetes, nobody is preempted for the devices of a claim. */
+/** Filters nodes by the devices of a pod's ResourceClaims. As in Kubernetes, no pod is preempted for such devices. */
 export const dynamicResources: Filter = {
-  name,
+  name: 'DynamicResources',
   prepare(pod, snapshot) {
     const needs = snapshot.deviceNeeds?.(pod)
     if (!needs) return undefined
@@ -16,21 +12,5 @@ export const dynamicResources: Filter = {
       if (typeof choice !== 'string') return undefined
       return { ...unresolvable(choice), isFatal: needs.isFatalOn(node) }
     }
-  },
-}
-
-/** Nodes that have what `firstAvailable` names first. */
-export const preferredDevices: Score = {
-  name,
-  weight: 2,
-  scores(pod, nodes, snapshot) {
-    const needs = snapshot.deviceNeeds?.(pod)
-    if (!needs) return undefined
-    const points = nodes.map((node) => {
-      const choice = needs.on(node)
-      const wishes = new Set(typeof choice === 'string' ? [] : choice.grants.map(({ wish }) => wish))
-      return [...wishes].reduce((sum, wish) => sum + (wish.name.includes('/') ? maxAlternatives - wish.rank : 0), 0)
-    })
-    return normalized(points, false)
   },
 }

@@ -1,7 +1,7 @@
 import type { Snapshot } from '../framework/snapshot.ts'
 import type { NodeInfo, PodInfo } from '../model/node-info.ts'
 
-/** Why a node is not for a pod. */
+/** Why a node does not fit a pod. */
 export interface Rejection {
   /** In upstream's words. */
   reasons: string[]
@@ -11,10 +11,10 @@ export interface Rejection {
   isFatal?: boolean
 }
 
-/** undefined: the node will do. */
+/** Returns undefined if the node fits. */
 export type NodeFilter = (node: NodeInfo) => Rejection | undefined
 
-/** No node will do, whatever it is like. */
+/** The pod fits no node, regardless of the nodes' state. */
 export interface PodRejection {
   reason: string
 }

@@ -23,7 +23,7 @@ function attachedFor({ pod }: PodInfo, storage: StorageView): Map<string, string
 }
 
 /**
- * Drivers say how many volumes they attach to one node, and some that pods are to wait for a node that has them.
+ * Enforces CSI drivers' per-node volume limits, and drivers' requirement to be installed on the node.
  * Source: k8s.io/kubernetes/pkg/scheduler/framework/plugins/nodevolumelimits/csi.go.
  */
 export const nodeVolumeLimits: Filter = {

@@ -74,10 +74,10 @@ export const volumeBinding: Filter = {
   },
 }
 
-/** What each waiting claim gets on the node: a volume, or null for one that is to be provisioned there. */
+/** For each unbound PVC, the PV that it gets on the node, or null if one must be provisioned there. */
 export type VolumeChoice = Map<PersistentVolumeClaim, PersistentVolume | null>
 
-/** undefined: one of the claims gets nothing on this node. */
+/** Undefined if any PVC cannot be satisfied on this node. */
 export function chooseVolumes(
   waiting: readonly PersistentVolumeClaim[],
   node: Node,
@@ -118,13 +118,13 @@ function canProvision(claim: PersistentVolumeClaim, storageClass: StorageClass |
   )
 }
 
-/** The claims that have to be bound before the pod can be. */
+/** The PVCs that must be bound before the pod is. */
 export function waitingClaims(info: PodInfo, snapshot: Snapshot): PersistentVolumeClaim[] {
   const claims = claimsOf(info, snapshot.storage)
   return 'reason' in claims ? [] : claims.waiting
 }
 
-/** A claim for one pod only is not given to two. Source: plugins/volumerestrictions. */
+/** A ReadWriteOncePod PVC is not given to a second pod. Source: plugins/volumerestrictions. */
 export const volumeRestrictions: Filter = {
   name: 'VolumeRestrictions',
   prepare(info, snapshot) {

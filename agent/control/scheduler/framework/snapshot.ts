@@ -15,7 +15,7 @@ export interface StorageView {
   csiNode(name: string): CSINode | undefined
   /** Whether pods with volumes of this driver go only to nodes that have it. */
   isWaitedFor?(driver: string): boolean
-  /** Where there is room for volumes of a class; undefined where its driver does not tell. */
+  /** The storage capacities for a class; undefined if its driver does not publish them. */
   capacities?(storageClass: StorageClass): readonly CSIStorageCapacity[] | undefined
 }
 
@@ -24,15 +24,15 @@ export interface Snapshot {
   nodes: readonly NodeInfo[]
   node(name: string): NodeInfo | undefined
   labelsOfNamespace(name: string): Labels
-  /** Pods for which a preemption made room on the node and that are not there yet. */
+  /** Pods nominated to the node by a preemption and not bound yet. */
   nominated(nodeName: string): readonly PodInfo[]
   storage: StorageView
   budgets(namespace: string): readonly PodDisruptionBudget[]
-  /** Undefined: the pod gets no devices by claims. */
+  /** Undefined if the pod needs no devices from ResourceClaims. */
   deviceNeeds?(pod: PodInfo): PodClaims | undefined
 }
 
-/** The snapshot with one node as it would be. */
+/** The snapshot with one node replaced, for simulation. */
 export function withNode(snapshot: Snapshot, changed: NodeInfo): Snapshot {
   // Not spread: a snapshot may be an object with getters.
   return {

@@ -5,7 +5,7 @@ import { type LabelPredicate, labelPredicate, selectsEverything } from '../../ob
 import { untoleratedTaint } from '../../object/taint.ts'
 import type { NodeInfo } from '../model/node-info.ts'
 
-/** A spread constraint made ready to be counted. Source: pkg/scheduler/framework/plugins/podtopologyspread. */
+/** A topology spread constraint, compiled for counting. Source: pkg/scheduler/framework/plugins/podtopologyspread. */
 export interface Spread {
   topologyKey: string
   maxSkew: number
@@ -13,7 +13,7 @@ export interface Spread {
   matches: LabelPredicate
   /** 1 when the pod itself counts. */
   self: 0 | 1
-  /** The node counts as a place for pods. */
+  /** Whether the node is eligible for the constraint. */
   includes(node: NodeInfo): boolean
 }
 
@@ -45,7 +45,7 @@ function spreadOf(pod: Pod, constraint: TopologySpreadConstraint): Spread {
   }
 }
 
-/** Pods of the namespace on the node that count; those on their way out do not. */
+/** Counts the node's matching pods in the namespace, excluding terminating pods. */
 export function countMatching(node: NodeInfo, spread: Spread, namespace: string): number {
   let count = 0
   for (const { pod } of node.pods.values()) {

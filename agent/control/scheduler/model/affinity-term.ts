@@ -2,7 +2,7 @@ import type { Pod, PodAffinityTerm } from '../../../../api/schema/generated/type
 import { namespaceOf } from '../../object/meta.ts'
 import { type LabelPredicate, type Labels, labelPredicate } from '../../object/selector.ts'
 
-/** A pod affinity term made ready to be asked. */
+/** A pod affinity term, compiled for repeated matching. */
 export interface AffinityTerm {
   topologyKey: string
   namespaces: ReadonlySet<string>
@@ -70,7 +70,7 @@ function withLabelKeys(
     different.every((key) => labels?.[key] === undefined || labels[key] !== own[key])
 }
 
-/** The term speaks of this pod. */
+/** Whether the term matches this pod. */
 export function termMatches(term: AffinityTerm, pod: Pod, labelsOfNamespace: (name: string) => Labels): boolean {
   const namespace = namespaceOf(pod)
   const isIn = term.namespaces.has(namespace) || (term.matchesNamespace?.(labelsOfNamespace(namespace)) ?? false)

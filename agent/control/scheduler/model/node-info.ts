@@ -21,7 +21,7 @@ export interface HostPort {
 
 const infos = new WeakMap<Pod, PodInfo>()
 
-/** Objects are never changed in place, so that what was found for one stays true. */
+/** Cached per object, which is safe because objects are never mutated. */
 export function podInfo(pod: Pod): PodInfo {
   let info = infos.get(pod)
   if (!info) {
@@ -38,7 +38,7 @@ export function podInfo(pod: Pod): PodInfo {
   return info
 }
 
-/** Containers and sidecars: init containers that end give their ports back. */
+/** The host ports of containers and sidecars. Ordinary init containers release theirs when they exit. */
 function hostPortsOf(pod: Pod): HostPort[] {
   const sidecars = (pod.spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
   const all: Container[] = [...(pod.spec?.containers ?? []), ...sidecars]
@@ -53,7 +53,7 @@ function hostPortsOf(pod: Pod): HostPort[] {
   )
 }
 
-/** Same port and protocol, and an address that one of them takes whole. */
+/** The same port and protocol, on the same address or a wildcard address. */
 export function isPortConflict(a: HostPort, b: HostPort): boolean {
   if (a.port !== b.port || a.protocol !== b.protocol) return false
   return a.ip === b.ip || a.ip === '0.0.0.0' || b.ip === '0.0.0.0'
@@ -68,7 +68,7 @@ export class NodeInfo {
   readonly pods = new Map<string, PodInfo>()
   readonly requested: Record<string, number> = {}
   readonly scored = { milliCpu: 0, memoryBytes: 0 }
-  /** Pods that have affinity or anti-affinity terms of any sort, and those that keep others away. */
+  /** Pods with any affinity or anti-affinity terms, and pods with required anti-affinity. */
   readonly withAffinity = new Map<string, PodInfo>()
   readonly withRequiredAntiAffinity = new Map<string, PodInfo>()
   readonly usedPorts: HostPort[] = []
@@ -118,7 +118,7 @@ export class NodeInfo {
     for (const port of info.hostPorts) this.usedPorts.splice(this.usedPorts.indexOf(port), 1)
   }
 
-  /** A copy to try things on. */
+  /** A copy for simulating changes. */
   copy(): NodeInfo {
     const copied = new NodeInfo(this.node)
     for (const info of this.pods.values()) copied.addPod(info)

@@ -4,7 +4,7 @@ import { quantityMillis, quantityValue } from '../../../../api/schema/quantity.t
 /** Amounts by resource name: `cpu` in thousandths of a core, everything else in its own unit (bytes, pieces). */
 export type Amounts = Readonly<Record<string, number>>
 
-/** What scoring assumes of a container that asks for nothing. Source: pkg/scheduler/util/pod_resources.go. */
+/** What scoring assumes for a container without requests. Source: pkg/scheduler/util/pod_resources.go. */
 const assumedMilliCpu = 100
 const assumedMemoryBytes = 200 * 1024 * 1024
 
@@ -40,14 +40,14 @@ function raiseTo(most: Record<string, number>, amounts: Amounts): void {
 /** What a pod asks for, and what scoring counts for it. */
 export interface PodRequest {
   amounts: Amounts
-  /** With assumptions in place of what is not said. */
+  /** With defaults in place of missing requests. */
   scored: { milliCpu: number; memoryBytes: number }
 }
 
 /**
- * The larger of what its containers need together and what any init container needs beside the sidecars started
- * before it; pod-level requests stand in place of the sum; the overhead comes on top. While a pod is resized, the larger
- * of what it has and what it is to have counts.
+ * The maximum of the containers' total and of each init container with the sidecars started before it. Pod-level
+ * requests replace the total, and the overhead is added. During a resize, the larger of the actual and desired requests
+ * counts.
  * Source: k8s.io/component-helpers/resource/helpers.go, PodRequests.
  */
 export function podRequest(pod: Pod): PodRequest {
@@ -80,7 +80,7 @@ interface Given {
   allocatedResources?: Record<string, string>
 }
 
-/** Of a resize that its node cannot do ever, only what there is counts. */
+/** For an infeasible resize, only the actual resources count. */
 const isInfeasible = ({ status }: Pod): boolean =>
   status?.conditions?.some(({ type, reason }) => type === 'PodResizePending' && reason === 'Infeasible') === true
 
@@ -96,7 +96,7 @@ function heldBy(pod: Pod, { name, resources }: Container): Amounts {
 
 const nothingOf = (wanted: Record<string, number>) => Object.fromEntries(Object.keys(wanted).map((name) => [name, 0]))
 
-/** Of what is asked for: what a node gives beyond that is its own affair. */
+/** Considers only requested resources; anything more that a node allocates is ignored. */
 function larger(wanted: Record<string, number>, given: Given | undefined): Record<string, number> {
   const [has, allocated] = [given?.resources?.requests, given?.allocatedResources]
   for (const name in wanted) {

@@ -1,4 +1,4 @@
-import { preferredDevices } from '../filter/dynamic-resources.ts'
+import { preferredDevices } from './dynamic-resources.ts'
 import { imageLocality } from './image-locality.ts'
 import { preferredPodAffinity } from './inter-pod-affinity.ts'
 import { preferredNodeAffinity, softTaints } from './node.ts'

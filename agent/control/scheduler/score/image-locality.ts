@@ -5,7 +5,10 @@ const megabyte = 1024 * 1024
 const minBytes = 23 * megabyte
 const maxBytesEach = 1000 * megabyte
 
-/** Nodes that have the images already, counted less the fewer nodes have them. Source: plugins/imagelocality. */
+/**
+ * Prefers nodes that already have the images; an image counts less the fewer nodes have it.
+ * Source: plugins/imagelocality.
+ */
 export const imageLocality: Score = {
   name: 'ImageLocality',
   weight: 1,

@@ -9,7 +9,10 @@ const hardAffinityWeight = 1
 /** Sums of weights by topology key and value. */
 type Sums = Map<string, Map<string, number>>
 
-/** Preferences of the pod, and of those that are there. Source: plugins/interpodaffinity/scoring.go. */
+/**
+ * Scores by the preferred affinity terms of the pod and of existing pods.
+ * Source: plugins/interpodaffinity/scoring.go.
+ */
 export const preferredPodAffinity: Score = {
   name: 'InterPodAffinity',
   weight: 2,

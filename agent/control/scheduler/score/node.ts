@@ -2,7 +2,7 @@ import { matchesNodeTerm } from '../../object/node-selector.ts'
 import { isTolerated } from '../../object/taint.ts'
 import { normalized, type Score } from './score.ts'
 
-/** Few soft taints that the pod does not tolerate. Source: plugins/tainttoleration. */
+/** Prefers nodes with few untolerated PreferNoSchedule taints. Source: plugins/tainttoleration. */
 export const softTaints: Score = {
   name: 'TaintToleration',
   weight: 3,

@@ -1,7 +1,7 @@
 import type { NodeInfo } from '../model/node-info.ts'
 import { maxScore, type Score } from './score.ts'
 
-/** Nodes with much left come first. Source: plugins/noderesources/least_allocated.go. */
+/** Prefers nodes with the most unrequested resources. Source: plugins/noderesources/least_allocated.go. */
 export const leastAllocated: Score = {
   name: 'NodeResourcesFit',
   weight: 1,
@@ -21,7 +21,7 @@ function freeShare(has: number, used: number): number | undefined {
 }
 
 /**
- * Nodes whose CPU and memory will be used to a more like degree than they are: 75 without a change, 50 to 100.
+ * Prefers nodes whose CPU and memory usage become more balanced: 50 to 100, with 75 for no change.
  * Source: plugins/noderesources/balanced_allocation.go since 1.36 (kubernetes pull request 135573).
  */
 export const balancedAllocation: Score = {

@@ -8,7 +8,7 @@ import { maxScore, type Score } from './score.ts'
 
 const hostnameLabel = 'kubernetes.io/hostname'
 
-/** Few pods of the same sort in the same place. Source: plugins/podtopologyspread/scoring.go. */
+/** Prefers topology domains with few matching pods. Source: plugins/podtopologyspread/scoring.go. */
 export const softTopologySpread: Score = {
   name: 'PodTopologySpread',
   weight: 2,

@@ -1,18 +1,18 @@
-/** On which NUMA nodes a container or a pod has its processors, memory and devices. */
+/** Chooses the NUMA nodes for the CPUs, memory and devices of a container or pod. */
 
 import type { BytesByResource } from '../../host/huge-pages.ts'
-import { RejectionError } from '../../pod/admission/isolation.ts'
+import { RejectionError } from '../../model/admission-error.ts'
 import type { ContainerAllocation } from './checkpoint.ts'
 import { allocatedIds, type ResourcePool, type ResourceUnit } from './resource-pool.ts'
 import type { HardwareSettings } from './settings.ts'
 import type { NumaNode } from './topology.ts'
 
-/** Every combination of them is looked at. */
+/** Limited because every combination of NUMA nodes is tried. */
 export const maxNumaNodes = 8
 
 export interface ResourceDemand {
   pieces: { resource: string; count: number; supply: ResourcePool }[]
-  /** Where memory is pinned. */
+  /** Present if memory is pinned. */
   bytes?: BytesByResource
 }
 
@@ -28,7 +28,10 @@ export function freeUnits(
   return supply.units.filter(({ id, isHealthy }) => isHealthy && !taken.has(id))
 }
 
-/** The kernel spreads memory over a container's nodes as it likes: so two have the same nodes, or none in common. */
+/**
+ * The kernel spreads a container's memory freely over its NUMA nodes, so two containers must have identical or disjoint
+ * sets.
+ */
 function hasMemory(bytes: BytesByResource, nodes: readonly NumaNode[], held: readonly ContainerAllocation[]): boolean {
   const ids = nodes.map(({ id }) => String(id))
   const neighbours = held.filter((one) => one.bytes && one.ids.some((id) => ids.includes(id)))
@@ -38,7 +41,7 @@ function hasMemory(bytes: BytesByResource, nodes: readonly NumaNode[], held: rea
   return Object.entries(bytes).every(([name, amount]) => sum(neighbours, name) + amount <= sum(nodes, name))
 }
 
-/** The fewest nodes that have all of it free; of as many, those with the lowest numbers. */
+/** The smallest set of NUMA nodes that satisfies the demand; ties go to the lowest node numbers. */
 export function narrowestNumaNodes(
   { pieces, bytes }: ResourceDemand,
   all: readonly NumaNode[],
@@ -54,7 +57,7 @@ export function narrowestNumaNodes(
     )
 }
 
-/** Undefined: anywhere. Throws RejectionError where the policy wants it closer together than it can be. */
+/** The NUMA nodes to use, or undefined for any. Throws RejectionError if the topology policy cannot be satisfied. */
 export function align(
   demand: ResourceDemand,
   policy: HardwareSettings['topologyPolicy'],

@@ -1,4 +1,4 @@
-/** Which devices, processors and memory the containers of a pod get. */
+/** Assigns devices, CPUs and memory to the containers of a pod. */
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { BytesByResource } from '../../host/huge-pages.ts'
 import { isSidecar } from '../../model/state.ts'
@@ -12,15 +12,15 @@ export interface AllocationState extends Pick<HardwareSettings, 'topologyPolicy'
   numaNodes: readonly NumaNode[]
   /** By container. */
   demands: ReadonlyMap<string, ResourceDemand>
-  /** Of the other pods. */
+  /** The allocations of the other pods. */
   held: readonly ContainerAllocation[]
-  /** What this pod had before its server started again: it gets the same where it can. */
+  /** This pod's allocations before a reboot; it gets the same again where possible. */
   before: readonly ContainerAllocation[]
 }
 
 /**
- * Each container with those that run at the same time and come before it here. Init containers come last, and borrow from
- * those that start after them: so a pod takes no more than the scheduler has counted.
+ * The containers in allocation order, each with the earlier ones that run concurrently. Init containers come last and
+ * reuse the resources of containers that start after them, so a pod takes no more than the scheduler counted.
  */
 export function allocationOrder({ spec }: Pod): { name: string; beside: string[]; isPassing: boolean }[] {
   const inits = spec!.initContainers ?? []
@@ -34,11 +34,11 @@ export function allocationOrder({ spec }: Pod): { name: string; beside: string[]
   ]
 }
 
-/** Throws why the pod has to wait, or a RejectionError. */
+/** Throws the reason if the pod must wait, or a RejectionError. */
 export async function assign(pod: Pod, situation: AllocationState): Promise<ContainerAllocation[]> {
   const { demands, numaNodes, topologyPolicy, topologyScope, before } = situation
   const whole = wholeDemand(pod, demands)
-  // First, since what is missing may come, while a rejection is for good.
+  // Checked first, because missing devices may still appear, while a rejection is permanent.
   for (const piece of whole.pieces) checkEnough(piece, situation.held)
   const ofPod = topologyScope === 'pod' ? align(whole, topologyPolicy, numaNodes, situation.held) : undefined
   const own: ContainerAllocation[] = []
@@ -47,7 +47,7 @@ export async function assign(pod: Pod, situation: AllocationState): Promise<Cont
     const held = () => [...situation.held, ...own.filter((one) => [...beside, container].includes(one.container))]
     const near = ofPod ?? align(demand, topologyPolicy, numaNodes, held())
     const liked = [...own, ...before.filter((one) => one.container === container)]
-    // The rarest first: `serial` must not take the one device that `usb-0403-6001` can mean.
+    // Scarcest resource first: `serial` must not take the only device that matches `usb-0403-6001`.
     for (const piece of demand.pieces.toSorted((a, b) => a.supply.units.length - b.supply.units.length)) {
       own.push({ container, resource: piece.resource, ids: await chooseUnits(piece, held(), liked, near) })
     }
@@ -75,7 +75,7 @@ function checkEnough(piece: Piece, held: readonly ContainerAllocation[]): void {
   )
 }
 
-/** Ids of free units, those of `liked` first. Throws when there are too few. */
+/** Chooses IDs of free units, preferring those in `liked`. Throws if there are too few. */
 export async function chooseUnits(
   piece: Piece,
   held: readonly ContainerAllocation[],
@@ -90,7 +90,7 @@ export async function chooseUnits(
   return [...new Set([...known, ...preferred.filter((id) => free.includes(id)), ...free])].slice(0, count)
 }
 
-/** The most that is needed at one time. */
+/** The pod's peak demand. */
 function wholeDemand(pod: Pod, demands: AllocationState['demands']): ResourceDemand {
   const moments = allocationOrder(pod).map(({ name, beside }) => [name, ...beside].map((one) => demands.get(one)!))
   const most = (amountOf: (demand: ResourceDemand) => number | undefined) =>

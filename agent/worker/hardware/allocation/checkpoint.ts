@@ -5,27 +5,27 @@ import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { BytesByResource } from '../../host/huge-pages.ts'
 import { listKernelDirectory } from '../../host/kernel-files.ts'
 
-/** What a container gets with its devices. */
+/** The variables, mounts and device files that a container gets with its devices. */
 export interface DeviceRunOptions {
   variables?: Record<string, string>
   annotations?: Record<string, string>
   mounts?: { containerPath: string; hostPath: string; readonly: boolean }[]
   files?: { containerPath: string; hostPath: string; permissions: string }[]
-  /** Of the Container Device Interface, which the runtime looks up. */
+  /** Container Device Interface (CDI) names, which the runtime resolves. */
   cdiNames?: string[]
 }
 
-/** What one container has for itself, of one resource. */
+/** One container's exclusive allocation of one resource. */
 export interface ContainerAllocation {
   container: string
   resource: string
-  /** Of devices, of processors (`cpu`), or of NUMA nodes (`memory`). */
+  /** IDs of devices, CPUs (`cpu`) or NUMA nodes (`memory`). */
   ids: string[]
-  /** Of `memory`: what it takes of those nodes. */
+  /** For `memory`: the amounts taken from those NUMA nodes. */
   bytes?: BytesByResource
-  /** As a device plugin said. */
+  /** As returned by a device plugin. */
   equipment?: DeviceRunOptions
-  /** Of a server's own devices: how they were plugged in when the container was made. */
+  /** For server devices: identifies how they were plugged in when the container was created. */
   stamp?: string
 }
 
@@ -34,12 +34,12 @@ export interface ClaimedDevice {
   pool: string
   device: string
   shareId?: string
-  /** None: all of its claim. */
+  /** Empty means all requests of the claim. */
   requests: string[]
   cdiNames: string[]
 }
 
-/** Written before its drivers are asked, so that they are told of its end whatever happens in between. */
+/** A ResourceClaim of a pod. Stored before its drivers are called, so that it is unprepared even after a crash. */
 export interface ClaimInfo {
   namespace: string
   name: string
@@ -47,7 +47,7 @@ export interface ClaimInfo {
   drivers: string[]
   /** Keys of the devices that no other claim may have meanwhile. */
   exclusive: string[]
-  /** Once all drivers have answered; good until the server starts again. */
+  /** Set once all drivers have responded; valid until the next reboot. */
   prepared?: { bootId: string; devices: ClaimedDevice[] }
 }
 
@@ -56,7 +56,7 @@ export interface PodAllocations {
   claims: ClaimInfo[]
 }
 
-/** What each pod has of the hardware: `hardware.json` in the folders of those that have something, and gone with them. */
+/** Each pod's hardware allocations, stored as `hardware.json` in the pod's directory and removed with it. */
 export class AllocationCheckpoint {
   readonly #directory: string
   readonly #pods = new Map<string, PodAllocations>()
@@ -90,13 +90,13 @@ export class AllocationCheckpoint {
     return this.of(uid).holdings.filter(({ container }) => container === name)
   }
 
-  /** Of all pods, or of all but one. */
+  /** The combined allocations of all pods, except `but`. */
   together(but?: string): PodAllocations {
     const others = [...this.#pods].flatMap(([uid, held]) => (uid === but ? [] : [held]))
     return { holdings: others.flatMap(({ holdings }) => holdings), claims: others.flatMap(({ claims }) => claims) }
   }
 
-  /** Counts at once; resolves when it is on the disk. Only the pod's actor calls it. */
+  /** Takes effect at once; resolves when it is on disk. Only the pod's worker calls this. */
   async change(uid: string, change: Partial<PodAllocations>): Promise<void> {
     const held = { ...this.of(uid), ...change }
     const file = this.#fileOf(uid)

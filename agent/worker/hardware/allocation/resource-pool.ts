@@ -1,22 +1,27 @@
 import { serverDevicePrefix } from '../../../../api/schema/server-devices.ts'
 import type { ContainerAllocation } from './checkpoint.ts'
 
-/** A device or a processor. */
+/** A device or a CPU. */
 export interface ResourceUnit {
   id: string
   isHealthy: boolean
-  /** None: as near to one as to the other. */
+  /** Empty if the unit has no NUMA affinity. */
   numaNodes: readonly number[]
 }
 
-/** What there is of one resource that containers have piece by piece. */
+/** The units of one resource that is allocated to containers unit by unit. */
 export interface ResourcePool {
   units: readonly ResourceUnit[]
-  /** Those of `free` that go best with `included`, to make `count` in all. Absent: any will do. */
+  /**
+   * Chooses units from `free` that best complement `included`, up to `count` in total. If absent, any units will do.
+   */
   prefer?(free: string[], included: string[], count: number): Promise<string[]>
 }
 
-/** A server's own device has several names, and is taken under all of them. */
+/**
+ * The IDs allocated for a resource. A server device has several resource names, and counts as allocated under all of
+ * them.
+ */
 export function allocatedIds(resource: string, holdings: readonly ContainerAllocation[]): Set<string> {
   const kindOf = (name: string) => (name.startsWith(serverDevicePrefix) ? serverDevicePrefix : name)
   return new Set(holdings.filter((one) => kindOf(one.resource) === kindOf(resource)).flatMap(({ ids }) => ids))

@@ -3,24 +3,24 @@
 export const topologyPolicies = ['none', 'best-effort', 'restricted', 'single-numa-node'] as const
 export const cpuOptions = ['full-pcpus-only', 'strict-cpu-reservation'] as const
 
-/** A name of one's own for a device: by its file, or by what it says on USB. */
+/** A custom name for a device, matched by its device file or its USB identifiers. */
 export type DeviceRule = { name: string; path: string } | { name: string; model: string; serial?: string }
 
 export interface HardwareSettings {
   deviceRules: DeviceRule[]
-  /** Also those that no rule names. */
+  /** Whether devices that match no rule are advertised too. */
   offersFoundDevices: boolean
   hasLimitedSwap: boolean
   pinsCpus: boolean
   cpuOptions: (typeof cpuOptions)[number][]
-  /** Never any container's own. */
+  /** Never allocated exclusively to a container. */
   reservedCpus: number[]
   pinsMemory: boolean
   topologyPolicy: (typeof topologyPolicies)[number]
   topologyScope: 'container' | 'pod'
 }
 
-/** `0-2,5`, as the kernel lists processors; undefined for another text. */
+/** Parses the kernel's CPU list format, such as `0-2,5`; undefined if the text is invalid. */
 export function parseNumberList(text: string): number[] | undefined {
   const numbers = new Set<number>()
   for (const range of text === '' ? [] : text.split(',')) {

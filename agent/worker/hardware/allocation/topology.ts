@@ -3,7 +3,7 @@ import { type BytesByResource, readHugePages, totalOf } from '../../host/huge-pa
 import { listKernelDirectory, readMeminfoBytes, readText } from '../../host/kernel-files.ts'
 import { parseNumberList } from './settings.ts'
 
-/** A thread of a core, as the kernel numbers them. */
+/** A logical CPU (hardware thread), numbered as by the kernel. */
 export interface Cpu {
   id: number
   /** All threads of its core. */
@@ -13,7 +13,7 @@ export interface Cpu {
 
 export interface NumaNode {
   id: number
-  /** What containers can have of it. */
+  /** The memory and huge pages allocatable to containers. */
   bytes: BytesByResource
 }
 
@@ -25,7 +25,7 @@ export interface Topology {
 const system = '/sys/devices/system'
 const listIn = (...path: string[]) => parseNumberList(readText(join(system, ...path))) ?? []
 
-/** @param reservedBytes of the memory, taken evenly from the NUMA nodes */
+/** @param reservedBytes reserved memory, taken evenly from the NUMA nodes */
 export function readTopology(reservedBytes: number): Topology {
   const ids = listKernelDirectory(join(system, 'node')).flatMap((name) =>
     /^node\d+$/.test(name) ? [Number(name.slice(4))] : [],
@@ -44,7 +44,7 @@ export function readTopology(reservedBytes: number): Topology {
       bytes: { ...huge, memory: Math.max(0, readMeminfoBytes(join(folder ?? '/proc', 'meminfo'), 'MemTotal') - kept) },
     }
   }
-  // Kernels of small boards know nothing of NUMA.
+  // Kernels for small boards are built without NUMA support.
   return {
     cpus,
     numaNodes: ids.length > 0 ? ids.map((id) => numaNode(id, join(system, `node/node${id}`))) : [numaNode(0)],
@@ -52,8 +52,8 @@ export function readTopology(reservedBytes: number): Topology {
 }
 
 /**
- * Processors for one container, close together: from the fullest NUMA node that has enough, whole cores first, and single
- * threads from cores that are broken into already.
+ * Chooses adjacent CPUs for one container: from the fullest NUMA node that has enough, whole cores first, then single
+ * threads from partly used cores.
  */
 export function packCpus(free: readonly Cpu[], count: number): Cpu[] {
   const nodes = [...Map.groupBy(free, ({ numaNode }) => numaNode).values()].sort((a, b) => a.length - b.length)

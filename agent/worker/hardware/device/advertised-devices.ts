@@ -1,29 +1,35 @@
-/** Which of a server's devices pods can ask for, and by which names. */
+/** Decides which of a server's devices pods can request, and under which resource names. */
 import { basename } from 'node:path'
 import type { HardwareSettings } from '../allocation/settings.ts'
 import type { DiscoveredDevices, UsbDevice } from './discovery.ts'
 
 export interface ServerDevice {
-  /** The same when it is plugged in again. */
+  /** Stays the same when the device is plugged in again. */
   id: string
-  /** What a container gets for each name that it has, the main file first. */
+  /** The device files that a container gets for each resource name, the main file first. */
   filesByName: Map<string, string[]>
-  /** Another when it is plugged in again. */
+  /** Changes when the device is plugged in again. */
   stamp: string
 }
 
-/** By the port and not the serial number: cheap devices all have the same. */
+/** Identifies a USB device by its port, because cheap devices share one serial number. */
 export const usbIdOf = ({ model, port }: UsbDevice): string => `usb-${model}@${port}`
 
-/** The file that each kind is used by. */
+/** The main device file of each kind. */
 const kinds = { serial: /^\/dev\/tty/, camera: /^\/dev\/video/, printer: /^\/dev\/usb\/lp/ }
 
 /** Disks, hubs, smart cards, Bluetooth and networks. */
 const hostInterfaces = /^(08|09|0b|e0|02\/(06|0c|0d|0e))/
-/** Keyboards, security keys, the server's own UPS, and microphones: all but what says that it is something else. */
+/**
+ * HID and audio classes (keyboards, security keys, UPS, microphones), unless the device identifies itself as something
+ * else.
+ */
 const personalInterfaces = /^(01|03)/
 
-/** Readers of bar codes mostly pose as keyboards, and scanners of paper have no class: their own words have to tell. */
+/**
+ * Most barcode readers present themselves as keyboards and document scanners have no class, so the product string
+ * decides.
+ */
 const isScanner = ({ title }: UsbDevice) => /scan|bar ?code/i.test(title) && !/finger/i.test(title)
 
 /** What a program most likely opens comes first. */
@@ -34,7 +40,7 @@ function allFilesOf({ files, rawFile }: UsbDevice): string[] {
   return [...new Set([...likely, ...files, rawFile])]
 }
 
-/** None for what the server lives on, or what could tell a pod its passwords. */
+/** Empty for devices that the host depends on, or that could reveal passwords to a pod. */
 function namesOf(device: UsbDevice, consoles: string[]): [string, string[]][] {
   const { files, interfaces, model, servesHost, isKeyboard } = device
   const has = (pattern: RegExp) => interfaces.some((one) => pattern.test(one))
@@ -49,8 +55,9 @@ function namesOf(device: UsbDevice, consoles: string[]): [string, string[]][] {
 }
 
 /**
- * A device that a rule names has only the names of rules, so that nobody who asks for any of its kind takes it.
- * @param resolve the device file that a path leads to, if any
+ * The devices to advertise. A device that matches a rule gets only the rule's names, so that a generic request cannot
+ * take it.
+ * @param resolve returns the device file that a path leads to, if any
  */
 export function advertisedDevices(
   { usb, ports, consoles }: DiscoveredDevices,

@@ -3,13 +3,13 @@ import { podClaimName } from '../../../../api/schema/resource-claims.ts'
 import type { AllocationCheckpoint, ClaimedDevice, ClaimInfo } from '../allocation/checkpoint.ts'
 
 export interface ContainerClaim {
-  /** As the container's status calls it; absent for what stands for an extended resource. */
+  /** The name in the container's status; absent for the claim that backs an extended resource. */
   title?: string
   claim: ClaimInfo
   devices: ClaimedDevice[]
 }
 
-/** What one container has of its pod's prepared claims. */
+/** The parts of the pod's prepared ResourceClaims that one container uses. */
 export function claimsOfContainer(pod: Pod, container: Container, holdings: AllocationCheckpoint): ContainerClaim[] {
   const { claims } = holdings.of(pod.metadata!.uid!)
   const part = (claimName: unknown, request: string | undefined, title?: string): ContainerClaim[] => {

@@ -7,17 +7,17 @@ import type { PluginRegistry } from '../../plugin/plugin-registry.ts'
 import type { RuntimeConnection } from '../../runtime/connection.ts'
 import type { HardwareSettings } from '../allocation/settings.ts'
 
-/** What is needed of a pod's actor. */
+/** The subset of a PodWorker that device code uses. */
 interface NodePod {
   readonly uid: string
   readonly pod: Pod
   readonly runtime: PodRuntimeState
-  /** Undefined once it takes nothing of the node. */
+  /** Undefined once the pod holds no node resources. */
   readonly claim: object | undefined
   event(type: 'Warning', reason: string, message: string, container: string): void
 }
 
-/** What those who hand out devices need of the worker. */
+/** The worker's services that device managers depend on. */
 export interface DeviceContext {
   client: Client
   connection: RuntimeConnection
@@ -28,6 +28,6 @@ export interface DeviceContext {
   settings: HardwareSettings
   dataDirectory: string
   pods(): NodePod[]
-  /** Devices have come or gone, were taken or given back, or their health is another. */
+  /** Called when devices are added, removed, allocated or released, or their health changes. */
   changed(): void
 }

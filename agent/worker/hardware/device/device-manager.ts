@@ -3,10 +3,10 @@ import type { Container, Pod, ResourceStatus } from '../../../../api/schema/gene
 import { deviceKey } from '../../../../api/schema/resource-claims.ts'
 import { serverDevicePrefix, serverDeviceRefusal, serverDevicesOf } from '../../../../api/schema/server-devices.ts'
 import type { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
+import { HardwareUnavailableError } from '../../model/admission-error.ts'
 import { wholeUnits } from '../../model/resources.ts'
 import { latest } from '../../model/state.ts'
 import { isStatic } from '../../model/static-pod.ts'
-import { HardwareUnavailableError } from '../../pod/admission/isolation.ts'
 import { runtimeMessage } from '../../runtime/connection.ts'
 import type { ResourceDemand } from '../allocation/alignment.ts'
 import { allocationOrder, chooseUnits } from '../allocation/assignment.ts'
@@ -19,13 +19,13 @@ import { DraDrivers } from './dra-drivers.ts'
 import { PreparedClaims } from './prepared-claims.ts'
 import { ServerDevices } from './server-devices.ts'
 
-/** While a pod has one of the server's own devices; otherwise they are looked at with each status of the node. */
+/** The poll interval while a pod holds a server device. Otherwise devices are checked with each node status update. */
 const guardIntervalMs = 1000
 const unpluggedGraceSeconds = 2n
 
 const isOfServer = (resource: string) => resource.startsWith(serverDevicePrefix)
 
-/** The three ways to a device: the server's own, those of device plugins, and those of claims. */
+/** Manages the three sources of devices: server devices, device plugins and ResourceClaims. */
 export class DeviceManager {
   readonly #parts: DeviceContext
   readonly #holdings: AllocationCheckpoint
@@ -37,7 +37,7 @@ export class DeviceManager {
   #timer: ReturnType<typeof setTimeout> | undefined
   #isStopped = false
 
-  /** @param turn is had by whoever chooses among what is free */
+  /** @param turn the lock held while choosing among free devices */
   constructor(parts: DeviceContext, holdings: AllocationCheckpoint, turn: Semaphore) {
     this.#parts = parts
     this.#holdings = holdings
@@ -66,12 +66,16 @@ export class DeviceManager {
     return [...this.#server.resources, ...this.#plugins.resources]
   }
 
-  /** Undefined for what is no device, or only a number that somebody wrote into the node's status. */
+  /**
+   * Undefined if the resource is not a device, e.g. an extended resource that was only written into the node's status.
+   */
   supplyOf(resource: string): ResourcePool | undefined {
     return isOfServer(resource) ? this.#server.supplyOf(resource) : this.#plugins.supplyOf(resource)
   }
 
-  /** For a patch of the node's status, which names `told` so far: null takes a name away. */
+  /**
+   * Device counts for a node status patch. `told` lists the resources in the current status; null removes a resource.
+   */
   counts(told: string[]): Record<'capacity' | 'allocatable', Record<string, string | null>> {
     this.#look()
     const capacity: Record<string, string | null> = Object.fromEntries(
@@ -84,7 +88,7 @@ export class DeviceManager {
     const { holdings } = this.#holdings.together()
     for (const resource of this.resources) {
       const { units } = this.supplyOf(resource)!
-      // The scheduler takes off what pods have by this name, and knows nothing of the other names.
+      // The scheduler subtracts only what pods request under this name, and does not know a device's other names.
       const taken = allocatedIds(
         resource,
         holdings.filter((one) => one.resource !== resource),
@@ -104,7 +108,7 @@ export class DeviceManager {
     })
   }
 
-  /** The API has asked this too, unless the pod came through a node of an older release. */
+  /** Admission has checked this too, unless the pod was created through a node of an older release. */
   async checkRights(pod: Pod): Promise<void> {
     if (isStatic(pod) || serverDevicesOf(pod.spec!).length === 0) return
     const namespace = pod.metadata!.namespace!
@@ -115,7 +119,7 @@ export class DeviceManager {
     if (refusal !== undefined) throw new Error(refusal)
   }
 
-  /** Has plugins and drivers get the pod's devices ready. Throws why it has to wait. */
+  /** Has plugins and drivers prepare the pod's devices. Throws the reason if the pod must wait. */
   async prepare(pod: Pod): Promise<void> {
     const uid = pod.metadata!.uid!
     const onHost = (path: string) => this.#parts.plugins.directory.onHost(path)
@@ -138,7 +142,7 @@ export class DeviceManager {
     })
   }
 
-  /** Before each start of a container. Throws while a device is not there. */
+  /** Called before each container start. Throws while a device is missing. */
   async equipmentOf(pod: Pod, container: Container): Promise<DeviceRunOptions[]> {
     const claimed = claimsOfContainer(pod, container, this.#holdings).flatMap(({ devices }) => devices)
     const all: DeviceRunOptions[] = claimed.map(({ cdiNames }) => ({ cdiNames }))
@@ -151,7 +155,7 @@ export class DeviceManager {
     return all
   }
 
-  /** A device may be in another port by now, or replaced by one of the same name. */
+  /** A device may have moved to another port, or been replaced by a device of the same name. */
   async #findAgain(pod: Pod, old: ContainerAllocation): Promise<DeviceRunOptions> {
     const { resource, container } = old
     const uid = pod.metadata!.uid!
@@ -185,7 +189,7 @@ export class DeviceManager {
     if (!this.#holdings.all.has(uid)) return undefined
     const counted = this.#holdings.ofContainer(uid, container.name).map(({ resource, ids }) => {
       const units = this.supplyOf(resource)?.units
-      // Its plugin has not spoken since the agent started.
+      // The plugin has not reported since the agent started.
       const otherwise = units?.length === 0 && !isOfServer(resource) ? 'Unknown' : 'Unhealthy'
       const healthOf = (id: string) => (units?.find((unit) => unit.id === id)?.isHealthy ? 'Healthy' : otherwise)
       return { name: resource, resources: units ? ids.map((id) => ({ resourceID: id, health: healthOf(id) })) : [] }
@@ -208,14 +212,14 @@ export class DeviceManager {
   #guardLater(): void {
     if (this.#isStopped || !this.#holdings.together().holdings.some(({ resource }) => isOfServer(resource))) return
     this.#timer ??= setTimeout(async () => {
-      // One that could not be ended still runs at the next look.
+      // A container that could not be stopped is retried at the next check.
       await Promise.allSettled(this.#endUnplugged())
       this.#timer = undefined
       this.#guardLater()
     }, guardIntervalMs)
   }
 
-  /** The kernel gives the number of an unplugged device to the next one, which may be somebody else's. */
+  /** The kernel reuses the number of an unplugged device for the next device, which may belong to another pod. */
   *#endUnplugged(): Generator<Promise<unknown>> {
     this.#look()
     for (const actor of this.#parts.pods()) {

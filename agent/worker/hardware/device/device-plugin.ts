@@ -5,7 +5,7 @@ import type { DeviceRunOptions } from '../allocation/checkpoint.ts'
 import type { ResourcePool, ResourceUnit } from '../allocation/resource-pool.ts'
 
 const call = { timeoutMs: 30_000 }
-/** Other pods wait for their devices meanwhile. */
+/** Short, because other pods wait for their devices during the call. */
 const shortCall = { timeoutMs: 10_000 }
 const connectPauseMs = 200
 
@@ -20,7 +20,7 @@ export class DevicePlugin implements ResourcePool {
     this.#options = options
   }
 
-  /** Some register a moment before they listen. */
+  /** Retries, because some plugins register shortly before they listen. */
   static async connect(path: string): Promise<DevicePlugin> {
     const socket = socketClient(Service, path)
     const signal = AbortSignal.timeout(shortCall.timeoutMs)
@@ -36,7 +36,7 @@ export class DevicePlugin implements ResourcePool {
     }
   }
 
-  /** Until the plugin ends or is closed; from then on none of its devices counts as healthy. */
+  /** Follows the device list until the plugin exits or is closed; its devices are then unhealthy. */
   async follow(changed: () => void): Promise<void> {
     try {
       for await (const { devices } of this.#socket.client.listAndWatch({})) {
@@ -67,7 +67,7 @@ export class DevicePlugin implements ResourcePool {
     return containers[0]?.ids ?? []
   }
 
-  /** @param onHost where a path lies that the plugin names */
+  /** @param onHost maps a path named by the plugin to the host's path */
   async allocate(ids: string[], onHost: (path: string) => string): Promise<DeviceRunOptions> {
     const [given] = (await this.#socket.client.allocate({ containers: [{ ids }] }, call)).containers
     if (!given) throw new Error('its answer is for no container')

@@ -10,14 +10,17 @@ import type { DeviceContext } from './device-context.ts'
 import type { DevicePlugin } from './device-plugin.ts'
 import { type GrpcHandler, grpcHandler, serveGrpc } from './grpc-server.ts'
 
-/** For so long the devices of a plugin that has ended stay in the node's capacity, as in Kubernetes. */
+/** How long the devices of an exited plugin stay in the node's capacity, as in Kubernetes. */
 const graceMs = 300_000
 
-/** The device plugins of a node, by the resources that they stand for. */
+/** The device plugins of a node, by resource name. */
 export class DevicePlugins {
   readonly #parts: DeviceContext
   readonly #folder: string
-  /** Names every resource that had a plugin, one a line: after a reboot its pods wait for it, and do not start without devices. */
+  /**
+   * Lists every resource that ever had a plugin, one per line, so that after a reboot pods wait for the plugin instead
+   * of starting without devices.
+   */
   readonly #file: string
   readonly #plugins = new Map<string, DevicePlugin | undefined>()
   #endService: (() => void) | undefined
@@ -30,7 +33,7 @@ export class DevicePlugins {
     parts.plugins.handle('DevicePlugin', (plugin) => this.#register(plugin))
   }
 
-  /** Plugins register again when they see their own socket go, or the node's come. */
+  /** Plugins register again when their own socket is removed or the node's socket is created. */
   start(): void {
     for (const path of listKernelDirectory(this.#folder).map((name) => join(this.#folder, name))) {
       if (lstatSync(path, { throwIfNoEntry: false })?.isSocket()) rmSync(path, { force: true })
@@ -47,12 +50,12 @@ export class DevicePlugins {
     return [...this.#plugins.keys()]
   }
 
-  /** Undefined: no plugin ever stood for it here. */
+  /** Undefined if no plugin has ever served the resource on this node. */
   supplyOf(resource: string): ResourcePool | undefined {
     return this.#plugins.has(resource) ? (this.#plugins.get(resource) ?? { units: [] }) : undefined
   }
 
-  /** Rejects with the plugin's words. */
+  /** Rejects with the plugin's error message. */
   async ask<T>(
     resource: string,
     question: (plugin: DevicePlugin | undefined) => Promise<T> | undefined,

@@ -1,4 +1,4 @@
-/** What is plugged into a server, as the kernel tells it in /sys. No device is opened. */
+/** Discovers a server's devices from /sys. No device is opened. */
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { listKernelDirectory, readText } from '../../host/kernel-files.ts'
@@ -9,19 +9,19 @@ export interface UsbDevice {
   /** Vendor and product, such as `0403-6001`. */
   model: string
   serial: string
-  /** Maker and product in its own words. */
+  /** The manufacturer and product strings that the device reports. */
   title: string
   /** Class, subclass and protocol of each, such as `03/01/01`. */
   interfaces: string[]
-  /** For libusb; another each time that it is plugged in. */
+  /** The device file for libusb; it changes whenever the device is plugged in. */
   rawFile: string
-  /** What the kernel's drivers make of it. */
+  /** Device files created by kernel drivers. */
   files: string[]
-  /** The server has a disk or a network by it. */
+  /** The device provides a disk or a network interface of the host. */
   servesHost: boolean
-  /** What it sends is typed on the server's console. */
+  /** Its input goes to the server's console. */
   isKeyboard: boolean
-  /** Its drivers may still be making its files. */
+  /** Kernel drivers may still be creating its device files. */
   isNew: boolean
 }
 
@@ -29,14 +29,14 @@ export interface DiscoveredDevices {
   usb: UsbDevice[]
   /** Files of serial ports that are built in. */
   ports: string[]
-  /** Files of terminals on which the server is logged into. */
+  /** Device files of the server's login consoles. */
   consoles: string[]
 }
 
 export function discoverDevices(sys = '/sys'): DiscoveredDevices {
   const bus = join(sys, 'bus/usb/devices')
   const terminals = join(sys, 'class/tty')
-  // The kernel has files for ports that are not there; their type is 0.
+  // The kernel creates files for ports that do not exist; their type is 0.
   const isPort = (name: string) => /^tty\D/.test(name) && Number(readText(join(terminals, name, 'type'))) > 0
   return {
     usb: listKernelDirectory(bus).flatMap((name) => (/^\d+-[\d.]+$/.test(name) ? readUsb(join(bus, name)) : [])),
@@ -74,7 +74,7 @@ function readUsb(folder: string): UsbDevice[] {
     Number.parseInt(readText(join(path, 'key')).split(' ').at(-1)!.slice(-8), 16) & letterKeys
   const rawFile = fileOf(folder)
   const model = `${read('idVendor')}-${read('idProduct')}`
-  // It is just coming or going.
+  // The device is being plugged in or unplugged.
   if (!rawFile || parts.length === 0 || model.length !== 9) return []
   const device = {
     port: basename(folder),

@@ -19,10 +19,10 @@ export interface DeviceHealth {
   message?: string
 }
 
-/** The connection to one running instance of a driver of dynamic resource allocation. */
+/** The connection to one running instance of a Dynamic Resource Allocation (DRA) driver. */
 export class DraDriver {
   readonly name: string
-  /** False for one that has died and left its socket. */
+  /** False if the driver has died and left its socket behind. */
   isAlive = true
   readonly #parts: DeviceContext
   readonly #service: SocketClient<typeof Service>
@@ -31,7 +31,7 @@ export class DraDriver {
   /** By pool and device. */
   readonly #health = new Map<string, { told: DeviceHealth; untilMs: number }>()
 
-  /** Throws for a driver that speaks no known version. */
+  /** Throws if the driver supports no known API version. */
   constructor({ name, endpoint, versions }: Plugin, parts: DeviceContext) {
     const service = versions.includes('v1.DRAPlugin') ? Service : versions.includes('v1beta1.DRAPlugin') && BetaService
     if (!service)
@@ -68,7 +68,7 @@ export class DraDriver {
     return this.#health.get(`${pool}/${device}`)?.told
   }
 
-  /** Forgets what the driver has not said again in time. */
+  /** Drops health reports that the driver has not renewed in time. */
   expire(nowMs: number): void {
     const { size } = this.#health
     for (const [key, { untilMs }] of this.#health) if (untilMs < nowMs) this.#health.delete(key)
@@ -81,11 +81,11 @@ export class DraDriver {
     this.#reports.close()
   }
 
-  /** Also one that tells nothing of health is asked: its refusal shows that it lives. */
+  /** Drivers without health reporting are called too: their error shows that they are alive. */
   async #follow(): Promise<void> {
     const { signal } = this.#closed
     while (!signal.aborted) {
-      // One that takes the call may have nothing to say for long.
+      // A driver that accepts the call may send nothing for a long time.
       const accepted = setTimeout(() => {
         this.isAlive = true
       }, 2 * retryMs)

@@ -9,12 +9,15 @@ import type { DeviceHealth, DraDriver } from './dra-driver.ts'
 const patienceMs = 30_000
 const lookIntervalMs = 5000
 
-/** The drivers of dynamic resource allocation on a node. What one has offered goes when it stays away, or pods would come for it. */
+/**
+ * The DRA drivers of a node. Deletes the ResourceSlices of a driver that stays away, so that no pods are scheduled for
+ * its devices.
+ */
 export class DraDrivers {
   readonly #parts: DeviceContext
   /** The newest last. */
   #drivers: DraDriver[] = []
-  /** When each driver was last there that may have slices. */
+  /** When each driver that may own ResourceSlices was last seen. */
   readonly #seenMs = new Map<string, number>()
   #timer: ReturnType<typeof setTimeout> | undefined
   #isStopped = false
@@ -24,7 +27,7 @@ export class DraDrivers {
     parts.plugins.handle('DRAPlugin', (plugin) => this.#register(plugin))
   }
 
-  /** Drivers may have gone while this node did not run. */
+  /** Drivers may have been removed while this node was down. */
   async start(): Promise<void> {
     try {
       for (const { spec } of await this.#slices('0')) this.#saw(spec.driver)
@@ -39,7 +42,7 @@ export class DraDrivers {
     for (const driver of this.#drivers) driver.close()
   }
 
-  /** Throws while it is not there. */
+  /** Throws if the driver is not registered. */
   named(name: string): DraDriver {
     const all = this.#drivers.filter((driver) => driver.name === name)
     const driver = all.findLast(({ isAlive }) => isAlive) ?? all.at(-1)

@@ -32,8 +32,9 @@ export function grpcHandler<I extends DescMessage, O extends DescMessage>(
 }
 
 /**
- * Answers single gRPC calls at a unix socket; gives what ends that. `calls` is asked with each, so that nothing is loaded
- * before the first. Not by connect-node, which makes a URL of the authority: plugins send the socket's path there.
+ * Serves unary gRPC calls on a Unix socket; returns a function that stops the server. `calls` is invoked per request,
+ * so nothing is loaded before the first. connect-node is not used because it parses the authority as a URL, and plugins
+ * send the socket's path there.
  */
 export function serveGrpc(socket: string, calls: () => Promise<GrpcHandler[]>, log: Logger): () => void {
   const sessions = new Set<Http2Session>()

@@ -7,12 +7,12 @@ import { readText } from '../../host/kernel-files.ts'
 import type { AllocationCheckpoint, ClaimInfo } from '../allocation/checkpoint.ts'
 import type { DraDrivers } from './dra-drivers.ts'
 
-/** Has drivers prepare a claim for the first of its pods on this node, and undo that after the last. */
+/** Has DRA drivers prepare a ResourceClaim for its first pod on this node, and unprepare it after its last pod. */
 export class PreparedClaims {
   readonly #client: Client
   readonly #drivers: DraDrivers
   readonly #holdings: AllocationCheckpoint
-  /** By claim: a driver that hangs holds up only its own pods. */
+  /** One lock per ResourceClaim, so that a hanging driver blocks only its own pods. */
   readonly #turns = new KeyedMutex()
 
   constructor(client: Client, drivers: DraDrivers, holdings: AllocationCheckpoint) {
@@ -21,7 +21,7 @@ export class PreparedClaims {
     this.#holdings = holdings
   }
 
-  /** Throws why the pod has to wait. */
+  /** Throws the reason if the pod must wait. */
   async prepare(pod: Pod): Promise<void> {
     const missing = pod.spec!.resourceClaims?.find((entry) => podClaimName(pod, entry) === undefined)
     if (missing) throw new Error(`the ResourceClaim for ${missing.name} is not created yet`)
@@ -29,7 +29,7 @@ export class PreparedClaims {
     for (const claim of claims) await this.#turns.run(claim.uid, () => this.#prepare(pod.metadata!.uid!, claim))
   }
 
-  /** From this node's own state: pods return after a reboot also without a majority. */
+  /** Reads this node's local state, so that pods restart after a reboot without quorum. */
   async #read(pod: Pod, name: string): Promise<ClaimInfo> {
     const namespace = pod.metadata!.namespace!
     const claim = await this.#client.resource(resourceclaims, namespace).get(name, { resourceVersion: '0' })
@@ -65,12 +65,12 @@ export class PreparedClaims {
     await keep({ ...claim, prepared: { bootId, devices } })
   }
 
-  /** Rejects while a driver is away or fails. */
+  /** Rejects while a driver is unavailable or fails. */
   async release(podUid: string): Promise<void> {
     for (const claim of this.#holdings.of(podUid).claims) {
       await this.#turns.run(claim.uid, async () => {
         if (!this.#holdings.together(podUid).claims.some(({ uid }) => uid === claim.uid)) {
-          // Half undone, it is of no use to a pod that comes meanwhile.
+          // A partly unprepared claim must not be used by a pod that arrives meanwhile.
           claim.prepared = undefined
           for (const name of claim.drivers) await this.#drivers.named(name).unprepare(claim)
         }
@@ -80,7 +80,10 @@ export class PreparedClaims {
   }
 }
 
-/** The cluster takes devices back when a pod has ended or was deleted by force, which may be before their driver has. */
+/**
+ * The cluster deallocates devices when a pod terminates or is force-deleted, which may be before the driver has
+ * unprepared them.
+ */
 function checkApart(claim: ClaimInfo, other: ClaimInfo): void {
   const isSame = other.uid === claim.uid
   if (!isSame && other.namespace === claim.namespace && other.name === claim.name) {

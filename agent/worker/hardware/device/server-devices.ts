@@ -20,13 +20,13 @@ function deviceFileAt(path: string): string | undefined {
   }
 }
 
-/** Never opens the file itself, which resets what hangs on a serial port. */
+/** Never opens the file, because opening a serial port resets the attached device. */
 function followLinks(path: string): string {
   const file = join(realpathSync(dirname(path)), basename(path))
   return lstatSync(file).isSymbolicLink() ? followLinks(resolve(dirname(file), readlinkSync(file))) : file
 }
 
-/** The devices that a server offers by itself. */
+/** The devices that a server advertises without a plugin. */
 export class ServerDevices {
   readonly #settings: HardwareSettings
   #last: { eventCount: string; found: DiscoveredDevices } | undefined
@@ -36,7 +36,7 @@ export class ServerDevices {
     this.#settings = settings
   }
 
-  /** True when something is not as it was. /sys is gone through only after the kernel has announced a change. */
+  /** Returns true if something changed. Scans /sys only after the kernel has announced a change. */
   look(): boolean {
     const eventCount = readText('/sys/kernel/uevent_seqnum')
     if (
@@ -50,7 +50,7 @@ export class ServerDevices {
     return !Bun.deepEquals(before, this.#offers)
   }
 
-  /** A name that a rule gives is there also while its device is not. */
+  /** A resource named by a rule is advertised even while its device is missing. */
   get resources(): string[] {
     const names = [
       ...this.#settings.deviceRules.map(({ name }) => name),
@@ -64,9 +64,9 @@ export class ServerDevices {
     return { units: offers.map(({ id }) => ({ id, isHealthy: true, numaNodes: [] })) }
   }
 
-  /** Another once the files that a container was given may lead to something else. */
+  /** Changes when the device files given to a container may refer to a different device. */
   stampOf({ ids }: ContainerAllocation): string {
-    // Whether it is still offered or not: a program that uses libusb takes it from the kernel's driver.
+    // Includes devices that are no longer advertised: a libusb program detaches the device from its kernel driver.
     const plugged = (id: string) => this.#last?.found.usb.find((device) => usbIdOf(device) === id)?.rawFile
     return ids.map((id) => plugged(id) ?? this.#offerOf(id)?.stamp).join()
   }
@@ -75,7 +75,7 @@ export class ServerDevices {
     return this.#offers.find((offer) => offer.id === id)
   }
 
-  /** Each file under the name that it has on the server, and the main one under a name that is the same everywhere. */
+  /** Maps each device file under its host name, and the main file also under a name that is the same on every node. */
   equipmentOf(holding: ContainerAllocation): DeviceRunOptions {
     const name = nameOf(holding.resource)
     const ofEach = holding.ids.map((id) => this.#offerOf(id)?.filesByName.get(name) ?? [])

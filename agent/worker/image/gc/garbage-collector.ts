@@ -1,13 +1,14 @@
 import { readFile, rename, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { PodRuntimeState, PodWorkerState } from '../../model/state.ts'
 import { allContainers, imageVolumes } from '../../model/state.ts'
 import { readImageArchive } from '../../oci/archive.ts'
-import type { WorkerContext } from '../../pod/context/worker-context.ts'
-import type { PodWorker } from '../../pod/pod-worker.ts'
+import type { RuntimeConnection } from '../../runtime/connection.ts'
 import { runtimeMessage } from '../../runtime/connection.ts'
 import type { Image } from '../../runtime/generated/cri/api_pb.ts'
-import type { WorkerOptions } from '../../worker-options.ts'
 import type { ImageMounts } from '../image-mounts.ts'
+import type { IntegrityOptions } from '../integrity/image-integrity.ts'
 import { ImageIntegrity } from '../integrity/image-integrity.ts'
 import { fullName, type ListedImage, selectImages } from '../listing.ts'
 import { repositoryOf } from '../pull-access.ts'
@@ -16,15 +17,14 @@ import { imagesToRemove, type KnownImage, rollbackImages } from './policy.ts'
 const intervalMs = 60_000
 const call = { timeoutMs: 60_000 }
 
-export interface ImageGcOptions
-  extends Pick<WorkerContext, 'connection' | 'client' | 'nodeName' | 'clock' | 'log'>,
-    Pick<WorkerOptions, 'dataDirectory' | 'pageOfNode'> {
-  pods(): Pick<PodWorker, 'pod' | 'runtime' | 'memory'>[]
-  /** Whether an image was imported: it stays although nothing uses it, until its tag goes to another image. */
+export interface ImageGcOptions extends Omit<IntegrityOptions, 'mounts' | 'signal'> {
+  connection: RuntimeConnection
+  pods(): { pod: Pod; runtime: PodRuntimeState; memory: PodWorkerState }[]
+  /** Whether an image was imported. It is kept while unused, until its tag moves to another image. */
   isKept(id: string): boolean
   /** Whether an imported image is meant to have no tag. */
   isImportedByDigest?(id: string): boolean
-  /** Absent where the files of images are not for this node to look after. */
+  /** Absent if this node does not verify image files. */
   mounts?: ImageMounts
 }
 
@@ -36,12 +36,12 @@ const idsOf = (images: readonly Image[], names: readonly string[]) =>
 /** Removes images that no pod uses when the disk fills, or when they are damaged. */
 export class ImageGarbageCollector {
   readonly integrity: ImageIntegrity | undefined
-  /** Since the start, automatically or by command. */
+  /** Images removed since the agent started, automatically or by command. */
   removedCount = 0
   readonly #options: ImageGcOptions
   readonly #stopping = new AbortController()
   #known = new Map<string, KnownImage>()
-  /** When images were last used, by id, as the agent before this one knew it. */
+  /** When each image was last used, as recorded before the agent restarted. */
   #usedBefore: Record<string, number> | undefined
   #savedUse = ''
   #timer: ReturnType<typeof setInterval> | undefined
@@ -55,7 +55,7 @@ export class ImageGarbageCollector {
 
   start(): void {
     this.#timer = setInterval(() => {
-      // Each by itself: a full disk does not wait for a file from another site.
+      // Separate loops, so that freeing a full disk does not wait for a file from another site.
       for (const job of ['collect', 'verify'] as const) {
         if (this.#running.has(job)) continue
         const failed = (error: unknown) =>
@@ -76,7 +76,7 @@ export class ImageGarbageCollector {
     await Promise.all(this.#running.values())
   }
 
-  /** Looks once, and removes what has to go; all that may when the node is short of disk. */
+  /** Runs one collection. With `isShort` (disk pressure), removes every removable image. */
   async collect({ isShort = false } = {}): Promise<void> {
     const { dataDirectory, clock, pods, isKept } = this.#options
     const { images, inUse } = await this.#list()
@@ -105,7 +105,7 @@ export class ImageGarbageCollector {
     if (this.integrity === undefined) return
     const { images } = await this.#options.connection.images.listImages({}, call)
     const failing = this.#options.pods().flatMap(({ pod, runtime, memory }) => {
-      // A program that is an empty file may end with 0.
+      // A program truncated to an empty file may exit with status 0.
       const ended = runtime.containers.filter(
         ({ state, exitCode, attempt }) => state === 'exited' && (exitCode !== 0 || attempt > 1),
       )
@@ -131,19 +131,22 @@ export class ImageGarbageCollector {
     return listed.sort((a, b) => nameOf(a).localeCompare(nameOf(b)))
   }
 
-  /** See `selectImages`: removes nothing if one of them may not go. */
+  /** See `selectImages`. Removes nothing if any selected image must be kept. */
   async remove(names: readonly string[], untagged: boolean): Promise<ListedImage[]> {
     const chosen = selectImages(await this.list(), names, untagged)
     for (const { id } of chosen) await this.#remove(id, 'by skein images remove')
     return chosen
   }
 
-  /** Makes room, since imports can fill a disk faster than the timer looks, and removes damaged copies of the archive's images. */
+  /**
+   * Frees space, because imports can fill a disk between periodic collections, and removes damaged copies of the
+   * archive's images.
+   */
   async beforeImport(archive: string): Promise<void> {
     await this.collect().catch((error: unknown) => {
       this.#options.log.warn('unused images could not be removed', { error: runtimeMessage(error) })
     })
-    // The runtime unpacks nothing that it has, however damaged.
+    // The runtime does not unpack a layer that it already has, even a damaged one.
     if (!this.integrity?.warnings.length) return
     const names = (await readImageArchive(archive)).map(({ name }) => name)
     const { images, inUse } = await this.#list()
@@ -207,7 +210,7 @@ export class ImageGarbageCollector {
       }
     })
     this.#known = new Map(known.map((image) => [image.id, image]))
-    // Only the order counts, which stays as long as the same ones are in use.
+    // Only the order matters, and it does not change while the same images are in use.
     const use = [...inUse].sort().join()
     if (use === this.#savedUse) return
     try {
@@ -218,7 +221,7 @@ export class ImageGarbageCollector {
       await rename(`${file}.new`, file)
       this.#savedUse = use
     } catch {
-      // The disk is full: the next look writes it.
+      // The disk is full; the next collection retries the write.
     }
   }
 

@@ -9,9 +9,9 @@ export interface KnownImage {
   id: string
   sizeBytes: number
   repositories: readonly string[]
-  /** The runtime keeps it for itself (pause), or nobody could pull it again. */
+  /** Never removed: the runtime needs it (pause), or it could not be pulled again. */
   pinned: boolean
-  /** It was imported, and its tag has gone to another image. No pod is about to use it, however young it is. */
+  /** It was imported, and its tag has moved to another image. The minimum age does not apply. */
   isSuperseded?: boolean
   firstSeenMs: number
   /** When a container last used it; 0 when none has. */
@@ -23,7 +23,10 @@ export interface Disk {
   availableBytes: number
 }
 
-/** Ids in the order of removal: superseded ones, then those not used for longest first, until the disk is at 80 %; with `isShort` all. */
+/**
+ * Image IDs in removal order: superseded images, then the least recently used until disk usage is 80%. With `isShort`,
+ * all removable images.
+ */
 export function imagesToRemove(
   images: readonly KnownImage[],
   inUse: ReadonlySet<string>,
@@ -54,7 +57,7 @@ export function imagesToRemove(
   return removed
 }
 
-/** Ids of what a rollback needs, maybe without a way to the registry: of each repository the image that was used before. */
+/** IDs of the images that an offline rollback needs: the previously used image of each repository. */
 export function rollbackImages(
   images: readonly KnownImage[],
   inUse: ReadonlySet<string>,

@@ -1,16 +1,20 @@
 import { join } from 'node:path'
+import type { Client } from '../../../../api/client/client.ts'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
+import type { PodStreams } from '../../../../api/server/pod/pod-streams.ts'
+import type { Clock } from '../../../../mesh/clock/clock.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import type { WorkerContext } from '../../pod/context/worker-context.ts'
 import { runtimeMessage } from '../../runtime/connection.ts'
 import type { Image } from '../../runtime/generated/cri/api_pb.ts'
-import type { WorkerOptions } from '../../worker-options.ts'
 import type { ImageMounts, Layer } from '../image-mounts.ts'
 import type { LayerFile } from './layer-task.ts'
 import { LayerLists, replaceFile } from './layers.ts'
 import { imageDamaged } from './warnings.ts'
 
-/** Followed by `LAYER/HASH`. Nodes ask each other for it; the API does not serve it. */
+/**
+ * The URL path, followed by `LAYER/HASH`, at which nodes fetch image files from each other. The API does not serve it.
+ */
 export const imageFilePath = 'skein/image-file/'
 
 /** A program that fails for reasons of its own has its image read this seldom. */
@@ -25,14 +29,22 @@ interface Known {
   damage: { layer: Layer; file: LayerFile }[]
 }
 
-export interface IntegrityOptions
-  extends Pick<WorkerContext, 'client' | 'nodeName' | 'clock' | 'log'>,
-    Pick<WorkerOptions, 'dataDirectory' | 'pageOfNode'> {
+export interface IntegrityOptions {
+  client: Client
+  nodeName: string
+  clock: Clock
+  log: Logger
+  dataDirectory: string
+  /** Fetches a path from another node's worker. If absent, damaged files are not repaired from other nodes. */
+  pageOfNode?: PodStreams['nodePage']
   mounts: ImageMounts
   signal: AbortSignal
 }
 
-/** Notes the files of new images, compares those of images whose containers fail, and gets damaged ones from other nodes. */
+/**
+ * Records file hashes of new images, verifies the images of failing containers, and repairs damaged files from other
+ * nodes.
+ */
 export class ImageIntegrity {
   readonly #options: IntegrityOptions
   readonly #lists: LayerLists

@@ -1,4 +1,4 @@
-/** As it was when its layer had been unpacked. */
+/** A file as it was recorded right after its layer was unpacked. */
 export interface LayerFile {
   path: string
   /** SHA-256. */

@@ -5,7 +5,7 @@ import { startThread } from '../../../../mesh/thread/thread.ts'
 import type { Layer } from '../image-mounts.ts'
 import type { LayerFile, LayerTask } from './layer-task.ts'
 
-/** What the files of each layer have to be. The runtime keeps no archive of a layer to compare them with. */
+/** The expected files of each layer. The runtime keeps no layer archive to compare against. */
 export class LayerLists {
   readonly #directory: string
   readonly #signal: AbortSignal
@@ -63,7 +63,9 @@ export class LayerLists {
   }
 }
 
-/** Puts content in the place of a damaged file; containers that start from then on have it. Throws unless it is the right one. */
+/**
+ * Replaces a damaged file for containers started from now on. Throws if the content does not have the recorded hash.
+ */
 export async function replaceFile(folder: string, file: LayerFile, content: AsyncIterable<Uint8Array>): Promise<void> {
   const path = join(await realpath(folder), file.path)
   if ((await realpath(dirname(path))) !== dirname(path)) throw new Error(`a link leads to ${file.path}`)

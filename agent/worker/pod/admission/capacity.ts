@@ -2,14 +2,14 @@ import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { podRequests } from '../../../../api/schema/quota/pod-resources.ts'
 import { milliCpu, wholeUnits } from '../../model/resources.ts'
 
-/** A pod of the node as it counts in the question whether another may grow. */
+/** The resources that a pod holds and wants on the node, for resize admission. */
 export interface PodReservation {
   uid: string
-  /** As its object is. */
+  /** The pod with its desired resources. */
   wanted: Pod
-  /** As the node lets it be; the same object where the two agree. */
+  /** The pod with its allocated resources; the same object if they equal the desired ones. */
   allocated: Pod
-  /** How long it has waited for its room. */
+  /** When the pod began to wait for free resources. */
   waitsSinceMs: number
 }
 
@@ -25,8 +25,8 @@ export const requestsOf = ({ spec }: Pod): Amounts => {
 }
 
 /**
- * Why the node has no room yet for what a pod wants, in the kubelet's words; undefined when it has. Others that wait may come
- * first. Upstream: sortPendingResizes, canAdmitPod.
+ * The kubelet's message for why a resize does not fit yet; undefined if it fits. Other pending resizes may take
+ * precedence. Upstream: sortPendingResizes, canAdmitPod.
  */
 export function resizeDeferralReason(
   uid: string,
@@ -37,14 +37,15 @@ export function resizeDeferralReason(
   for (const { claim, wanted } of inOrder(claims)) {
     const others = [...held].flatMap(([other, amounts]) => (other === claim.uid ? [] : [amounts]))
     const lacking = insufficientResource(wanted, others, allocatable)
-    // Until it has been told so, it holds the larger of both: who comes after it must not take what it still has.
+    // Until the resize is applied the pod holds the larger of both amounts, so later pods cannot take what it still
+    // uses.
     if (lacking === undefined) held.set(claim.uid, larger(wanted, held.get(claim.uid)!))
     if (claim.uid === uid) return lacking && describeInsufficientResource(lacking)
   }
   return undefined
 }
 
-/** In thousandths of a processor, bytes or pieces. */
+/** Amounts are in millicores, bytes or counts. */
 interface Lack {
   name: string
   requested: number
@@ -74,7 +75,7 @@ const larger = (a: Amounts, b: Amounts): Amounts => ({
   memory: Math.max(a.memory, b.memory),
 })
 
-/** Those that wait: who takes no more, then by priority, then guaranteed ones, then who has waited longest. */
+/** Sorts pending resizes: those that do not grow, then by priority, then Guaranteed pods, then the longest waiting. */
 function inOrder(claims: readonly PodReservation[]): { claim: PodReservation; wanted: Amounts }[] {
   return claims
     .filter(({ wanted, allocated }) => wanted !== allocated)

@@ -1,12 +1,12 @@
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { isCritical } from '../../eviction/rank.ts'
+import { RejectionError } from '../../model/admission-error.ts'
+import { isCritical } from '../../model/critical-pod.ts'
 import { wholeUnits } from '../../model/resources.ts'
 import { describeInsufficientResource, insufficientResource, requestsOf } from './capacity.ts'
-import { RejectionError } from './isolation.ts'
 
 /**
- * Throws a RejectionError for a pod that the node has no room for beside those that it has taken: one that came past the
- * scheduler, by `nodeName` or a binding. Static and critical pods are always taken. Upstream: predicateAdmitHandler.
+ * Throws RejectionError if the pod does not fit beside the admitted pods. This happens to pods that bypassed the
+ * scheduler by `nodeName` or a binding. Static and critical pods are always admitted. Upstream: predicateAdmitHandler.
  */
 export function checkFit(pod: Pod, taken: readonly Pod[], allocatable: Readonly<Record<string, string>>): void {
   if (isCritical(pod)) return

@@ -9,12 +9,12 @@ interface HostPort {
 
 const everywhere = '0.0.0.0'
 
-/** The node's ports that its pods have: two cannot have one, though both were put here by name, past the scheduler. */
+/** Tracks the host ports of this node's pods, to prevent conflicts between pods that bypassed the scheduler. */
 export class HostPorts {
   /** By the pod's uid. */
   readonly #held = new Map<string, HostPort[]>()
 
-  /** False when another pod has one of them; then this one gets none. */
+  /** Reserves the pod's host ports. Returns false, and reserves none, if another pod holds one of them. */
   take(pod: Pod): boolean {
     const uid = pod.metadata!.uid!
     const wanted = portsOf(pod)
@@ -29,7 +29,7 @@ export class HostPorts {
   }
 }
 
-/** Of containers and sidecars: init containers that end give theirs back. */
+/** The host ports of containers and sidecars. Ordinary init containers release theirs when they exit. */
 function portsOf({ spec }: Pod): HostPort[] {
   const { containers, initContainers = [], hostNetwork } = spec!
   return [...containers, ...initContainers.filter((container) => isSidecar(container))].flatMap(({ ports = [] }) =>

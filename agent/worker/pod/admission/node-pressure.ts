@@ -1,8 +1,8 @@
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { isCritical } from '../../eviction/rank.ts'
+import { isCritical } from '../../model/critical-pod.ts'
 import type { PressureCondition } from '../../model/eviction-thresholds.ts'
 
-/** Why a pod does not begin on a node under pressure, in the kubelet's words; undefined when it does. Upstream: Admit. */
+/** The kubelet's message for rejecting a pod under node pressure; undefined if the pod is admitted. Upstream: Admit. */
 export function pressureRejection(pod: Pod, conditions: readonly PressureCondition[]): string | undefined {
   if (conditions.length === 0 || isCritical(pod)) return undefined
   if (conditions.every((condition) => condition === 'MemoryPressure')) {

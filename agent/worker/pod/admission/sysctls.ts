@@ -1,6 +1,6 @@
 type Namespace = 'IPC' | 'Net'
 
-/** Each touches no other pod, whatever it is set to. Upstream: safe_sysctls.go. */
+/** Sysctls that cannot affect other pods. Upstream: safe_sysctls.go. */
 const safeSysctls: ReadonlySet<string> = new Set([
   'kernel.shm_rmid_forced',
   ...[
@@ -20,16 +20,15 @@ const safeSysctls: ReadonlySet<string> = new Set([
   ].map((name) => `net.ipv4.${name}`),
 ])
 
-/** Which namespace of a pod has its own value; undefined for what is the machine's. Takes the beginning of a name too. */
+/** The Linux namespace that scopes a sysctl or sysctl prefix; undefined if it is machine-wide. */
 export function sysctlNamespace(name: string): Namespace | undefined {
   if (/^(?:kernel\.(?:shm|msg|sem$)|fs\.mqueue\.)/.test(name)) return 'IPC'
   return name.startsWith('net.') ? 'Net' : undefined
 }
 
 /**
- * Why a pod may not set this; undefined when it may.
- *
- * @param allowed beside the safe ones, e.g. `net.core.somaxconn` or `net.ipv4.*`
+ * Why a pod may not set this sysctl; undefined if it may.
+ * @param allowed the allowed unsafe sysctls, e.g. `net.core.somaxconn` or `net.ipv4.*`
  */
 export function sysctlRejection(
   written: string,

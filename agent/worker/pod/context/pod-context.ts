@@ -2,7 +2,7 @@ import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { PodRuntimeState, PodWorkerState } from '../../model/state.ts'
 import type { WorkerContext } from './worker-context.ts'
 
-/** What those who act for a pod need of its actor. */
+/** The part of a PodWorker that its executor, image puller and resizer use. */
 export interface PodContext {
   parts: WorkerContext
   readonly pod: Pod

@@ -17,7 +17,7 @@ import type { RuntimeConnection } from '../../runtime/connection.ts'
 import type { PodVolumes } from '../../volume/pod-volumes.ts'
 import type { HostPorts } from '../admission/host-ports.ts'
 
-/** What all pods of a worker share. */
+/** The services and node settings shared by all pods of a worker. */
 export interface WorkerContext {
   client: Client
   connection: RuntimeConnection
@@ -25,11 +25,11 @@ export interface WorkerContext {
   cgroupVersion: 1 | 2
   /** See HostFacts. */
   limitsSwap: boolean
-  /** The runtime can give pods users of their own, and this process maps their volumes to them. */
+  /** The runtime supports user namespaces, and this process can create ID-mapped volume mounts. */
   userNamespaces: boolean
   /** The host has SELinux, and the runtime does not use it. */
   lacksSelinux: boolean
-  /** The containerd inside the executable. */
+  /** The runtime is the embedded containerd. */
   hasOwnRuntime: boolean
   hardware: HardwareManager
   /** The server is about to power off or reboot. */
@@ -54,7 +54,7 @@ export interface WorkerContext {
   /** See WorkerOptions. */
   unsafeSysctls: readonly string[]
   allocatable(): Readonly<Record<string, string>>
-  /** What this node is short of. */
+  /** The node's current pressure conditions. */
   pressure: { conditions: readonly PressureCondition[] }
   /** All services that this node knows. */
   services(): Service[]
@@ -62,6 +62,6 @@ export interface WorkerContext {
   podStatus(pod: Pod, status: PodStatus | undefined): void
   /** See WorkerOptions. */
   policiesStand(pod: Pod): Promise<void>
-  /** Bounds how many sandboxes and containers are made at a time. */
+  /** Limits how many sandboxes and containers are created concurrently. */
   creation: Semaphore
 }

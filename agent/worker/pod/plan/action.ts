@@ -2,18 +2,18 @@ import type { Container, Pod } from '../../../../api/schema/generated/types/core
 import type { PodRuntimeState, PodWorkerState } from '../../model/state.ts'
 import type { ContainerResize } from './resize.ts'
 
-/** What a plan follows from. */
+/** The inputs of a plan. */
 export interface PlanInput {
   /** The object as last seen. */
   pod: Pod
-  /** The object is gone from the API: what still runs is ended. */
+  /** The pod was deleted from the API, so everything still running is stopped. */
   gone: boolean
   runtime: PodRuntimeState
   memory: PodWorkerState
   nowMs: number
 }
 
-/** One step towards what a pod should be. */
+/** One step towards a pod's desired state. */
 export type Action =
   | { type: 'prepareVolumes' }
   | { type: 'createSandbox'; attempt: number }
@@ -30,19 +30,19 @@ export type Action =
       message: string
       isReplacement?: boolean
     }
-  /** Gives running containers, and the pod's own cgroup, what the pod is to have. */
+  /** Applies the allocated resources to running containers and the pod's cgroup. */
   | { type: 'resize'; containers: ContainerResize[] }
   | { type: 'removeContainer'; id: string }
-  /** Give back volumes and cgroups. */
+  /** Releases volumes and cgroups. */
   | { type: 'release' }
-  /** The last: no trace is left, the object goes. */
+  /** The last action: removes all remaining state and deletes the object. */
   | { type: 'forget' }
 
 export interface Plan {
-  /** `terminated`: nothing of it runs any more, and the final status is to be written before the actions are done. */
+  /** `terminated`: nothing runs any more, and the final status must be written before the actions are executed. */
   stage: 'running' | 'terminating' | 'terminated'
   /** To be done in this order. */
   actions: Action[]
-  /** When to plan again though nothing happened. */
+  /** When to plan again if no event arrives. */
   wakeAtMs?: number
 }

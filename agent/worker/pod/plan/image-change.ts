@@ -5,7 +5,7 @@ import { type ContainerState, isSidecar, latest, type PodRuntimeState, type PodW
 const isOfOldImage = (container: Container, instance: ContainerState | undefined): instance is ContainerState =>
   instance?.askedImage !== undefined && instance.askedImage !== container.image
 
-/** Those that run, and have to begin anew. As upstream, an init container that is at work may finish. */
+/** The running containers that must restart for a new image. As upstream, a running init container may finish. */
 export function runningOldImages({ spec }: Pod, { containers }: PodRuntimeState): ContainerState[] {
   return [...(spec!.initContainers ?? []).filter(isSidecar), ...spec!.containers].flatMap((container) => {
     const instance = latest(containers, container.name)
@@ -13,7 +13,10 @@ export function runningOldImages({ spec }: Pod, { containers }: PodRuntimeState)
   })
 }
 
-/** A new image does not wait for the failures of the one before, nor start as that one because its pull ended late. */
+/**
+ * Clears the state of replaced images, so that a new image neither inherits the old back-off nor uses a late pull of
+ * the old image.
+ */
 export function forgetOldImages({ spec }: Pod, { containers }: PodRuntimeState, memory: PodWorkerState): void {
   for (const container of [...(spec!.initContainers ?? []), ...spec!.containers]) {
     const { name, image } = container
@@ -23,7 +26,7 @@ export function forgetOldImages({ spec }: Pod, { containers }: PodRuntimeState, 
       memory.failures.delete(name)
     }
     const instance = latest(containers, name)
-    // One of an older build does not say what it was made of.
+    // A container created by an older release does not record its requested image.
     if (instance !== undefined) instance.askedImage ??= image
     if (isOfOldImage(container, instance)) memory.backOffs.set(name, { delayMs: 0, sinceMs: instance.startedAtMs })
   }

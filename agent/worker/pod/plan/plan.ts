@@ -15,7 +15,7 @@ import { computeResizeActions } from './resize.ts'
 import { backOffOf, isOutdated, restartAtMs, restartsAllContainers, shouldRestart } from './restart.ts'
 import { planTermination } from './termination.ts'
 
-/** What is to be done next for a pod. Pure: the same input gives the same plan. */
+/** Computes the next actions for a pod. Pure: the same input gives the same plan. */
 export function planPod(input: PlanInput): Plan {
   const { pod, gone, runtime } = input
   if (gone || pod.metadata?.deletionTimestamp) return planTermination(input, { remove: true })
@@ -34,7 +34,7 @@ export function deadlineAtMs(pod: Pod): number {
   return seconds === undefined || !start ? Number.POSITIVE_INFINITY : Date.parse(start) + seconds * 1000
 }
 
-/** Every container has ended for good, or an init container has failed for good. */
+/** Whether all containers have terminated permanently, or an init container has failed permanently. */
 export function hasCompleted(pod: Pod, { containers }: PodRuntimeState): boolean {
   const ended = (container: Container) => {
     const state = latest(containers, container.name)
@@ -65,7 +65,7 @@ class LivePlan {
     this.#wakeAtMs = Math.min(this.#wakeAtMs, timeMs)
   }
 
-  /** True when `retryAtMs` has come; else waits for it. */
+  /** True once `retryAtMs` has passed; otherwise schedules a wake-up for it. */
   #due(retryAtMs: number): boolean {
     if (retryAtMs <= this.input.nowMs) return true
     this.#wakeAt(retryAtMs)
@@ -130,7 +130,7 @@ class LivePlan {
     for (const id of olderSandboxes) if (!kept.has(id)) this.#actions.push({ type: 'removeSandbox', id })
   }
 
-  /** The sandbox has died, or never was: what ran in it ends, and a new one is made. */
+  /** The sandbox is dead or missing: stops its containers and creates a new sandbox. */
   #replaceSandbox(): void {
     const { runtime, memory, pod } = this.input
     const [dead] = runtime.sandboxes
@@ -175,14 +175,14 @@ class LivePlan {
     }
   }
 
-  /** True while some still run: all begin anew together. */
+  /** Returns true while some outdated containers still run, because all must restart together. */
   #killOutdated(): boolean {
     const { pod, runtime } = this.input
     const ephemeral = new Set(pod.spec!.ephemeralContainers?.map(({ name }) => name))
     const outdated = runtime.containers.filter(
       (container) => isAlive(container) && !ephemeral.has(container.name) && this.#isOutdated(container),
     )
-    // Without grace or hooks, as upstream: it is for starting again quickly.
+    // No grace period or hooks, as upstream: the purpose is a fast restart.
     for (const container of outdated) this.#kill(container, 'Killing', 'All containers of the pod are restarted', 0)
     return outdated.length > 0
   }
@@ -219,7 +219,10 @@ class LivePlan {
     })
   }
 
-  /** Runs init containers in their order; true when all have done their part. Upstream: computeInitContainerActions. */
+  /**
+   * Runs init containers in order; true once all have completed or, for sidecars, started. Upstream:
+   * computeInitContainerActions.
+   */
   #initialize(sandboxId: string): boolean {
     const { pod, runtime } = this.input
     const inSandbox = (name: string) => {
@@ -252,7 +255,7 @@ class LivePlan {
     const state = latest(runtime.containers, container.name)
     if (state && isAlive(state)) return
     if (state?.state === 'created') {
-      // Left by a worker that ended between making and starting it: it never ran, so its number is free again.
+      // The agent stopped between creating and starting this container. It never ran, so its attempt number is reused.
       this.#actions.push({ type: 'removeContainer', id: state.id })
       this.#start(container, state.attempt, sandboxId)
       return
@@ -293,7 +296,7 @@ class LivePlan {
   }
 }
 
-/** The text of a container that waits for its next start; upstream's words. */
+/** Upstream's CrashLoopBackOff message. */
 export function crashLoopMessage(pod: Pod, name: string, delay: string): string {
   return `back-off ${delay} restarting failed container=${name} pod=${formatPod(pod)}`
 }

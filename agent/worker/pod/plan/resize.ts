@@ -9,14 +9,14 @@ export interface ContainerResize {
   wanted: ContainerSize
 }
 
-/** What running containers lack of the size that their pod has on this node. */
+/** The changes that bring running containers to the pod's allocated resources. */
 export interface ResizeActions {
-  /** By the container's policy it has to begin anew. */
+  /** Containers whose resize policy requires a restart. */
   restart: ContainerState[]
   update: ContainerResize[]
 }
 
-/** What a container has; undefined when it is not known. */
+/** The resources currently applied to a container; undefined if unknown. */
 export function actuatedSize({ resize }: PodWorkerState, container: ContainerState): ContainerSize | undefined {
   return resize.given.get(container.id) ?? container.size
 }
@@ -43,7 +43,7 @@ export function computeResizeActions(pod: Pod, runtime: PodRuntimeState, memory:
 
 export const hasResizeActions = ({ restart, update }: ResizeActions): boolean => restart.length + update.length > 0
 
-/** The pod with what the containers have that are about to get something else. */
+/** The pod with the current resources of the containers that are about to be updated. */
 export function podBeforeResize(pod: Pod, update: readonly ContainerResize[]): Pod {
   if (update.length === 0) return pod
   const { containers } = sizeOf(pod)

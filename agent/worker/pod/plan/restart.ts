@@ -2,12 +2,12 @@ import type { Container, ContainerRestartRule, Pod } from '../../../../api/schem
 import { backoffMs, nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
 import type { BackOff, ContainerState } from '../../model/state.ts'
 
-/** Upstream's figures (kubelet: MaxContainerBackOff, backOffPeriod). */
+/** Upstream's values (kubelet: MaxContainerBackOff, backOffPeriod). */
 const crashLoopBackoff = { firstMs: 10_000, maxMs: 300_000 }
-/** A container that ran this long begins anew. */
+/** The back-off resets after a container has run this long. */
 const resetAfterMs = 2 * crashLoopBackoff.maxMs
 
-/** Whether an ended container is to be started again. Upstream: podutil.ContainerShouldRestart. */
+/** Whether an exited container must be restarted. Upstream: podutil.ContainerShouldRestart. */
 export function shouldRestart(pod: Pod, container: Container, exitCode: number): boolean {
   if (ruleFor(container, exitCode) !== undefined) return true
   switch (container.restartPolicy ?? pod.spec?.restartPolicy) {
@@ -20,19 +20,19 @@ export function shouldRestart(pod: Pod, container: Container, exitCode: number):
   }
 }
 
-/** What the first of a container's rules that fits says to do. */
+/** The action of the first restart rule that matches the exit code. */
 function ruleFor({ restartPolicyRules = [] }: Container, exitCode: number): string | undefined {
   const fits = ({ exitCodes: { operator, values = [] } = { operator: '' } }: ContainerRestartRule) =>
     operator === 'In' ? values.includes(exitCode) : operator === 'NotIn' && !values.includes(exitCode)
   return restartPolicyRules.find(fits)?.action
 }
 
-/** Whether this end makes all containers of the pod begin anew. */
+/** Whether this container's exit triggers RestartAllContainers. */
 export function restartsAllContainers(container: Container, { state, exitCode }: ContainerState): boolean {
   return state === 'exited' && ruleFor(container, exitCode) === 'RestartAllContainers'
 }
 
-/** When a container last ended by whose rule all begin anew; 0 where none has, undefined for a pod without such a rule. */
+/** When a container exit last triggered RestartAllContainers; 0 if never, undefined if the pod has no such rule. */
 export function lastRestartAllMs({ spec }: Pod, containers: readonly ContainerState[]): number | undefined {
   const ruled = [...(spec!.initContainers ?? []), ...spec!.containers].filter(({ restartPolicyRules }) =>
     restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers'),
@@ -45,16 +45,16 @@ export function lastRestartAllMs({ spec }: Pod, containers: readonly ContainerSt
 }
 
 /**
- * Whether a container was made before that end was known: it is ended, and started again, init containers too. By its own
- * time alone one would be missed that is made while another ends.
+ * Whether a container was created before the last RestartAllContainers was known, and so must be restarted (init
+ * containers too). Comparing creation times alone would miss a container created while another exits.
  */
 export function isOutdated(pod: Pod, containers: readonly ContainerState[], container: ContainerState): boolean {
   return (container.afterMs ?? container.createdAtMs) < (lastRestartAllMs(pod, containers) ?? 0)
 }
 
 /**
- * The back-off of a container's next start. The first restart is at once; then 10 s, doubling to 5 minutes, counted
- * from when it ended. After a restart of the worker it is derived from the restart count.
+ * The back-off before a container's next start. The first restart is immediate; then 10 s, doubling up to 5 minutes,
+ * counted from the exit. After an agent restart it is derived from the restart count.
  */
 export function backOffOf(known: BackOff | undefined, ended: ContainerState): BackOff {
   if (known) return known
@@ -68,7 +68,7 @@ export function restartAtMs(backOff: BackOff, ended: ContainerState): number {
   return backOff.delayMs === 0 ? 0 : ended.finishedAtMs + backOff.delayMs
 }
 
-/** What to remember when it is started again. */
+/** The back-off to store when the container is restarted. */
 export function raiseBackOff(backOff: BackOff, ended: ContainerState, nowMs: number): BackOff {
   if (backOff.delayMs === 0 || ended.finishedAtMs - backOff.sinceMs > resetAfterMs) {
     return { delayMs: crashLoopBackoff.firstMs, sinceMs: nowMs }

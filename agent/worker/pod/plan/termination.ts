@@ -2,14 +2,15 @@ import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { type ContainerState, isAlive, isSidecar } from '../../model/state.ts'
 import type { Action, Plan, PlanInput } from './action.ts'
 
-/** Pods whose object is gone get this long: who removed it by force did not want to wait. */
+/** The grace period of pods whose object is gone: a forced deletion should not wait. */
 const goneGraceSeconds = 1
 /** Upstream's immediateEvictionGracePeriodSeconds. */
 const evictedGraceSeconds = 1
 
 /**
- * Ends a pod: containers, then sidecars from the last to the first, then the sandbox; with `remove` also every trace.
- * Without it, ended containers stay for their logs until the object is deleted, or the disk is short.
+ * Plans a pod's termination: containers, then sidecars in reverse order, then the sandbox. With `remove`, all remaining
+ * state is deleted too. Otherwise exited containers are kept for their logs until the object is deleted or the disk
+ * runs low.
  */
 export function planTermination(input: PlanInput, { remove }: { remove: boolean }): Plan {
   const { runtime, memory } = input
@@ -45,7 +46,7 @@ function grace({ pod, gone, memory, nowMs }: PlanInput): { graceMs: number; dead
     return { graceMs: evictedGraceSeconds * 1000, deadlineMs: nowMs + evictedGraceSeconds * 1000 }
   }
   if (!deletionTimestamp) return { graceMs: seconds * 1000, deadlineMs: nowMs + seconds * 1000 }
-  // The time stands for when the grace ends; a worker that comes back later must not grant it twice.
+  // deletionTimestamp is the end of the grace period; a restarted agent must not grant the period again.
   const deadlineMs = Math.min(Date.parse(deletionTimestamp), nowMs + seconds * 1000)
   return { graceMs: Math.max(0, deadlineMs - nowMs), deadlineMs }
 }
@@ -61,8 +62,8 @@ function nextToEnd(pod: Pod, alive: ContainerState[]): ContainerState[] {
 
 function kill({ memory, nowMs }: PlanInput, container: ContainerState, graceMs: number, deadlineMs: number): Action[] {
   const begun = memory.kills.get(container.id)
-  // A shorter grace than the one that runs is asked for anew (kubectl delete --force, or --grace-period).
-  // One that is over, as for a sidecar after its pod's containers took all of it, is no shorter than none.
+  // Kill again only if the grace period was shortened (kubectl delete --force or --grace-period). An expired period, as
+  // for a sidecar after the other containers used it up, cannot be shortened.
   if (begun && Math.max(deadlineMs, nowMs) >= begun.deadlineMs - 1000) return []
   const message = `Stopping container ${container.name}`
   const graceSeconds = Math.ceil(graceMs / 1000)

@@ -5,16 +5,19 @@ import type { ResizeState } from '../../model/state.ts'
 
 type Noted = Pick<ResizeState, 'given' | 'restarting'>
 
-/** In the pod's folder, and gone with it. */
+/** Stored in the pod's directory and removed with it. */
 const fileIn = (directory: string) => join(directory, 'resized.json')
 
-/** What the pod's containers were given since they were made, and which were ended for it; none where nothing was resized. */
+/**
+ * Reads the resources applied to containers since their creation, and which containers were stopped for a resize. Empty
+ * if nothing was resized.
+ */
 export function readResizeCheckpoint(directory: string): Noted {
   try {
     const { restarting = [], ...given } = JSON.parse(readFileSync(fileIn(directory), 'utf8'))
     return { given: new Map(Object.entries(given)), restarting: new Set(restarting) }
   } catch {
-    // Not there, or torn by a power cut, after which no container runs any more.
+    // The file is missing, or was torn by a power failure, after which no container is running anyway.
     return { given: new Map(), restarting: new Set() }
   }
 }

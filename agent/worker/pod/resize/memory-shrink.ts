@@ -8,8 +8,8 @@ const memoryLimitOf = ({ own, whole }: ContainerSize): number =>
   wholeUnits(own.limits?.memory ?? whole?.limits?.memory) || Number.POSITIVE_INFINITY
 
 /**
- * Why memory limits cannot become smaller now: what is in use is more, and the kernel would end processes for it.
- * Undefined when they can. Upstream: validateMemoryResizeAction.
+ * Why memory limits cannot be lowered now: usage is above the new limit, so the kernel would kill processes. Undefined
+ * if they can. Upstream: validateMemoryResizeAction.
  */
 export async function memoryShrinkError(
   { cgroups, connection }: WorkerContext,

@@ -19,33 +19,33 @@ import { memoryShrinkError } from './memory-shrink.ts'
 const retryMs = 10_000
 const callTimeoutMs = 15_000
 
-/** What a pod needs of the others on its node. */
+/** A pod's view of the other pods on its node. */
 export interface PodNeighbors {
   claims(): PodReservation[]
-  /** Of these, the pods that the node has taken, each with the size that it may have. */
+  /** The admitted pods, each with its allocated resources. */
   taken(): Pod[]
-  /** Who waits for room may look again. */
+  /** Wakes the pods that wait for free resources. */
   roomMade(): void
 }
 
-/** Brings the cpu and memory of one pod to what its object says, as soon as the node has room for it. */
+/** Resizes one pod's CPU and memory to its spec as soon as the node has enough free resources. */
 export class PodResizer {
   readonly #context: PodContext
   readonly #neighbourhood: PodNeighbors
 
-  /** @param context whose pod is the object as it is */
+  /** @param context its `pod` is the unmodified API object */
   constructor(context: PodContext, neighbourhood: PodNeighbors) {
     this.#context = context
     this.#neighbourhood = neighbourhood
   }
 
-  /** The pod with the size that the node lets it have. */
+  /** The pod with its allocated resources. */
   get sized(): Pod {
     const { pod, memory } = this.#context
     return memory.resize.size ? withSize(pod, memory.resize.size) : pod
   }
 
-  /** Decides on what the object says now. */
+  /** Admits or defers the resources in the current spec. */
   settle(): void {
     const { pod, runtime, memory } = this.#context
     const { resize } = memory
@@ -71,7 +71,7 @@ export class PodResizer {
     }
   }
 
-  /** What its containers have, where a worker before this one has started them: the object may say more since. */
+  /** The resources of containers started before the agent restarted; the spec may have changed since. */
   #sizeAtStart(): PodSize {
     const { parts, pod, runtime, memory } = this.#context
     Object.assign(memory.resize, readResizeCheckpoint(parts.volumes.directoryOf(pod.metadata!.uid!)))
@@ -86,7 +86,7 @@ export class PodResizer {
       const own = given?.own ?? told?.resources
       if (own) size.containers[name] = own
       if (given) size.whole = given.whole
-      // One of an older build does not say what it was made with.
+      // A container created by an older release does not record its resources.
       else memory.resize.given.set(state.id, { own: size.containers[name]!, ...(whole && { whole }) })
     }
     return size
@@ -116,7 +116,7 @@ export class PodResizer {
     this.#tell('Warning', `Resize${why}`, `Pod resize ${why}`, generation, message)
   }
 
-  /** Throws a RejectionError when the node has no room for a pod that is new. */
+  /** Throws RejectionError if a new pod does not fit on the node. */
   checkFit(): void {
     const { parts, pod, memory } = this.#context
     if (memory.isTaken) return
@@ -124,7 +124,9 @@ export class PodResizer {
     memory.isTaken = true
   }
 
-  /** Before a container is ended to be resized, or for another image: whoever finds it ended has to know that its work is not done. */
+  /**
+   * Called before a container is stopped for a resize or an image change, so that its exit is not taken for completion.
+   */
   async willRestart(id: string): Promise<void> {
     const { parts, pod, memory } = this.#context
     memory.resize.restarting.add(id)
@@ -135,7 +137,7 @@ export class PodResizer {
     )
   }
 
-  /** Gives running containers what they are to have; what fails is tried again. */
+  /** Applies the allocated resources to running containers; failures are retried. */
   async apply(containers: readonly ContainerResize[]): Promise<void> {
     const { parts, pod, memory } = this.#context
     const { sized } = this
@@ -144,7 +146,7 @@ export class PodResizer {
     try {
       const fault = await memoryShrinkError(parts, sized, before, containers)
       if (fault !== undefined) throw new Error(`cannot decrease memory limits: ${fault}`)
-      // No container may have more than its pod, at no moment.
+      // A container's limits must never exceed its pod's.
       await parts.cgroups.apply(sized, before)
       for (const { id, container, wanted } of containers) {
         const linux = parts.hardware.tune(sized, container, containerResources(sized, container, parts))
@@ -164,7 +166,7 @@ export class PodResizer {
     }
   }
 
-  /** In the kubelet's words, which other programs read. */
+  /** Uses the kubelet's messages, which other programs parse. */
   #tell(type: 'Normal' | 'Warning', reason: string, what: string, generation?: number, error?: string): void {
     const { initContainers, containers } = this.#context.pod.spec!
     const of = (list: typeof containers | undefined) => list?.map(({ name, resources = {} }) => ({ name, resources }))

@@ -36,7 +36,7 @@ export function podConditions(
   })
 }
 
-/** Only of pods that have such a rule. */
+/** Only for pods with a RestartAllContainers rule. */
 function restartOfAll(pod: Pod, { containers }: PodRuntimeState, phase: string): Record<string, Verdict> {
   if (lastRestartAllMs(pod, containers) === undefined) return {}
   const ended = { Succeeded: 'PodCompleted', Failed: 'PodFailed' }[phase]

@@ -24,15 +24,15 @@ export interface ContainerStatusInput {
   runtime: PodRuntimeState
   memory: PodWorkerState
   nowMs: number
-  /** Nothing is started any more: no container waits. */
+  /** The pod is terminating, so no container is reported as waiting. */
   terminating: boolean
-  /** What the node knows of an instance beside the runtime. */
+  /** Status fields that come from the node rather than the runtime. */
   detailsOf?(container: Container, instance: ContainerState): Partial<ContainerStatus>
 }
 
 const containerId = (id: string) => `containerd://${id}`
 
-/** The status of one container of the spec. `known` is what the API holds: it speaks where the runtime forgot. */
+/** The status of one container. `known` is the status in the API, used when the runtime has lost the container. */
 export function containerStatus(
   input: ContainerStatusInput,
   container: Container,
@@ -78,7 +78,10 @@ export function containerStatus(
   return status
 }
 
-/** Their file goes when the pod ends: an agent that starts later finds them in the status alone. */
+/**
+ * The termination message file is removed when the pod terminates, so after an agent restart only the status has the
+ * message.
+ */
 function keepLastWords({ state, lastState }: ContainerStatus, known: ContainerStatus | undefined): void {
   const told = [known?.state?.terminated, known?.lastState?.terminated]
   for (const ended of [state?.terminated, lastState?.terminated]) {
@@ -87,7 +90,7 @@ function keepLastWords({ state, lastState }: ContainerStatus, known: ContainerSt
   }
 }
 
-/** What it has; one that does not run will have what the pod may. Upstream: convertContainerStatusResources. */
+/** The actual resources of a running container, else the allocated ones. Upstream: convertContainerStatusResources. */
 function resourcesOf({ memory }: ContainerStatusInput, { resources = {} }: Container, newest: ContainerState) {
   const given = newest.state === 'running' ? actuatedSize(memory, newest)?.own : undefined
   return { allocatedResources: resources.requests, resources: given ?? resources }
@@ -100,7 +103,7 @@ function withoutInstance(
 ): ContainerStatus {
   if (known?.state?.terminated) return known
   if (terminating && known?.containerID && known.state?.running) {
-    // It ran, and the runtime lost it (a disk was replaced): what is known is that it runs no more.
+    // The container ran, but the runtime has lost it (e.g. the disk was replaced). It is only known to have stopped.
     const message = 'The container could not be located when the pod was terminated'
     return {
       ...known,
@@ -109,7 +112,7 @@ function withoutInstance(
       started: false,
     }
   }
-  // Of the init containers, too: by another reason kubectl takes one for stuck.
+  // Also for init containers: with any other reason, kubectl shows the container as stuck.
   const initializing = (pod.spec!.initContainers?.length ?? 0) > 0
   const waiting = waitingReason(memory, container.name) ?? {
     reason: initializing ? 'PodInitializing' : 'ContainerCreating',
@@ -135,7 +138,7 @@ function waitingReason({ images, failures }: PodWorkerState, name: string) {
   return waiting?.message ? { ...waiting, message: shortened(waiting.message, maxMessageLength) } : waiting
 }
 
-/** An ended container that will start again says why it does not yet. */
+/** The waiting reason of an exited container that will be restarted. */
 function waitingAgain(
   { pod, memory, nowMs, terminating }: ContainerStatusInput,
   container: Container,

@@ -9,7 +9,7 @@ import { textsOf } from '../../../../api/schema/quota/amounts.ts'
 import { podLimits, podRequests } from '../../../../api/schema/quota/pod-resources.ts'
 import type { ResizeState } from '../../model/state.ts'
 
-/** Conditions that are there only while they are true. */
+/** Conditions that are present only while they are true. */
 export const transientConditions = ['PodResizePending', 'PodResizeInProgress']
 
 export function resizeConditions(pod: Pod, { pending, progress }: ResizeState, nowMs: number): PodCondition[] {
@@ -35,7 +35,7 @@ export function resizeConditions(pod: Pod, { pending, progress }: ResizeState, n
   ]
 }
 
-/** What the pod as a whole may have, and what it has. Upstream: convertToAPIPodLevelResourcesStatus. */
+/** The allocated and actual pod-level resources. Upstream: convertToAPIPodLevelResourcesStatus. */
 export function podLevelResources(
   { spec: allocated }: Pod,
   { spec }: Pod,

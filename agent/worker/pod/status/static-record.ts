@@ -3,7 +3,7 @@ import type { Pod, PodStatus } from '../../../../api/schema/generated/types/core
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { type PodRecord, StatusWriter } from './status-writer.ts'
 
-/** A static pod and its status, which is kept here: the cluster sees it while a mirror shows it. */
+/** Holds a static pod and its status locally, and copies the status to the mirror pod while one exists. */
 export class StaticRecord implements PodRecord {
   readonly #client: Client
   readonly #log: Logger
@@ -21,7 +21,7 @@ export class StaticRecord implements PodRecord {
     return this.#pod
   }
 
-  /** The pod as the cluster knows it; undefined while it does not. */
+  /** The pod with its mirror pod's UID; undefined while there is no mirror pod. */
   get shown(): Pod | undefined {
     const uid = this.#mirror?.pod.metadata?.uid
     return uid === undefined ? undefined : { ...this.#pod, metadata: { ...this.#pod.metadata, uid } }
@@ -47,7 +47,7 @@ export class StaticRecord implements PodRecord {
     this.#mirror?.write(wanted)
   }
 
-  /** Nobody waits for the cluster: there may be none. */
+  /** A static pod never waits for the API, which may be unavailable. */
   async flushed(): Promise<void> {}
 
   stop(): void {

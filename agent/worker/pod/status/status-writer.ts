@@ -23,8 +23,8 @@ function statusDiffers(current: PodStatus = {}, wanted: PodStatus): boolean {
 }
 
 /**
- * A status that is made while another is being written does not know its times. Were its own written, each write would
- * bring a status with the times of the one before, without end.
+ * Copies timestamps from the current status. A status computed during another write lacks that write's timestamps;
+ * without this, the two would overwrite each other endlessly.
  */
 function withKnownTimes(current: PodStatus = {}, wanted: PodStatus): PodStatus {
   const conditions = wanted.conditions?.map((condition) => {
@@ -38,7 +38,7 @@ function plain(value: unknown): unknown {
   return value === undefined ? undefined : JSON.parse(JSON.stringify(value))
 }
 
-/** What is no longer true, of conditions that are there only while they are. */
+/** The transient conditions that no longer apply and must be removed. */
 function passed(current: PodStatus, wanted: PodStatus): string[] {
   const isThere = ({ conditions = [] }: PodStatus, type: string) => conditions.some((one) => one.type === type)
   return transientConditions.filter((type) => isThere(current, type) && !isThere(wanted, type))
@@ -66,19 +66,19 @@ function statusPatch(pod: Pod, wanted: PodStatus): unknown {
   return { metadata: { uid: pod.metadata!.uid }, status: patch }
 }
 
-/** What an actor knows of its pod, and where it says what became of it. */
+/** A pod worker's current Pod object, and the destination of its status updates. */
 export interface PodRecord {
   readonly pod: Pod
   observe(pod: Pod): void
   write(wanted: PodStatus): void
-  /** Resolves once what was written is where it has to be before the pod's traces go. */
+  /** Resolves once the written status is stored, so that the pod's containers and files may be removed. */
   flushed(): Promise<void>
   stop(): void
 }
 
 /**
- * Writes one pod's status, the newest wish last; a wish that comes while a write is under way replaces the one that
- * waits. Failed writes are made again until they succeed or the pod is gone.
+ * Writes one pod's status in order. A status that arrives during a write replaces any queued status. Failed writes are
+ * retried until they succeed or the pod is gone.
  */
 export class StatusWriter implements PodRecord {
   readonly #client: Client
@@ -100,7 +100,7 @@ export class StatusWriter implements PodRecord {
     return this.#pod
   }
 
-  /** An object from the informer; an older one than the last write's answer is not taken. */
+  /** Takes an object from the informer, unless it is older than the last write's response. */
   observe(pod: Pod): void {
     const version = (object: Pod) => BigInt(object.metadata?.resourceVersion || '0')
     if (version(pod) >= version(this.#pod)) this.#pod = pod

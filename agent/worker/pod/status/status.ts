@@ -19,7 +19,7 @@ export interface StatusInput {
   runtime: PodRuntimeState
   memory: PodWorkerState
   stage: 'running' | 'terminating' | 'terminated'
-  /** The node's addresses, the first one first. */
+  /** The node's addresses, the primary address first. */
   hostIPs: readonly string[]
   detailsOf?: ContainerStatusInput['detailsOf']
   nowMs: number
@@ -58,7 +58,8 @@ export function podStatus(input: StatusInput): PodStatus {
     verdict = { reason: known.reason, message: known.message }
   } else if (input.memory.verdict !== undefined) {
     const { reason, message, deadlineMs } = input.memory.verdict
-    // The owner of a pod that has failed deletes it without grace, and starts the next one beside it.
+    // The owner of a failed pod force-deletes it and starts a replacement, so the pod fails only after its containers
+    // have stopped.
     if (deadlineMs === undefined || !anyRunning([...init, ...containers])) phase = 'Failed'
     else if (phase !== 'Pending') phase = 'Running'
     verdict = { reason, message }
@@ -66,7 +67,7 @@ export function podStatus(input: StatusInput): PodStatus {
     phase = 'Failed'
     verdict = { reason: 'DeadlineExceeded', message: 'Pod was active on the node longer than the specified deadline' }
   } else if ((phase === 'Succeeded' || phase === 'Failed') && anyRunning([...init, ...containers])) {
-    // Sidecars still end; a phase that is final must be the last word.
+    // Sidecars are still terminating, and the status must not change after a terminal phase.
     phase = 'Running'
   } else if (stage === 'terminated' && (phase === 'Running' || phase === 'Pending')) {
     const failed = containers.some(
@@ -112,7 +113,7 @@ function anyRunning(statuses: ContainerStatus[]): boolean {
   return statuses.some(({ state }) => state?.running)
 }
 
-/** Upstream: kubelet's getPhase. `restarts` tells whether a container that ended so is started again. */
+/** Upstream: kubelet's getPhase. `restarts` says whether a container with a given exit is restarted. */
 function phaseOf(
   pod: Pod,
   statuses: { init: ContainerStatus[]; containers: ContainerStatus[] },

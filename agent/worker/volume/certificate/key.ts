@@ -19,7 +19,7 @@ export const keyTypes: Record<string, { name: string }> = {
   ED25519: { name: 'Ed25519' },
 }
 
-/** A new key in PEM, and a request in base64 that says nothing but that we have it. */
+/** Generates a private key (PEM) and a certificate request (base64) that only proves possession of the key. */
 export async function generateKey(keyType = ''): Promise<{ key: string; stubPKCS10Request: string }> {
   const signingAlgorithm = keyTypes[keyType]
   if (signingAlgorithm === undefined) throw new Error(`keys of type "${keyType}" are not known`)

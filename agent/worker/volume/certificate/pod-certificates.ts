@@ -29,25 +29,28 @@ interface Credential {
   chain: string
 }
 
-/** Of one source of a volume. */
+/** The state of one podCertificate source of a projected volume. */
 interface State {
   issued?: Credential & { refreshAtMs: number }
-  /** A request that has not been granted. It goes by itself after a while, and then the next is made. */
+  /** A pending request. It is garbage-collected after a while, and a new request is then created. */
   asked?: { name: string; key: string }
 }
 
 const unanswered = ({ signerName }: PodCertificateProjection) =>
   new SetupError(`the signer ${signerName} has not answered yet: see kubectl get podcertificaterequests`, 'waiting')
 
-/** Certificates for volumes. Keys are made here and lie in a tmpfs, where the next agent finds them and no disk has them. */
+/**
+ * Obtains certificates for podCertificate volumes. Keys are generated here and stored in a tmpfs, so they survive an
+ * agent restart and never reach a disk.
+ */
 export class PodCertificates {
   readonly #options: DriverOptions
   readonly #informers: Pick<Informer<never>, 'stop'>[]
-  /** Uids of the pods that have a bundle. */
+  /** UIDs of the pods that mount a ClusterTrustBundle. */
   readonly #trusting = new Set<string>()
   readonly #turns = new KeyedMutex()
 
-  /** @param wake has a pod look at its volumes again */
+  /** @param wake makes a pod sync its volumes again */
   constructor(options: DriverOptions, wake: (uid: string) => void) {
     this.#options = options
     const { client, log, nodeName } = options
@@ -76,8 +79,9 @@ export class PodCertificates {
   }
 
   /**
-   * Throws until the first is issued. Later ones are asked for when the signer has said, and the last serves meanwhile.
-   * @param id tells the pod's sources apart
+   * Throws until the first certificate is issued. Renewal starts at the signer's `beginRefreshAt`; the current
+   * certificate is returned meanwhile.
+   * @param id identifies the source within the pod
    */
   async credential(pod: Pod, id: string, source: PodCertificateProjection): Promise<Credential> {
     const { directory, clock, events, nodeName } = this.#options
@@ -111,7 +115,7 @@ export class PodCertificates {
     if (verdict === undefined) throw unanswered(source)
     if (verdict.type !== 'Issued')
       throw new Error(`PodCertificateRequest ${asked.name}: ${verdict.type}, ${verdict.reason}: ${verdict.message}`)
-    // A signer whose clock is behind is not asked without pause.
+    // The minimum delay prevents a busy loop when the signer's clock is behind.
     const refreshAtMs = Math.max(Date.parse(beginRefreshAt!), clock.nowMs() + 300_000)
     state.issued = { key: asked.key, chain: certificateChain, refreshAtMs }
     state.asked = undefined

@@ -5,14 +5,14 @@ import { clustertrustbundles } from '../../../../api/schema/generated/resources.
 import type { ClusterTrustBundleProjection } from '../../../../api/schema/generated/types/core-v1.ts'
 import { pemBlocks } from '../../../../api/schema/validation/certificates/pem.ts'
 
-/** The authorities of the bundles that a volume names, each once and without what stands between them, in PEM. */
+/** The CA certificates (PEM) of the selected ClusterTrustBundles, without duplicates or text between them. */
 export async function trustAnchors(
   client: Client,
   { name, signerName, labelSelector, optional }: ClusterTrustBundleProjection,
 ): Promise<string> {
   const fieldSelector = name === undefined ? `spec.signerName=${signerName}` : `metadata.name=${name}`
   const choice = { resourceVersion: '0', fieldSelector, labelSelector: selectorText(labelSelector) }
-  // Without a selector none of a signer's is meant, and with an empty one all.
+  // A missing selector matches none of the signer's bundles; an empty selector matches all.
   const bundles = (name ?? labelSelector) ? (await client.resource(clustertrustbundles).list(choice)).items : []
   if (bundles.length === 0 && !optional) {
     const none = 'combination of signerName and labelSelector matched zero ClusterTrustBundles'

@@ -10,8 +10,9 @@ import type { MountRecords } from './records.ts'
 import type { VolumeSpec } from './volume-spec.ts'
 
 /**
- * The node's side of attaching. It first says that it uses a volume, and mounts it if that same Node lists it as
- * attached; the controller takes it off that list only in a Node that does not say so. So nothing is detached under a mount.
+ * The node's side of volume attachment. The node first adds a volume to `volumesInUse`, and mounts it only if the same
+ * Node object lists it in `volumesAttached`. The controller detaches only volumes that are not in `volumesInUse`, so a
+ * mounted volume is never detached.
  */
 export class Attachments {
   readonly #options: DriverOptions
@@ -23,7 +24,10 @@ export class Attachments {
     this.#records = records
   }
 
-  /** Makes `volumesInUse` what the records say. Asks a majority: while this node was away, its volumes may have gone to another. */
+  /**
+   * Updates `volumesInUse` from the mount records. Uses a quorum read, because volumes may have moved while this node
+   * was offline.
+   */
   report() {
     const { client, nodeName } = this.#options
     return this.#writes.run('', async () => {
@@ -35,7 +39,7 @@ export class Attachments {
     })
   }
 
-  /** Throws SetupError until a volume that has a record is attached. */
+  /** Throws SetupError until the recorded volume is attached. */
   async require(use: VolumeSpec, settings: CSIDriverSpec): Promise<void> {
     const node = await this.report()
     const { metadata, status } = (await this.of(use)) ?? {}

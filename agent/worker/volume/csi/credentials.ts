@@ -13,7 +13,7 @@ export async function secretsOf(client: Client, ref: SecretReference | undefined
   return Object.fromEntries(entries.map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]))
 }
 
-/** The tokens by which a driver acts as the pod, where it asks for some. */
+/** Service account tokens that let the driver act as the pod, if the CSIDriver requests any. */
 export async function tokensOf(
   tokens: ServiceAccountTokens,
   pod: Pod,

@@ -28,20 +28,20 @@ export interface CsiDependencies extends DriverOptions {
 interface Mounted {
   use: VolumeSpec
   record: MountRecord
-  /** Of the claim, when this node last did its part for it. */
+  /** The PVC's size when this node last handled its expansion. */
   size: string | undefined
 }
 
 const keyOf = (uid: string, name: string) => `${uid}/${name}`
 
-/** The volumes that drivers mount for this node's pods. */
+/** Mounts and unmounts the CSI volumes of this node's pods. */
 export class CsiVolumes {
   readonly #parts: CsiDependencies
   readonly #mounter: Mounter
-  /** By unique name of the volume: drivers get one call at a time for each. */
+  /** Serializes driver calls per unique volume name. */
   readonly #turns = new KeyedMutex()
   readonly #mounted = new Map<string, Mounted>()
-  /** What a mounted volume needs goes on beside its pod, whose containers wait for no driver. */
+  /** Background work for mounted volumes, so that containers do not wait for a driver. */
   readonly #upkeep: WorkQueue
 
   constructor(parts: CsiDependencies) {
@@ -68,7 +68,7 @@ export class CsiVolumes {
     return this.mount(inlineVolumeSpec(pod, name, source))
   }
 
-  /** Done again, it sees to it that the volume grows with its claim, and is published anew where its driver wants that. */
+  /** Mounts the volume. Later calls expand it with its PVC, and republish it if the driver requires that. */
   async mount(use: VolumeSpec): Promise<VolumePath> {
     const key = keyOf(use.pod.metadata!.uid!, use.name)
     const path = this.#parts.kubelet.onHost(pathsOf(use).targetPath)
@@ -76,7 +76,7 @@ export class CsiVolumes {
       if (!this.#mounted.has(key)) await this.#turns.run(uniqueVolumeName(use.source), () => this.#setUp(use, path))
     } catch (error) {
       if (!(error instanceof SetupError)) throw new Error(driverErrorMessage(error))
-      // The scheduler learns the driver's limit before the next pod comes.
+      // Publish the driver's volume limit so that the scheduler knows it before the next pod.
       if (error.kind === 'exhausted') await this.#parts.drivers.announce(use.source.driver)
       throw error
     }
@@ -85,12 +85,15 @@ export class CsiVolumes {
     return { path, readOnly: use.readOnly, isBlock: isBlock(use), isRemote: true }
   }
 
-  /** Goes on with what is still staged of pods that are gone. */
+  /** Unstages volumes that deleted pods left staged. */
   unstageLeft(): void {
     if (this.#parts.records.of(noPodUid).length > 0) this.#upkeep.add(noPodUid)
   }
 
-  /** Throws while a driver has not unpublished a volume. As upstream, a pod does not wait for an unstaging that fails. */
+  /**
+   * Throws until the driver has unpublished all volumes of the pod. As upstream, a failed unstage does not block the
+   * pod.
+   */
   async release(uid: string): Promise<void> {
     const { records, drivers, attachments } = this.#parts
     const giveBack = async (record: MountRecord) => {
@@ -121,7 +124,7 @@ export class CsiVolumes {
     const uid = pod.metadata!.uid!
     const fresh = { uid, name, driver: source.driver, volumeHandle: source.volumeHandle, isAttachable: false }
     const record: MountRecord = records.of(uid).find((one) => one.name === name) ?? fresh
-    // What an agent before this one mounted needs neither driver nor majority.
+    // A volume mounted before the agent restarted needs neither the driver nor quorum.
     if (!record.isReady || !isMounted(path)) {
       this.#requireFree(use)
       const settings = await this.#settingsOf(use)
@@ -142,7 +145,7 @@ export class CsiVolumes {
         const { fsGroup, fsGroupChangePolicy } = pod.spec!.securityContext ?? {}
         if (fsGroup !== undefined && nodeAppliesFsGroup(use, settings, driver))
           await applyFsGroup(path, fsGroup, fsGroupChangePolicy)
-        // A volume that cannot grow is of use as it is: the upkeep tries again, and says why.
+        // A failed expansion does not block the pod: the background queue retries and reports the error.
         if (claim && !use.readOnly && isNodeResizePending(claim))
           await expandVolume(this.#parts, use, driver).catch(() => {})
       })
@@ -151,7 +154,7 @@ export class CsiVolumes {
     this.#mounted.set(keyOf(uid, name), { use, record, size: claim?.status?.capacity?.storage })
   }
 
-  /** The scheduler sees to it too, but pods may come past it. */
+  /** The scheduler checks this too, but pods can bypass the scheduler. */
   #requireFree({ pod, source, volume }: VolumeSpec): void {
     if (!volume?.spec?.accessModes?.includes('ReadWriteOncePod')) return
     const isOthers = (one: MountRecord) =>

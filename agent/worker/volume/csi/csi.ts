@@ -24,8 +24,8 @@ export interface Csi {
 }
 
 /**
- * A node's side of the Container Storage Interface.
- * @param wake has a pod look at its volumes again
+ * Starts the node side of the Container Storage Interface.
+ * @param wake makes a pod sync its volumes again
  */
 export function startCsi(options: DriverOptions, wake: (uid: string) => void): Csi {
   const { client, nodeName, log, directory } = options
@@ -52,7 +52,7 @@ export function startCsi(options: DriverOptions, wake: (uid: string) => void): C
   const announceAll = () => {
     for (const name of drivers.names) announcements.add(name)
   }
-  /** Calls `changed` when an object comes, goes, or differs in `essence`. */
+  /** Calls `changed` when an object is added or deleted, or its `essence` changes. */
   const follow = <T extends KubernetesObject>(
     ref: ResourceRef<T>,
     essence: (object: T) => unknown,
@@ -74,7 +74,7 @@ export function startCsi(options: DriverOptions, wake: (uid: string) => void): C
   const settings = follow(csidrivers, ({ spec }) => spec, settingsChanged)
   const informers = [
     settings,
-    // It goes with a Node that somebody deletes, and the next Node knows of no driver.
+    // The CSINode is deleted with its Node, and a re-created Node lists no drivers.
     follow(csinodes, ({ metadata }) => metadata!.uid, announceAll, nodeName),
     follow(nodes, ({ status }) => status?.volumesAttached, wakeWaiting, nodeName),
     follow(

@@ -12,7 +12,10 @@ export interface Driver {
   can(ability: Ability): boolean
 }
 
-/** Connects for this work alone: a driver's container may start anew, as another version, under one registration. */
+/**
+ * Opens a connection only for `work`, because a driver's container may restart with another version under the same
+ * registration.
+ */
 export async function withDriver<T>(endpoint: string, work: (driver: Driver) => Promise<T>): Promise<T> {
   const { client: node, close } = socketClient(Node, endpoint)
   try {
@@ -25,11 +28,14 @@ export async function withDriver<T>(endpoint: string, work: (driver: Driver) => 
 
 const openEnded = [Code.Canceled, Code.DeadlineExceeded, Code.Unavailable, Code.ResourceExhausted, Code.Aborted]
 
-/** The driver itself has said no, so it is not at work any more. A connection that broke has no status. */
+/**
+ * Whether the driver itself rejected the call, so the operation is no longer in progress. A broken connection has no
+ * status.
+ */
 export const isFinalError = (error: unknown): boolean =>
   error instanceof ConnectError && error.metadata.has('grpc-status') && !openEnded.includes(error.code)
 
-/** In gRPC's words, which people search for. */
+/** Formats an error as gRPC does, because users search for that text. */
 export const driverErrorMessage = (error: unknown): string =>
   error instanceof ConnectError
     ? `rpc error: code = ${Code[error.code]} desc = ${error.rawMessage}`

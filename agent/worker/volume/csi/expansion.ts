@@ -13,14 +13,20 @@ import { capabilityOf, pathsOf, stagingPathOf, type VolumeSpec } from './volume-
 const resizeConditions = ['Resizing', 'FileSystemResizePending', 'ControllerResizeError', 'NodeResizeError']
 const hopeless = [Code.InvalidArgument, Code.OutOfRange, Code.NotFound]
 
-/** The driver's controller has made the volume larger. Older resizers say so by the condition alone. */
+/**
+ * Whether the controller has expanded the volume and the PVC waits for the node. Older resizers report this only by the
+ * condition.
+ */
 export function isNodeResizePending({ status }: PersistentVolumeClaim): boolean {
   const state = status?.allocatedResourceStatuses?.storage
   if (state !== undefined) return state === 'NodeResizePending' || state === 'NodeResizeInProgress'
   return status?.conditions?.some(({ type }) => type === 'FileSystemResizePending') ?? false
 }
 
-/** Another node was first, and has ended the claim's wait: each one that has the volume mounted has its own part to do. */
+/**
+ * Whether another node has already completed the PVC's expansion. Every node that mounts the volume must still expand
+ * it.
+ */
 export function isExpandedOnOtherNode(
   { metadata, spec, status }: PersistentVolumeClaim,
   mountedSize: string | undefined,
@@ -29,14 +35,14 @@ export function isExpandedOnOtherNode(
   return spec!.accessModes!.includes('ReadWriteMany') && status?.capacity?.storage !== mountedSize
 }
 
-/** The node's part of making a mounted volume larger, told in the claim's status. Upstream: node_expander.go. */
+/** Expands a mounted volume on the node and updates the PVC's status. Upstream: node_expander.go. */
 export async function expandVolume(
   { client, clock, events, nodeName }: DriverOptions,
   use: VolumeSpec,
   driver: Driver,
 ): Promise<void> {
   const claims = client.resource(persistentvolumeclaims, use.pod.metadata!.namespace)
-  // In this order: the volume is larger before its claim waits for a node.
+  // The order matters: the PV grows before its PVC starts waiting for a node.
   let claim = await claims.get(use.claim!.metadata!.name!)
   const storage = (await client.resource(persistentvolumes).get(use.name)).spec!.capacity!.storage!
   const isWaiting = isNodeResizePending(claim)
@@ -78,7 +84,7 @@ export async function expandVolume(
         message,
         lastTransitionTime: timestamp(clock.nowMs()),
       }
-      // Who has asked for another size since gets that tried only after this one is given up.
+      // If the user has since requested another size, that size is tried only after this attempt is abandoned.
       const isOutdated =
         wholeUnits(claim.spec!.resources?.requests?.storage) !==
         wholeUnits(claim.status?.allocatedResources?.storage ?? storage)

@@ -20,23 +20,26 @@ import {
   type VolumeSpec,
 } from './volume-spec.ts'
 
-/** What the calls for one volume of one pod are made of. */
+/** The inputs of the CSI calls for one volume of one pod. */
 export interface MountRequest {
   use: VolumeSpec
   record: MountRecord
   driver: Driver
   settings: CSIDriverSpec
-  /** What the driver's controller said when it attached the volume. */
+  /** Returned by the driver's controller when it attached the volume. */
   publishContext: Record<string, string>
 }
 
 type Place = 'stagingPath' | 'targetPath'
 
-/** Stages and publishes volumes and takes both back, each noted before it is asked for. One call at a time for a volume. */
+/**
+ * Stages, publishes, unpublishes and unstages volumes. Each step is recorded before the driver is called. Calls for one
+ * volume must not overlap.
+ */
 export class Mounter {
   readonly #options: DriverOptions
   readonly #records: MountRecords
-  /** Paths that are staged for sure. After a start the driver is asked again, which does no harm. */
+  /** Paths known to be staged. After a restart the driver is called again, which is idempotent. */
   readonly #staged = new Set<string>()
 
   constructor(options: DriverOptions, records: MountRecords) {
@@ -63,7 +66,7 @@ export class Mounter {
   async publish(mounting: MountRequest): Promise<void> {
     const { use, driver, settings } = mounting
     const secrets = await secretsOf(this.#options.client, use.source.nodePublishSecretRef)
-    // Ours last: the attributes of an inline volume are whoever's made the pod.
+    // Pod information comes last so that it wins: the pod's author controls the attributes of an inline volume.
     const volumeContext = { ...use.source.volumeAttributes, ...(settings.podInfoOnMount && podInfoOf(use)) }
     const tokens = await tokensOf(this.#options.tokens, use.pod, settings)
     Object.assign(settings.serviceAccountTokenInSecrets ? secrets : volumeContext, tokens)
@@ -73,7 +76,7 @@ export class Mounter {
     )
   }
 
-  /** Unpublishes, and unstages what no other pod has. */
+  /** Unpublishes the volume, and unstages it if no other pod uses it. */
   async unmount(record: MountRecord, { node }: Driver): Promise<void> {
     const { volumeHandle: volumeId, targetPath, stagingPath } = record
     if (targetPath !== undefined) {
@@ -93,7 +96,7 @@ export class Mounter {
     await this.#records.set(record, { [place]: pathsOf(use)[place] })
     const path = this.#options.kubelet.onHost(record[place]!)
     if (!isMounted(path)) {
-      // The target itself is for the driver to make.
+      // The driver creates the target path itself.
       mkdirSync(place === 'targetPath' ? dirname(path) : path, { recursive: true, mode: 0o750 })
       if (!isBlock(use))
         writeFileSync(descriptionBeside(path), JSON.stringify(description(use, this.#options.nodeName)))
@@ -140,7 +143,7 @@ function requestOf({ use, driver, publishContext }: MountRequest) {
   }
 }
 
-/** The kubelet's own note, by which some drivers find their mounts after a restart. */
+/** The kubelet's metadata file, which some drivers use to find their mounts after a restart. */
 const descriptionBeside = (path: string) => join(dirname(path), 'vol_data.json')
 
 function description(use: VolumeSpec, nodeName: string) {

@@ -11,11 +11,11 @@ import { csiCallOptions, type Driver, withDriver } from './driver.ts'
 
 const idsAnnotation = 'csi.volume.kubernetes.io/nodeid'
 
-/** The storage drivers that have registered here, and what Node and CSINode say of them. */
+/** Tracks the CSI drivers registered on this node, and publishes them in the Node and CSINode objects. */
 export class NodeDrivers {
   readonly #client: Client
   readonly #nodeName: string
-  /** Of one name the last counts. */
+  /** If several plugins have the same name, the last one is used. */
   #plugins: Plugin[] = []
   readonly #writes = new KeyedMutex()
 
@@ -30,7 +30,7 @@ export class NodeDrivers {
 
   async add(plugin: Plugin): Promise<void> {
     const { name, versions, endpoint } = plugin
-    // It becomes part of paths.
+    // The name becomes part of file paths.
     if (!/^[a-z0-9][\w.-]{0,62}$/i.test(name)) throw new Error(`${JSON.stringify(name)} is no name of a driver`)
     if (!versions.some((version) => /^v?1\.\d/.test(version))) {
       throw new Error(`driver ${name} speaks CSI ${versions.join(', ')}, and this node CSI 1`)
@@ -49,7 +49,10 @@ export class NodeDrivers {
     return withDriver(endpoint, work)
   }
 
-  /** Tells the cluster what a driver says now, or that it is gone. Writes only what differs, so a restart needs no majority. */
+  /**
+   * Publishes a driver's current node information, or its removal. Writes only differences, so a restart needs no
+   * quorum.
+   */
   announce(name: string): Promise<void> {
     return this.#announce(name, this.#endpointOf(name))
   }
@@ -68,7 +71,7 @@ export class NodeDrivers {
     })
   }
 
-  /** Labels stay when a driver goes: volumes and pods were placed by them. */
+  /** Topology labels stay when a driver is removed, because volumes and pods were placed by them. */
   async #label({ metadata }: Node, name: string, info: NodeInfo | undefined): Promise<void> {
     const labels = info?.accessibleTopology?.segments ?? {}
     const added = Object.keys(labels).filter((key) => metadata!.labels?.[key] !== labels[key])
@@ -100,7 +103,7 @@ export class NodeDrivers {
     const others = present.spec.drivers?.filter((driver) => driver !== before) ?? []
     const isSame =
       before?.nodeID === entry?.nodeID && `${before?.topologyKeys ?? ''}` === `${entry?.topologyKeys ?? ''}`
-    // Of an entry only the count may be changed.
+    // Only the count of an existing entry is mutable.
     if (before && !isSame) await write(others)
     if (entry && !(isSame && before?.allocatable?.count === entry.allocatable?.count)) await write([...others, entry])
   }

@@ -3,32 +3,35 @@ import { mkdir, open, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { csiRecordsFile } from '../driver/driver-options.ts'
 
-/** All that it takes to give a volume back when its pod and every other object are gone. */
+/** Everything needed to unmount a volume after its pod and all other objects are deleted. */
 export interface MountRecord {
   uid: string
-  /** See Use. */
+  /** See VolumeSpec. */
   name: string
   driver: string
   volumeHandle: string
   /** The Node lists it in `volumesInUse`. */
   isAttachable: boolean
-  /** Each is set before the driver is asked, and taken away when it is sure that nothing is there. */
+  /** Each path is set before the driver is called, and cleared once nothing can be mounted there. */
   stagingPath?: string
   targetPath?: string
-  /** Everything was done once, so what is mounted at the target is ready. */
+  /** Setup has completed once, so a mount at the target path is ready for use. */
   isReady?: boolean
 }
 
-/** For `uid`: the pod has gone, and its volume is still staged. Their file lies beside the folder of all pods. */
+/**
+ * The `uid` of a record whose pod is gone while its volume is still staged. These records are stored next to the pods
+ * directory.
+ */
 export const noPodUid = '..'
 
-/** What drivers were asked for, in a file in the folder of each pod. */
+/** Records of the calls made to CSI drivers, stored in one file in each pod's directory. */
 export class MountRecords {
   readonly #directory: string
   readonly #all = new Set<MountRecord>()
   #saved: Promise<unknown> = Promise.resolve()
 
-  /** @param directory holds one folder a pod uid */
+  /** @param directory contains one directory per pod UID */
   constructor(directory: string, unreadable: (file: string) => void) {
     this.#directory = directory
     for (const uid of [noPodUid, ...readdirSync(directory)]) {
@@ -50,7 +53,7 @@ export class MountRecords {
     return this.all().filter((record) => record.uid === uid)
   }
 
-  /** Resolves once it is on the disk. Writes nothing that is there already. */
+  /** Resolves once the record is on disk. Does not write an unchanged record. */
   async set(record: MountRecord, change: Partial<MountRecord> = {}): Promise<void> {
     if (this.#all.has(record) && Bun.deepEquals(record, { ...record, ...change })) return
     await this.#save(record, { ...record, ...change })
@@ -60,7 +63,7 @@ export class MountRecords {
     return this.#save(record, undefined)
   }
 
-  /** Memory follows the disk, so that a write which failed is made again. */
+  /** Memory is updated after the disk, so that a failed write is retried. */
   #save(record: MountRecord, next: MountRecord | undefined): Promise<void> {
     const file = join(this.#directory, record.uid, csiRecordsFile)
     const save = async () => {

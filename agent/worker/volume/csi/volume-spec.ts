@@ -1,4 +1,4 @@
-/** A driver's volume as one pod uses it, and what follows from that for paths and requests. Pure. Upstream: pkg/volume/csi. */
+/** A CSI volume as one pod uses it, and the paths and requests derived from it. Pure. Upstream: pkg/volume/csi. */
 import { createHash } from 'node:crypto'
 import type {
   CSIPersistentVolumeSource,
@@ -14,11 +14,11 @@ import type { Driver } from './driver.ts'
 
 export interface VolumeSpec {
   pod: Pod
-  /** Of the PersistentVolume, or of the pod's own volume. */
+  /** The name of the PersistentVolume, or of the inline volume. */
   name: string
   source: CSIPersistentVolumeSource
   readOnly: boolean
-  /** Both absent where the pod itself describes the volume. */
+  /** The PV and the PVC are both absent for an inline volume. */
   volume?: PersistentVolume
   claim?: PersistentVolumeClaim
 }
@@ -42,7 +42,7 @@ export const isBlock = ({ volume }: VolumeSpec): boolean => volume?.spec?.volume
 
 export const lifecycleOf = ({ volume }: VolumeSpec) => (volume ? 'Persistent' : 'Ephemeral')
 
-/** As the driver sees them. They are the kubelet's, since drivers and programs for backups take them apart. */
+/** The paths as the driver sees them. They match the kubelet's, because drivers and backup tools parse them. */
 export function pathsOf(use: VolumeSpec): { stagingPath: string; targetPath: string } {
   const { name, source, pod } = use
   const { uid } = pod.metadata!
@@ -56,7 +56,7 @@ export function pathsOf(use: VolumeSpec): { stagingPath: string; targetPath: str
   }
 }
 
-/** Empty where the volume is not staged. */
+/** The staging path; empty if the driver does not stage the volume. */
 export const stagingPathOf = (use: VolumeSpec, driver: Driver): string =>
   use.volume && driver.can(Ability.STAGE_UNSTAGE_VOLUME) ? pathsOf(use).stagingPath : ''
 
@@ -86,7 +86,7 @@ export function podInfoOf(use: VolumeSpec): Record<string, string> {
   }
 }
 
-/** Whether it is for the node to give the files to the pod's `fsGroup`. */
+/** Whether the node, rather than the driver, must apply the pod's `fsGroup`. */
 export function nodeAppliesFsGroup(use: VolumeSpec, { fsGroupPolicy }: CSIDriverSpec, driver: Driver): boolean {
   if (use.readOnly || isBlock(use) || fsGroupPolicy === 'None' || driver.can(Ability.VOLUME_MOUNT_GROUP)) return false
   const isOfOneNode = use.volume?.spec?.accessModes?.some((mode) => mode.startsWith('ReadWriteOnce')) ?? true

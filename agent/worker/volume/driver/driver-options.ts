@@ -6,7 +6,7 @@ import type { KubeletDirectory } from '../../plugin/kubelet-directory.ts'
 import type { ServiceAccountTokens } from './service-account-token.ts'
 
 export interface DriverOptions {
-  /** Holds one folder a pod uid. */
+  /** Contains one directory per pod UID. */
   directory: string
   kubelet: KubeletDirectory
   client: Client
@@ -17,5 +17,5 @@ export interface DriverOptions {
   log: Logger
 }
 
-/** In the folder of a pod for which a driver was asked. */
+/** The file in a pod's directory that records its CSI mounts. */
 export const csiRecordsFile = 'csi.json'

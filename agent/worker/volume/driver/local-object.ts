@@ -3,7 +3,10 @@ import { isReason } from '../../../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 
-/** An object as this node has it, which needs no majority: whoever wrote a pod had written what it names before. */
+/**
+ * Reads an object from this node's local state, which needs no quorum. Objects written before a pod are there once the
+ * pod is.
+ */
 export async function localObject<T extends KubernetesObject>(
   client: Client,
   ref: ResourceRef<T>,

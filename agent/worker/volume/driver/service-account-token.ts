@@ -17,7 +17,7 @@ interface HeldToken {
 
 const dayMs = 24 * 60 * 60 * 1000
 
-/** Tokens of pods' service accounts, bound to the pod, asked for anew before they expire. Upstream: token manager. */
+/** Caches pod-bound service account tokens and renews them before they expire. Upstream: token manager. */
 export class ServiceAccountTokens {
   readonly #client: Client
   readonly #clock: Clock
@@ -32,7 +32,7 @@ export class ServiceAccountTokens {
     return (await this.issue(pod, projection)).token
   }
 
-  /** The same, with its end. */
+  /** Returns the token with its expiry time. */
   async issue(pod: Pod, projection: Omit<ServiceAccountTokenProjection, 'path'>): Promise<IssuedToken> {
     const { name, namespace, uid } = pod.metadata!
     const account = pod.spec!.serviceAccountName ?? 'default'
@@ -60,7 +60,9 @@ export class ServiceAccountTokens {
     return issued
   }
 
-  /** After 80 % of its life, or a day; or when the cluster's time was set back: then it is not good yet. */
+  /**
+   * A token is renewed after 80% of its lifetime or a day, or if cluster time was set back so that it is not yet valid.
+   */
   #isDue({ issuedMs, expiresMs }: HeldToken): boolean {
     const age = this.#clock.nowMs() - issuedMs
     return age < 0 || age > (expiresMs - issuedMs) * 0.8 || age > dayMs

@@ -1,8 +1,8 @@
-/** Why a volume is not there for its pod. */
+/** Why a volume could not be set up. */
 export class SetupError extends Error {
   override readonly name = 'SetupError'
 
-  /** @param kind `waiting`: as is usual for a while, and nothing to tell of at first; `exhausted`: the pod fails for it */
+  /** @param kind `waiting`: an expected delay that is not reported at first; `exhausted`: the pod fails */
   constructor(
     message: string,
     readonly kind: 'failed' | 'waiting' | 'exhausted' = 'failed',

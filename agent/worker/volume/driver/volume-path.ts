@@ -1,9 +1,9 @@
-/** Where a volume lies on the host. */
+/** A volume's location on the host. */
 export interface VolumePath {
   path: string
   readOnly: boolean
   /** A device, for `volumeDevices`. */
   isBlock?: boolean
-  /** Its server may be gone: see `requireResponsive`. */
+  /** Its server may be unreachable: see `requireResponsive`. */
   isRemote?: boolean
 }

@@ -24,7 +24,7 @@ export interface VolumeFile {
   uid?: number
 }
 
-/** A path that would leave the volume, or is one of ours. */
+/** A path that would escape the volume, or is reserved by the atomic writer. */
 export class VolumePathError extends Error {
   override readonly name = 'VolumePathError'
 }

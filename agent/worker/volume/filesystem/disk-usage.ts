@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { pathOf } from './open-beneath.ts'
 
 const blockBytes = 512
-/** What is gone, or was changed for something else, by the time that it is opened. */
+/** Errors for an entry that was removed or replaced before it was opened. */
 const goneCodes = new Set(['ENOENT', 'ENOTDIR', 'ELOOP'])
 
-/** A file as it was when it was looked at. */
+/** A path with its stats at the time it was listed. */
 export interface FileEntry {
   path: string
   stat: Stats
@@ -18,9 +18,9 @@ export const bytesOf = ({ blocks }: Stats): number => blocks * blockBytes
 export const inodesOf = (): number => 1
 
 /**
- * What a directory takes on its disk, with all below it; a file with several names counts once, other mounts not at
- * all. What vanishes meanwhile is left out, and so is where a link leads that took a directory's name: a container may
- * write there. `isOver` ends the count early: the figure then is too small.
+ * The recursive disk usage of a directory. Hard-linked files count once, and other mounts are skipped. Containers may
+ * write concurrently, so entries that vanish or are replaced by a link are skipped too. `isOver` stops the count early,
+ * with a result that is too small.
  */
 export async function diskUsage(
   directory: string,
@@ -51,7 +51,7 @@ export async function diskUsage(
   return bytes
 }
 
-/** The directory that was seen there; undefined when its name stands for another by now. */
+/** Opens the listed directory; undefined if the path now refers to another file. */
 export async function openSame({ path, stat }: FileEntry): Promise<FileHandle | undefined> {
   try {
     const handle = await open(path, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW)

@@ -6,15 +6,16 @@ import { type FileEntry, openSame } from './disk-usage.ts'
 import { pathOf } from './open-beneath.ts'
 
 const readWrite = 0o660
-/** For directories: to be entered, and new files get their group. */
+/** For directories: search permission and setgid, so that new files inherit the group. */
 const ofDirectories = 0o2110
 
 const wantedMode = (mode: number, isDirectory: boolean) => mode | readWrite | (isDirectory ? ofDirectories : 0)
 
 /**
- * Gives all of a volume to a group, which may read and write it then (`fsGroup`); its root last, so that what was cut short
- * is seen. Files are opened before they are changed, and links not followed: containers may write there. What vanishes
- * meanwhile is left out. With `OnRootMismatch` a volume whose root is right counts as right. Upstream: volume_linux.go.
+ * Applies `fsGroup`: makes all files of a volume readable and writable by the group. The root is changed last, so an
+ * interrupted run is detected. Containers may write concurrently, so files are opened before they are changed, links
+ * are not followed, and vanished files are skipped. With `OnRootMismatch`, a volume with a correct root is left alone.
+ * Upstream: volume_linux.go.
  */
 export async function applyFsGroup(directory: string, gid: number, policy?: string): Promise<void> {
   const root = await stat(directory)
@@ -56,7 +57,7 @@ async function changeFile(path: string, gid: number): Promise<void> {
 async function change(handle: FileHandle, gid: number): Promise<void> {
   const { uid, mode } = await handle.stat()
   const isDirectory = (mode & constants.S_IFMT) === constants.S_IFDIR
-  // In this order: a change of the owner takes the setgid bit away.
+  // The order matters: chown clears the setgid bit.
   await chown(pathOf(handle.fd), uid, gid)
   await chmod(pathOf(handle.fd), wantedMode(mode, isDirectory) & 0o7777)
 }

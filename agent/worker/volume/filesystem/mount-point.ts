@@ -1,4 +1,7 @@
-/** Places where others mount for a pod. What is mounted there is never looked at from this thread: its server may be gone. */
+/**
+ * Mount points of external volumes. This thread never accesses the mounted file system, because its server may be
+ * unreachable.
+ */
 
 import { existsSync, lstatSync, readdirSync, rmdirSync, unlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -9,8 +12,8 @@ import { mountsBelow } from '../../host/mount.ts'
 export const isMounted = (path: string): boolean => mountsBelow([dirname(path)]).includes(path)
 
 /**
- * Removes an empty mount point, and the folders above it that are empty then, below `top`. False where it holds data,
- * which stays. Throws while something is mounted there.
+ * Removes an empty mount point and its empty parents below `top`. Returns false and keeps it if it contains data.
+ * Throws while something is mounted there.
  */
 export function removeMountPoint(path: string, top: string): boolean {
   if (isMounted(path) || mountsBelow([path]).length > 0) throw new Error(`${path} is still mounted`)
@@ -29,7 +32,10 @@ export function removeMountPoint(path: string, top: string): boolean {
   return true
 }
 
-/** And removes the mount points. While a server is gone the kernel may hold even a lazy unmount: this rejects after a minute then. */
+/**
+ * Unmounts everything in the directory and removes the mount points. An unreachable server can block even a lazy
+ * unmount; this then rejects after a minute.
+ */
 export async function unmountAllIn(folder: string, top: string): Promise<void> {
   for (const name of existsSync(folder) ? readdirSync(folder) : []) {
     const target = join(folder, name)
@@ -39,9 +45,9 @@ export async function unmountAllIn(folder: string, top: string): Promise<void> {
   }
 }
 
-/** Runs a program of the host that may wait for a server or a disk. Throws with what it said. */
+/** Runs a host program that may block on a server or disk. Throws with the program's output. */
 export async function runHostCommand(command: string[], timeoutMs: number): Promise<void> {
-  // In a group of its own: mount(8) leaves the waiting to a child.
+  // In its own process group, because mount(8) delegates to a child process.
   const child = withUsualPriority(() =>
     Bun.spawn(command, { stdin: 'ignore', stdout: 'ignore', stderr: 'pipe', detached: true }),
   )
@@ -55,5 +61,5 @@ export async function runHostCommand(command: string[], timeoutMs: number): Prom
   throw new Error(`the volume's server or disk did not answer within ${timeoutMs / 1000} s`)
 }
 
-/** Before this process itself opens something in a volume, which would hold all of it up. */
+/** Checks from a child process that a volume responds, before this process opens a file in it and risks blocking. */
 export const requireResponsive = (path: string): Promise<void> => runHostCommand(['stat', '-f', path], 15_000)

@@ -3,22 +3,22 @@ import { oPath } from '../../host/mount.ts'
 
 const place = oPath | constants.O_NOFOLLOW
 
-/** What a new directory gets. */
+/** The owner and mode of a created directory. */
 export interface DirectoryAttributes {
   uid: number
   gid: number
   mode: number
 }
 
-/** Whose name another may change for a link while it is used: a container in its volume. */
+/** A path component is a symbolic link, which a container may have swapped into its volume. */
 export class LinkError extends Error {
   override readonly name = 'LinkError'
 }
 
 /**
- * Opens what lies below a directory, name by name, from one descriptor to the next: a link on the way is never followed,
- * whoever puts it there and whenever. With `given`, missing directories are made, with just these permissions and
- * owners. The descriptor names the place (O_PATH); close it.
+ * Opens a path below `root` one component at a time, never following a symbolic link, even one that is created
+ * concurrently. With `given`, missing directories are created with exactly that owner and mode. Returns an O_PATH
+ * descriptor, which the caller must close.
  */
 export function openBeneath(root: string, names: readonly string[], given?: DirectoryAttributes): number {
   let fd = openSync(root, place | constants.O_DIRECTORY)
@@ -31,7 +31,7 @@ export function openBeneath(root: string, names: readonly string[], given?: Dire
   return fd
 }
 
-/** Where an open descriptor leads, whatever its names have become. */
+/** A path to an open descriptor's file, which stays valid if the file is renamed. */
 export const pathOf = (fd: number): string => `/proc/self/fd/${fd}`
 
 function step(fd: number, name: string, given: DirectoryAttributes | undefined): number | Error {
@@ -61,7 +61,7 @@ function make(path: string): boolean {
   }
 }
 
-/** A place cannot be changed, only what is open for reading. */
+/** An O_PATH descriptor cannot change owner or mode, so the directory is reopened for reading. */
 function give(directory: number, { uid, gid, mode }: DirectoryAttributes): void {
   const fd = openSync(pathOf(directory), constants.O_RDONLY | constants.O_DIRECTORY)
   try {

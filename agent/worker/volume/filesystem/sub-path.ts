@@ -18,9 +18,9 @@ import { checkRelativePath, VolumePathError } from './atomic-writer.ts'
 import { LinkError, openBeneath, pathOf } from './open-beneath.ts'
 
 /**
- * Binds `subPath` of a volume to `target` and returns it. What containers write may hold links, which count while they
- * stay in the volume, and may change at any moment: so the links are resolved first, and then the place is opened name
- * by name without any, and what was opened is bound. Upstream: subpath_linux.go.
+ * Bind-mounts `subPath` of a volume at `target` and returns `target`. Containers can create and change links at any
+ * moment; links are allowed if they stay inside the volume. So links are resolved first, the result is opened without
+ * following any, and the open descriptor is mounted. Upstream: subpath_linux.go.
  */
 export function bindSubPath(volume: string, subPath: string, target: string): string {
   checkRelativePath(subPath)
@@ -36,8 +36,8 @@ export function bindSubPath(volume: string, subPath: string, target: string): st
 }
 
 /**
- * The text of a file that containers may have written. As with `bindSubPath`, links count while they stay in the volume.
- * Throws for what is no ordinary file, or has more than `maxBytes`.
+ * Reads a file that containers may have written. As in `bindSubPath`, links must stay inside the volume. Throws if it
+ * is not a regular file or exceeds `maxBytes`.
  */
 export function readInVolume(volume: string, path: string, maxBytes: number): string {
   checkRelativePath(path)
@@ -67,7 +67,7 @@ export function createMountPoint(target: string, isDirectory: boolean): void {
   else writeFileSync(target, '', { flag: 'a' })
 }
 
-/** Takes back what `bindSubPath` did. Throws while something is mounted there: a volume is never looked into. */
+/** Undoes `bindSubPath`. Throws if something is still mounted there, so that a volume's content is never touched. */
 export function releaseSubPath(target: string): void {
   while (isUnmounted(target));
   if (lstatSync(target).isDirectory()) rmdirSync(target)
@@ -85,7 +85,7 @@ function isUnmounted(target: string): boolean {
   }
 }
 
-/** Missing folders are made, with permissions and owner of the volume's own: who may write there may write in them. */
+/** Missing directories are created with the owner and mode of the volume's root. */
 function openSubPath(root: string, subPath: string): number {
   const { known, missing } = resolveWithin(root, subPath)
   const { uid, gid, mode } = statSync(root)
@@ -97,7 +97,7 @@ function openSubPath(root: string, subPath: string): number {
   }
 }
 
-/** The names below `root`, without links, of what is there of the path; and those of the rest. */
+/** Splits the path into its existing components below `root`, with links resolved, and the missing components. */
 function resolveWithin(root: string, subPath: string): { known: string[]; missing: string[] } {
   const names = subPath.split('/').filter((name) => name !== '' && name !== '.')
   for (let count = names.length; count >= 0; count--) {

@@ -6,7 +6,7 @@ import type { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import { mount, mountFlags } from '../../host/mount.ts'
 
 /**
- * Mounts memory at a folder that has none yet; false where it has. As upstream, it is not swapped where the kernel can
+ * Mounts a tmpfs; returns false if one is already mounted. As upstream, swap is disabled if the kernel supports that
  * (6.4 and later).
  */
 export function mountTmpfs(folder: string, options: string): boolean {
@@ -21,9 +21,9 @@ export function mountTmpfs(folder: string, options: string): boolean {
 }
 
 /**
- * A folder for what must not lie on a disk. An older build wrote it there: running containers that have that folder
- * read its updates, so it stays while there is one, and moves when the pod's next container is made.
- * @param own holds the pods' folders
+ * Prepares a tmpfs directory for content that must not reach a disk. Older releases wrote it to disk: such a directory
+ * stays while running containers use it, and moves to tmpfs when the pod's next container is created.
+ * @param own contains the pods' directories
  * @param folder `UID/volumes/NAME` below it
  */
 export async function openTmpfsDirectory(own: OwnDirectory, folder: string): Promise<void> {
@@ -36,7 +36,7 @@ export async function openTmpfsDirectory(own: OwnDirectory, folder: string): Pro
   mountTmpfs(path, 'mode=0755')
 }
 
-/** Whether a process in another mount namespace, as containers have, holds the folder or something in it. */
+/** Whether the directory or something in it is mounted in another mount namespace, such as a container's. */
 function isMountedElsewhere(folder: string): boolean {
   const seen = new Set([readlinkSync('/proc/self/ns/mnt')])
   for (const pid of readdirSync('/proc')) {
@@ -49,7 +49,7 @@ function isMountedElsewhere(folder: string): boolean {
       const sources = readFileSync(`/proc/${pid}/mountinfo`, 'utf8').split('\n')
       if (sources.some((line) => `${line.split(' ')[3]}/`.includes(`/${folder}/`))) return true
     } catch {
-      // Ended meanwhile.
+      // The process has exited.
     }
   }
   return false

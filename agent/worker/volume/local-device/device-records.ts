@@ -37,8 +37,8 @@ function attribute(folder: string, name: string): string {
 }
 
 /**
- * Remembers on this node's disk which `local` volumes were mounted, by PV and by device: a PV may be re-created or lost in a
- * restore, and another disk may appear under the PV's path. Needs no quorum. Only the existence of a file counts.
+ * Records on this node's disk which `local` volumes were mounted, by PV and by device: a PV may be re-created or lost
+ * in a restore, and another disk may appear under the PV's path. Needs no quorum. Only the existence of a file counts.
  */
 export class DeviceRecords {
   readonly #folder: string

@@ -8,16 +8,16 @@ import { KeyedMutex } from '../../../../mesh/concurrency/keyed-mutex.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import type { DriverOptions } from '../driver/driver-options.ts'
 import { isMounted, runHostCommand } from '../filesystem/mount-point.ts'
-import { deviceNotFormatted } from '../warnings.ts'
 import { isBlank } from './blank-device.ts'
 import { type BlockDevice, blockDeviceAt, DeviceRecords } from './device-records.ts'
+import { deviceNotFormatted } from './warnings.ts'
 
 const mountTimeoutMs = 120_000
 const formatTimeoutMs = 30 * 60_000
 /** blkid's exit code for a device without any signature, and for one that it cannot read. */
 const nothingFound = 2
 
-/** Where the kubelet has them. */
+/** The same location as the kubelet's. */
 export const localDeviceFolder = (kubelet: string, uid: string): string =>
   join(kubelet, 'pods', uid, 'volumes/kubernetes.io~local-volume')
 
@@ -54,8 +54,8 @@ export class LocalDevices {
   }
 
   /**
-   * Mounts the device unless it is there. Each pod has a mount of its own, and all of them write, since the kernel refuses a mix:
-   * a container's own mount is what is read-only.
+   * Mounts the device unless it is mounted. Each pod has its own mount, and all are read-write because the kernel
+   * rejects a mix; read-only is applied to the container's bind mount.
    */
   async mount(use: DeviceUse): Promise<void> {
     const { volume, target } = use
@@ -86,7 +86,7 @@ export class LocalDevices {
       this.#refuse(use, 'it holds data')
     }
     if (!use.isWritten) throw new Error(`${path} has no file system, and gets none for a pod that only reads it`)
-    // Of ext's blocks none are kept for root, as upstream.
+    // As upstream, ext file systems reserve no blocks for root.
     const command = [program(`mkfs.${type}`), ...(type.startsWith('ext') ? ['-m0'] : []), device.path]
     await this.#records.noteFormatting(device)
     this.#options.log.info('formatting a blank device', { volume: use.volume.metadata!.name, path, type })

@@ -1,8 +1,8 @@
 /** What people are told about the `local-path` folders of a node. Pure. */
 
 import type { Warning } from '../../../framework/warning.ts'
-import { volumeFoldersMissing, volumeFoldersOrphaned } from '../warnings.ts'
 import type { FolderOwner } from './folder-owner.ts'
+import { volumeFoldersMissing, volumeFoldersOrphaned } from './warnings.ts'
 
 /** A line of `skein volumes list`. */
 export interface VolumeFolder {

@@ -16,22 +16,22 @@ import type { StorageClass } from '../../../../api/schema/generated/types/storag
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import { volumeFoldersUnreadable } from '../warnings.ts'
 import { type FolderOwner, readOwner, writeOwner } from './folder-owner.ts'
 import { folderWarnings, type VolumeFolder } from './folder-report.ts'
+import { volumeFoldersUnreadable } from './warnings.ts'
 
 export const localPathProvisioner = 'skein/local-path'
 const provisionedBy = 'pv.kubernetes.io/provisioned-by'
 /**
- * Of external-provisioner: a volume that is deleted while its node is off stays as an object until the node has removed
- * its data. Where the node is gone for good, the leader takes it off.
+ * external-provisioner's finalizer: a PV deleted while its node is offline remains until the node has removed the data.
+ * If the node is gone permanently, the leader removes the finalizer.
  */
 const dataFinalizer = 'external-provisioner.volume.kubernetes.io/finalizer'
-/** Of control/controller/volume/binding.ts: the reason of a volume that its claim never had. */
+/** The status reason of a PV that was never bound to its PVC; set in control/controller/volume/binding.ts. */
 const neverBound = 'NeverBound'
 const volumePrefix = 'volume:'
 
-/** The class that claims get when they name none: folders on the node that runs the pod. */
+/** The default StorageClass: directories on the node that runs the pod. */
 export const localPathClass: StorageClass = {
   apiVersion: 'storage.k8s.io/v1',
   kind: 'StorageClass',
@@ -41,7 +41,7 @@ export const localPathClass: StorageClass = {
   volumeBindingMode: 'WaitForFirstConsumer',
 }
 
-/** Claims that name no class must find one; a class of this name that was changed stays as it is. */
+/** Creates the default StorageClass if it is missing. An existing class of this name is not changed. */
 export async function ensureLocalPathClass(client: Client, log: Logger): Promise<void> {
   try {
     await client.resource(storageclasses).create(localPathClass)
@@ -50,7 +50,7 @@ export async function ensureLocalPathClass(client: Client, log: Logger): Promise
   }
 }
 
-/** Whether a claim waits for a volume of this node: the scheduler has chosen it, and the binder has asked us. */
+/** Whether a PVC waits for this node to provision its volume. */
 function isForNode({ metadata, spec }: PersistentVolumeClaim, nodeName: string): boolean {
   const annotations = metadata?.annotations ?? {}
   return (
@@ -61,7 +61,7 @@ function isForNode({ metadata, spec }: PersistentVolumeClaim, nodeName: string):
   )
 }
 
-/** The volume for a claim: a folder that only this node has. */
+/** Builds the PV for a PVC: a directory on this node. */
 export function volumeFor(
   claim: PersistentVolumeClaim,
   nodeName: string,
@@ -93,7 +93,7 @@ export function volumeFor(
 }
 
 /**
- * Whether a claim has had this very object. One that was made again from a saved file may name a claim of another time or
+ * Whether this exact PV object was ever bound. A PV re-created from a saved file may name a PVC of another time or
  * cluster, which says nothing about the data.
  */
 function wasBound({ status }: PersistentVolume): boolean {
@@ -107,11 +107,11 @@ function ownerOf({ spec = {} }: PersistentVolume): FolderOwner | undefined {
   return { namespace, name, storage: capacity?.storage?.toString(), accessModes, storageClassName }
 }
 
-/** Makes and removes this node's folders for claims of class local-path. */
+/** Creates and deletes this node's directories for PVCs of the class local-path. */
 export class LocalPathProvisioner {
   readonly #client: Client
   readonly #nodeName: string
-  /** Holds one folder a volume. */
+  /** Contains one directory per volume. */
   readonly #directory: string
   readonly #own: OwnDirectory
   readonly #log: Logger
@@ -210,7 +210,7 @@ export class LocalPathProvisioner {
     }
   }
 
-  /** What a claim has left goes by its policy. */
+  /** Applies the reclaim policy to a released volume. */
   async #reclaim(name: string): Promise<void> {
     const known = this.#volumes.get(name)
     if (!known || !this.#isOurs(known)) return
@@ -218,7 +218,7 @@ export class LocalPathProvisioner {
     const isDeleting = known.metadata?.deletionTimestamp !== undefined
     if (known.spec?.persistentVolumeReclaimPolicy === 'Delete') {
       if (known.status?.phase !== 'Released' && !isDeleting) return this.#hold(known, true)
-      // What this node remembers may be old: somebody may have decided otherwise while it was off. The leader knows.
+      // Read from the leader, because the policy may have changed while this node was offline.
       const volume = await this.#client.resource(persistentvolumes).get(name)
       const isSame = volume.metadata?.uid === known.metadata?.uid
       if (!isSame || volume.spec?.persistentVolumeReclaimPolicy !== 'Delete') return
@@ -228,7 +228,7 @@ export class LocalPathProvisioner {
         return
       }
     }
-    // Its data is to stay.
+    // The data must be retained.
     if (isDeleting) await this.#hold(known, false)
   }
 
@@ -240,7 +240,7 @@ export class LocalPathProvisioner {
     this.#log.warn('a volume folder could not be labelled with its PVC', { folder })
   }
 
-  /** The name of the folder here in which a volume lies, whoever made the volume. */
+  /** The name of the local directory that contains a volume, regardless of who created the volume. */
   #folderOf(volume: PersistentVolume): string | undefined {
     if (this.#isOurs(volume)) return volume.metadata!.name
     const { spec } = volume
@@ -258,7 +258,10 @@ export class LocalPathProvisioner {
     }
   }
 
-  /** Made by this node, below this directory, however that was spelled then. Other nodes' directories have the same path. */
+  /**
+   * Whether this node provisioned the volume below this directory, under any spelling of its path. Other nodes use the
+   * same path.
+   */
   #isOurs({ metadata, spec }: PersistentVolume): boolean {
     const path = spec?.local?.path ?? ''
     if (metadata?.annotations?.[provisionedBy] !== localPathProvisioner || basename(path) !== metadata.name)
@@ -300,7 +303,10 @@ export class LocalPathProvisioner {
     this.#log.info('local volume removed', { volume: name })
   }
 
-  /** The name of another volume that lies in this one's folder: people make such by hand, to give data a new name. */
+  /**
+   * The name of another PV inside this volume's directory. Administrators create such PVs to reuse data under a new
+   * name.
+   */
   async #otherIn(name: string): Promise<string | undefined> {
     const folders = [this.#directory, this.#own.path].map((directory) => `${join(directory, name)}/`)
     const { items } = await this.#client.resource(persistentvolumes).list()
@@ -311,7 +317,7 @@ export class LocalPathProvisioner {
     return other?.metadata?.name
   }
 
-  /** Whether the object waits for its data; those that older builds made did not. */
+  /** Adds or removes the data finalizer; PVs created by older releases lack it. */
   async #hold(volume: PersistentVolume, isHeld: boolean): Promise<void> {
     const { finalizers = [] } = volume.metadata!
     if (finalizers.includes(dataFinalizer) === isHeld) return

@@ -9,7 +9,7 @@ import type {
 import { type FieldContext, fieldValue, resourceValue } from '../../model/downward-api.ts'
 import type { VolumeFile } from '../filesystem/atomic-writer.ts'
 
-/** What a volume asks for and is not there: the pod waits for it. */
+/** An object or key that a volume needs is missing, so the pod waits. */
 export class VolumeContentError extends Error {
   override readonly name = 'VolumeContentError'
 }

@@ -21,8 +21,8 @@ export function usesObject(pod: Pod, kind: Kind, namespace: string, name: string
 }
 
 /**
- * Says when a ConfigMap or Secret has changed. Nothing is kept: volumes read the objects themselves, so that a node
- * need not hold every Secret of the cluster twice.
+ * Reports changes of ConfigMaps and Secrets. It caches nothing, so that a node does not hold a second copy of every
+ * Secret; volumes read the objects themselves.
  */
 export class SourceWatch {
   readonly #client: Client
@@ -68,7 +68,7 @@ export class SourceWatch {
         if (isReason(error, 'Expired')) resourceVersion = undefined
         this.#log.debug('watch of volume sources ended', { kind, error: String(error) })
       }
-      // Also after one that ended without an error: those of a store that was closed do so at once.
+      // Also wait after a watch that ended without an error: watches of a closed store end immediately.
       if (!signal.aborted) await Promise.race([Bun.sleep(retryDelayMs), this.#stopping])
     }
   }

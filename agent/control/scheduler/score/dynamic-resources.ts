@@ -1,0 +1,19 @@
+import { normalized, type Score } from './score.ts'
+
+const maxAlternatives = 8
+
+/** Prefers nodes that satisfy the earlier alternatives of `firstAvailable`. */
+export const preferredDevices: Score = {
+  name: 'DynamicResources',
+  weight: 2,
+  scores(pod, nodes, snapshot) {
+    const needs = snapshot.deviceNeeds?.(pod)
+    if (!needs) return undefined
+    const points = nodes.map((node) => {
+      const choice = needs.on(node)
+      const wishes = new Set(typeof choice === 'string' ? [] : choice.grants.map(({ wish }) => wish))
+      return [...wishes].reduce((sum, wish) => sum + (wish.name.includes('/') ? maxAlternatives - wish.rank : 0), 0)
+    })
+    return normalized(points, false)
+  },
+}
