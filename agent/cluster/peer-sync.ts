@@ -4,6 +4,7 @@ import type { Membership } from '../../mesh/identity/membership.ts'
 import type { Links, PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { SwarmTransport } from '../../mesh/swarm/swarm-transport.ts'
+import { Reconciler } from '../framework/reconciler.ts'
 import type { MeshOptions } from './flags.ts'
 import { type KnownPeers, writeKnownPeers } from './known-peers.ts'
 import type { Mesh } from './mesh.ts'
@@ -37,12 +38,21 @@ export class PeerSync {
   readonly #options: PeerSyncOptions
   readonly #stopWatching: (() => void)[]
   #addresses = ''
-  #announcing: Promise<void> | undefined
+  /** Without quorum an announcement may fail for a long time, so each error is logged once. */
+  #lastError = ''
+  readonly #announcer = new Reconciler({
+    reconcile: () => this.#announce(),
+    failed: ({ message }) => {
+      if (message !== this.#lastError) this.#options.log.debug('addresses cannot be announced yet', { error: message })
+      this.#lastError = message
+    },
+    retry: announcePauseMs,
+    delaysWakeAfterFailure: true,
+  })
   #recheck: ReturnType<typeof setTimeout> | undefined
   #written = ''
   #writing: Promise<void> = Promise.resolve()
   #wasMember: boolean
-  #isStopped = false
 
   constructor(options: PeerSyncOptions) {
     const { membership, mesh } = options
@@ -57,10 +67,9 @@ export class PeerSync {
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true
     for (const stop of this.#stopWatching) stop()
     clearTimeout(this.#recheck)
-    await this.#announcing
+    await this.#announcer.stop()
     await this.#writing
   }
 
@@ -122,26 +131,13 @@ export class PeerSync {
     })
     if (text === this.#addresses) return
     this.#addresses = text
-    this.#announcing ??= this.#announce().finally(() => {
-      this.#announcing = undefined
-    })
+    this.#announcer.wake()
   }
 
-  /** Until the cluster has taken it down: without a quorum that may take long. */
   async #announce(): Promise<void> {
-    const { mesh, membership, log } = this.#options
-    for (let said = ''; !this.#isStopped; ) {
-      const text = this.#addresses
-      try {
-        const { addresses, finding } = JSON.parse(text) as { addresses: PeerAddresses; finding: MemberDiscovery }
-        await membership.announce(mesh.links.self, addresses, finding)
-        if (text === this.#addresses) return
-      } catch (error) {
-        const { message } = error as Error
-        if (message !== said) log.debug('addresses cannot be announced yet', { error: message })
-        said = message
-        await new Promise((resolve) => setTimeout(resolve, announcePauseMs))
-      }
-    }
+    const { mesh, membership } = this.#options
+    const { addresses, finding } = JSON.parse(this.#addresses) as { addresses: PeerAddresses; finding: MemberDiscovery }
+    await membership.announce(mesh.links.self, addresses, finding)
+    this.#lastError = ''
   }
 }

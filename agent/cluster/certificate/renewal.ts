@@ -2,6 +2,7 @@ import { isIP } from 'node:net'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { KeyedCertificate } from '../../../mesh/identity/certificate.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { Reconciler } from '../../framework/reconciler.ts'
 import { isRenewalDue, openServingCertificate, type ServingNames } from './serving.ts'
 
 export interface RenewalOptions {
@@ -31,16 +32,30 @@ export class CertificateRenewal {
   /** Names and addresses beside those of the options. */
   #hosts: string[] = []
   #opening: Promise<unknown> | undefined
-  #timer: ReturnType<typeof setTimeout> | undefined
-  #renewing: Promise<void> | undefined
-  #isStopped = false
+  readonly #reconciler: Reconciler
 
   /** `current` is served already; `serve` takes each later one. */
   constructor(options: RenewalOptions, current: KeyedCertificate, serve: (certificate: KeyedCertificate) => void) {
     this.#options = options
     this.#current = current
     this.#serve = serve
-    this.#lookAfter(1)
+    const {
+      log,
+      lifetimeMs = Number.POSITIVE_INFINITY,
+      lookMs = Math.min(longestLookMs, lifetimeMs / looksALife),
+    } = options
+    this.#reconciler = new Reconciler({
+      reconcile: async () => {
+        if (!isRenewalDue(this.#current, options.clock.nowMs(), options.lifetimeMs)) return lookMs
+        await this.#open()
+        log.info('the serving certificate was renewed')
+        return pauseLooks * lookMs
+      },
+      failed: ({ message }) =>
+        log.warn('the serving certificate could not be renewed, which is tried again', { error: message }),
+      retry: pauseLooks * lookMs,
+    })
+    this.#reconciler.wakeAfter(lookMs)
   }
 
   /** Resolves once a certificate is served that is good for these names and addresses too, as all later ones will be. */
@@ -50,20 +65,8 @@ export class CertificateRenewal {
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true
-    clearTimeout(this.#timer)
-    await this.#renewing
+    await this.#reconciler.stop()
     await this.#opening
-  }
-
-  #lookAfter(looks: number): void {
-    if (this.#isStopped) return
-    const { clock, lifetimeMs = Number.POSITIVE_INFINITY } = this.#options
-    const { lookMs = Math.min(longestLookMs, lifetimeMs / looksALife) } = this.#options
-    this.#timer = setTimeout(() => {
-      if (isRenewalDue(this.#current, clock.nowMs(), this.#options.lifetimeMs)) this.#renewing = this.#renew()
-      else this.#lookAfter(1)
-    }, looks * lookMs)
   }
 
   /** One after the other: they write the same file. */
@@ -78,18 +81,5 @@ export class CertificateRenewal {
     })
     this.#opening = Promise.allSettled([opened])
     return opened
-  }
-
-  async #renew(): Promise<void> {
-    const { log } = this.#options
-    try {
-      await this.#open()
-      log.info('the serving certificate was renewed')
-    } catch (error) {
-      log.warn('the serving certificate could not be renewed, which is tried again', {
-        error: (error as Error).message,
-      })
-    }
-    this.#lookAfter(pauseLooks)
   }
 }

@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import NoiseSecretStream from '@hyperswarm/secret-stream'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { Reconciler } from '../../framework/reconciler.ts'
 import { isHostName } from '../../network/address/host-name.ts'
 import { splice } from '../../network/splice.ts'
 import { type AllowList, allows, isPort, maxRoutes, namePorts, type Route, routeText } from './allow-list.ts'
@@ -51,8 +52,12 @@ export class TunnelServer {
   readonly #strangers = new Set<Site['line']>()
   readonly #sites = new Set<Site>()
   #routes = new Map<Route, Site[]>()
-  #arranging = Promise.resolve()
-  #isDue = false
+  readonly #reconciler = new Reconciler({
+    reconcile: () => this.#arrange(),
+    failed: ({ message }) =>
+      this.#options.log.error('published routes were not updated; trying again', { error: message }),
+    retry: { firstMs: 250, maxMs: 10_000 },
+  })
 
   private constructor(options: TunnelServerOptions) {
     this.#options = options
@@ -82,7 +87,7 @@ export class TunnelServer {
     this.#server.close()
     for (const line of [...this.#strangers, ...this.#sites.values().map((site) => site.line)]) line.close()
     this.#sites.clear()
-    await this.#arranging
+    await this.#reconciler.stop()
     this.#doors.close()
   }
 
@@ -103,11 +108,11 @@ export class TunnelServer {
         const isRoute = (route: unknown) => isPort(route) || (typeof route === 'string' && isHostName(route))
         if (site === undefined || routes.length > maxRoutes) throw new Error('that is no offer')
         Object.assign(site, { offered: routes.filter(isRoute), isAnswerDue: true, isDoubted: false })
-        this.#arrangeSoon()
+        this.#reconciler.wake()
       },
       closed: () => {
         this.#strangers.delete(line)
-        if (site && this.#sites.delete(site)) this.#arrangeSoon()
+        if (site && this.#sites.delete(site)) this.#reconciler.wake()
       },
     })
     this.#strangers.add(line)
@@ -130,14 +135,7 @@ export class TunnelServer {
     return this.#options.allowed.find(([, allowance]) => allows(allowance, route))?.[0] === key
   }
 
-  #arrangeSoon(): void {
-    if (this.#isDue) return
-    this.#isDue = true
-    this.#arranging = this.#arranging.then(() => this.#arrange())
-  }
-
   async #arrange(): Promise<void> {
-    this.#isDue = false
     const { publicHost, listen, proxyEntry, changed } = this.#options
     this.#setRoutes()
     const due = [...this.#sites].filter((site) => site.isAnswerDue).map((site) => [site, site.offered] as const)

@@ -1,4 +1,5 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { Reconciler, type Requeue } from '../../framework/reconciler.ts'
 import type { Warning } from '../../framework/warning.ts'
 import type { Nftables } from '../nftables/nftables.ts'
 import {
@@ -72,12 +73,14 @@ export class HostFirewall {
   /** By owner: what else must get to this host. */
   readonly #admitted = new Map<string, AllowRule[]>()
   #legacyTimer: ReturnType<typeof setInterval> | undefined
-  #restTimer: ReturnType<typeof setTimeout> | undefined
-  #retryTimer: ReturnType<typeof setTimeout> | undefined
   #startingTimer: ReturnType<typeof setTimeout> | undefined
-  #looking: Promise<void> | undefined
-  #isDue = false
-  #isStopped = false
+  readonly #reconciler = new Reconciler({
+    reconcile: () => this.#reconcile(),
+    failed: ({ message }) =>
+      this.#options.log.error("the host's firewall was not updated; trying again", { error: message }),
+    retry: retryMs,
+    cooldownMs: (durationMs) => Math.min(maxRestMs, durationMs * restShare),
+  })
 
   constructor(options: HostFirewallOptions) {
     this.#options = options
@@ -96,8 +99,8 @@ export class HostFirewall {
       this.#startingTimer = undefined
       this.changed()
     }, startingMs)
-    await this.#look()
-    if (this.#isStopped) return
+    await this.#reconciler.runNow()
+    if (this.#reconciler.isStopped) return
     this.#legacyTimer = setInterval(() => {
       if (hasLegacyRules()) this.changed()
     }, legacyIntervalMs)
@@ -111,16 +114,14 @@ export class HostFirewall {
 
   /** To be called when others changed the host's rules. */
   changed(): void {
-    this.#isDue = true
-    if (this.#looking === undefined && this.#restTimer === undefined && !this.#isStopped) void this.#look()
+    this.#reconciler.wake()
   }
 
   /** Ends; the rules stay. */
   async stop(): Promise<void> {
-    this.#isStopped = true
     clearInterval(this.#legacyTimer)
-    for (const timer of [this.#restTimer, this.#retryTimer, this.#startingTimer]) clearTimeout(timer)
-    await this.#looking
+    clearTimeout(this.#startingTimer)
+    await this.#reconciler.stop()
   }
 
   /** Leaves nothing of this instance in the host's chains. */
@@ -136,21 +137,10 @@ export class HostFirewall {
       this.#options.log.warn(`the host's firewall may have rules left that are marked ${this.#mark}`, { error })
   }
 
-  async #look(): Promise<void> {
-    this.#isDue = false
-    clearTimeout(this.#retryTimer)
-    const start = performance.now()
+  async #reconcile(): Promise<Requeue> {
     const { forward, input } = this.#options
-    this.#looking = this.#admitAll({ forward, input: input.concat(...this.#admitted.values()) })
-    await this.#looking
-    this.#looking = undefined
-    if (this.#isStopped) return
-    const rest = Math.min(maxRestMs, (performance.now() - start) * restShare)
-    this.#restTimer = setTimeout(() => {
-      this.#restTimer = undefined
-      if (this.#isDue) this.changed()
-    }, rest)
-    if (this.#warnings.length > 0) this.#retryTimer = setTimeout(() => this.changed(), retryMs)
+    await this.#admitAll({ forward, input: input.concat(...this.#admitted.values()) })
+    return this.#warnings.length > 0 ? retryMs : undefined
   }
 
   async #admitAll(wanted: Passages): Promise<void> {
@@ -163,7 +153,7 @@ export class HostFirewall {
       const refused = refusedBy(chain, others, wanted[hook])
       noteRefusal(found, refused, hook, `${name}, whose table only its owner may change`, ownedTableRemedy(refused))
     }
-    if (this.#isStopped) return
+    if (this.#reconciler.isStopped) return
     const known = this.#warnings.map(({ line }) => line)
     for (const { line } of found) if (!known.includes(line)) this.#options.log.warn(line)
     this.#warnings = found

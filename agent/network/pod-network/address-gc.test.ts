@@ -33,7 +33,7 @@ const reserved = () =>
     .filter((name) => name.startsWith('10.'))
     .sort()
 
-test('addresses without a pod are given back, and no others', () => {
+test('addresses without a pod are given back, and no others', async () => {
   for (const name of ['lock', 'last_reserved_ip.0']) writeFileSync(join(state, 'skein', name), '10.42.0.6')
   reserve('10.42.0.2', 'running\neth0')
   reserve('10.42.0.3', 'cut off while it was made\neth0')
@@ -46,14 +46,14 @@ test('addresses without a pod are given back, and no others', () => {
   reserve('10.42.0.3', 'another\neth0')
   const other = openSync(join(state, 'skein', 'lock'), 'r')
   expect(tryLockFile(other)).toBe(true)
-  cleaning.look()
+  await cleaning.look()
   expect(reserved()).toHaveLength(4)
   closeSync(other)
   node.sh('ip route add 10.42.0.5/32 dev pod')
   reserve('10.42.0.3', 'a third\neth0')
-  cleaning.look()
+  await cleaning.look()
   expect(reserved()).toEqual(['10.42.0.2', '10.42.0.3', '10.42.0.5'])
-  cleaning.look()
+  await cleaning.look()
   expect(reserved()).toEqual(['10.42.0.2', '10.42.0.5'])
   cleaning.stop()
 })

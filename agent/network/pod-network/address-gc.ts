@@ -2,6 +2,7 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync } from 'node
 import { join } from 'node:path'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
+import { Reconciler } from '../../framework/reconciler.ts'
 import { formatAddress, parseAddress } from '../address/address.ts'
 import { tryLockFile } from '../netlink/libc.ts'
 import { RouteNetlink } from '../netlink/route.ts'
@@ -19,27 +20,29 @@ const folderName = 'skein'
 export class AddressGarbageCollector {
   readonly #directory: string
   readonly #log: Logger
-  readonly #timer: ReturnType<typeof setInterval>
+  readonly #reconciler = new Reconciler({
+    reconcile: () => {
+      if (existsSync(this.#directory)) this.#look()
+      return intervalMs
+    },
+    failed: ({ message }) => this.#log.warn('addresses of pods that are gone are not given back', { error: message }),
+    retry: intervalMs,
+  })
   /** What the last look found without a route: files' contents by address. */
   #suspects = new Map<string, string>()
 
   constructor(stateDirectory: string, log: Logger) {
     this.#directory = join(stateDirectory, folderName)
     this.#log = log
-    this.look()
-    this.#timer = setInterval(() => this.look(), intervalMs)
+    void this.look()
   }
 
   stop(): void {
-    clearInterval(this.#timer)
+    void this.#reconciler.stop()
   }
 
-  look(): void {
-    try {
-      if (existsSync(this.#directory)) this.#look()
-    } catch (error) {
-      this.#log.warn('addresses of pods that are gone are not given back', { error: (error as Error).message })
-    }
+  look(): Promise<void> {
+    return this.#reconciler.runNow()
   }
 
   #look(): void {

@@ -1,4 +1,5 @@
 import { nodes } from '../../../api/schema/generated/resources.ts'
+import { Reconciler } from '../../framework/reconciler.ts'
 import type { ImageGarbageCollector } from '../image/gc/garbage-collector.ts'
 import { countEviction } from '../metrics/kubelet-metrics.ts'
 import { signals, type Threshold } from '../model/eviction-thresholds.ts'
@@ -42,31 +43,27 @@ export class EvictionManager {
   #waitsSinceMs: number | undefined
   /** The state that was last logged. */
   #told = ''
-  #timer: ReturnType<typeof setInterval> | undefined
-  #running: Promise<void> | undefined
+  readonly #reconciler = new Reconciler({
+    reconcile: () => this.#check().then(() => intervalMs),
+    failed: (error) =>
+      this.#options.parts.log.warn('the pressure on this node is not known', { error: runtimeMessage(error) }),
+    retry: intervalMs,
+  })
 
   constructor(options: EvictionManagerOptions) {
     this.#options = options
   }
 
   start(): void {
-    this.#timer = setInterval(() => void this.check(), intervalMs)
+    this.#reconciler.wakeAfter(intervalMs)
   }
 
-  async stop(): Promise<void> {
-    clearInterval(this.#timer)
-    await this.#running
+  stop(): Promise<void> {
+    return this.#reconciler.stop()
   }
 
   check(): Promise<void> {
-    this.#running ??= this.#check()
-      .catch((error: unknown) => {
-        this.#options.parts.log.warn('the pressure on this node is not known', { error: runtimeMessage(error) })
-      })
-      .finally(() => {
-        this.#running = undefined
-      })
-    return this.#running
+    return this.#reconciler.runNow()
   }
 
   async #look(): Promise<PressureEvaluation & NodeObservations> {

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { Reconciler } from '../../framework/reconciler.ts'
 import { wholeUnits } from '../model/resources.ts'
 import { latest } from '../model/state.ts'
 import type { PodWorker } from '../pod/pod-worker.ts'
@@ -20,8 +21,11 @@ export class StorageLimits {
   readonly #podSet: PodWorkers
   readonly #volumes: PodVolumes
   readonly #log: Logger
-  #timer: ReturnType<typeof setInterval> | undefined
-  #running: Promise<void> | undefined
+  readonly #reconciler = new Reconciler({
+    reconcile: () => this.#checkAll().then(() => intervalMs),
+    failed: ({ message }) => this.#log.warn('storage limits were not checked', { error: message }),
+    retry: intervalMs,
+  })
 
   constructor(connection: RuntimeConnection, podSet: PodWorkers, volumes: PodVolumes, log: Logger) {
     this.#connection = connection
@@ -31,16 +35,11 @@ export class StorageLimits {
   }
 
   start(): void {
-    this.#timer = setInterval(() => {
-      this.#running ??= this.#checkAll().finally(() => {
-        this.#running = undefined
-      })
-    }, intervalMs)
+    this.#reconciler.wakeAfter(intervalMs)
   }
 
-  async stop(): Promise<void> {
-    clearInterval(this.#timer)
-    await this.#running
+  stop(): Promise<void> {
+    return this.#reconciler.stop()
   }
 
   async #checkAll(): Promise<void> {

@@ -3,6 +3,7 @@ import { keyOf } from '../../../api/client/reflector.ts'
 import { ApiError, isReason } from '../../../api/object/api-error.ts'
 import { nodes, pods } from '../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { Reconciler, type Requeue } from '../../framework/reconciler.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { isMirror, isMirrorOf, mirrorOf } from '../model/static-pod.ts'
 import type { WorkerContext } from '../pod/context/worker-context.ts'
@@ -57,11 +58,12 @@ export class MirrorPods {
   readonly #refusals = new Map<string, Warning>()
   /** UIDs of the mirror pods that matched a static pod since the agent started. */
   readonly #kept = new Set<string>()
-  #running: Promise<void> | undefined
-  #isDue = false
+  readonly #reconciler = new Reconciler({
+    reconcile: () => this.#reconcile(),
+    failed: ({ message }) => this.#parts.log.warn('mirror pods are not up to date; trying again', { error: message }),
+    retry: retryMs,
+  })
   #isStarted = false
-  #timer: ReturnType<typeof setTimeout> | undefined
-  #stopped = false
 
   constructor(parts: WorkerContext, podSet: PodWorkers, informer: Informer<Pod>, isWhole: () => boolean) {
     this.#parts = parts
@@ -86,23 +88,14 @@ export class MirrorPods {
   }
 
   look(): void {
-    this.#isDue = true
-    if (!this.#isStarted || this.#stopped) return
-    this.#running ??= this.#work().finally(() => {
-      this.#running = undefined
-      if (this.#isDue) this.look()
-    })
+    if (this.#isStarted) this.#reconciler.wake()
   }
 
-  async stop(): Promise<void> {
-    this.#stopped = true
-    clearTimeout(this.#timer)
-    await this.#running
+  stop(): Promise<void> {
+    return this.#reconciler.stop()
   }
 
-  async #work(): Promise<void> {
-    clearTimeout(this.#timer)
-    this.#isDue = false
+  async #reconcile(): Promise<Requeue> {
     const actors = this.#podSet.all().filter(({ staticRecord }) => staticRecord)
     const { kept, remove, create } = planMirrors(
       actors.map(({ pod }) => pod),
@@ -117,7 +110,7 @@ export class MirrorPods {
       ...remove.map((mirror) => this.#remove(mirror)),
       ...create.map((pod) => this.#create(pod, actors)),
     ])
-    if (isDone.includes(false) && !this.#stopped) this.#timer = setTimeout(() => this.look(), retryMs)
+    return isDone.includes(false) ? retryMs : undefined
   }
 
   async #remove({ metadata }: Pod): Promise<boolean> {

@@ -18,6 +18,7 @@ import { type HistorySources, type QueryContext, queryContextOf } from '../model
 import { diff } from '../query/queries.ts'
 import { reverse } from '../reversal/reversal.ts'
 import { explain } from '../why/why.ts'
+import { encodeObstacleWarning } from './obstacle-warning.ts'
 import { getOperation, listOperations } from './operations.ts'
 import { gathered, unauditedResponse } from './response.ts'
 import { watchOperations } from './watch.ts'
@@ -86,6 +87,7 @@ async function reversed(inquiry: QueryContext, call: Call, spec: ReversalSpec): 
   const status = await reverse(inquiry, { reason: parseMessage(trailers).reason, ...spec }, { dryRun, annotate })
   if (status.revision !== undefined) annotate?.('history.skein.local/revision', String(status.revision))
   // For who does not look at the status, as `kubectl create`.
-  for (const obstacle of status.obstacles) call.warn(`nothing was changed: ${nameText(obstacle)}: ${obstacle.message}`)
+  for (const obstacle of status.obstacles)
+    call.warn(encodeObstacleWarning(`${nameText(obstacle)}: ${obstacle.message}`))
   return status
 }

@@ -1,5 +1,6 @@
 import { linesOf } from '../../../framework/admin-socket/client.ts'
 import { CommandError } from '../../../framework/command/command.ts'
+import { isObstacleWarning } from '../api/obstacle-warning.ts'
 import type { History, ShowRequest } from '../api/root-history.ts'
 import {
   type ComparisonSpec,
@@ -134,7 +135,7 @@ export class KubectlHistory implements History {
     const lines = (await said).split('\n').filter(Boolean)
     if ((await child.exited) !== 0) throw new CommandError(failureOf(lines))
     // Obstacles are told from the answer itself.
-    for (const line of lines) if (!line.includes('nothing was changed: ')) this.warn(line.replace(/^Warning: /, ''))
+    for (const line of lines) if (!isObstacleWarning(line)) this.warn(line.replace(/^Warning: /, ''))
   }
 }
 

@@ -3,6 +3,7 @@ import type { EventSink, EventType } from '../../../../api/client/event/event-si
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { startThread } from '../../../../mesh/thread/thread.ts'
+import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { contains, parseAddress } from '../../../network/address/address.ts'
 import { RouteNetlink } from '../../../network/netlink/route.ts'
@@ -52,10 +53,15 @@ export class Announcer {
   #api: ApiAddress[] = []
   #refused: Fault[] = []
   #told = new Set<string>()
-  #timer: ReturnType<typeof setTimeout> | undefined
-  #isDue = false
+  readonly #reconciler = new Reconciler({
+    reconcile: () => {
+      this.#look()
+      return this.#plan.addresses.length + this.#api.length > 0 ? lookMs : undefined
+    },
+    failed: ({ message }) => this.#options.log.error('addresses cannot be announced; trying again', { error: message }),
+    retry: lookMs,
+  })
   #isTellingNetworks = false
-  #isStopped = false
 
   constructor(options: AnnouncerOptions) {
     this.#options = options
@@ -70,14 +76,14 @@ export class Announcer {
       tell,
       options.log,
     )
-    options.access.followServices((key) => this.#services.has(key) && this.#lookSoon())
+    options.access.followServices((key) => this.#services.has(key) && this.#reconciler.wake())
   }
 
   set(plan: Plan, api: ApiAddress[]): void {
     this.#plan = plan
     this.#services = new Set(plan.addresses.flatMap(({ services }) => services))
     this.#api = api
-    this.#lookSoon()
+    this.#reconciler.wake()
   }
 
   /** By address, the node that answers; known of those for which this node would. */
@@ -95,25 +101,9 @@ export class Announcer {
 
   /** Other nodes take over at once. */
   async stop(): Promise<void> {
-    this.#isStopped = true
-    clearTimeout(this.#timer)
+    void this.#reconciler.stop()
     await Promise.all([this.#wires.stop(), this.#relays.stop()])
     this.#netlink.close()
-  }
-
-  #lookSoon(): void {
-    if (this.#isDue || this.#isStopped) return
-    this.#isDue = true
-    clearTimeout(this.#timer)
-    this.#timer = setTimeout(() => {
-      this.#isDue = false
-      if (this.#plan.addresses.length + this.#api.length > 0) this.#timer = setTimeout(() => this.#lookSoon(), lookMs)
-      try {
-        this.#look()
-      } catch (error) {
-        this.#options.log.error('addresses cannot be announced; trying again', { error: (error as Error).message })
-      }
-    })
   }
 
   #look(): void {

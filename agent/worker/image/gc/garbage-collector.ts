@@ -1,6 +1,7 @@
 import { readFile, rename, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { Reconciler } from '../../../framework/reconciler.ts'
 import type { PodRuntimeState, PodWorkerState } from '../../model/state.ts'
 import { allContainers, imageVolumes } from '../../model/state.ts'
 import { readImageArchive } from '../../oci/archive.ts'
@@ -44,8 +45,15 @@ export class ImageGarbageCollector {
   /** When each image was last used, as recorded before the agent restarted. */
   #usedBefore: Record<string, number> | undefined
   #savedUse = ''
-  #timer: ReturnType<typeof setInterval> | undefined
-  readonly #running = new Map<string, Promise<unknown>>()
+  /** One for each job: freeing a full disk must not wait for a file from another site. */
+  readonly #reconcilers = (['collect', 'verify'] as const).map(
+    (job) =>
+      new Reconciler({
+        reconcile: () => this[job]().then(() => intervalMs),
+        failed: (error) => this.#options.log.debug('images not looked at', { job, error: runtimeMessage(error) }),
+        retry: intervalMs,
+      }),
+  )
 
   constructor(options: ImageGcOptions) {
     this.#options = options
@@ -54,26 +62,12 @@ export class ImageGarbageCollector {
   }
 
   start(): void {
-    this.#timer = setInterval(() => {
-      // Separate loops, so that freeing a full disk does not wait for a file from another site.
-      for (const job of ['collect', 'verify'] as const) {
-        if (this.#running.has(job)) continue
-        const failed = (error: unknown) =>
-          this.#options.log.debug('images not looked at', { job, error: runtimeMessage(error) })
-        this.#running.set(
-          job,
-          this[job]()
-            .catch(failed)
-            .finally(() => this.#running.delete(job)),
-        )
-      }
-    }, intervalMs)
+    for (const reconciler of this.#reconcilers) reconciler.wakeAfter(intervalMs)
   }
 
   async stop(): Promise<void> {
-    clearInterval(this.#timer)
     this.#stopping.abort()
-    await Promise.all(this.#running.values())
+    await Promise.all(this.#reconcilers.map((reconciler) => reconciler.stop()))
   }
 
   /** Runs one collection. With `isShort` (disk pressure), removes every removable image. */
