@@ -7,7 +7,7 @@ import { unpackContainerd2 } from '../../test/fixtures/containerd-2.ts'
 import { makeImages } from '../../test/fixtures/images/make.ts'
 import { openPayload } from '../payload/payload.ts'
 import { Images } from './image/images.ts'
-import { readHostFacts } from './runtime/host.ts'
+import { readHostCapabilities } from './runtime/host-capabilities.ts'
 import { loadPauseImage, type OpenRuntime, openRuntime } from './runtime/open-runtime.ts'
 import { shimsOf } from './runtime/orphaned-shims.ts'
 import { testInNamespace } from './test/namespace.ts'
@@ -43,7 +43,7 @@ testInNamespace(
       const path = (name: string) =>
         ['bin', 'bin/containerd'].includes(name) ? join(programs, name) : payload.path(name)
       const options = { payload: { ...payload, path }, cniConfiguration, clock: systemClock, log }
-      runtime = await openRuntime(options, join(outside, 'data'), outsideState, readHostFacts(outside))
+      runtime = await openRuntime(options, join(outside, 'data'), outsideState, readHostCapabilities(outside))
       await loadPauseImage(runtime)
       const images = new Images(runtime.connection, runtime.registry, systemClock, log)
       for (const file of makeImages(['busybox', 'nginx-1'])) await images.importArchive(file)

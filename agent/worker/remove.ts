@@ -7,7 +7,7 @@ import { cleanKubeletDirectory } from './plugin/kubelet-directory.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
 import type { RuntimeConnection } from './runtime/connection.ts'
 import { runtimeMessage } from './runtime/connection.ts'
-import { readHostFacts } from './runtime/host.ts'
+import { readHostCapabilities } from './runtime/host-capabilities.ts'
 import { openRuntime, type RuntimeOptions, runtimeSocketOf } from './runtime/open-runtime.ts'
 import { removeWithTask } from './runtime/orphaned-task.ts'
 import { runtimeProcesses } from './runtime/runtime-processes.ts'
@@ -32,7 +32,7 @@ export async function removeWorker(options: RemoveWorkerOptions): Promise<void> 
   const { log, cgroupRoot = '' } = options
   const dataDirectory = resolve(options.dataDirectory)
   const stateDirectory = options.stateDirectory ?? stateDirectoryOf(dataDirectory)
-  let facts = readHostFacts(dataDirectory)
+  let facts = readHostCapabilities(dataDirectory)
   try {
     const runtime = await openRuntime(options, dataDirectory, stateDirectory, facts)
     facts = runtime.facts

@@ -9,7 +9,7 @@ import { pods } from '../../api/schema/generated/resources.ts'
 import { runtimeSettings } from '../../mesh/thread/runtime-settings.ts'
 import { quantile } from '../../scripts/benchmark/quantile.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
-import { readHostFacts } from './runtime/host.ts'
+import { readHostCapabilities } from './runtime/host-capabilities.ts'
 import { insideNamespace } from './test/namespace.ts'
 import { stateDirectoryOf, TestNode } from './test/node.ts'
 
@@ -96,7 +96,7 @@ function cpuUse(node: TestNode): CpuUse {
 /** Milliseconds of processor time to read what the containers of all pods have used, as the node does every 10 s. */
 async function readCounters(node: TestNode): Promise<number> {
   const { items } = await node.client.resource(pods, 'default').list()
-  const cgroups = new PodCgroups(readHostFacts(node.directory), `/${basename(node.directory)}`, '', node.log)
+  const cgroups = new PodCgroups(readHostCapabilities(node.directory), `/${basename(node.directory)}`, '', node.log)
   const rounds = 20
   const before = process.cpuUsage()
   for (let round = 0; round < rounds; round++) {

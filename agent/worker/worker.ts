@@ -25,7 +25,7 @@ import { Prober } from './probe/prober.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
 import { runtimeMessage } from './runtime/connection.ts'
 import type { VersionResponse } from './runtime/generated/cri/api_pb.ts'
-import { readHostFacts } from './runtime/host.ts'
+import { readHostCapabilities } from './runtime/host-capabilities.ts'
 import { type OpenRuntime, openRuntime, runtimeSocketOf } from './runtime/open-runtime.ts'
 import { stateDirectoryOf } from './runtime/state-directory.ts'
 import { ServiceAccountTokens } from './volume/driver/service-account-token.ts'
@@ -45,7 +45,7 @@ export async function startWorker(options: WorkerOptions): Promise<Worker> {
   const dataDirectory = resolve(options.dataDirectory)
   const stateDirectory = options.stateDirectory ?? stateDirectoryOf(dataDirectory)
   for (const directory of [dataDirectory, stateDirectory]) mkdirSync(directory, { recursive: true, mode: 0o700 })
-  const runtime = await openRuntime(options, dataDirectory, stateDirectory, readHostFacts(dataDirectory))
+  const runtime = await openRuntime(options, dataDirectory, stateDirectory, readHostCapabilities(dataDirectory))
   const aborted = untilAborted(options.signal)
   let worker: NodeWorker | undefined
   try {

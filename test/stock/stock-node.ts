@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { openPayload } from '../../agent/payload/payload.ts'
 import { Images } from '../../agent/worker/image/images.ts'
-import { readHostFacts } from '../../agent/worker/runtime/host.ts'
+import { readHostCapabilities } from '../../agent/worker/runtime/host-capabilities.ts'
 import { loadPauseImage, type OpenRuntime, openRuntime } from '../../agent/worker/runtime/open-runtime.ts'
 import { removeNode, stateDirectoryOf, testLogger, testWorkerOptions } from '../../agent/worker/test/node.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
@@ -38,7 +38,7 @@ export class StockNode {
     const { cniConfiguration } = testWorkerOptions(directory, payload, log)
     const options = { payload, cniConfiguration, clock: systemClock, log }
     const data = join(directory, 'worker')
-    const runtime = await openRuntime(options, data, stateDirectoryOf(directory), readHostFacts(directory))
+    const runtime = await openRuntime(options, data, stateDirectoryOf(directory), readHostCapabilities(directory))
     this.#runtime = runtime
     await loadPauseImage(runtime)
     const images = new Images(runtime.connection, runtime.registry, systemClock, log)

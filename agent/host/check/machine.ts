@@ -1,6 +1,6 @@
 /** What a machine offers, judged from what its /proc and /sys say: pure, so that any machine can be a test. */
 
-import { type ControllerFacts, missingControllers } from '../../worker/runtime/cgroup-controllers.ts'
+import { type CgroupControllerInfo, missingControllers } from '../../worker/runtime/cgroup-controllers.ts'
 import { type Finding, fail, lack, ok } from './finding.ts'
 
 /** What was read from a machine. */
@@ -11,7 +11,7 @@ export interface MachineFacts {
   glibcVersion: string | undefined
   /** Text of /proc/self/mounts. */
   mounts: string
-  controllers: ControllerFacts
+  controllers: CgroupControllerInfo
   /** CapEff of /proc/self/status, as a number. */
   capabilities: bigint
   /** Whether an nftables table can be made here (tried in a network namespace of its own), or why not. */
@@ -56,7 +56,7 @@ function judgeCgroups(mounts: string): Finding {
   return fail('cgroups', 'none mounted', 'no container can run; mount cgroup2 at /sys/fs/cgroup')
 }
 
-function judgeControllers(facts: ControllerFacts): Finding[] {
+function judgeControllers(facts: CgroupControllerInfo): Finding[] {
   const item = 'cgroup controllers'
   const missing = missingControllers(facts)
   if (missing.length === 0) return [ok(item, 'cpu, memory, pids')]

@@ -9,7 +9,7 @@ import { NftProgram, packedNft } from '../../network/nftables/nft-program.ts'
 import { PolicyTable } from '../../network/policy/policy-table.ts'
 import { tableScript } from '../../network/policy/script.ts'
 import type { Payload } from '../../payload/payload.ts'
-import { readControllerFacts } from '../../worker/runtime/cgroup-controllers.ts'
+import { readCgroupControllerInfo } from '../../worker/runtime/cgroup-controllers.ts'
 import { type MachineFacts, neededFiles } from './machine.ts'
 
 type Attempt = { works: true } | { works: false; reason: string }
@@ -105,7 +105,7 @@ export async function probeMachine(directory: string, payload: Payload | undefin
     kernelRelease: release(),
     glibcVersion: String(libc.gnu_get_libc_version()),
     mounts: readFileSync('/proc/self/mounts', 'utf8'),
-    controllers: readControllerFacts(),
+    controllers: readCgroupControllerInfo(),
     capabilities: BigInt(`0x${/^CapEff:\s*([0-9a-f]+)/m.exec(status)?.[1] ?? '0'}`),
     hasTunDevice: existsSync('/dev/net/tun'),
     hasLibseccomp: hasLibrary('libseccomp.so.2'),

@@ -5,7 +5,7 @@ import { type ComponentSources, workerOptions } from '../../cluster/component-op
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
-import { controllerWarnings, readControllerFacts } from '../../worker/runtime/cgroup-controllers.ts'
+import { controllerWarnings, readCgroupControllerInfo } from '../../worker/runtime/cgroup-controllers.ts'
 import type { WorkerOptions } from '../../worker/worker.ts'
 import { storageMetrics } from '../metrics/storage.ts'
 
@@ -40,7 +40,7 @@ export async function start(node: Needs): Promise<Started> {
     policiesStand: node.policiesStand,
   })
   node.podStreams.connect(worker.podStreams)
-  const ofCgroups = controllerWarnings(readControllerFacts())
+  const ofCgroups = controllerWarnings(readCgroupControllerInfo())
   return {
     stop: () => worker.stop(),
     status: async () => ({ pulls: await worker.pulls() }),

@@ -10,7 +10,7 @@ import { allocatableOf, capacityOf, type MachineInfo } from '../node/node-object
 import { withoutMemorySettings } from '../runtime/cgroup-controllers.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import type { ContainerConfig, LinuxResources } from '../runtime/cri-types.ts'
-import type { HostFacts } from '../runtime/host.ts'
+import type { HostCapabilities } from '../runtime/host-capabilities.ts'
 import type { ResourceDemand } from './allocation/alignment.ts'
 import { assign } from './allocation/assignment.ts'
 import { AllocationCheckpoint } from './allocation/checkpoint.ts'
@@ -23,7 +23,7 @@ import { swapBytesOf } from './swap.ts'
 
 export interface HardwareContext extends DeviceContext {
   machine: MachineInfo
-  facts: HostFacts
+  facts: HostCapabilities
 }
 
 const readSwapBytes = () => readMeminfoBytes('/proc/meminfo', 'SwapTotal')

@@ -150,6 +150,6 @@ export function shareMounts(directory: string): void {
   mount('', directory, '', mountFlags.shared | mountFlags.recursive)
 }
 
-export function makeFifo(path: string): void {
+export function createFifo(path: string): void {
   check(libc.mkfifo(text(path), 0o600), `cannot make a FIFO at ${path}`)
 }

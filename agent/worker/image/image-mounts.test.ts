@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { writeImageArchive } from '../../../test/fixtures/images/archive.ts'
 import { until } from '../../../test/lab/until.ts'
 import { connectRuntime, containerdHeaders, type RuntimeConnection } from '../runtime/connection.ts'
-import { readHostFacts } from '../runtime/host.ts'
+import { readHostCapabilities } from '../runtime/host-capabilities.ts'
 import { testOnNode } from '../test/namespace.ts'
 import { stateDirectoryOf } from '../test/node.ts'
 import { forever, isReady, shell, statusOf } from '../test/pod.ts'
@@ -32,7 +32,7 @@ testOnNode('volumes that are images', import.meta.path, { images: ['busybox'] },
   const snapshots = async () => {
     const keys: string[] = []
     for await (const { info } of connection.snapshots.list(
-      { snapshotter: readHostFacts(node.directory).snapshotter },
+      { snapshotter: readHostCapabilities(node.directory).snapshotter },
       { headers: containerdHeaders },
     ))
       keys.push(...info.map((one) => one.name).filter((key) => key.startsWith('skein-volume/')))

@@ -1,9 +1,9 @@
 import { expect, test } from 'bun:test'
 import { containerResources } from '../container-config/configuration.ts'
 import {
-  type ControllerFacts,
+  type CgroupControllerInfo,
   missingControllers,
-  readControllerFacts,
+  readCgroupControllerInfo,
   withoutMemorySettings,
 } from './cgroup-controllers.ts'
 
@@ -11,10 +11,10 @@ const available = ['cpuset', 'cpu', 'io', 'pids']
 const raspberryPiFile = '/boot/firmware/cmdline.txt'
 
 test('the machine that runs the container tests lacks no controller', () => {
-  expect(missingControllers(readControllerFacts())).toEqual([])
+  expect(missingControllers(readCgroupControllerInfo())).toEqual([])
 })
 
-test.each<[string, Omit<ControllerFacts, 'available'>, string]>([
+test.each<[string, Omit<CgroupControllerInfo, 'available'>, string]>([
   [
     'Raspberry Pi OS as it comes',
     { kernelCommandLine: 'reboot=w cgroup_disable=memory rootwait\n', raspberryPiFile },

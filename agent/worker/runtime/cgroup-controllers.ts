@@ -13,7 +13,7 @@ const costs = {
 export type Controller = keyof typeof costs
 
 /** What was read from a machine. */
-export interface ControllerFacts {
+export interface CgroupControllerInfo {
   /** The controllers that can be used here. */
   available: string[]
   /** /proc/cmdline. */
@@ -28,7 +28,7 @@ export interface MissingController {
   remedy: string
 }
 
-export function readControllerFacts(): ControllerFacts {
+export function readCgroupControllerInfo(): CgroupControllerInfo {
   const unified = '/sys/fs/cgroup/cgroup.controllers'
   // With version 1, each mount names its controllers among its options.
   const mounts = readFileSync('/proc/self/mounts', 'utf8').split('\n')
@@ -44,12 +44,12 @@ export function readControllerFacts(): ControllerFacts {
 }
 
 /** Pure. */
-export function missingControllers(facts: ControllerFacts): MissingController[] {
+export function missingControllers(facts: CgroupControllerInfo): MissingController[] {
   const missing = (Object.keys(costs) as Controller[]).filter((name) => !facts.available.includes(name))
   return missing.map((name) => ({ name, cost: costs[name], remedy: remedyFor(name, facts) }))
 }
 
-function remedyFor(name: Controller, { kernelCommandLine, raspberryPiFile }: ControllerFacts): string {
+function remedyFor(name: Controller, { kernelCommandLine, raspberryPiFile }: CgroupControllerInfo): string {
   const words = kernelCommandLine.trim().split(/\s+/)
   // The firmware itself puts cgroup_disable=memory before what the file says, so there is nothing to remove from it.
   if (raspberryPiFile !== undefined) {
@@ -70,7 +70,7 @@ function remedyFor(name: Controller, { kernelCommandLine, raspberryPiFile }: Con
 }
 
 /** For `skein status`. Controllers change only with a reboot. */
-export const controllerWarnings = (facts: ControllerFacts): Warning[] =>
+export const controllerWarnings = (facts: CgroupControllerInfo): Warning[] =>
   missingControllers(facts).map(cgroupControllerMissing)
 
 /** For a kernel without the memory controller, where runc starts no container that has any memory setting. */

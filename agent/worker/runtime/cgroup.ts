@@ -23,7 +23,7 @@ import {
   podCpuAndMemory,
 } from '../model/resources.ts'
 import { type CgroupUsage, readContainerUsage } from './cgroup-usage.ts'
-import type { HostFacts } from './host.ts'
+import type { HostCapabilities } from './host-capabilities.ts'
 import { runtimeCommandLine } from './runtime-processes.ts'
 import { setSlice, stopSlice } from './systemd-slice.ts'
 
@@ -31,7 +31,7 @@ const hierarchy = '/sys/fs/cgroup'
 
 /** Manages the cgroups above containers: `kubepods`, one per QoS class, and one per pod. */
 export class PodCgroups {
-  readonly #facts: HostFacts
+  readonly #facts: HostCapabilities
   /** '' on a node of its own, e.g. `/test` for a second one on the same machine. */
   readonly #root: string
   /** Of the runtime that makes this node's containers. */
@@ -42,7 +42,13 @@ export class PodCgroups {
   readonly #hasOwnCpus: ((pod: Pod) => boolean) | undefined
 
   /** @param hasOwnCpus such pods have no quota */
-  constructor(facts: HostFacts, root: string, socketPath: string, log: Logger, hasOwnCpus?: (pod: Pod) => boolean) {
+  constructor(
+    facts: HostCapabilities,
+    root: string,
+    socketPath: string,
+    log: Logger,
+    hasOwnCpus?: (pod: Pod) => boolean,
+  ) {
     this.#hasOwnCpus = hasOwnCpus
     this.#facts = facts
     this.#root = root

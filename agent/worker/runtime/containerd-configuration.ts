@@ -1,5 +1,5 @@
 import type { RegistryDirectories } from '../oci/registry.ts'
-import type { HostFacts } from './host.ts'
+import type { HostCapabilities } from './host-capabilities.ts'
 
 export interface ContainerdPaths {
   /** Images, snapshots and metadata: kept over reboots. */
@@ -23,7 +23,7 @@ const quote = (value: string) => JSON.stringify(value)
  */
 export function containerdConfiguration(
   paths: ContainerdPaths,
-  facts: HostFacts,
+  facts: HostCapabilities,
   pauseImage: string,
   revision: string,
 ): string {

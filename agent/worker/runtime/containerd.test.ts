@@ -7,7 +7,7 @@ import { hasRoot } from '../../../test/lab/root.ts'
 import { embeddedPayload } from '../../payload/embedded.ts'
 import { openPayload, type Payload } from '../../payload/payload.ts'
 import { Containerd } from './containerd.ts'
-import { readHostFacts } from './host.ts'
+import { readHostCapabilities } from './host-capabilities.ts'
 import { shimsOf } from './orphaned-shims.ts'
 
 /** Waits for its input to end, whatever else its command line says. */
@@ -44,7 +44,7 @@ describe.if(hasRoot && embeddedPayload() !== undefined)('containerd of the execu
       clock: systemClock,
       cniConfiguration: join(scratch, 'cni'),
       registries: { configuration: join(scratch, 'certs.d'), imports: join(scratch, 'imports') },
-      facts: readHostFacts(scratch),
+      facts: readHostCapabilities(scratch),
       log: silentLogger,
     })
     return last

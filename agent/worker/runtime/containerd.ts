@@ -20,7 +20,7 @@ import type { Payload } from '../../payload/payload.ts'
 import type { RegistryDirectories } from '../oci/registry.ts'
 import { connectRuntime, type RuntimeConnection, runtimeMessage } from './connection.ts'
 import { containerdConfiguration } from './containerd-configuration.ts'
-import type { HostFacts } from './host.ts'
+import type { HostCapabilities } from './host-capabilities.ts'
 import { runtimeCommandLine, runtimeProcesses } from './runtime-processes.ts'
 
 export interface ContainerdOptions {
@@ -32,7 +32,7 @@ export interface ContainerdOptions {
   cniConfiguration: string
   registries: RegistryDirectories
   pauseImage: string
-  facts: HostFacts
+  facts: HostCapabilities
   clock: Clock
   /** Ends the start. */
   signal?: AbortSignal

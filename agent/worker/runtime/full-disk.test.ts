@@ -4,14 +4,14 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SmallDisk } from '../../../test/lab/small-disk.ts'
-import { readHostFacts } from './host.ts'
+import { readHostCapabilities } from './host-capabilities.ts'
 
 test('a full disk does not change the snapshotter', async () => {
   const root = mkdtempSync(join(tmpdir(), 'skein-full-'))
   const worker = join(root, 'worker')
   const disk = await SmallDisk.mount(worker, 8)
   try {
-    expect(readHostFacts(worker).snapshotter).toBe('overlayfs')
+    expect(readHostCapabilities(worker).snapshotter).toBe('overlayfs')
     const store = join(worker, 'containerd/io.containerd.snapshotter.v1.overlayfs')
     mkdirSync(store, { recursive: true })
     writeFileSync(join(store, 'metadata.db'), '')
@@ -20,7 +20,7 @@ test('a full disk does not change the snapshotter', async () => {
     expect(() => {
       for (let index = 0; ; index++) mkdirSync(join(worker, `${index}`))
     }).toThrow('ENOSPC')
-    expect(readHostFacts(worker).snapshotter).toBe('overlayfs')
+    expect(readHostCapabilities(worker).snapshotter).toBe('overlayfs')
   } finally {
     await disk.unmount()
     rmSync(root, { recursive: true })

@@ -10,7 +10,7 @@ import { systemClock } from '../../../mesh/clock/clock.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { hasRoot } from '../../../test/lab/root.ts'
 import { CgroupDriver, RuntimeService } from './generated/cri/api_pb.ts'
-import type { HostFacts } from './host.ts'
+import type { HostCapabilities } from './host-capabilities.ts'
 import { openRuntime } from './open-runtime.ts'
 
 test.if(hasRoot)("a runtime's socket that another user serves gets no pods", async () => {
@@ -29,7 +29,7 @@ test.if(hasRoot)("a runtime's socket that another user serves gets no pods", asy
       { ...options, clock: systemClock, log: silentLogger },
       directory,
       directory,
-      {} as HostFacts,
+      {} as HostCapabilities,
     )
     const said = await opening.then(String, (error: Error) => error.message)
     expect(said).toStartWith(`${socket} is served by user 12345`)
@@ -56,7 +56,7 @@ test.each([
   const socket = join(directory, 'cri.sock')
   await new Promise<void>((resolve) => server.listen(socket, resolve))
   const options = { runtimeEndpoint: socket, cniConfiguration: directory, clock: systemClock, log: silentLogger }
-  const facts = { cgroupDriver: 'as the host' } as unknown as HostFacts
+  const facts = { cgroupDriver: 'as the host' } as unknown as HostCapabilities
   const runtime = await openRuntime(options, directory, directory, facts)
   expect(runtime.facts.cgroupDriver as string).toBe(driver)
   await runtime.close(false)

@@ -9,7 +9,7 @@ import { ImageRegistry } from '../oci/registry.ts'
 import { connectRuntime, isCode, type RuntimeConnection, runtimeMessage } from './connection.ts'
 import { Containerd } from './containerd.ts'
 import { CgroupDriver } from './generated/cri/api_pb.ts'
-import type { HostFacts } from './host.ts'
+import type { HostCapabilities } from './host-capabilities.ts'
 
 export interface RuntimeOptions {
   /** The runtime inside the executable; not needed with `runtimeEndpoint`. */
@@ -33,7 +33,7 @@ export function runtimeSocketOf({ runtimeEndpoint }: RuntimeOptions, stateDirect
 export interface OpenRuntime {
   connection: RuntimeConnection
   /** Of the host, as this runtime has them. */
-  facts: HostFacts
+  facts: HostCapabilities
   containerd?: Containerd
   registry?: ImageRegistry
   /** In which it unpacks images, where that is containerd's and keeps them as folders. */
@@ -48,7 +48,7 @@ export async function openRuntime(
   options: RuntimeOptions,
   dataDirectory: string,
   stateDirectory: string,
-  facts: HostFacts,
+  facts: HostCapabilities,
 ): Promise<OpenRuntime> {
   const { runtimeEndpoint, payload, clock, signal, log } = options
   if (runtimeEndpoint) {
@@ -102,7 +102,7 @@ export async function openRuntime(
 }
 
 /** Undefined where the runtime does not say it: containerd does from 2.0 on. */
-async function cgroupDriverOf({ runtime }: RuntimeConnection): Promise<HostFacts['cgroupDriver'] | undefined> {
+async function cgroupDriverOf({ runtime }: RuntimeConnection): Promise<HostCapabilities['cgroupDriver'] | undefined> {
   try {
     const { linux } = await runtime.runtimeConfig({}, { timeoutMs: 10_000 })
     return linux && (linux.cgroupDriver === CgroupDriver.SYSTEMD ? 'systemd' : 'cgroupfs')

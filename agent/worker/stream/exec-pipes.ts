@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import type { ExecOptions } from '../../../api/server/pod/pod-streams.ts'
 import { StopSignal } from '../../../mesh/concurrency/stop-signal.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
-import { makeFifo } from '../host/mount.ts'
+import { createFifo } from '../host/mount.ts'
 
 /** Output that background children of the command hold open is not waited for longer than this. */
 const drainMs = 5000
@@ -31,7 +31,7 @@ export class ExecPipes {
     this.#own = new OwnDirectory(dirname(folder))
     const make = (name: string, wanted: boolean, otherwise: string) => {
       if (!wanted) return otherwise
-      makeFifo(join(folder, name))
+      createFifo(join(folder, name))
       return join(folder, name)
     }
     this.paths = {

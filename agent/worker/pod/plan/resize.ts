@@ -41,7 +41,7 @@ export function computeResizeActions(pod: Pod, runtime: PodRuntimeState, memory:
   return need
 }
 
-export const hasResizeActions = ({ restart, update }: ResizeActions): boolean => restart.length + update.length > 0
+export const needsResize = ({ restart, update }: ResizeActions): boolean => restart.length + update.length > 0
 
 /** The pod with the current resources of the containers that are about to be updated. */
 export function podBeforeResize(pod: Pod, update: readonly ContainerResize[]): Pod {

@@ -10,7 +10,7 @@ import {
   actuatedSize,
   type ContainerResize,
   computeResizeActions,
-  hasResizeActions,
+  needsResize,
   podBeforeResize,
 } from '../plan/resize.ts'
 import { readResizeCheckpoint, writeResizeCheckpoint } from './checkpoint.ts'
@@ -63,7 +63,7 @@ export class PodResizer {
       if (resize.pending) this.#neighbourhood.roomMade()
       resize.pending = undefined
     } else this.#ask(wanted)
-    if (hasResizeActions(computeResizeActions(this.sized, runtime, memory))) {
+    if (needsResize(computeResizeActions(this.sized, runtime, memory))) {
       resize.progress ??= { generation: pod.metadata!.generation, retryAtMs: 0 }
     } else if (resize.progress) {
       this.#tell('Normal', 'ResizeCompleted', 'Pod resize completed', resize.progress.generation)

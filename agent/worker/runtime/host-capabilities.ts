@@ -2,10 +2,10 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, statfsSync } from 'no
 import { join } from 'node:path'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { mount, unmount } from '../host/mount.ts'
-import { readControllerFacts } from './cgroup-controllers.ts'
+import { readCgroupControllerInfo } from './cgroup-controllers.ts'
 
 /** The container features that this machine supports, found by probing. */
-export interface HostFacts {
+export interface HostCapabilities {
   cgroupVersion: 1 | 2
   /** The memory controller is there: Raspberry Pi OS boots without it. */
   limitsMemory: boolean
@@ -20,13 +20,13 @@ export interface HostFacts {
 
 const capSysResource = 24n
 
-export function readHostFacts(directory: string): HostFacts {
+export function readHostCapabilities(directory: string): HostCapabilities {
   const mounts = readFileSync('/proc/self/mounts', 'utf8')
   const capabilities = /^CapEff:\s*([0-9a-f]+)/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1] ?? '0'
   const version = cgroupVersion(mounts)
   return {
     cgroupVersion: version,
-    limitsMemory: readControllerFacts().available.includes('memory'),
+    limitsMemory: readCgroupControllerInfo().available.includes('memory'),
     limitsSwap: existsSync(swapFile(version)),
     cgroupDriver: cgroupDriver(),
     snapshotter: canMountOverlay(directory) ? 'overlayfs' : 'native',
@@ -46,7 +46,7 @@ function swapFile(version: 1 | 2): string {
   return join('/sys/fs/cgroup', own, 'memory.swap.max')
 }
 
-function cgroupDriver(): HostFacts['cgroupDriver'] {
+function cgroupDriver(): HostCapabilities['cgroupDriver'] {
   const systemd = existsSync('/run/systemd/system') && existsSync('/run/dbus/system_bus_socket')
   return systemd ? 'systemd' : 'cgroupfs'
 }
