@@ -20,13 +20,24 @@ test('no two files of the product import each other, for a type neither', () => 
   expect(mended).toEqual([])
 })
 
-test('arrows between the folders of api/ go one way, at any depth', () => {
+/** Groups of folders below `area` that import each other. With `depth`, deeper folders count as their ancestor. */
+function folderCycles(area: string, depth?: number): string[][] {
   const files = sourceFiles().filter(
-    (file) => /^api\/.*\.ts$/.test(file) && !file.endsWith('.d.ts') && !isOfTests(file),
+    (file) => file.startsWith(`${area}/`) && /\.tsx?$/.test(file) && !file.endsWith('.d.ts') && !isOfTests(file),
   )
+  expect(files.length).toBeGreaterThan(100)
+  const folderOf = (file: string) => dirname(file).split('/').slice(0, depth).join('/')
   const arrows = files.flatMap((file) => readArrows(file, readSource(file)))
-  const folders = arrows.map(({ file, line, target }) => ({ file: dirname(file), line, target: dirname(target) }))
-  expect(importCircles(folders.filter(({ file, target }) => file !== target))).toEqual([])
+  const folders = arrows.map(({ file, line, target }) => ({ file: folderOf(file), line, target: folderOf(target) }))
+  return importCircles(folders.filter(({ file, target }) => file !== target))
+}
+
+test.each(['api', 'agent'])('imports between the folders of %s/ go one way, at any depth', (area) => {
+  expect(folderCycles(area)).toEqual([])
+})
+
+test('the top folders of agent/, each taken as a whole, import one way', () => {
+  expect(folderCycles('agent', 2)).toEqual([])
 })
 
 test('a circle is found by way of others, and only its own files are named', () => {
