@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'bun:test'
-import type { CommandEntry } from '../framework/command/command.ts'
-import { CommandError, type CommandModule } from '../framework/command/command.ts'
+import type { CommandEntry } from '../framework/command.ts'
+import { CommandError, type CommandModule } from '../framework/command.ts'
 import { runCommandLine, type Terminal } from './command-line.ts'
 import { commandTable } from './table.ts'
 

@@ -2,8 +2,6 @@ import { type Command, CommanderError } from 'commander'
 import { UnsafeFileError } from '../../mesh/identity/private-file.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { ConfigError } from '../config/setting.ts'
-import type { CommandEntry } from '../framework/command/command.ts'
-import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../framework/command/command.ts'
 import {
   addCommand,
   type DeclaredCommand,
@@ -11,6 +9,8 @@ import {
   findCommand,
   namesOf,
 } from '../framework/command/command-tree.ts'
+import type { CommandEntry } from '../framework/command.ts'
+import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../framework/command.ts'
 import { leadsToJournal } from '../framework/logging/journal.ts'
 import { openLogger } from '../framework/logging/logging.ts'
 import { applyConfiguration } from './configured-flags.ts'

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
 import { configDirectory } from '../config/location.ts'
-import { CommandError, type CommandModule, usageStatus } from '../framework/command/command.ts'
 import type { DeclaredCommand } from '../framework/command/command-tree.ts'
+import { CommandError, type CommandModule, usageStatus } from '../framework/command.ts'
 import { ownUnit, packagedUnit } from '../host/systemd/unit.ts'
 import type { GlobalFlags } from './flags/bare-program.ts'
 

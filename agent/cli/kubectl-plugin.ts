@@ -1,6 +1,6 @@
 import type { onNode } from '../feature/history/commands/history-command.ts'
 import { KubectlHistory } from '../feature/history/commands/kubectl-history.ts'
-import type { CommandEntry, CommandModule } from '../framework/command/command.ts'
+import type { CommandEntry, CommandModule } from '../framework/command.ts'
 import { commandTable } from './table.ts'
 
 const names = ['diff', 'log', 'restore', 'show', 'undo', 'why']

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'bun:test'
-import type { CommandEntry, CommandGroup, Subcommand } from '../framework/command/command.ts'
+import type { CommandEntry, CommandGroup, Subcommand } from '../framework/command.ts'
 import { runCommandLine } from './command-line.ts'
 
 /** Prints its name and what it was given. */

@@ -2,8 +2,8 @@
 
 import { type Command, Option } from 'commander'
 import { listed } from '../framework/command/choice.ts'
-import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../framework/command/command.ts'
 import { type DeclaredCommand, findCommand, subcommandsOf } from '../framework/command/command-tree.ts'
+import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../framework/command.ts'
 
 export interface SelectedSubcommand {
   command: DeclaredCommand

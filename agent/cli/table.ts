@@ -1,4 +1,4 @@
-import type { CommandEntry } from '../framework/command/command.ts'
+import type { CommandEntry } from '../framework/command.ts'
 import { nodeFeatures } from '../node/features.ts'
 
 /** The commands that belong to no feature. */

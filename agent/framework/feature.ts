@@ -6,7 +6,7 @@
 
 import type { MetricSample } from '../../api/server/metrics.ts'
 import type { AdminHandler, AdminHandlers, AdminRegistry } from './admin-rpc.ts'
-import type { CommandEntry } from './command/command.ts'
+import type { CommandEntry } from './command.ts'
 import type { Flags } from './flags.ts'
 import type { Runnable } from './runnable.ts'
 import type { ComponentName, NodeStatus } from './status.ts'

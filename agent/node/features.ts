@@ -13,8 +13,8 @@ import { publish } from '../feature/publish/feature.ts'
 import { siteCertificates } from '../feature/site-certificates/feature.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { FeatureList } from '../framework/feature.ts'
+import type { RunningFeatures } from '../framework/running-features.ts'
 import * as core from './components/manifests.ts'
-import type { RunningFeatures } from './running-features.ts'
 
 export interface NodeCalls {
   /** Aborted when the node shall stop, also while it starts. */

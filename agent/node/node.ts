@@ -1,13 +1,13 @@
 import { createPrivateDirectory } from '../../mesh/identity/private-file.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { type DataDirectory, dataDirectoryAt } from '../framework/data-directory.ts'
-import { nameInUse, rememberName } from '../framework/data-directory-path.ts'
+import { RunningFeatures } from '../framework/running-features.ts'
 import { assertNoneRuns, StatusBoard } from '../framework/status.ts'
 import type { FirstSecrets } from './components/first-secrets.ts'
-import { DiskReserve } from './disk-reserve.ts'
 import { type NodeCalls, nodeFeatures } from './features.ts'
 import type { NodeOptions } from './node-options.ts'
-import { RunningFeatures } from './running-features.ts'
+import { nameInUse, rememberName } from './storage/data-directory-path.ts'
+import { DiskReserve } from './storage/disk-reserve.ts'
 
 /** A running node. */
 export interface Node {

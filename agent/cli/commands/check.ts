@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { readAssignment } from '../../cluster/assignment/node-assignment.ts'
-import { CommandError, type CommandModule } from '../../framework/command/command.ts'
+import { CommandError, type CommandModule } from '../../framework/command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
 import { checkFirewall } from '../../host/check/firewall.ts'
 import { judgeMachine } from '../../host/check/machine.ts'

@@ -1,5 +1,5 @@
 import { choice } from '../../framework/command/choice.ts'
-import type { CommandModule } from '../../framework/command/command.ts'
+import type { CommandModule } from '../../framework/command.ts'
 import { bashCompletion } from '../shells/bash.ts'
 import { fishCompletion } from '../shells/fish.ts'
 import { zshCompletion } from '../shells/zsh.ts'

@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import { parseKeyring } from '../../../mesh/identity/keyring.ts'
 import { readPrivateFile } from '../../../mesh/identity/private-file.ts'
 import { createKubeconfig } from '../../cluster/certificate/kubeconfig.ts'
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
+import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
 import { readStatus } from '../../framework/status.ts'
 

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
-import type { CommandModule } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
+import type { CommandModule } from '../../framework/command.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { failureText } from '../../framework/health.ts'
 import { readStatus } from '../../framework/status.ts'

@@ -1,8 +1,8 @@
 import { createInterface } from 'node:readline/promises'
 import { assertNoQuorum } from '../../cluster/recovery/recover.ts'
 import { type RecoveryOutlook, recoverCall, recoveryOutlookCall } from '../../cluster/recovery/rpc.ts'
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
+import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 
 interface RecoverFlags extends RunningNodeFlags {
   fromThisNode?: boolean

@@ -3,8 +3,8 @@ import { parseEndpoint, resolveEndpoints } from '../../../mesh/swarm/endpoint.ts
 import { globalAddress } from '../../../mesh/swarm/open-node.ts'
 import { Rendezvous } from '../../../mesh/swarm/rendezvous.ts'
 import { openForRendezvous, parseClusterAllowance } from '../../feature/publish/rendezvous.ts'
-import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { untilSignal } from '../../framework/command/signal.ts'
+import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 
 interface RendezvousFlags {
   listen: string

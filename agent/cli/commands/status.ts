@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { CommandError, type CommandModule } from '../../framework/command/command.ts'
+import { CommandError, type CommandModule } from '../../framework/command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
 import { type NodeStatus, readStatus } from '../../framework/status.ts'
 import { statusText } from './status-text.ts'

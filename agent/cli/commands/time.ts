@@ -1,6 +1,6 @@
 import { correctTimeCall, showTimeCall } from '../../cluster/rpc.ts'
-import type { CommandGroup, Subcommand } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
+import type { CommandGroup, Subcommand } from '../../framework/command.ts'
 
 const show: Subcommand<RunningNodeFlags> = {
   name: 'show',

@@ -1,8 +1,8 @@
 import type { Command } from 'commander'
 import type { createTokenCall } from '../../cluster/rpc.ts'
 import type { RequestOf } from '../../framework/admin-rpc.ts'
-import { CommandError } from '../../framework/command/command.ts'
 import { parseDuration } from '../../framework/command/duration.ts'
+import { CommandError } from '../../framework/command.ts'
 
 /** The flags of the commands that create a join token. */
 export interface TokenFlags {

@@ -1,7 +1,7 @@
 import { createTokenCall, type ListedToken, listTokensCall, revokeTokenCall } from '../../cluster/rpc.ts'
-import type { CommandGroup, Subcommand } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
+import type { CommandGroup, Subcommand } from '../../framework/command.ts'
 import { declareTokenFlags, type TokenFlags, tokenRequest } from './token-flags.ts'
 
 const add: Subcommand<RunningNodeFlags & TokenFlags> = {

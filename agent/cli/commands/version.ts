@@ -1,4 +1,4 @@
-import type { CommandContext, CommandModule } from '../../framework/command/command.ts'
+import type { CommandContext, CommandModule } from '../../framework/command.ts'
 import { release } from '../../framework/release.ts'
 
 interface VersionFlags {

@@ -1,7 +1,7 @@
 import { basename } from 'node:path'
-import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
+import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../framework/command.ts'
 import { listVolumesCall, volumeManifestCall } from '../../worker/rpc.ts'
 
 const list: Subcommand<RunningNodeFlags> = {

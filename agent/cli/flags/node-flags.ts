@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander'
-import { CommandError, usageStatus } from '../../framework/command/command.ts'
+import { CommandError, usageStatus } from '../../framework/command.ts'
 import { type GivenFlags, OptionError } from '../../framework/flags.ts'
 import { type NodeOptions, nodeOptions, startFlags } from '../../node/node-options.ts'
 

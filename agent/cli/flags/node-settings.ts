@@ -7,7 +7,7 @@ import { locateComplaint, mergeEntries, readConfig } from '../../config/config-f
 import { defaultConfigFile, hasOwnConfigDirectory } from '../../config/location.ts'
 import type { ConfigEntry } from '../../config/parse-config.ts'
 import { flagsOf, isPathFlag, type SettingKeys, type Settings, settingsOf } from '../../config/setting.ts'
-import { CommandError, usageStatus } from '../../framework/command/command.ts'
+import { CommandError, usageStatus } from '../../framework/command.ts'
 import { defaultDataDirectory } from '../../framework/data-directory.ts'
 import { type InstalledUnit, installedUnit } from '../../host/systemd/installed-unit.ts'
 import type { NodeOptions } from '../../node/node-options.ts'

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { choice } from '../../framework/command/choice.ts'
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
+import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 
 /** Flags that are keys of a receiver's Secret, and those that name a file with the value of one. */
 const plainFlags = ['webhook', 'mail', 'smtp', 'from', 'user', 'after'] as const

@@ -1,5 +1,5 @@
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { declareDataDirectory, nodeLines, type RunningNodeFlags } from '../../framework/command/running-node.ts'
+import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { durationMs } from '../../framework/duration.ts'
 import type { SeenEvent } from './event-query.ts'
 

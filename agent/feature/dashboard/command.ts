@@ -1,5 +1,5 @@
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
+import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import type { OpenedPage } from './rpc.ts'
 
 interface Flags extends RunningNodeFlags {

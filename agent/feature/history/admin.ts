@@ -1,7 +1,7 @@
 import { type AdminHandler, handle } from '../../framework/admin-rpc.ts'
 import type { RootHistory } from './api/root-history.ts'
+import { diffCall, exportCall, followCall, logCall, reverseCall, showCall, whyCall } from './api/rpc.ts'
 import type { HistorySources } from './model/query-context.ts'
-import { diffCall, exportCall, followCall, logCall, reverseCall, showCall, whyCall } from './rpc.ts'
 
 /** Most nodes are never queried, so the code is loaded with the first request. */
 async function historyOf(sources: HistorySources): Promise<RootHistory> {

@@ -2,8 +2,8 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
 import { type Configuration, withEndpoints } from './haproxy/configuration.ts'
 import type { Haproxy } from './haproxy/haproxy.ts'
-import { pacing } from './pacing.ts'
 import type { Plan } from './plan/plan.ts'
+import { pacing } from './watch/pacing.ts'
 
 /**
  * Sends endpoint changes to the running HAProxy, independently of plans and reloads. While a new configuration loads or

@@ -24,7 +24,6 @@ import { passwordSocket, programDirectory, proxyDirectory } from './haproxy/path
 import { readCertificates } from './model/certificates.ts'
 import { backendtlspolicies, gatewayGroup, referencegrants, routeKinds } from './model/gateway-kinds.ts'
 import { digestOf } from './model/model.ts'
-import { pacing } from './pacing.ts'
 import { challengesName, createPlan, type Plan } from './plan/plan.ts'
 import { claimedPorts, hasIpv6, isFree, ownPods } from './ports.ts'
 import { changesPlan } from './relevance.ts'
@@ -32,6 +31,7 @@ import { type Overview, overviewOf } from './status/overview.ts'
 import { Reporter } from './status/reporter.ts'
 import { Unloadable } from './unloadable.ts'
 import { ingressFailed, ingressPortTaken, routeRefused } from './warnings.ts'
+import { pacing } from './watch/pacing.ts'
 import type { WatchedObjects } from './watch/watched-objects.ts'
 
 export interface IngressOptions {

@@ -1,7 +1,7 @@
 import { choice } from '../../framework/command/choice.ts'
-import type { CommandModule } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
+import type { CommandModule } from '../../framework/command.ts'
 import type { PoolList } from './rpc.ts'
 
 export const command: CommandModule<RunningNodeFlags> = {

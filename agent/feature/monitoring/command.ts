@@ -1,7 +1,7 @@
 import { writeYaml } from '../../../api/codec/yaml/write.ts'
 import { choice } from '../../framework/command/choice.ts'
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
+import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { type GrafanaDashboardName, grafanaDashboard, grafanaDashboardNames } from './grafana.ts'
 import type { OperatedPrometheus } from './installed.ts'
 import { monitoringObjects } from './manifests.ts'

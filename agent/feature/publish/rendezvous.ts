@@ -1,7 +1,7 @@
 /** `skein rendezvous --allow-publish`: publishing through a public host that is not a member of any cluster. */
 
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { CommandError, usageStatus } from '../../framework/command/command.ts'
+import { CommandError, usageStatus } from '../../framework/command.ts'
 import { type AllowList, parseAllowList } from './allow-list.ts'
 import { TunnelServer } from './tunnel-server.ts'
 

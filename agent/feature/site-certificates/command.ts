@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { choice } from '../../framework/command/choice.ts'
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command/command.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
+import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import type { CertificateListing, NewIssuer, Trust } from './rpc.ts'
 
 interface CertificateFlags extends RunningNodeFlags {

@@ -1,5 +1,5 @@
 import { Argument } from 'commander'
-import { CommandError, usageStatus } from './command.ts'
+import { CommandError, usageStatus } from '../command.ts'
 
 /** A required argument that is one of a few words; completions offer them. */
 export function choice(name: string, words: readonly [string, ...string[]]): Argument {

@@ -1,7 +1,7 @@
 /** Turns the commands' declarations into commander's tree, which parsing, help, completions and the manual page all read. */
 
 import { Command } from 'commander'
-import type { CommandGroup, CommandModule, CommandName, Examples } from './command.ts'
+import type { CommandGroup, CommandModule, CommandName, Examples } from '../command.ts'
 
 /** A command or subcommand in the tree. */
 export class DeclaredCommand extends Command {

@@ -1,5 +1,5 @@
+import { CommandError, usageStatus } from '../command.ts'
 import { durationMs } from '../duration.ts'
-import { CommandError, usageStatus } from './command.ts'
 
 /** `90s`, `30m`, `24h`, `7d` in milliseconds. Throws CommandError. */
 export function parseDuration(flag: string, text: string): number {

@@ -8,8 +8,8 @@ import {
   type RequestArgument,
 } from '../admin-rpc.ts'
 import { askAdmin, linesOf, NoNodeRuns, streamAdmin, streamAdminItems } from '../admin-socket/client.ts'
+import { CommandError } from '../command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../data-directory.ts'
-import { CommandError } from './command.ts'
 
 export interface RunningNodeFlags {
   dataDir: string

@@ -1,7 +1,7 @@
 import { serveAdmin } from '../../framework/admin-socket/server.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
-import type { RunningFeatures } from '../running-features.ts'
+import type { RunningFeatures } from '../../framework/running-features.ts'
 
 /** Answers this machine's root with what the parts answer. */
 export async function start({

@@ -3,8 +3,8 @@ import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
-import { DiskReserve } from '../disk-reserve.ts'
 import { diskReserveReleased } from '../status/warnings.ts'
+import { DiskReserve } from '../storage/disk-reserve.ts'
 
 /** A look reads file metadata only; it writes nothing while the reserve is whole. */
 const intervalMs = 10_000

@@ -4,7 +4,7 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
-import type { RunningFeatures } from '../running-features.ts'
+import type { RunningFeatures } from '../../framework/running-features.ts'
 import { StoreHealth, storeCheckIntervalMs } from '../status/store-health.ts'
 
 /** Reads the store again and again, and gives the failing health checks of all parts to /metrics. */

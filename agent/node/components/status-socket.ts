@@ -1,7 +1,7 @@
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
+import type { RunningFeatures } from '../../framework/running-features.ts'
 import { serveStatus } from '../../framework/status.ts'
-import type { RunningFeatures } from '../running-features.ts'
 
 /** Answers `skein status`, from the first moment. */
 export async function start({

@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs'
-import { CommandError } from '../../../framework/command/command.ts'
+import { CommandError } from '../../../framework/command.ts'
 import type { Exported } from '../export/commits.ts'
 import { commitText, fileText } from '../export/fast-import.ts'
 

@@ -1,13 +1,13 @@
 import type { Command } from 'commander'
-import type { CommandContext, CommandModule } from '../../../framework/command/command.ts'
 import {
   askNode,
   declareDataDirectory,
   nodeItems,
   type RunningNodeFlags,
 } from '../../../framework/command/running-node.ts'
+import type { CommandContext, CommandModule } from '../../../framework/command.ts'
 import type { History } from '../api/root-history.ts'
-import { diffCall, exportCall, followCall, logCall, reverseCall, showCall, whyCall } from '../rpc.ts'
+import { diffCall, exportCall, followCall, logCall, reverseCall, showCall, whyCall } from '../api/rpc.ts'
 
 /** A command that is the same as `skein` on a node and as `kubectl skein` anywhere. */
 export interface HistoryCommand<Flags> {

@@ -1,5 +1,5 @@
 import { linesOf } from '../../../framework/admin-socket/client.ts'
-import { CommandError } from '../../../framework/command/command.ts'
+import { CommandError } from '../../../framework/command.ts'
 import { isObstacleWarning } from '../api/obstacle-warning.ts'
 import type { History, ShowRequest } from '../api/root-history.ts'
 import {

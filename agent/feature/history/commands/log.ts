@@ -1,4 +1,4 @@
-import { CommandError, usageStatus } from '../../../framework/command/command.ts'
+import { CommandError, usageStatus } from '../../../framework/command.ts'
 import type { LoggedOperation, Moment, ShownOperation } from '../model/kinds.ts'
 import { momentForms, momentOf } from '../model/moment.ts'
 import type { LogRequest } from '../query/queries.ts'

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline'
 import { isatty } from 'node:tty'
 import type { Command } from 'commander'
-import { type CommandContext, CommandError } from '../../../framework/command/command.ts'
+import { type CommandContext, CommandError } from '../../../framework/command.ts'
 import type { History } from '../api/root-history.ts'
 import { nameText, type ReversalSpec, type ReversalStatus } from '../model/kinds.ts'
 import { diffText } from './diff.ts'

@@ -1,4 +1,4 @@
-import { CommandError, usageStatus } from '../../../framework/command/command.ts'
+import { CommandError, usageStatus } from '../../../framework/command.ts'
 import type { ShownOperation } from '../model/kinds.ts'
 import { diffText } from './diff.ts'
 import { onNode } from './history-command.ts'

@@ -1,4 +1,4 @@
-import { CommandError, usageStatus } from '../../../framework/command/command.ts'
+import { CommandError, usageStatus } from '../../../framework/command.ts'
 import { onNode } from './history-command.ts'
 import { declareReversalFlags, type ReversalFlags, runReversal } from './reversal.ts'
 import { revisionIn } from './show.ts'

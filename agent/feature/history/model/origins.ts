@@ -1,7 +1,7 @@
 import type { PastOperation, TransactionHistory } from '../../../../mesh/store/replicated/transaction-history.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
 import type { OperationPosition } from '../../../../mesh/store/view/rows.ts'
-import { decodeOperationKind } from '../operation-message.ts'
+import { decodeOperationKind } from './operation-message.ts'
 import { reasonsIn } from './reason.ts'
 import { nameOf } from './stored-object.ts'
 

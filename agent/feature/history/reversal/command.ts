@@ -3,12 +3,12 @@ import type { Revision } from '../../../../mesh/store/store.ts'
 import type { OperationPosition } from '../../../../mesh/store/view/rows.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { maxReadOperations } from '../model/log.ts'
+import { decodeOperationKind } from '../model/operation-message.ts'
 import { isByController, isOfStatus, type Outline, outlineOf, subjectOf } from '../model/origins.ts'
 import { rootUser } from '../model/permissions.ts'
 import { type QueryContext, readAtOnce, slicesOf } from '../model/query-context.ts'
 import { rangesOf } from '../model/scope.ts'
 import { nameOf } from '../model/stored-object.ts'
-import { decodeOperationKind } from '../operation-message.ts'
 
 /** Between two writes of one command there is no more time than this, and no more of others' operations. */
 const maxPauseMs = 60_000

@@ -1,5 +1,5 @@
+import { retentionSuffix } from '../model/operation-message.ts'
 import { keyOf, nameOf } from '../model/stored-object.ts'
-import { retentionSuffix } from '../operation-message.ts'
 import { claims, volumes } from './data/cluster-state.ts'
 import { lossesAfter, retain } from './data/guard.ts'
 import { Plan } from './plan/plan.ts'

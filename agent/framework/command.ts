@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Logger } from '../../mesh/logger/logger.ts'
 
 /** What a command gets from the process. */
 export interface CommandContext {

@@ -1,10 +1,10 @@
-import '../../test/lab/needs-root.ts'
+import '../../../test/lab/needs-root.ts'
 import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, readdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { silentLogger } from '../../mesh/logger/logger.ts'
-import { output } from '../../test/lab/command.ts'
+import { silentLogger } from '../../../mesh/logger/logger.ts'
+import { output } from '../../../test/lab/command.ts'
 import { DiskReserve } from './disk-reserve.ts'
 
 const mebibyte = 2 ** 20

@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Logger } from '../../mesh/logger/logger.ts'
-import type { DataDirectory } from '../framework/data-directory.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { DataDirectory } from '../../framework/data-directory.ts'
 
 const { symbols: libc } = dlopen('libc.so.6', {
   fallocate: { args: [FFIType.i32, FFIType.i32, FFIType.i64, FFIType.i64], returns: FFIType.i32 },

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
-import { readPrivateFile, writePrivateFile } from '../../mesh/identity/private-file.ts'
-import { stateDirectoryOf } from '../worker/runtime/state-directory.ts'
-import { type DataDirectory, dataDirectoryAt } from './data-directory.ts'
+import { readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
+import { type DataDirectory, dataDirectoryAt } from '../../framework/data-directory.ts'
+import { stateDirectoryOf } from '../../worker/runtime/state-directory.ts'
 
 const fileOf = ({ run }: DataDirectory) => join(run, 'name')
 

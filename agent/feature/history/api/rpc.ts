@@ -1,7 +1,6 @@
-import { adminCall } from '../../framework/admin-rpc.ts'
-import { type Field, type FieldsFor, field } from '../../framework/request-schema.ts'
-import type { ShowRequest } from './api/root-history.ts'
-import type { Exported, ExportRequest } from './export/commits.ts'
+import { adminCall } from '../../../framework/admin-rpc.ts'
+import { type Field, type FieldsFor, field } from '../../../framework/request-schema.ts'
+import type { Exported, ExportRequest } from '../export/commits.ts'
 import type {
   ComparisonSpec,
   ExplanationSpec,
@@ -13,8 +12,9 @@ import type {
   ReversalStatus,
   Scope,
   ShownOperation,
-} from './model/kinds.ts'
-import type { LogAnswer, LogRequest } from './query/queries.ts'
+} from '../model/kinds.ts'
+import type { LogAnswer, LogRequest } from '../query/queries.ts'
+import type { ShowRequest } from './root-history.ts'
 
 const moment: Field<Moment> = field.either(
   field.object({ revision: field.number }),

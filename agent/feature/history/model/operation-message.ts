@@ -1,4 +1,4 @@
-import { parseMessage } from '../../../api/object/trailers.ts'
+import { parseMessage } from '../../../../api/object/trailers.ts'
 
 /** What the stored message of an operation says about it. */
 export interface OperationKind {

@@ -1,10 +1,10 @@
 import type { MetricSample } from '../../api/server/metrics.ts'
-import { AdminRegistry } from '../framework/admin-rpc.ts'
-import type { Feature, FeatureList, FeatureModule, RunningNode, Started } from '../framework/feature.ts'
-import { release } from '../framework/release.ts'
-import { type LeadershipSource, startRunnables } from '../framework/runnable.ts'
-import type { ComponentName, NodeStatus, StatusBoard } from '../framework/status.ts'
-import { WarningCollector } from '../framework/warning-collector.ts'
+import { AdminRegistry } from './admin-rpc.ts'
+import type { Feature, FeatureList, FeatureModule, RunningNode, Started } from './feature.ts'
+import { release } from './release.ts'
+import { type LeadershipSource, startRunnables } from './runnable.ts'
+import type { ComponentName, NodeStatus, StatusBoard } from './status.ts'
+import { WarningCollector } from './warning-collector.ts'
 
 type Running = Started & Pick<Feature, 'readiness'>
 

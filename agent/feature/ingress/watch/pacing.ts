@@ -1,4 +1,4 @@
-import type { ReconcilerOptions } from '../../framework/reconciler.ts'
+import type { ReconcilerOptions } from '../../../framework/reconciler.ts'
 
 /** Ingress reconcilers are woken by every change of an object or endpoint, so they pause for as long as they worked. */
 export const pacing = {
