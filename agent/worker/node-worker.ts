@@ -57,7 +57,7 @@ export interface NodeWorkerDependencies {
 export class NodeWorker implements Worker {
   readonly podStreams: PodStreams
   readonly #given: NodeWorkerDependencies
-  readonly #podSet: PodWorkers
+  readonly #podWorkers: PodWorkers
   readonly #images: ImageGarbageCollector
   readonly #imports: ImageImports
   readonly #localPath: LocalPathProvisioner
@@ -69,17 +69,19 @@ export class NodeWorker implements Worker {
   constructor(given: NodeWorkerDependencies) {
     this.#given = given
     const { options, parts, runtime, podInformer, stateDirectory } = given
-    this.#podSet = new PodWorkers(parts, podInformer)
+    this.#podWorkers = new PodWorkers(parts, podInformer)
     const { dataDirectory, podManifestPath } = options
-    const pages = new StatsEndpoints(parts, this.#podSet, podInformer, dataDirectory)
-    this.#images = imageCollector(given, this.#podSet)
+    const pages = new StatsEndpoints(parts, this.#podWorkers, podInformer, dataDirectory)
+    this.#images = imageCollector(given, this.#podWorkers)
     this.#imports = new ImageImports(parts, options.imageDirectory, join(dataDirectory, 'image-archives.json'))
     const storage = join(resolve(dataDirectory), 'storage')
     this.#localPath = new LocalPathProvisioner(options.client, options.nodeName, storage, options.log)
-    this.#companions = [pages, this.#localPath, ...companions(given, this.#podSet, this.#images)]
-    this.#staticPods = podManifestPath ? new StaticPods(parts, this.#podSet, podInformer, podManifestPath) : undefined
+    this.#companions = [pages, this.#localPath, ...companions(given, this.#podWorkers, this.#images)]
+    this.#staticPods = podManifestPath
+      ? new StaticPods(parts, this.#podWorkers, podInformer, podManifestPath)
+      : undefined
     this.podStreams = {
-      ...localPodStreams(runtime.connection, this.#podSet, { stateDirectory, clock: options.clock }),
+      ...localPodStreams(runtime.connection, this.#podWorkers, { stateDirectory, clock: options.clock }),
       nodePage: (_, path) => (path.startsWith(imageFilePath) && this.#images.integrity?.file(path)) || pages.page(path),
     }
   }
@@ -93,16 +95,18 @@ export class NodeWorker implements Worker {
     pauseLoaded.catch(() => {})
     if (options.shutdownGrace) {
       const { GracefulShutdown } = await import('./shutdown/graceful-shutdown.ts')
-      this.#shutdown = new GracefulShutdown(parts, this.#podSet, options.shutdownGrace, () => registration.refresh())
+      this.#shutdown = new GracefulShutdown(parts, this.#podWorkers, options.shutdownGrace, () =>
+        registration.refresh(),
+      )
       this.#companions.push(this.#shutdown)
     }
     await this.#imports.loadFolder(signal)
     signal.throwIfAborted()
-    keepWeighed(parts, this.#podSet)
+    keepWeighed(parts, this.#podWorkers)
     for (const companion of this.#companions) companion.start()
     await this.#staticPods?.start()
     await serviceInformer.synced()
-    await this.#podSet.start()
+    await this.#podWorkers.start()
     // A node that is cut off serves its pods all the same.
     await Promise.race([registration.start(), Bun.sleep(registrationPatienceMs)])
     await pauseLoaded
@@ -110,7 +114,7 @@ export class NodeWorker implements Worker {
   }
 
   get pods(): PodWorker[] {
-    return this.#podSet.all()
+    return this.#podWorkers.all()
   }
 
   hardwareChanged(): void {
@@ -142,7 +146,7 @@ export class NodeWorker implements Worker {
   status(): WorkerStatus {
     const { containerd } = this.#given.runtime
     return {
-      pods: this.#podSet.all().length,
+      pods: this.#podWorkers.all().length,
       runningContainers: this.#containers().filter(({ state }) => state === 'running').length,
       runtime: containerd ? 'embedded' : 'external',
       runtimePid: containerd?.pid,
@@ -173,7 +177,7 @@ export class NodeWorker implements Worker {
     this.#stopping.abort(new Error('the worker was stopped'))
     podInformer.stop()
     serviceInformer.stop()
-    const begun = [this.#staticPods, this.#podSet, registration, ...this.#companions]
+    const begun = [this.#staticPods, this.#podWorkers, registration, ...this.#companions]
     const ends = begun.map((part) => part?.stop())
     const ended = Promise.all(ends).then(() => parts.events.flushed())
     await Promise.race([ended, Bun.sleep(stopPatienceMs)])
@@ -181,38 +185,38 @@ export class NodeWorker implements Worker {
   }
 
   #containers() {
-    return this.#podSet.all().flatMap((actor) => actor.runtime.containers)
+    return this.#podWorkers.all().flatMap((podWorker) => podWorker.runtime.containers)
   }
 }
 
 /** The classes' shares follow the pods that there are. */
-function keepWeighed({ cgroups, allocatable, log }: WorkerContext, podSet: PodWorkers): void {
+function keepWeighed({ cgroups, allocatable, log }: WorkerContext, podWorkers: PodWorkers): void {
   const { cpu, memory } = allocatable()
   const all = cpuAndMemory({ requests: { cpu: cpu! }, limits: { memory: memory! } })
   let done = Promise.resolve()
   const weigh = () => {
     const weighing = () =>
       cgroups.weigh(
-        podSet.all().map(({ pod }) => pod),
+        podWorkers.all().map(({ pod }) => pod),
         all,
       )
     done = done
       .then(weighing)
       .catch((error: unknown) => log.warn('classes of pods not weighed', { error: String(error) }))
   }
-  podSet.onChange(weigh)
+  podWorkers.onChange(weigh)
   weigh()
 }
 
-function volumeDrivers({ volumes: { drivers }, plugins }: WorkerContext, podSet: PodWorkers): Companion {
-  drivers.wake = (uid) => podSet.get(uid)?.refreshVolumes()
+function volumeDrivers({ volumes: { drivers }, plugins }: WorkerContext, podWorkers: PodWorkers): Companion {
+  drivers.wake = (uid) => podWorkers.get(uid)?.refreshVolumes()
   plugins.handle('CSIPlugin', async (plugin) => (await drivers.csi()).register(plugin))
   return { start() {}, stop: () => drivers.stop() }
 }
 
 function imageCollector(
   { options, parts, runtime }: NodeWorkerDependencies,
-  podSet: PodWorkers,
+  podWorkers: PodWorkers,
 ): ImageGarbageCollector {
   const { dataDirectory, pageOfNode } = options
   const hasLayers = runtime.containerd !== undefined && runtime.snapshotter === 'overlayfs'
@@ -220,7 +224,7 @@ function imageCollector(
     ...parts,
     dataDirectory,
     pageOfNode,
-    pods: () => podSet.all(),
+    pods: () => podWorkers.all(),
     isKept: (id) => parts.pullRecords.isImported(id),
     isImportedByDigest: (id) => parts.pullRecords.isImportedByDigest(id),
     mounts: hasLayers ? new ImageMounts(runtime.connection, 'overlayfs') : undefined,
@@ -229,18 +233,19 @@ function imageCollector(
 
 function companions(
   { options, parts, runtime, stateDirectory }: NodeWorkerDependencies,
-  podSet: PodWorkers,
+  podWorkers: PodWorkers,
   images: ImageGarbageCollector,
 ): Companion[] {
   const { client, dataDirectory, log } = options
   const { connection } = runtime
   const volumeSourceChanged: VolumeSourceHandler = (kind, namespace, name) => {
-    for (const actor of podSet.all()) if (usesObject(actor.pod, kind, namespace, name)) actor.refreshVolumes()
+    for (const podWorker of podWorkers.all())
+      if (usesObject(podWorker.pod, kind, namespace, name)) podWorker.refreshVolumes()
   }
-  const events = new RuntimeEvents(connection, (uid) => podSet.wake(uid), log)
+  const events = new RuntimeEvents(connection, (uid) => podWorkers.wake(uid), log)
   runtime.containerd?.onRestart(() => {
     events.resubscribe()
-    for (const actor of podSet.all()) actor.wake()
+    for (const podWorker of podWorkers.all()) podWorker.wake()
   })
   const leftCommands = {
     start() {
@@ -254,14 +259,14 @@ function companions(
   return [
     leftCommands,
     events,
-    volumeDrivers(parts, podSet),
+    volumeDrivers(parts, podWorkers),
     parts.plugins,
     parts.hardware,
     new SourceWatch(client, volumeSourceChanged, log),
-    new LogRotation(connection, podSet, log),
-    new StorageLimits(connection, podSet, parts.volumes, log),
+    new LogRotation(connection, podWorkers, log),
+    new StorageLimits(connection, podWorkers, parts.volumes, log),
     images,
-    new EvictionManager({ parts, podSet, dataDirectory, thresholds, images }),
+    new EvictionManager({ parts, podWorkers, dataDirectory, thresholds, images }),
     ...(runtime.containerd ? [new OrphanedShims(connection, log)] : []),
     { start() {}, stop: async () => parts.prober.stopAll() },
   ]

@@ -24,7 +24,7 @@ const endedPatienceMs = 2000
 
 export interface EvictionManagerOptions {
   parts: WorkerContext
-  podSet: PodWorkers
+  podWorkers: PodWorkers
   dataDirectory: string
   thresholds: readonly Threshold[]
   images: Pick<ImageGarbageCollector, 'collect'>
@@ -76,9 +76,9 @@ export class EvictionManager {
   }
 
   async #check(): Promise<void> {
-    const { parts, podSet, images } = this.#options
+    const { parts, podWorkers, images } = this.#options
     const { starved } = await this.#look()
-    if (podSet.all().some(({ isEvicted }) => isEvicted)) this.#waitsSinceMs ??= parts.clock.monotonicMs()
+    if (podWorkers.all().some(({ isEvicted }) => isEvicted)) this.#waitsSinceMs ??= parts.clock.monotonicMs()
     else this.#waitsSinceMs = undefined
     if (!starved) this.#told = ''
     const isWaiting = parts.clock.monotonicMs() - (this.#waitsSinceMs ?? Number.NEGATIVE_INFINITY) < patienceMs
@@ -92,28 +92,31 @@ export class EvictionManager {
     parts.events.record({ object, type: 'Warning', reason: 'EvictionThresholdMet', ...said })
     if (condition === 'DiskPressure') {
       const holdsFiles = ({ pod, memory, runtime }: PodWorker) =>
-        pod.status?.reason === 'Evicted' && !memory.isGivenBack && runtime.containers.length > 0
-      const holders = podSet.all().filter(holdsFiles)
-      await Promise.race([Promise.all(podSet.all().map((actor) => actor.giveBack())), Bun.sleep(endedPatienceMs)])
+        pod.status?.reason === 'Evicted' && !memory.isReclaimed && runtime.containers.length > 0
+      const holders = podWorkers.all().filter(holdsFiles)
+      await Promise.race([
+        Promise.all(podWorkers.all().map((podWorker) => podWorker.reclaim())),
+        Bun.sleep(endedPatienceMs),
+      ])
       // On a full disk the runtime may fail even to remove an image.
       await images.collect({ isShort: true }).catch((error: unknown) => {
         parts.log.warn('unused images could not be removed', { error: runtimeMessage(error) })
       })
       // The runtime deletes the files of an evicted pod's containers in the background: the next check sees what that freed.
-      if (holders.some(({ memory }) => memory.isGivenBack)) return
+      if (holders.some(({ memory }) => memory.isReclaimed)) return
     }
     await this.#evict()
   }
 
   async #evict(): Promise<void> {
-    const { parts, podSet } = this.#options
+    const { parts, podWorkers } = this.#options
     const { starved, hasImageFs } = await this.#look()
     if (!starved) return
     const { signal } = starved.threshold
     const { resource } = signals[signal]
     const isImageFs = signal.startsWith('imagefs')
     const disks = { ownFiles: !hasImageFs || isImageFs, volumesAndLogs: !hasImageFs || !isImageFs }
-    const running = podSet.all().filter(({ runtime, claim }) => claim && runtime.containers.length > 0)
+    const running = podWorkers.all().filter(({ runtime, claim }) => claim && runtime.containers.length > 0)
     const [first] = rankForEviction(await measurePods(parts, running, resource, disks), resource)
     if (first === undefined) {
       parts.log.warn('no pod can be ended for what is short', { resource })
@@ -121,6 +124,6 @@ export class EvictionManager {
     }
     const message = evictionMessage(resource, first, starved.least, starved.available)
     countEviction(signal)
-    podSet.get(first.pod.metadata!.uid!)?.evict(message, { isDisruption: true })
+    podWorkers.get(first.pod.metadata!.uid!)?.evict(message, { isDisruption: true })
   }
 }

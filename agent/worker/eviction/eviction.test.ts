@@ -51,13 +51,13 @@ test('what ZFS keeps to give back is no memory in use', () => {
 test('a pod is ended though on a full disk nothing can be removed, and an ended one waits for a majority', async () => {
   const ended: string[] = []
   const pod = testPod({})
-  const actor = {
+  const podWorker = {
     pod,
     uid: pod.metadata!.uid!,
     runtime: { containers: [{}] },
     claim: {},
     isEvicted: false,
-    giveBack: () => new Promise(() => {}),
+    reclaim: () => new Promise(() => {}),
     evict: (message: string) => ended.push(message),
   }
   const runtime = { listContainerStats: async () => ({ stats: [] }) }
@@ -71,7 +71,7 @@ test('a pod is ended though on a full disk nothing can be removed, and an ended 
   }
   const pressure = new EvictionManager({
     parts: parts as unknown as WorkerContext,
-    podSet: { all: () => [actor], get: () => actor } as unknown as PodWorkers,
+    podWorkers: { all: () => [podWorker], get: () => podWorker } as unknown as PodWorkers,
     dataDirectory: '/none',
     thresholds: hard,
     images: { collect: () => Promise.reject(new Error('no space left on device')) },
@@ -85,10 +85,10 @@ test('no other pod is ended while the files of an evicted one are being deleted'
   const ended: string[] = []
   const pod = testPod({})
   const runtime = { containers: [{}] }
-  const running = { pod, runtime, claim: {}, async giveBack() {}, evict: (message: string) => ended.push(message) }
-  const memory = { isGivenBack: false }
-  const giveBack = async () => Object.assign(memory, { isGivenBack: true })
-  const evicted = { pod: { status: { phase: 'Failed', reason: 'Evicted' } }, runtime, memory, giveBack }
+  const running = { pod, runtime, claim: {}, async reclaim() {}, evict: (message: string) => ended.push(message) }
+  const memory = { isReclaimed: false }
+  const reclaim = async () => Object.assign(memory, { isReclaimed: true })
+  const evicted = { pod: { status: { phase: 'Failed', reason: 'Evicted' } }, runtime, memory, reclaim }
   const parts = {
     clock: systemClock,
     log: silentLogger,
@@ -99,7 +99,7 @@ test('no other pod is ended while the files of an evicted one are being deleted'
   }
   const pressure = new EvictionManager({
     parts: parts as unknown as WorkerContext,
-    podSet: { all: () => [running, evicted], get: () => running } as unknown as PodWorkers,
+    podWorkers: { all: () => [running, evicted], get: () => running } as unknown as PodWorkers,
     dataDirectory: '/none',
     thresholds: hard,
     images: { async collect() {} },
@@ -182,7 +182,7 @@ test('what an ended pod has left goes when the disk is short; its status stays',
   model.end('a', 0)
   expect(model.settle()).not.toContain('remove a/0')
   const { status } = structuredClone(model.pod)
-  model.memory.isGivenBack = true
+  model.memory.isReclaimed = true
   expect(model.settle()).toEqual(['remove a/0', 'remove s0'])
   expect(model.pod.status).toMatchObject({ phase: 'Succeeded', containerStatuses: status!.containerStatuses! })
 })

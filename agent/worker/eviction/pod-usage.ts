@@ -16,17 +16,17 @@ export interface CountedFilesystems {
 /** Measures each pod's usage of the starved resource. Pods that cannot be measured are omitted. */
 export async function measurePods(
   parts: WorkerContext,
-  actors: readonly PodWorker[],
+  workers: readonly PodWorker[],
   resource: StarvedResource,
   disks: CountedFilesystems,
 ): Promise<PodResourceUsage[]> {
   const uses: PodResourceUsage[] = []
-  for (const actor of actors) {
+  for (const podWorker of workers) {
     try {
-      const use = await useOf(parts, actor, resource, disks)
+      const use = await useOf(parts, podWorker, resource, disks)
       if (use) uses.push(use)
     } catch (error) {
-      parts.log.debug('what a pod takes was not measured', { pod: actor.pod.metadata!.name, error: String(error) })
+      parts.log.debug('what a pod takes was not measured', { pod: podWorker.pod.metadata!.name, error: String(error) })
     }
   }
   return uses
@@ -34,11 +34,11 @@ export async function measurePods(
 
 async function useOf(
   parts: WorkerContext,
-  actor: PodWorker,
+  podWorker: PodWorker,
   resource: StarvedResource,
   disks: CountedFilesystems,
 ): Promise<PodResourceUsage | undefined> {
-  const { pod, uid, runtime } = actor
+  const { pod, uid, runtime } = podWorker
   if (resource === 'pids') {
     const total = parts.cgroups.processCountOf(pod)
     return total === undefined ? undefined : { pod, total, containers: new Map() }

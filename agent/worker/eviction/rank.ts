@@ -49,6 +49,6 @@ export function evictionMessage(
     if (used === undefined || used <= (wholeUnits(request) ?? 0)) return []
     return [`Container ${name} was using ${text(used)}, request is ${request}, has larger consumption of ${resource}. `]
   })
-  const figures = `Threshold quantity: ${text(least)}, available: ${text(available)}. `
-  return `The node was low on resource: ${resource}. ${figures}${over.join('')}`
+  const amounts = `Threshold quantity: ${text(least)}, available: ${text(available)}. `
+  return `The node was low on resource: ${resource}. ${amounts}${over.join('')}`
 }

@@ -18,7 +18,7 @@ const callTimeoutMs = 15_000
 /** Evicts pods that exceed their ephemeral storage limits. The kernel limits memory-backed volumes. */
 export class StorageLimits {
   readonly #connection: RuntimeConnection
-  readonly #podSet: PodWorkers
+  readonly #podWorkers: PodWorkers
   readonly #volumes: PodVolumes
   readonly #log: Logger
   readonly #reconciler = new Reconciler({
@@ -27,9 +27,9 @@ export class StorageLimits {
     retry: intervalMs,
   })
 
-  constructor(connection: RuntimeConnection, podSet: PodWorkers, volumes: PodVolumes, log: Logger) {
+  constructor(connection: RuntimeConnection, podWorkers: PodWorkers, volumes: PodVolumes, log: Logger) {
     this.#connection = connection
-    this.#podSet = podSet
+    this.#podWorkers = podWorkers
     this.#volumes = volumes
     this.#log = log
   }
@@ -43,16 +43,16 @@ export class StorageLimits {
   }
 
   async #checkAll(): Promise<void> {
-    for (const actor of this.#podSet.all()) {
-      if (actor.memory.volumes.state !== 'ready') continue
+    for (const podWorker of this.#podWorkers.all()) {
+      if (podWorker.memory.volumes.state !== 'ready') continue
       try {
-        const isLimited = hasStorageLimit(actor.pod)
-        const volumes = await this.#volumesOf(actor, isLimited)
-        const containers = isLimited ? await this.#containersOf(actor) : new Map<string, number>()
-        const excess = storageExcess(actor.pod, { volumes, containers })
-        if (excess !== undefined) actor.evict(excess)
+        const isLimited = hasStorageLimit(podWorker.pod)
+        const volumes = await this.#volumesOf(podWorker, isLimited)
+        const containers = isLimited ? await this.#containersOf(podWorker) : new Map<string, number>()
+        const excess = storageExcess(podWorker.pod, { volumes, containers })
+        if (excess !== undefined) podWorker.evict(excess)
       } catch (error) {
-        const fields = { pod: actor.pod.metadata!.name, error: String(error) }
+        const fields = { pod: podWorker.pod.metadata!.name, error: String(error) }
         this.#log.debug('what a pod takes of the disk was not read', fields)
       }
     }

@@ -20,6 +20,6 @@ export function listKernelDirectory(folder: string, { onlyFolders = false } = {}
 }
 
 /** Reads one field of a `meminfo` file. */
-export function readMeminfoBytes(file: string, figure: 'MemTotal' | 'SwapTotal'): number {
-  return (Number.parseInt(readText(file).split(`${figure}:`)[1] ?? '', 10) || 0) * 1024
+export function readMeminfoBytes(file: string, field: 'MemTotal' | 'SwapTotal'): number {
+  return (Number.parseInt(readText(file).split(`${field}:`)[1] ?? '', 10) || 0) * 1024
 }

@@ -105,7 +105,7 @@ export interface PodWorkerState {
     | { state: 'failed'; message: string; retryAtMs: number; delayMs: number }
   sandboxFailure?: { message: string; retryAtMs: number; delayMs: number; isForHardware?: boolean }
   /** Why the pod is terminated permanently or was rejected, for its status. */
-  verdict?: PodFailure
+  podFailure?: PodFailure
   /** The node has admitted the pod's resource requests. */
   isTaken?: boolean
   /** Volumes and cgroups have been released. */
@@ -113,7 +113,7 @@ export interface PodWorkerState {
   /**
    * The pod has terminated under disk pressure, so its containers and logs are removed before the object is deleted.
    */
-  isGivenBack?: boolean
+  isReclaimed?: boolean
   resize: ResizeState
 }
 

@@ -93,7 +93,7 @@ export function clockCondition(skewMs: number | undefined): { isSkewed: boolean;
   }
 }
 
-function pressureVerdicts(pressure: readonly PressureCondition[]): [string, boolean, string, string][] {
+function pressureStates(pressure: readonly PressureCondition[]): [string, boolean, string, string][] {
   const isShort = (condition: PressureCondition) => pressure.includes(condition)
   const some = (condition: PressureCondition) => (isShort(condition) ? 'Insufficient' : 'Sufficient')
   const disk = isShort('DiskPressure') ? ['Has', 'has'] : ['HasNo', 'has no']
@@ -119,14 +119,14 @@ export function nodeConditions(
   pressure: readonly PressureCondition[] = [],
 ): NodeCondition[] {
   const clock = clockCondition(skewMs)
-  const verdicts: [string, boolean, string, string][] = [
-    ...pressureVerdicts(pressure),
+  const states: [string, boolean, string, string][] = [
+    ...pressureStates(pressure),
     ['ClockSkew', clock.isSkewed, clock.isSkewed ? 'ClockIsWrong' : 'ClockIsRight', clock.message],
     readiness.ready
       ? ['Ready', true, 'KubeletReady', 'kubelet is posting ready status']
       : ['Ready', false, 'KubeletNotReady', readiness.message ?? 'container runtime not ready'],
   ]
-  return verdicts.map(([type, isTrue, reason, message]) => {
+  return states.map(([type, isTrue, reason, message]) => {
     const status = isTrue ? 'True' : 'False'
     const before = known.find((condition) => condition.type === type)
     const now = timestamp(nowMs)

@@ -122,7 +122,7 @@ export class PodExecutor {
       const message = runtimeMessage(error)
       memory.volumes = { state: 'failed', message, delayMs, retryAtMs: parts.clock.nowMs() + delayMs }
       const kind = error instanceof SetupError ? error.kind : 'failed'
-      if (kind === 'exhausted') memory.verdict = { reason: 'VolumeAttachmentLimitExceeded', message }
+      if (kind === 'exhausted') memory.podFailure = { reason: 'VolumeAttachmentLimitExceeded', message }
       if (kind !== 'waiting' || delayMs > maxRetryMs) this.#context.event('Warning', 'FailedMount', message)
     }
   }
@@ -162,7 +162,7 @@ export class PodExecutor {
     } catch (error) {
       const message = runtimeMessage(error)
       if (error instanceof RejectionError && failsWhenRejected(pod)) {
-        memory.verdict = { reason: error.reason, message: `Pod was rejected: ${message}` }
+        memory.podFailure = { reason: error.reason, message: `Pod was rejected: ${message}` }
         this.#context.event('Warning', error.reason, message)
         return
       }

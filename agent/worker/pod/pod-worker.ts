@@ -58,7 +58,7 @@ export class PodWorker {
   constructor(
     parts: WorkerContext,
     pod: Pod,
-    options: { gone: boolean; forgotten: () => void; neighbourhood: PodNeighbors },
+    options: { gone: boolean; forgotten: () => void; neighbors: PodNeighbors },
   ) {
     this.uid = pod.metadata!.uid!
     this.#parts = parts
@@ -67,7 +67,7 @@ export class PodWorker {
     const Writer = isStatic(pod) ? StaticRecord : StatusWriter
     this.#writer = new Writer(parts.client, pod, parts.log)
     const contextWith = (podNow: () => Pod): PodContext => {
-      const actor = this
+      const podWorker = this
       return {
         parts,
         memory: this.memory,
@@ -75,7 +75,7 @@ export class PodWorker {
           return podNow()
         },
         get runtime() {
-          return actor.#runtime
+          return podWorker.#runtime
         },
         wake: () => this.wake(),
         event: (type, reason, message, container) => this.event(type, reason, message, container),
@@ -86,7 +86,7 @@ export class PodWorker {
     }
     this.#resizer = new PodResizer(
       contextWith(() => this.pod),
-      options.neighbourhood,
+      options.neighbors,
     )
     this.#executor = new PodExecutor(
       contextWith(() => this.#resizer.sized),
@@ -174,22 +174,22 @@ export class PodWorker {
   evict(message: string, { isDisruption = false } = {}): void {
     const { phase } = this.pod.status ?? {}
     const isEnding = this.#gone || this.pod.metadata!.deletionTimestamp || phase === 'Succeeded' || phase === 'Failed'
-    if (isEnding || this.memory.verdict !== undefined) return
-    this.memory.verdict = { reason: 'Evicted', message, isDisruption }
+    if (isEnding || this.memory.podFailure !== undefined) return
+    this.memory.podFailure = { reason: 'Evicted', message, isDisruption }
     this.event('Warning', 'Evicted', message)
     this.wake()
   }
 
   /** The pod was evicted and has not yet released all its resources. */
   get isEvicted(): boolean {
-    return this.memory.verdict?.reason === 'Evicted' && !this.memory.released
+    return this.memory.podFailure?.reason === 'Evicted' && !this.memory.released
   }
 
   /** Removes a terminated pod's containers and logs. Resolves once they are gone. */
-  async giveBack(): Promise<void> {
+  async reclaim(): Promise<void> {
     const { phase } = this.pod.status ?? {}
     if (phase !== 'Succeeded' && phase !== 'Failed') return
-    this.memory.isGivenBack = true
+    this.memory.isReclaimed = true
     this.wake()
     await this.#run
   }

@@ -22,7 +22,7 @@ export class PodWorkers {
   readonly #parts: WorkerContext
   readonly #informer: Informer<Pod>
   /** By uid. */
-  readonly #actors = new Map<string, PodWorker>()
+  readonly #workers = new Map<string, PodWorker>()
   #timer: ReturnType<typeof setTimeout> | undefined
   #stopped = false
   /** A quorum read has listed this node's pods at least once since the start. */
@@ -34,14 +34,14 @@ export class PodWorkers {
   readonly #changeListeners = new Set<() => void>()
   #static: FolderContent = { pods: [], isWhole: false }
 
-  readonly #neighbourhood: PodNeighbors = {
+  readonly #neighbors: PodNeighbors = {
     claims: () => this.all().flatMap(({ claim }) => claim ?? []),
     taken: () =>
       this.all().flatMap(({ claim, memory, runtime }) =>
         claim && (memory.isTaken || runtime.sandboxes.length > 0) ? [claim.allocated] : [],
       ),
-    roomMade: () => {
-      for (const actor of this.#actors.values()) if (actor.memory.resize.pending) actor.wake()
+    resourcesFreed: () => {
+      for (const podWorker of this.#workers.values()) if (podWorker.memory.resize.pending) podWorker.wake()
     },
   }
 
@@ -69,7 +69,7 @@ export class PodWorkers {
 
   /** Also finds a static pod by the UID of its mirror pod. */
   get(uid: string): PodWorker | undefined {
-    return this.#actors.get(uid) ?? this.all().find(({ clusterUid }) => clusterUid === uid)
+    return this.#workers.get(uid) ?? this.all().find(({ clusterUid }) => clusterUid === uid)
   }
 
   /** Applies the current content of the static pod directory. */
@@ -79,7 +79,7 @@ export class PodWorkers {
   }
 
   all(): PodWorker[] {
-    return [...this.#actors.values()]
+    return [...this.#workers.values()]
   }
 
   /** Calls the listener when a pod worker is added or removed. */
@@ -88,13 +88,13 @@ export class PodWorkers {
   }
 
   wake(uid: string): void {
-    this.#actors.get(uid)?.wake()
+    this.#workers.get(uid)?.wake()
   }
 
   async stop(): Promise<void> {
     this.#stopped = true
     clearTimeout(this.#timer)
-    await Promise.all(this.all().map((actor) => actor.stop()))
+    await Promise.all(this.all().map((podWorker) => podWorker.stop()))
   }
 
   /**
@@ -104,27 +104,27 @@ export class PodWorkers {
   #syncStatic(): void {
     const wanted = new Map(this.#static.pods.map((pod) => [pod.metadata!.uid!, pod]))
     const taken = new Set<string>()
-    for (const actor of this.all()) {
-      if (actor.staticRecord === undefined) continue
-      if (!wanted.has(actor.uid)) actor.end()
-      taken.add(keyOf(actor.pod))
+    for (const podWorker of this.all()) {
+      if (podWorker.staticRecord === undefined) continue
+      if (!wanted.has(podWorker.uid)) podWorker.end()
+      taken.add(keyOf(podWorker.pod))
     }
-    for (const [uid, pod] of wanted) if (!taken.has(keyOf(pod)) && !this.#actors.has(uid)) this.#add(pod, false)
+    for (const [uid, pod] of wanted) if (!taken.has(keyOf(pod)) && !this.#workers.has(uid)) this.#add(pod, false)
   }
 
   #observe(pod: Pod): void {
     this.#unsure.delete(pod.metadata!.uid!)
-    const actor = this.#actors.get(pod.metadata!.uid!)
-    if (actor) {
-      actor.observe(pod)
+    const podWorker = this.#workers.get(pod.metadata!.uid!)
+    if (podWorker) {
+      podWorker.observe(pod)
       // The pod has terminated and holds no more resources.
-      if (actor.claim === undefined) this.#neighbourhood.roomMade()
+      if (podWorker.claim === undefined) this.#neighbors.resourcesFreed()
     } else this.#add(pod, false)
   }
 
   #vanish(pod: Pod): void {
     const uid = pod.metadata!.uid!
-    if (this.#hasHeard) this.#actors.get(uid)?.vanish()
+    if (this.#hasHeard) this.#workers.get(uid)?.vanish()
     else this.#unsure.add(uid)
   }
 
@@ -132,17 +132,17 @@ export class PodWorkers {
     if (this.#stopped) return
     const uid = pod.metadata!.uid!
     const forgotten = () => {
-      this.#actors.delete(uid)
+      this.#workers.delete(uid)
       for (const listener of this.#changeListeners) listener()
-      this.#neighbourhood.roomMade()
+      this.#neighbors.resourcesFreed()
       // Its object may still be there when deleting it failed for a precondition.
       const left = this.#informer.list().find(({ metadata }) => metadata?.uid === uid)
       if (left && !gone && !left.metadata?.deletionTimestamp) this.#add(left, false)
       if (isStaticUid(uid)) this.#syncStatic()
     }
-    const actor = new PodWorker(this.#parts, pod, { gone, forgotten, neighbourhood: this.#neighbourhood })
-    this.#actors.set(uid, actor)
-    actor.wake()
+    const podWorker = new PodWorker(this.#parts, pod, { gone, forgotten, neighbors: this.#neighbors })
+    this.#workers.set(uid, podWorker)
+    podWorker.wake()
     for (const listener of this.#changeListeners) listener()
   }
 
@@ -162,19 +162,19 @@ export class PodWorkers {
     try {
       const runtimePods = await listRuntimePods(connection)
       const logs = (await this.#parts.logs.names()).keys()
-      const grouped = cgroups.podUids().filter((uid) => !this.#actors.has(uid) && !cgroups.isOthers(uid))
+      const grouped = cgroups.podUids().filter((uid) => !this.#workers.has(uid) && !cgroups.isOthers(uid))
       const onDisk = [...(await volumes.podUids()), ...grouped, ...logs]
       const orphans = new Map<string, RuntimePod>()
       for (const uid of onDisk) orphans.set(uid, { uid, namespace: '', name: '' })
       for (const pod of runtimePods) orphans.set(pod.uid, pod)
-      for (const uid of this.#actors.keys()) orphans.delete(uid)
+      for (const uid of this.#workers.keys()) orphans.delete(uid)
       this.#removeStatic(orphans)
       if (this.#hasHeard && orphans.size === 0) return true
       // A list without a resourceVersion is linearizable.
       const { items } = await client.resource(pods).list({ fieldSelector: `spec.nodeName=${nodeName}` })
       const known = new Set(items.map(({ metadata }) => metadata!.uid!))
       for (const pod of orphans.values()) {
-        if (known.has(pod.uid) || this.#actors.has(pod.uid)) continue
+        if (known.has(pod.uid) || this.#workers.has(pod.uid)) continue
         log.info('pod without an object is removed', { pod: pod.name, namespace: pod.namespace, uid: pod.uid })
         this.#addGone(pod)
       }
@@ -215,7 +215,7 @@ export class PodWorkers {
     for (const uid of this.#unsure) {
       if (known.has(uid)) continue
       this.#unsure.delete(uid)
-      this.#actors.get(uid)?.vanish()
+      this.#workers.get(uid)?.vanish()
     }
     return this.#unsure.size === 0
   }

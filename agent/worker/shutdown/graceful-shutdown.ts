@@ -25,7 +25,7 @@ const checkMs = 100
  */
 const settleMs = 5000
 
-const verdict = {
+const podFailure = {
   reason: 'Terminated',
   message: 'Pod was terminated in response to imminent node shutdown.',
   isDisruption: true,
@@ -33,7 +33,7 @@ const verdict = {
 
 /** Terminates ordinary pods first, then the critical pods that they may depend on. */
 export async function terminatePods(
-  actors: PodWorker[],
+  workers: PodWorker[],
   { totalMs, criticalMs }: ShutdownGrace,
   clock: WorkerContext['clock'],
 ): Promise<void> {
@@ -41,12 +41,12 @@ export async function terminatePods(
     for (const endMs = clock.monotonicMs() + ms; !isDone() && clock.monotonicMs() < endMs; ) await sleep(checkMs)
   }
   for (const areCritical of [false, true]) {
-    const group = actors.filter(({ pod, claim }) => claim && isCritical(pod) === areCritical)
+    const group = workers.filter(({ pod, claim }) => claim && isCritical(pod) === areCritical)
     const ms = areCritical ? criticalMs : totalMs - criticalMs
-    for (const actor of group) {
-      const ownMs = (actor.pod.spec!.terminationGracePeriodSeconds ?? 30) * 1000
-      actor.memory.verdict ??= { ...verdict, deadlineMs: clock.nowMs() + Math.min(ms, ownMs) }
-      actor.wake()
+    for (const podWorker of group) {
+      const ownMs = (podWorker.pod.spec!.terminationGracePeriodSeconds ?? 30) * 1000
+      podWorker.memory.podFailure ??= { ...podFailure, deadlineMs: clock.nowMs() + Math.min(ms, ownMs) }
+      podWorker.wake()
     }
     await until(() => !group.some(({ runtime }) => runtime.containers.some(isAlive)), ms)
     await until(() => group.every(({ memory }) => memory.released), settleMs)
@@ -62,7 +62,7 @@ export class GracefulShutdown {
   /** @param tell triggers a node status update */
   constructor(
     readonly parts: WorkerContext,
-    readonly podSet: PodWorkers,
+    readonly podWorkers: PodWorkers,
     readonly grace: ShutdownGrace,
     readonly tell: () => void,
   ) {}
@@ -99,6 +99,6 @@ export class GracefulShutdown {
     parts.log.info('the server shuts down: its pods are ended')
     parts.isShuttingDown = true
     this.tell()
-    await terminatePods(this.podSet.all(), this.grace, parts.clock)
+    await terminatePods(this.podWorkers.all(), this.grace, parts.clock)
   }
 }

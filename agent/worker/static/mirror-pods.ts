@@ -51,7 +51,7 @@ export function planMirrors(
  */
 export class MirrorPods {
   readonly #parts: WorkerContext
-  readonly #podSet: PodWorkers
+  readonly #podWorkers: PodWorkers
   readonly #informer: Informer<Pod>
   readonly #isWhole: () => boolean
   /** Why the API rejects the mirror pod, by pod. */
@@ -65,9 +65,9 @@ export class MirrorPods {
   })
   #isStarted = false
 
-  constructor(parts: WorkerContext, podSet: PodWorkers, informer: Informer<Pod>, isWhole: () => boolean) {
+  constructor(parts: WorkerContext, podWorkers: PodWorkers, informer: Informer<Pod>, isWhole: () => boolean) {
     this.#parts = parts
-    this.#podSet = podSet
+    this.#podWorkers = podWorkers
     this.#informer = informer
     this.#isWhole = isWhole
   }
@@ -83,7 +83,7 @@ export class MirrorPods {
       if (isMirror(pod)) this.look()
     }
     this.#informer.addHandler({ added: look, updated: (_, pod) => look(pod), deleted: look })
-    this.#podSet.onChange(() => this.look())
+    this.#podWorkers.onChange(() => this.look())
     this.look()
   }
 
@@ -96,19 +96,19 @@ export class MirrorPods {
   }
 
   async #reconcile(): Promise<Requeue> {
-    const actors = this.#podSet.all().filter(({ staticRecord }) => staticRecord)
+    const workers = this.#podWorkers.all().filter(({ staticRecord }) => staticRecord)
     const { kept, remove, create } = planMirrors(
-      actors.map(({ pod }) => pod),
+      workers.map(({ pod }) => pod),
       this.#informer.list().filter(isMirror),
       // Another mirror pod's static pod may still be running, with a manifest that failed to parse.
       ({ metadata }) => this.#isWhole() || this.#kept.has(metadata!.uid!),
     )
     for (const { metadata } of kept.values()) this.#kept.add(metadata!.uid!)
-    for (const actor of actors) actor.show(kept.get(actor.uid))
+    for (const podWorker of workers) podWorker.show(kept.get(podWorker.uid))
     for (const key of this.#refusals.keys()) if (!create.some((pod) => keyOf(pod) === key)) this.#refusals.delete(key)
     const isDone = await Promise.all([
       ...remove.map((mirror) => this.#remove(mirror)),
-      ...create.map((pod) => this.#create(pod, actors)),
+      ...create.map((pod) => this.#create(pod, workers)),
     ])
     return isDone.includes(false) ? retryMs : undefined
   }
@@ -127,14 +127,14 @@ export class MirrorPods {
     return true
   }
 
-  async #create(pod: Pod, actors: readonly PodWorker[]): Promise<boolean> {
+  async #create(pod: Pod, workers: readonly PodWorker[]): Promise<boolean> {
     const { client, log, nodeName } = this.#parts
     const { namespace, name, uid } = pod.metadata!
     try {
       const node = await client.resource(nodes).get(nodeName, { resourceVersion: '0' })
       const mirror = await client.resource(pods, namespace).create(mirrorOf(pod, node))
       this.#refusals.delete(keyOf(pod))
-      actors.find((actor) => actor.uid === uid)?.show(mirror)
+      workers.find((podWorker) => podWorker.uid === uid)?.show(mirror)
       return true
     } catch (error) {
       if (isReason(error, 'AlreadyExists') && (await this.#isShown(pod))) return true

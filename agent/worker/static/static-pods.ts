@@ -12,12 +12,12 @@ export class StaticPods {
   readonly #mirrors: MirrorPods
   #isWhole = false
 
-  constructor(parts: WorkerContext, podSet: PodWorkers, informer: Informer<Pod>, path: string) {
+  constructor(parts: WorkerContext, podWorkers: PodWorkers, informer: Informer<Pod>, path: string) {
     const { nodeName, clock, log } = parts
-    this.#mirrors = new MirrorPods(parts, podSet, informer, () => this.#isWhole)
+    this.#mirrors = new MirrorPods(parts, podWorkers, informer, () => this.#isWhole)
     const changed = (content: FolderContent) => {
       this.#isWhole = content.isWhole
-      podSet.setStatic(content)
+      podWorkers.setStatic(content)
       this.#mirrors.look()
     }
     this.#folder = new ManifestFolder({ path, nodeName, clock, log, changed })

@@ -56,7 +56,7 @@ const ofInterfaces = ['bytes', 'packets', 'errors', 'packets_dropped']
 export async function cadvisorMetrics(
   parts: WorkerContext,
   node: NodeUsage,
-  actors: readonly PodWorker[],
+  workers: readonly PodWorker[],
 ): Promise<string> {
   const files = new CgroupFiles(parts.cgroupVersion)
   const machine: Counted = {
@@ -65,8 +65,8 @@ export async function cadvisorMetrics(
     workingSetBytes: node.memoryTotalBytes - node.memoryAvailableBytes,
     interfaces: interfacesOf(process.pid),
   }
-  const pods = await mapYielding(actors, (actor) =>
-    countPod(files, parts.cgroups.parentOf(actor.pod), actor, node.nowMs),
+  const pods = await mapYielding(workers, (podWorker) =>
+    countPod(files, parts.cgroups.parentOf(podWorker.pod), podWorker, node.nowMs),
   )
   return [
     family('machine_cpu_cores', 'Logical processors.', [` ${availableParallelism()}`]),

@@ -17,17 +17,23 @@ import { UsageMeter } from './usage-meter.ts'
 /** Serves the kubelet's stats, metrics and pod list endpoints. Each response is generated on request. */
 export class StatsEndpoints {
   readonly #parts: WorkerContext
-  readonly #podSet: PodWorkers
+  readonly #podWorkers: PodWorkers
   readonly #dataDirectory: string
   readonly #meter: UsageMeter
   /** Concurrent requests for one path share a response. */
   readonly #making = new Map<string, Promise<string>>()
 
-  constructor(parts: WorkerContext, podSet: PodWorkers, pods: Informer<Pod>, dataDirectory: string) {
+  constructor(parts: WorkerContext, podWorkers: PodWorkers, pods: Informer<Pod>, dataDirectory: string) {
     this.#parts = parts
-    this.#podSet = podSet
+    this.#podWorkers = podWorkers
     this.#dataDirectory = dataDirectory
-    this.#meter = new UsageMeter({ podSet, cgroups: parts.cgroups, dataDirectory, clock: parts.clock, log: parts.log })
+    this.#meter = new UsageMeter({
+      podWorkers,
+      cgroups: parts.cgroups,
+      dataDirectory,
+      clock: parts.clock,
+      log: parts.log,
+    })
     timeStarts(pods)
     // Start at zero, so that the first event shows as an increase.
     for (const signal of Object.keys(signals)) countEviction(signal, 0)
@@ -50,33 +56,33 @@ export class StatsEndpoints {
 
   async #text(path: string): Promise<string> {
     const parts = this.#parts
-    const actors = this.#podSet.all()
+    const workers = this.#podWorkers.all()
     const node = () => readNodeUsage(this.#dataDirectory, parts.clock.nowMs())
     switch (path) {
       case usageEndpoint:
         return JSON.stringify(this.#meter.report())
       case 'metrics': {
-        const volumes = await volumeMetrics(actors.filter(({ claim }) => claim).map(({ pod }) => pod))
-        return formatMetrics([...runningFigures(parts.nodeName, actors), ...kubeletMetrics(), ...volumes])
+        const volumes = await volumeMetrics(workers.filter(({ claim }) => claim).map(({ pod }) => pod))
+        return formatMetrics([...runningFigures(parts.nodeName, workers), ...kubeletMetrics(), ...volumes])
       }
       case 'metrics/probes':
-        return formatMetrics(probeMetrics(actors))
+        return formatMetrics(probeMetrics(workers))
       case 'metrics/cadvisor':
-        return (await import('./cadvisor-metrics.ts')).cadvisorMetrics(parts, await node(), actors)
+        return (await import('./cadvisor-metrics.ts')).cadvisorMetrics(parts, await node(), workers)
       case 'metrics/resource':
         return resourceMetrics(
           await node(),
-          await mapYielding(actors.filter(isRunning), (one) => resourcesOf(parts, one)),
+          await mapYielding(workers.filter(isRunning), (one) => resourcesOf(parts, one)),
         )
       case 'runningpods':
         return JSON.stringify({
           kind: 'PodList',
           apiVersion: 'v1',
           metadata: {},
-          items: actors.filter(isRunning).map(asRunning),
+          items: workers.filter(isRunning).map(asRunning),
         })
       case 'stats/summary': {
-        const pods = await readPodUsage(parts.connection, startsOf(actors))
+        const pods = await readPodUsage(parts.connection, startsOf(workers))
         return JSON.stringify(statsSummary(parts.nodeName, await node(), pods))
       }
       default:
@@ -116,11 +122,11 @@ function timeStarts(pods: Informer<Pod>): void {
   })
 }
 
-function runningFigures(node: string, actors: readonly PodWorker[]): MetricSample[] {
-  const containers = actors.flatMap(({ runtime }) => runtime.containers)
+function runningFigures(node: string, workers: readonly PodWorker[]): MetricSample[] {
+  const containers = workers.flatMap(({ runtime }) => runtime.containers)
   return [
     { name: 'kubelet_node_name', help: 'The name of this node.', labels: { node }, value: 1 },
-    { name: 'kubelet_running_pods', help: 'Pods whose sandbox runs.', value: actors.filter(isRunning).length },
+    { name: 'kubelet_running_pods', help: 'Pods whose sandbox runs.', value: workers.filter(isRunning).length },
     ...['created', 'running', 'exited', 'unknown'].map((wanted) => ({
       name: 'kubelet_running_containers',
       help: 'Containers, by their state.',
@@ -139,9 +145,9 @@ function resourcesOf({ cgroups }: WorkerContext, { pod, runtime }: PodWorker): P
 }
 
 /** When a sandbox or container began, by its id. */
-function startsOf(actors: readonly PodWorker[]): (id: string) => number {
+function startsOf(workers: readonly PodWorker[]): (id: string) => number {
   const startedMs = new Map<string, number>()
-  for (const { runtime } of actors) {
+  for (const { runtime } of workers) {
     for (const { id, createdAtMs } of runtime.sandboxes) startedMs.set(id, createdAtMs)
     for (const { id, startedAtMs } of runtime.containers) startedMs.set(id, startedAtMs)
   }

@@ -13,7 +13,7 @@ const intervalMs = 10_000
 const [firstLooks, firstIntervalMs] = [2, 5000]
 
 interface Needs {
-  podSet: PodWorkers
+  podWorkers: PodWorkers
   cgroups: PodCgroups
   dataDirectory: string
   clock: Clock
@@ -66,14 +66,14 @@ export class UsageMeter {
   }
 
   async #count(): Promise<NodeSample> {
-    const { podSet, dataDirectory, clock } = this.#needs
+    const { podWorkers, dataDirectory, clock } = this.#needs
     const [atMs, nowMs] = [clock.monotonicMs(), clock.nowMs()]
     const { cpuNanos, memoryTotalBytes, memoryAvailableBytes } = await readNodeUsage(dataDirectory, nowMs)
     const node = { atMs: clock.monotonicMs(), cpuNanos, memoryBytes: memoryTotalBytes - memoryAvailableBytes }
     const pods = new Map<string, ContainerSample[]>()
-    await mapYielding(podSet.all(), (actor) => {
-      const counted = this.#countPod(actor)
-      if (counted) pods.set(actor.clusterUid, counted)
+    await mapYielding(podWorkers.all(), (podWorker) => {
+      const counted = this.#countPod(podWorker)
+      if (counted) pods.set(podWorker.clusterUid, counted)
     })
     return { atMs, nowMs, node, pods }
   }

@@ -17,20 +17,20 @@ const badRequest = (message: string) => new ApiError(400, 'BadRequest', message)
 /** Logs, exec, attach and port-forward for the pods of this node. */
 export function localPodStreams(
   connection: RuntimeConnection,
-  podSet: PodWorkers,
+  podWorkers: PodWorkers,
   options: { stateDirectory: string; clock: Clock },
 ): Omit<PodStreams, 'nodePage'> {
   const actorOf = (pod: PodRef): PodWorker => {
-    const actor = podSet.get(pod.uid)
-    if (!actor) throw new ApiError(404, 'NotFound', `pods "${pod.name}" not found on node ${pod.nodeName}`)
-    return actor
+    const podWorker = podWorkers.get(pod.uid)
+    if (!podWorker) throw new ApiError(404, 'NotFound', `pods "${pod.name}" not found on node ${pod.nodeName}`)
+    return podWorker
   }
   const instances = async (pod: PodRef, name: string): Promise<ContainerState[]> => {
-    const actor = actorOf(pod)
-    if (!allContainers(actor.pod).some((container) => container.name === name)) {
+    const podWorker = actorOf(pod)
+    if (!allContainers(podWorker.pod).some((container) => container.name === name)) {
       throw badRequest(`container ${name} is not valid for pod ${pod.name}`)
     }
-    const { containers } = await readPodState(connection, actor.uid)
+    const { containers } = await readPodState(connection, podWorker.uid)
     return containers.filter((container) => container.name === name).sort((a, b) => b.attempt - a.attempt)
   }
   const running = async (pod: PodRef, name: string): Promise<ContainerState> => {
@@ -62,7 +62,7 @@ export function localPodStreams(
         follow: follow && !previous,
         sinceMs: sinceOf(options.clock.nowMs(), sinceSeconds, sinceTime),
         async isRunning() {
-          const state = podSet.get(uid)?.runtime.containers.find(({ id }) => id === chosen.id)
+          const state = podWorkers.get(uid)?.runtime.containers.find(({ id }) => id === chosen.id)
           return state?.state === 'running'
         },
       })
@@ -76,11 +76,13 @@ export function localPodStreams(
       return attachToContainer(connection, id, attachOptions)
     },
     async portForward(pod, port, byAddress) {
-      const actor = actorOf(pod)
-      const [sandbox] = (await readPodState(connection, actor.uid)).sandboxes
+      const podWorker = actorOf(pod)
+      const [sandbox] = (await readPodState(connection, podWorker.uid)).sandboxes
       if (!sandbox?.ready)
-        throw badRequest(`unable to forward port because pod is not running. Current status=${actor.pod.status?.phase}`)
-      const { spec, status } = actor.pod
+        throw badRequest(
+          `unable to forward port because pod is not running. Current status=${podWorker.pod.status?.phase}`,
+        )
+      const { spec, status } = podWorker.pod
       const [own] = sandbox.ips
       if (byAddress) return connectTo(spec!.hostNetwork ? status?.podIP : own, port)
       return forwardPort(connection, sandbox.id, own, port)
@@ -95,8 +97,8 @@ function sinceOf(nowMs: number, seconds: number | undefined, time: string | unde
   return ms
 }
 
-function waitingReason(actor: PodWorker, name: string): string {
-  const { containerStatuses = [], initContainerStatuses = [] } = actor.pod.status ?? {}
+function waitingReason(podWorker: PodWorker, name: string): string {
+  const { containerStatuses = [], initContainerStatuses = [] } = podWorker.pod.status ?? {}
   const status = [...containerStatuses, ...initContainerStatuses].find((candidate) => candidate.name === name)
   return status?.state?.waiting?.reason ?? 'ContainerCreating'
 }

@@ -29,15 +29,15 @@ export interface Decision {
 const downscaleWindowSeconds = 300
 
 /** Stabilizes and limits the desired replica count using the history, and records the new recommendation. */
-export function normalize(wish: NormalizationInput, history: ScalingHistory, nowMs: number): Decision {
-  const stable = wish.behavior ? stableByRules(wish, history, nowMs) : stableByDefault(wish, history, nowMs)
-  history.recommend(wish.desired, nowMs)
-  const isStabilized = stable !== wish.desired
-  const isUp = wish.behavior !== undefined && wish.desired >= wish.current
+export function normalize(input: NormalizationInput, history: ScalingHistory, nowMs: number): Decision {
+  const stable = input.behavior ? stableByRules(input, history, nowMs) : stableByDefault(input, history, nowMs)
+  history.recommend(input.desired, nowMs)
+  const isStabilized = stable !== input.desired
+  const isUp = input.behavior !== undefined && input.desired >= input.current
   const able = isStabilized ? stabilized(isUp) : ['ReadyForNewScale', 'recommended size matches current size']
-  const settled = { ...wish, desired: stable }
-  const { replicas, reason, message } = wish.behavior
-    ? limitedByRules(settled, wish.behavior, history, nowMs)
+  const settled = { ...input, desired: stable }
+  const { replicas, reason, message } = input.behavior
+    ? limitedByRules(settled, input.behavior, history, nowMs)
     : limitedByDefault(settled)
   const limited = replicas === stable ? 'False' : 'True'
   return {

@@ -119,8 +119,8 @@ export class GarbageCollector implements Runnable {
   async #settle(item: Item): Promise<void> {
     const states = new Map<string, OwnerState>()
     for (const owner of item.owners) states.set(owner.uid, await this.#stateOf(item, owner))
-    const verdict = decideCollection(item, this.#graph.dependentsOf(item.uid), ({ uid }) => states.get(uid)!)
-    switch (verdict.kind) {
+    const decision = decideCollection(item, this.#graph.dependentsOf(item.uid), ({ uid }) => states.get(uid)!)
+    switch (decision.kind) {
       case 'keep':
         return
       case 'orphan dependents':
@@ -133,14 +133,14 @@ export class GarbageCollector implements Runnable {
         await this.#dropFinalizer(item, foregroundFinalizer)
         return
       case 'await dependents':
-        this.#add(verdict.dependents)
+        this.#add(decision.dependents)
         return
       case 'drop owners':
-        await this.#dropOwners(item, verdict.uids)
+        await this.#dropOwners(item, decision.uids)
         return
       case 'delete':
-        if (verdict.unblock.length > 0) await this.#unblock(item, verdict.unblock)
-        await this.#delete(item, verdict.policy)
+        if (decision.unblock.length > 0) await this.#unblock(item, decision.unblock)
+        await this.#delete(item, decision.policy)
     }
   }
 

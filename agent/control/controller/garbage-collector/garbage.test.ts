@@ -58,7 +58,7 @@ test('what has to be looked at after a change', () => {
   expect(graph.set(ref, object('c', ['unknown'], { deleting: true, finalizers: ['orphan'] }))).toEqual([])
 })
 
-const verdictOf = (graph: OwnershipGraph, uid: string, states: Record<string, OwnerState> = {}) =>
+const decisionOf = (graph: OwnershipGraph, uid: string, states: Record<string, OwnerState> = {}) =>
   decideCollection(graph.get(uid)!, graph.dependentsOf(uid), (owner) => states[owner.uid]!)
 
 test.each<[string, Record<string, OwnerState>, object]>([
@@ -71,27 +71,27 @@ test.each<[string, Record<string, OwnerState>, object]>([
     { x: 'waiting', y: 'absent' },
     { kind: 'delete', policy: 'Background', unblock: [] },
   ],
-])('with two owners: %s', (_, states, verdict) => {
-  expect(verdictOf(graphOf(object('o', ['x', 'y'])), 'o', states)).toEqual(verdict as never)
+])('with two owners: %s', (_, states, decision) => {
+  expect(decisionOf(graphOf(object('o', ['x', 'y'])), 'o', states)).toEqual(decision as never)
 })
 
 test('in the foreground it passes the waiting on to its dependents', () => {
   const graph = graphOf(object('o', ['x']), object('p', ['o'], { block: true }))
-  expect(verdictOf(graph, 'o', { x: 'waiting' })).toEqual({ kind: 'delete', policy: 'Foreground', unblock: [] })
+  expect(decisionOf(graph, 'o', { x: 'waiting' })).toEqual({ kind: 'delete', policy: 'Foreground', unblock: [] })
   graph.set(ref, object('o', ['x'], foreground))
-  expect(verdictOf(graph, 'o')).toEqual({ kind: 'await dependents', dependents: ['p'] })
+  expect(decisionOf(graph, 'o')).toEqual({ kind: 'await dependents', dependents: ['p'] })
   graph.delete('p')
-  expect(verdictOf(graph, 'o')).toEqual({ kind: 'finish foreground' })
+  expect(decisionOf(graph, 'o')).toEqual({ kind: 'finish foreground' })
 })
 
 test('only dependents that block hold it up', () => {
   const graph = graphOf(object('o', [], foreground), object('p', ['o'], { block: false }))
-  expect(verdictOf(graph, 'o')).toEqual({ kind: 'finish foreground' })
+  expect(decisionOf(graph, 'o')).toEqual({ kind: 'finish foreground' })
 })
 
 test('two that own each other do not wait for ever', () => {
   const graph = graphOf(object('a', ['b'], { ...foreground, block: true }), object('b', ['a'], { block: true }))
-  expect(verdictOf(graph, 'b', { a: 'waiting' })).toEqual({ kind: 'delete', policy: 'Foreground', unblock: ['a'] })
+  expect(decisionOf(graph, 'b', { a: 'waiting' })).toEqual({ kind: 'delete', policy: 'Foreground', unblock: ['a'] })
 })
 
 test('what is being deleted is left to its finalizers, orphans are let go', () => {
@@ -99,6 +99,6 @@ test('what is being deleted is left to its finalizers, orphans are let go', () =
     object('a', ['x'], { deleting: true }),
     object('b', [], { deleting: true, finalizers: ['orphan'] }),
   )
-  expect(verdictOf(graph, 'a', { x: 'absent' })).toEqual({ kind: 'keep' })
-  expect(verdictOf(graph, 'b')).toEqual({ kind: 'orphan dependents' })
+  expect(decisionOf(graph, 'a', { x: 'absent' })).toEqual({ kind: 'keep' })
+  expect(decisionOf(graph, 'b')).toEqual({ kind: 'orphan dependents' })
 })

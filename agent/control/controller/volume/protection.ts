@@ -23,7 +23,7 @@ import { isLocalPath, isOnNode } from '../../object/volume-match.ts'
 
 const claimFinalizer = 'kubernetes.io/pvc-protection'
 const volumeFinalizer = 'kubernetes.io/pv-protection'
-/** Of worker/volume/local-path.ts: the volume's node still has its data. */
+/** Set by the local-path provisioner while the volume's node still has its data. */
 const dataFinalizer = 'external-provisioner.volume.kubernetes.io/finalizer'
 const claimIndex = 'claim'
 const used = {

@@ -14,14 +14,14 @@ export function allocationOf(
   nodeName: string,
   newId: () => string,
 ): AllocationResult {
-  const grants = all.filter(({ wish }) => wish.claim === claim)
-  const results = grants.map(({ wish, offer: { driver, pool, device }, share }) => ({
-    request: wish.name,
+  const grants = all.filter(({ alternative }) => alternative.claim === claim)
+  const results = grants.map(({ alternative, offer: { driver, pool, device }, share }) => ({
+    request: alternative.name,
     driver,
     pool,
     device: device.name,
-    adminAccess: wish.adminAccess || undefined,
-    tolerations: wish.tolerations,
+    adminAccess: alternative.adminAccess || undefined,
+    tolerations: alternative.tolerations,
     bindingConditions: device.bindingConditions,
     bindingFailureConditions: device.bindingFailureConditions,
     shareID: share && newId(),
@@ -37,12 +37,12 @@ const unlessEmpty = <T>(list: T[]) => (list.length > 0 ? list : undefined)
 
 /** Those of the classes first: drivers let the later ones win. */
 function configurationsOf(claim: ResourceClaim, grants: DeviceAllocation[]): DeviceAllocationConfiguration[] {
-  const wishes = [...new Set(grants.map(({ wish }) => wish))]
-  const ofClasses = [...Map.groupBy(wishes, ({ deviceClass }) => deviceClass)].flatMap(([{ spec }, users]) =>
+  const alternatives = [...new Set(grants.map(({ alternative }) => alternative))]
+  const ofClasses = [...Map.groupBy(alternatives, ({ deviceClass }) => deviceClass)].flatMap(([{ spec }, users]) =>
     (spec.config ?? []).map(({ opaque }) => ({ source: 'FromClass', requests: users.map(({ name }) => name), opaque })),
   )
   const own = (claim.spec.devices?.config ?? []).filter(
-    ({ requests }) => !requests?.length || wishes.some((wish) => appliesToRequest(requests, wish)),
+    ({ requests }) => !requests?.length || alternatives.some((alternative) => appliesToRequest(requests, alternative)),
   )
   return [...ofClasses, ...own.map((config) => ({ source: 'FromClaim', ...config }))]
 }

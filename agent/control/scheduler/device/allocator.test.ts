@@ -24,7 +24,7 @@ function allocate({ node, claims, classes, slices, given }: Case) {
   const pools = poolsOf(slices ?? [])
   const classOf = (name: string) => classes?.find((one) => nameOf(one) === name)
   const requests = (claims ?? []).flatMap((claim) => alternativesOf(claim, classOf))
-  const grants = findDevices(requests, node, { pools, ledger: new AllocatedState(pools, given) }, 10_000)
+  const grants = findDevices(requests, node, { pools, allocatedState: new AllocatedState(pools, given) }, 10_000)
   return grants ? (claims ?? []).map((claim) => allocationOf(claim, grants, nameOf(node), () => 'shared')) : null
 }
 

@@ -16,7 +16,7 @@ const stepsOfDevice = 32
 
 /** A device allocated for a request. */
 export interface DeviceAllocation {
-  wish: RequestAlternative
+  alternative: RequestAlternative
   offer: PoolDevice
   /** The consumed capacity of a shareable device. */
   share?: Record<string, string>
@@ -24,7 +24,7 @@ export interface DeviceAllocation {
 
 export interface DeviceInventory {
   pools: readonly Pool[]
-  ledger: AllocatedState
+  allocatedState: AllocatedState
 }
 
 /**
@@ -59,15 +59,19 @@ class Search {
   ) {}
 
   run(): DeviceAllocation[] | undefined {
-    for (const [claim, requests] of Map.groupBy(this.requests, ([wish]) => wish!.claim)) {
-      const least = requests.reduce((sum, ways) => sum + Math.min(...ways.map((wish) => this.#countOf(wish))), 0)
+    for (const [claim, requests] of Map.groupBy(this.requests, ([alternative]) => alternative!.claim)) {
+      const least = requests.reduce(
+        (sum, ways) => sum + Math.min(...ways.map((alternative) => this.#countOf(alternative))),
+        0,
+      )
       if (least <= maxOfClaim) continue
       throw new AllocationError(
         `claim ${keyOf(claim)}: number of requested devices ${least} exceeds the claim limit of ${maxOfClaim}`,
       )
     }
     // Skip alternatives that cannot be satisfied on their own, instead of retrying them for every earlier choice.
-    const isPossible = (wish: RequestAlternative) => this.#freeFor(wish).length >= this.#countOf(wish)
+    const isPossible = (alternative: RequestAlternative) =>
+      this.#freeFor(alternative).length >= this.#countOf(alternative)
     return this.requests.every((ways) => ways.some(isPossible)) ? this.#meet(0) : undefined
   }
 
@@ -77,45 +81,52 @@ class Search {
   }
 
   /** A request for all devices needs at least one. */
-  #countOf(wish: RequestAlternative): number {
-    return wish.allocationMode === 'All' ? Math.max(1, this.#candidatesOf(wish).length) : (wish.count ?? 1)
+  #countOf(alternative: RequestAlternative): number {
+    return alternative.allocationMode === 'All'
+      ? Math.max(1, this.#candidatesOf(alternative).length)
+      : (alternative.count ?? 1)
   }
 
-  #candidatesOf(wish: RequestAlternative): DeviceAllocation[] {
-    const known = this.#candidates.get(wish)
+  #candidatesOf(alternative: RequestAlternative): DeviceAllocation[] {
+    const known = this.#candidates.get(alternative)
     if (known) return known
     const found: DeviceAllocation[] = []
     for (const { name, fault, offers } of this.stock.pools) {
-      if (fault && wish.allocationMode === 'All') {
-        const who = `claim ${keyOf(wish.claim)}, request ${wish.name}`
+      if (fault && alternative.allocationMode === 'All') {
+        const who = `claim ${keyOf(alternative.claim)}, request ${alternative.name}`
         throw new AllocationError(`${who}: asks for all devices, but resource pool ${name} is currently ${fault}`)
       }
       for (const offer of fault ? [] : offers) {
-        if (!isAvailableOnNode(offer.reach, this.node) || !selects(wish, offer, this.#spend)) continue
-        const share = consumedCapacity(offer.device, wish.capacity)
+        if (!isAvailableOnNode(offer.reach, this.node) || !selects(alternative, offer, this.#spend)) continue
+        const share = consumedCapacity(offer.device, alternative.capacity)
         if (!share) continue
-        if (!offer.device.allowMultipleAllocations) found.push({ wish, offer })
+        if (!offer.device.allowMultipleAllocations) found.push({ alternative, offer })
         // Shared ones that are used up do not count among "all".
-        else if (wish.allocationMode !== 'All' || wish.adminAccess || this.stock.ledger.hasRoom(offer, share))
-          found.push({ wish, offer, share })
+        else if (
+          alternative.allocationMode !== 'All' ||
+          alternative.adminAccess ||
+          this.stock.allocatedState.hasRoom(offer, share)
+        )
+          found.push({ alternative, offer, share })
       }
     }
-    this.#candidates.set(wish, found)
+    this.#candidates.set(alternative, found)
     return found
   }
 
-  #freeFor(wish: RequestAlternative): DeviceAllocation[] {
-    return this.#candidatesOf(wish).filter((grant) => this.#fits(grant))
+  #freeFor(alternative: RequestAlternative): DeviceAllocation[] {
+    return this.#candidatesOf(alternative).filter((grant) => this.#fits(grant))
   }
 
   /** Satisfies this request and all later ones. */
   #meet(request: number): DeviceAllocation[] | undefined {
     if (request === this.requests.length) return [...this.#grants]
     if (this.#grants.length >= maxOfPod) throw new AllocationError(`a pod can have ${maxOfPod} devices at most`)
-    for (const wish of this.requests[request]!) {
-      const count = this.#countOf(wish)
-      if (count + this.#grants.filter((grant) => grant.wish.claim === wish.claim).length > maxOfClaim) continue
-      const found = this.#choose(request, this.#freeFor(wish), 0, count)
+    for (const alternative of this.requests[request]!) {
+      const count = this.#countOf(alternative)
+      if (count + this.#grants.filter((grant) => grant.alternative.claim === alternative.claim).length > maxOfClaim)
+        continue
+      const found = this.#choose(request, this.#freeFor(alternative), 0, count)
       if (found) return found
     }
     return undefined
@@ -132,12 +143,12 @@ class Search {
       const grant = candidates[i]!
       if (!this.#fits(grant)) continue
       this.#grants.push(grant)
-      this.stock.ledger.book(grant.offer, grant.share, 1)
+      this.stock.allocatedState.book(grant.offer, grant.share, 1)
       try {
         const found = this.#choose(request, candidates, i + 1, missing - 1)
         if (found) return found
       } finally {
-        this.stock.ledger.book(grant.offer, grant.share, -1)
+        this.stock.allocatedState.book(grant.offer, grant.share, -1)
         this.#grants.pop()
       }
     }
@@ -146,14 +157,14 @@ class Search {
 
   /** Whether the device fits beside existing allocations and the choices so far. */
   #fits(grant: DeviceAllocation): boolean {
-    const { wish, offer, share } = grant
-    const { constraints = [] } = wish.claim.spec.devices!
+    const { alternative, offer, share } = grant
+    const { constraints = [] } = alternative.claim.spec.devices!
     this.#spend(1 + (constraints.length * this.#grants.length) / 4)
-    if (untoleratedTaint(offer.device.taints ?? [], wish.tolerations)) return false
-    const ofClaim = this.#grants.filter((other) => other.wish.claim === wish.claim)
-    const hasRoom = wish.adminAccess
+    if (untoleratedTaint(offer.device.taints ?? [], alternative.tolerations)) return false
+    const ofClaim = this.#grants.filter((other) => other.alternative.claim === alternative.claim)
+    const hasRoom = alternative.adminAccess
       ? share !== undefined || ofClaim.every((other) => other.offer !== offer)
-      : this.stock.ledger.hasRoom(offer, share)
+      : this.stock.allocatedState.hasRoom(offer, share)
     return hasRoom && constraints.every((constraint) => obeys(constraint, grant, ofClaim))
   }
 }
@@ -163,12 +174,12 @@ function obeys(
   grant: DeviceAllocation,
   others: DeviceAllocation[],
 ): boolean {
-  if (!appliesToRequest(requests, grant.wish)) return true
+  if (!appliesToRequest(requests, grant.alternative)) return true
   const name = matchAttribute ?? distinctAttribute ?? ''
   const own = attributeOf(grant.offer, name)
   const agrees = ({ offer }: DeviceAllocation) =>
     Bun.deepEquals(own, attributeOf(offer, name)) === (matchAttribute !== undefined)
-  return own !== undefined && others.every((other) => !appliesToRequest(requests, other.wish) || agrees(other))
+  return own !== undefined && others.every((other) => !appliesToRequest(requests, other.alternative) || agrees(other))
 }
 
 /** A driver may leave its own domain out. */

@@ -104,11 +104,11 @@ export class DeviceClaims {
     const shown = new Map(this.#claims.list().map((claim) => [uidOf(claim), claim.status?.allocation]))
     const unseen = [...this.#promised].filter(({ claim }) => !shown.get(uidOf(claim)))
     const allocations = [...shown.values(), ...unseen.map(({ allocation }) => allocation)]
-    const ledger = new AllocatedState(
+    const allocatedState = new AllocatedState(
       this.#pools,
       allocations.flatMap((allocation) => allocation?.devices?.results ?? []),
     )
-    this.#stock = { pools: this.#pools, ledger }
+    this.#stock = { pools: this.#pools, allocatedState }
     return this.#stock
   }
 

@@ -69,7 +69,7 @@ function testOf(expression: string, spend: (steps: number) => void): DeviceTest 
  * Whether a device matches the selectors of the class and of the request. Throws AllocationError if a selector fails.
  */
 export function selects(
-  wish: RequestAlternative,
+  alternative: RequestAlternative,
   { driver, device }: PoolDevice,
   spend: (steps: number) => void,
 ): boolean {
@@ -82,6 +82,7 @@ export function selects(
       throw isCompileError ? new AllocationError(message) : new SelectorRuntimeError(message)
     })
   return (
-    passes(`class ${nameOf(wish.deviceClass)}`, wish.deviceClass.spec) && passes(`claim ${keyOf(wish.claim)}`, wish)
+    passes(`class ${nameOf(alternative.deviceClass)}`, alternative.deviceClass.spec) &&
+    passes(`claim ${keyOf(alternative.claim)}`, alternative)
   )
 }

@@ -11,8 +11,13 @@ export const preferredDevices: Score = {
     if (!needs) return undefined
     const points = nodes.map((node) => {
       const choice = needs.on(node)
-      const wishes = new Set(typeof choice === 'string' ? [] : choice.grants.map(({ wish }) => wish))
-      return [...wishes].reduce((sum, wish) => sum + (wish.name.includes('/') ? maxAlternatives - wish.rank : 0), 0)
+      const alternatives = new Set(
+        typeof choice === 'string' ? [] : choice.grants.map(({ alternative }) => alternative),
+      )
+      return [...alternatives].reduce(
+        (sum, alternative) => sum + (alternative.name.includes('/') ? maxAlternatives - alternative.rank : 0),
+        0,
+      )
     })
     return normalized(points, false)
   },

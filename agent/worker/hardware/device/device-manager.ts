@@ -222,12 +222,12 @@ export class DeviceManager {
   /** The kernel reuses the number of an unplugged device for the next device, which may belong to another pod. */
   *#endUnplugged(): Generator<Promise<unknown>> {
     this.#look()
-    for (const actor of this.#parts.pods()) {
-      for (const holding of this.#holdings.of(actor.uid).holdings) {
+    for (const podWorker of this.#parts.pods()) {
+      for (const holding of this.#holdings.of(podWorker.uid).holdings) {
         const { container, resource, stamp } = holding
-        const instance = latest(actor.runtime.containers, container)
+        const instance = latest(podWorker.runtime.containers, container)
         if (instance?.state !== 'running' || stamp === undefined || stamp === this.#server.stampOf(holding)) continue
-        actor.event(
+        podWorker.event(
           'Warning',
           'DeviceUnplugged',
           `Stopping container ${container}: its ${resource} was unplugged`,

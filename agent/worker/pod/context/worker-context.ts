@@ -23,7 +23,7 @@ export interface WorkerContext {
   connection: RuntimeConnection
   cgroups: PodCgroups
   cgroupVersion: 1 | 2
-  /** See HostFacts. */
+  /** See HostCapabilities. */
   limitsSwap: boolean
   /** The runtime supports user namespaces, and this process can create ID-mapped volume mounts. */
   userNamespaces: boolean

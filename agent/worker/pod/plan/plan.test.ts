@@ -391,7 +391,7 @@ test.each(Array.from({ length: 200 }, (_, seed) => seed))('a worker that ends an
 test('an evicted pod ends with little grace, says why, and is not started again', () => {
   const model = new PodModel(testPod({}))
   model.settle()
-  model.memory.verdict = { reason: 'Evicted', message: 'too much' }
+  model.memory.podFailure = { reason: 'Evicted', message: 'too much' }
   expect(model.settle()).toEqual(['kill a 1', 'stop s0', 'release'])
   expect(model.pod.status).toMatchObject({ phase: 'Failed', reason: 'Evicted', message: 'too much' })
 })

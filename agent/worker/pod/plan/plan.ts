@@ -21,7 +21,7 @@ export function planPod(input: PlanInput): Plan {
   if (gone || pod.metadata?.deletionTimestamp) return planTermination(input, { remove: true })
   const phase = pod.status?.phase
   if (phase === 'Succeeded' || phase === 'Failed') return planTermination(input, { remove: false })
-  if (input.memory.verdict !== undefined || deadlineAtMs(pod) <= input.nowMs || hasCompleted(pod, runtime)) {
+  if (input.memory.podFailure !== undefined || deadlineAtMs(pod) <= input.nowMs || hasCompleted(pod, runtime)) {
     return { ...planTermination(input, { remove: false }), wakeAtMs: undefined }
   }
   return new LivePlan(input).make()

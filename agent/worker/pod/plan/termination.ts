@@ -25,7 +25,7 @@ export function planTermination(input: PlanInput, { remove }: { remove: boolean 
     return { stage: 'terminating', actions: ready.map(({ id }) => ({ type: 'stopSandbox', id })) }
   }
   const actions: Action[] = []
-  if (remove || memory.isGivenBack) {
+  if (remove || memory.isReclaimed) {
     for (const { id } of runtime.containers) actions.push({ type: 'removeContainer', id })
     for (const { id } of runtime.sandboxes) actions.push({ type: 'removeSandbox', id })
   }
@@ -38,11 +38,11 @@ function grace({ pod, gone, memory, nowMs }: PlanInput): { graceMs: number; dead
   const { deletionTimestamp, deletionGracePeriodSeconds } = pod.metadata!
   if (gone) return { graceMs: goneGraceSeconds * 1000, deadlineMs: nowMs + goneGraceSeconds * 1000 }
   const seconds = deletionGracePeriodSeconds ?? pod.spec!.terminationGracePeriodSeconds ?? 30
-  const endMs = memory.verdict?.deadlineMs
+  const endMs = memory.podFailure?.deadlineMs
   if (endMs !== undefined && !(Date.parse(deletionTimestamp ?? '') < endMs)) {
     return { graceMs: Math.max(0, endMs - nowMs), deadlineMs: endMs }
   }
-  if (!deletionTimestamp && memory.verdict !== undefined) {
+  if (!deletionTimestamp && memory.podFailure !== undefined) {
     return { graceMs: evictedGraceSeconds * 1000, deadlineMs: nowMs + evictedGraceSeconds * 1000 }
   }
   if (!deletionTimestamp) return { graceMs: seconds * 1000, deadlineMs: nowMs + seconds * 1000 }

@@ -25,18 +25,18 @@ export interface PodNeighbors {
   /** The admitted pods, each with its allocated resources. */
   taken(): Pod[]
   /** Wakes the pods that wait for free resources. */
-  roomMade(): void
+  resourcesFreed(): void
 }
 
 /** Resizes one pod's CPU and memory to its spec as soon as the node has enough free resources. */
 export class PodResizer {
   readonly #context: PodContext
-  readonly #neighbourhood: PodNeighbors
+  readonly #neighbors: PodNeighbors
 
   /** @param context its `pod` is the unmodified API object */
-  constructor(context: PodContext, neighbourhood: PodNeighbors) {
+  constructor(context: PodContext, neighbors: PodNeighbors) {
     this.#context = context
-    this.#neighbourhood = neighbourhood
+    this.#neighbors = neighbors
   }
 
   /** The pod with its allocated resources. */
@@ -60,7 +60,7 @@ export class PodResizer {
     if (pod.metadata!.deletionTimestamp || phase === 'Succeeded' || phase === 'Failed') return
     const wanted = sizeOf(pod)
     if (isSameSize(wanted, resize.size)) {
-      if (resize.pending) this.#neighbourhood.roomMade()
+      if (resize.pending) this.#neighbors.resourcesFreed()
       resize.pending = undefined
     } else this.#ask(wanted)
     if (needsResize(computeResizeActions(this.sized, runtime, memory))) {
@@ -97,11 +97,11 @@ export class PodResizer {
     const { resize } = memory
     const { uid, generation } = pod.metadata!
     const fault = parts.hardware.pinning?.resizeFault(pod, this.sized)
-    const message = fault ?? resizeDeferralReason(uid!, this.#neighbourhood.claims(), parts.allocatable())
+    const message = fault ?? resizeDeferralReason(uid!, this.#neighbors.claims(), parts.allocatable())
     if (message === undefined) {
       Object.assign(resize, { size: wanted, pending: undefined, progress: { generation, retryAtMs: 0 } })
       this.#tell('Normal', 'ResizeStarted', 'Pod resize started', generation)
-      this.#neighbourhood.roomMade()
+      this.#neighbors.resourcesFreed()
       return
     }
     const { pending } = resize
@@ -120,7 +120,7 @@ export class PodResizer {
   checkFit(): void {
     const { parts, pod, memory } = this.#context
     if (memory.isTaken) return
-    checkFit(pod, this.#neighbourhood.taken(), parts.allocatable())
+    checkFit(pod, this.#neighbors.taken(), parts.allocatable())
     memory.isTaken = true
   }
 

@@ -61,7 +61,7 @@ test('a container of an older build, which does not say what it has, is resized 
     parts: { volumes: { directoryOf: () => '/none' }, allocatable: () => node, hardware: {} },
     event: (_: string, reason: string) => told.push(reason),
   } as unknown as PodContext
-  const resizer = new PodResizer(context, { claims: () => [], taken: () => [], roomMade: () => {} })
+  const resizer = new PodResizer(context, { claims: () => [], taken: () => [], resourcesFreed: () => {} })
   resizer.settle()
   context.pod.spec!.containers = [sized('2', '1Gi')]
   resizer.settle()
@@ -78,7 +78,11 @@ test('a container that was ended to be resized has not done its work, though the
     const pod = testPod({ restartPolicy: 'OnFailure' })
     const parts = { volumes: { directoryOf: () => directory } }
     const context = { pod, runtime: { sandboxes: [], containers }, memory: newPodWorkerState(), parts }
-    return new PodResizer(context as unknown as PodContext, { claims: () => [], taken: () => [], roomMade: () => {} })
+    return new PodResizer(context as unknown as PodContext, {
+      claims: () => [],
+      taken: () => [],
+      resourcesFreed: () => {},
+    })
   }
   start().settle()
   expect(containers[0]!.isReplaced).toBe(false)

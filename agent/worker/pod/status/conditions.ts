@@ -4,9 +4,9 @@ import type { ContainerStatus, Pod, PodCondition } from '../../../../api/schema/
 import { isSidecar, latest, type PodRuntimeState } from '../../model/state.ts'
 import { isOutdated, lastRestartAllMs } from '../plan/restart.ts'
 
-type Verdict = Pick<PodCondition, 'status' | 'reason' | 'message'>
+type ConditionState = Pick<PodCondition, 'status' | 'reason' | 'message'>
 
-const yes: Verdict = { status: 'True' }
+const yes: ConditionState = { status: 'True' }
 
 /**
  * The conditions that the worker owns, with lastTransitionTime kept where nothing changed.
@@ -20,7 +20,7 @@ export function podConditions(
   nowMs: number,
 ): PodCondition[] {
   const containersReady = readiness(pod, phase, statuses)
-  const verdicts: Record<string, Verdict> = {
+  const states: Record<string, ConditionState> = {
     PodReadyToStartContainers: { status: runtime.sandboxes[0]?.ready ? 'True' : 'False' },
     Initialized: initialized(pod, phase, statuses.init),
     Ready: containersReady.status === 'True' ? gates(pod) : containersReady,
@@ -28,16 +28,16 @@ export function podConditions(
     PodScheduled: yes,
     ...restartOfAll(pod, runtime, phase),
   }
-  return Object.entries(verdicts).map(([type, verdict]) => {
+  return Object.entries(states).map(([type, condition]) => {
     const before = pod.status?.conditions?.find((condition) => condition.type === type)
-    const lastTransitionTime = before?.status === verdict.status ? before.lastTransitionTime : timestamp(nowMs)
+    const lastTransitionTime = before?.status === condition.status ? before.lastTransitionTime : timestamp(nowMs)
     const observedGeneration = pod.metadata?.generation
-    return { type, ...verdict, lastProbeTime: undefined, lastTransitionTime, observedGeneration }
+    return { type, ...condition, lastProbeTime: undefined, lastTransitionTime, observedGeneration }
   })
 }
 
 /** Only for pods with a RestartAllContainers rule. */
-function restartOfAll(pod: Pod, { containers }: PodRuntimeState, phase: string): Record<string, Verdict> {
+function restartOfAll(pod: Pod, { containers }: PodRuntimeState, phase: string): Record<string, ConditionState> {
   if (lastRestartAllMs(pod, containers) === undefined) return {}
   const ended = { Succeeded: 'PodCompleted', Failed: 'PodFailed' }[phase]
   const newest = [...(pod.spec!.initContainers ?? []), ...pod.spec!.containers].flatMap(
@@ -63,7 +63,7 @@ function readiness(
   return { status: 'False', reason: 'ContainersNotReady', message }
 }
 
-function gates(pod: Pod): Verdict {
+function gates(pod: Pod): ConditionState {
   const missing = (pod.spec!.readinessGates ?? [])
     .map(({ conditionType }) => conditionType)
     .filter((type) => pod.status?.conditions?.find((condition) => condition.type === type)?.status !== 'True')
@@ -77,7 +77,7 @@ function gates(pod: Pod): Verdict {
   return { status: 'False', reason: 'ReadinessGatesNotReady', message: shortened(messages.join(', '), 4096) }
 }
 
-function initialized(pod: Pod, phase: string, statuses: ContainerStatus[]): Verdict {
+function initialized(pod: Pod, phase: string, statuses: ContainerStatus[]): ConditionState {
   if (phase === 'Succeeded') return { ...yes, reason: 'PodCompleted' }
   const incomplete = (pod.spec!.initContainers ?? [])
     .filter((container) => {

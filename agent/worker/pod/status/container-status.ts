@@ -65,14 +65,14 @@ export function containerStatus(
     status.state = { waiting }
     status.lastState = { terminated: terminated(newest) }
   }
-  keepLastWords(status, known)
+  keepTerminationMessage(status, known)
   if (newest.state === 'running') {
     const probes = memory.probes.get(newest.id)
     const hook = memory.postStart.get(newest.id)
     const { startupProbe, readinessProbe } = container
     status.started = hook !== 'running' && probeResult(startupProbe, probes?.startup) === 'success'
     // An init container is ready once it is done.
-    const isReady = (!isInit || isSidecar(container)) && memory.verdict === undefined
+    const isReady = (!isInit || isSidecar(container)) && memory.podFailure === undefined
     status.ready = isReady && status.started && probeResult(readinessProbe, probes?.readiness) === 'success'
   } else if (isInit && !isSidecar(container)) status.ready = newest.state === 'exited' && newest.exitCode === 0
   return status
@@ -82,7 +82,7 @@ export function containerStatus(
  * The termination message file is removed when the pod terminates, so after an agent restart only the status has the
  * message.
  */
-function keepLastWords({ state, lastState }: ContainerStatus, known: ContainerStatus | undefined): void {
+function keepTerminationMessage({ state, lastState }: ContainerStatus, known: ContainerStatus | undefined): void {
   const told = [known?.state?.terminated, known?.lastState?.terminated]
   for (const ended of [state?.terminated, lastState?.terminated]) {
     const message = told.find((one) => one?.containerID === ended?.containerID)?.message

@@ -32,7 +32,7 @@ export function podStatus(input: StatusInput): PodStatus {
   const spec = pod.spec!
   const completed = hasCompleted(pod, runtime)
   const expired = deadlineAtMs(pod) <= nowMs
-  const terminating = stage !== 'running' || completed || expired || input.memory.verdict !== undefined
+  const terminating = stage !== 'running' || completed || expired || input.memory.podFailure !== undefined
   const of = (containers: Container[], before: ContainerStatus[] | undefined) =>
     containers.map((container) =>
       containerStatus(
@@ -52,20 +52,23 @@ export function podStatus(input: StatusInput): PodStatus {
     )
   }
   let phase = phaseOf(pod, { init, containers }, restarts)
-  let verdict: { reason?: string; message?: string } = {}
+  let podFailure: { reason?: string; message?: string } = {}
   if (known.phase === 'Failed' || known.phase === 'Succeeded') {
     phase = known.phase
-    verdict = { reason: known.reason, message: known.message }
-  } else if (input.memory.verdict !== undefined) {
-    const { reason, message, deadlineMs } = input.memory.verdict
+    podFailure = { reason: known.reason, message: known.message }
+  } else if (input.memory.podFailure !== undefined) {
+    const { reason, message, deadlineMs } = input.memory.podFailure
     // The owner of a failed pod force-deletes it and starts a replacement, so the pod fails only after its containers
     // have stopped.
     if (deadlineMs === undefined || !anyRunning([...init, ...containers])) phase = 'Failed'
     else if (phase !== 'Pending') phase = 'Running'
-    verdict = { reason, message }
+    podFailure = { reason, message }
   } else if (expired) {
     phase = 'Failed'
-    verdict = { reason: 'DeadlineExceeded', message: 'Pod was active on the node longer than the specified deadline' }
+    podFailure = {
+      reason: 'DeadlineExceeded',
+      message: 'Pod was active on the node longer than the specified deadline',
+    }
   } else if ((phase === 'Succeeded' || phase === 'Failed') && anyRunning([...init, ...containers])) {
     // Sidecars are still terminating, and the status must not change after a terminal phase.
     phase = 'Running'
@@ -80,7 +83,7 @@ export function podStatus(input: StatusInput): PodStatus {
   const status: PodStatus = {
     observedGeneration: pod.metadata?.generation,
     phase,
-    ...verdict,
+    ...podFailure,
     conditions: [
       ...disruptionOf(input),
       ...resizeConditions(pod, input.memory.resize, nowMs),
@@ -100,10 +103,10 @@ export function podStatus(input: StatusInput): PodStatus {
 }
 
 function disruptionOf({ pod, memory, nowMs }: StatusInput): PodCondition[] {
-  if (!memory.verdict?.isDisruption) return []
+  if (!memory.podFailure?.isDisruption) return []
   const type = 'DisruptionTarget'
   const before = pod.status?.conditions?.find((condition) => condition.type === type && condition.status === 'True')
-  const { message } = memory.verdict
+  const { message } = memory.podFailure
   const lastTransitionTime = before?.lastTransitionTime ?? timestamp(nowMs)
   const observedGeneration = pod.metadata?.generation
   return [{ type, status: 'True', reason: 'TerminationByKubelet', message, lastTransitionTime, observedGeneration }]

@@ -111,10 +111,12 @@ export class PodCertificates {
       state.asked = await this.#ask(pod, source)
       return
     }
-    const { conditions: [verdict] = [], certificateChain = '', beginRefreshAt } = request.status ?? {}
-    if (verdict === undefined) throw unanswered(source)
-    if (verdict.type !== 'Issued')
-      throw new Error(`PodCertificateRequest ${asked.name}: ${verdict.type}, ${verdict.reason}: ${verdict.message}`)
+    const { conditions: [condition] = [], certificateChain = '', beginRefreshAt } = request.status ?? {}
+    if (condition === undefined) throw unanswered(source)
+    if (condition.type !== 'Issued')
+      throw new Error(
+        `PodCertificateRequest ${asked.name}: ${condition.type}, ${condition.reason}: ${condition.message}`,
+      )
     // The minimum delay prevents a busy loop when the signer's clock is behind.
     const refreshAtMs = Math.max(Date.parse(beginRefreshAt!), clock.nowMs() + 300_000)
     state.issued = { key: asked.key, chain: certificateChain, refreshAtMs }

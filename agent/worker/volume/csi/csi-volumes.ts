@@ -96,7 +96,7 @@ export class CsiVolumes {
    */
   async release(uid: string): Promise<void> {
     const { records, drivers, attachments } = this.#parts
-    const giveBack = async (record: MountRecord) => {
+    const unmountRecord = async (record: MountRecord) => {
       this.#mounted.delete(keyOf(uid, record.name))
       try {
         if (record.stagingPath ?? record.targetPath)
@@ -111,7 +111,7 @@ export class CsiVolumes {
       await records.remove(record)
     }
     const results = await Promise.allSettled(
-      records.of(uid).map((one) => this.#turns.run(uniqueVolumeName(one), () => giveBack(one))),
+      records.of(uid).map((one) => this.#turns.run(uniqueVolumeName(one), () => unmountRecord(one))),
     )
     if (uid !== noPodUid) this.unstageLeft()
     await attachments.report()
