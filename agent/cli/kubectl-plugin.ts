@@ -18,6 +18,8 @@ export const pluginTable: readonly CommandEntry[] = commandTable.flatMap((entry)
 function byKubectl({ of }: ReturnType<typeof onNode>): CommandModule {
   const words: string[] = []
   return {
+    description: of.description,
+    examples: Object.fromEntries(Object.entries(of.examples).map(([line, effect]) => [`kubectl ${line}`, effect])),
     declare(command) {
       of.declare(command)
       for (const flag of passedOn)

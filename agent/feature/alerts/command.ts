@@ -1,73 +1,103 @@
 import { readFile } from 'node:fs/promises'
-import { choice } from '../../framework/command/choice.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
+import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../framework/command.ts'
+import {
+  addReceiverCall,
+  listReceiversCall,
+  type ReceiverListing,
+  removeReceiverCall,
+  testReceiverCall,
+} from './rpc.ts'
 
-/** Flags that are keys of a receiver's Secret, and those that name a file with the value of one. */
+/** Each of these flags sets the key of the same name in the receiver's Secret. */
 const plainFlags = ['webhook', 'mail', 'smtp', 'from', 'user', 'after'] as const
+/** Each of these flags names a file that contains the value of a key. */
 const fileFlags = { webhookFile: 'webhook', tokenFile: 'token', passwordFile: 'password', caFile: 'ca.crt' } as const
 
-type NotifyFlags = RunningNodeFlags & Partial<Record<(typeof plainFlags)[number] | keyof typeof fileFlags, string>>
+type ReceiverFlags = RunningNodeFlags & Partial<Record<(typeof plainFlags)[number] | keyof typeof fileFlags, string>>
 
-interface Listing {
-  receivers: { name: string; target: string; afterMs: number; told: string[] }[]
-  problems: string[]
-}
-
-export const command: CommandModule<NotifyFlags> = {
+const add: Subcommand<ReceiverFlags> = {
+  name: 'add',
+  summary: 'add a webhook or email receiver for alerts',
+  description:
+    'Give either a webhook URL, or email addresses and an SMTP server. The receiver applies to the whole cluster.',
+  examples: {
+    'skein notify add chat --webhook-file /root/chat-url': 'Post alerts to the URL in this file.',
+    'skein notify add ops --mail ops@example.org --smtp mail.example.org --user skein --password-file /root/password':
+      'Send alerts by email.',
+  },
   declare(command) {
     command
-      .addArgument(choice('action', ['add', 'list', 'test', 'remove']))
-      .argument('[name]', 'of the receiver, such as ops')
-      .option('--webhook <url>', 'add: where messages are posted as JSON')
-      .option('--webhook-file <file>', 'add: the same from a file, for a URL with a key in it')
-      .option('--token-file <file>', "add: the webhook's bearer token")
-      .option('--mail <addresses>', 'add: who gets mail, with commas between', (one: string, before?: string) =>
-        before ? `${before},${one}` : one,
+      .argument('<name>', 'name of the receiver, such as ops')
+      .option('--webhook <url>', 'URL to which alerts are posted as JSON')
+      .option('--webhook-file <file>', 'file that contains the webhook URL; use it if the URL includes a secret')
+      .option('--token-file <file>', "file that contains the webhook's bearer token")
+      .option('--mail <addresses>', 'email recipients, separated by commas', (address: string, earlier?: string) =>
+        earlier ? `${earlier},${address}` : address,
       )
-      .option('--smtp <host:port>', 'add: the mail server; smtps://HOST for TLS from the start')
-      .option('--from <address>', 'add: the sender (default: the user, or the first who gets it)')
-      .option('--user <name>', 'add: who logs in at the mail server')
-      .option('--password-file <file>', "add: that user's password")
-      .option('--ca-file <file>', "add: the authority of the server's certificate, where it is no public one")
-      .option('--after <duration>', 'add: how long something is wrong before it is told (default: 1m)')
-    declareDataDirectory(command)
+      .option('--smtp <host:port>', 'SMTP server; write smtps://HOST for implicit TLS')
+      .option('--from <address>', 'sender address (default: --user, or the first recipient)')
+      .option('--user <name>', 'user name for the SMTP server')
+      .option('--password-file <file>', 'file that contains the password for the SMTP server')
+      .option('--ca-file <file>', "CA certificate for the server, if a public CA did not sign the server's certificate")
+      .option('--after <duration>', 'how long a problem must last before an alert is sent (default: 1m)')
   },
-  async run(flags, [action, name], context) {
-    const print = (answer: object, text: string) =>
-      context.print(context.output === 'json' ? JSON.stringify(answer) : text)
-    const settings = await settingsOf(flags)
-    if (action !== 'add' && Object.keys(settings).length > 0)
-      throw new CommandError('these flags go with skein notify add', usageStatus)
-    if (action === 'list') {
-      if (name !== undefined) throw new CommandError('skein notify list takes no name', usageStatus)
-      const listing = await askNode<Listing>(flags, 'notify-list')
-      print(listing, listingText(listing))
-      return 0
-    }
-    if (name === undefined) throw new CommandError(`name the receiver: skein notify ${action} NAME`, usageStatus)
-    if (action === 'test') {
-      const { node, rejected = [] } = await askNode<{ node: string; rejected?: string[] }>(flags, 'notify-test', {
-        name,
-      })
-      if (rejected.length > 0)
-        throw new CommandError(`the mail server does not take ${rejected.join(', ')}; the others got the message`)
-      print({ name, node }, `${node} has sent a message to ${name}`)
-      return 0
-    }
-    await askNode(flags, `notify-${action}`, { name, settings })
-    print(
-      { name },
-      action === 'add'
-        ? `${name} is told what is wrong from now on: try it by skein notify test ${name}`
-        : `${name} is told no more`,
-    )
+  async run(flags, [name = ''], context) {
+    await askNode(flags, addReceiverCall, { name, settings: await settingsOf(flags) })
+    const text = `${name} is told what is wrong from now on: try it by skein notify test ${name}`
+    context.print(context.output === 'json' ? JSON.stringify({ name }) : text)
     return 0
   },
 }
 
-async function settingsOf(flags: NotifyFlags): Promise<Record<string, string>> {
+const list: Subcommand<RunningNodeFlags> = {
+  name: 'list',
+  summary: 'list the receivers and the number of open alerts for each',
+  examples: { 'skein notify list': 'Show where alerts are sent, and any delivery problems.' },
+  async run(flags, _args, context) {
+    const listing = await askNode(flags, listReceiversCall)
+    context.print(context.output === 'json' ? JSON.stringify(listing) : listingText(listing))
+    return 0
+  },
+}
+
+const test: Subcommand<RunningNodeFlags> = {
+  name: 'test',
+  summary: 'send a test message to a receiver',
+  description:
+    'This node tries first, then the other nodes. If the message is not delivered, the command prints why and exits with status 1.',
+  examples: { 'skein notify test ops': 'Check that the receiver ops gets messages.' },
+  declare(command) {
+    command.argument('<name>', 'name of the receiver')
+  },
+  async run(flags, [name = ''], context) {
+    const { node, rejected = [] } = await askNode(flags, testReceiverCall, { name })
+    if (rejected.length > 0) {
+      throw new CommandError(`the mail server does not take ${rejected.join(', ')}; the others got the message`)
+    }
+    context.print(context.output === 'json' ? JSON.stringify({ name, node }) : `${node} has sent a message to ${name}`)
+    return 0
+  },
+}
+
+const remove: Subcommand<RunningNodeFlags> = {
+  name: 'remove',
+  summary: 'remove a receiver',
+  examples: { 'skein notify remove chat': 'Stop sending alerts to the receiver chat.' },
+  declare(command) {
+    command.argument('<name>', 'name of the receiver')
+  },
+  async run(flags, [name = ''], context) {
+    await askNode(flags, removeReceiverCall, { name })
+    context.print(context.output === 'json' ? JSON.stringify({ name }) : `${name} is told no more`)
+    return 0
+  },
+}
+
+export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [add, list, test, remove] }
+
+async function settingsOf(flags: ReceiverFlags): Promise<Record<string, string>> {
   const settings: Record<string, string> = {}
   for (const key of plainFlags) if (flags[key] !== undefined) settings[key] = flags[key]
   for (const [flag, key] of Object.entries(fileFlags)) {
@@ -81,7 +111,7 @@ async function settingsOf(flags: NotifyFlags): Promise<Record<string, string>> {
   return settings
 }
 
-function listingText({ receivers, problems }: Listing): string {
+function listingText({ receivers, problems }: ReceiverListing): string {
   const rows = receivers.map(({ name, target, afterMs, told }) => [
     name,
     `${afterMs / 1000}s`,

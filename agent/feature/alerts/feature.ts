@@ -6,7 +6,7 @@ export const alerts = defineFeature({
   commands: [
     {
       name: 'notify',
-      summary: 'say who is told by webhook or mail when something is wrong',
+      summary: 'set up alerts by webhook and email',
       load: () => import('./command.ts'),
     },
   ],

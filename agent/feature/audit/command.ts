@@ -2,6 +2,7 @@ import { declareDataDirectory, nodeLines, type RunningNodeFlags } from '../../fr
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { durationMs } from '../../framework/duration.ts'
 import type { SeenEvent } from './event-query.ts'
+import { auditEventsCall } from './rpc.ts'
 
 interface AuditFlags extends RunningNodeFlags {
   since?: string
@@ -11,32 +12,36 @@ interface AuditFlags extends RunningNodeFlags {
 }
 
 export const command: CommandModule<AuditFlags> = {
+  description: "The events of all nodes are merged, oldest first. The exit status is 1 if a node's events are missing.",
+  examples: {
+    'skein audit --since 2h --namespace shop': 'Show the requests of the last two hours in one namespace.',
+    'skein audit --user ann --follow': "Show a user's requests, and keep printing new ones.",
+  },
   declare(command) {
     command
-      .option('--since <time>', 'only what came later: a duration such as 2h, or a time such as 2026-01-31T08:00:00Z')
-      .option('--follow', 'go on with what comes, until interrupted')
-      .option('--user <name>', 'only what this user did, or somebody as this user')
-      .option('--namespace <name>', 'only what was done in this namespace')
+      .option('--since <time>', 'only later events: a duration such as 2h, or a time such as 2026-01-31T08:00:00Z')
+      .option('--follow', 'keep printing new events until interrupted')
+      .option('--user <name>', 'only requests by this user, including those that impersonate the user')
+      .option('--namespace <name>', 'only requests in this namespace')
     declareDataDirectory(command)
   },
-  /** Exit status 1 when a node's events are missing. */
   async run({ dataDir, since, follow, user, namespace }, _args, context) {
     const query = { follow, user, namespace, since: since === undefined ? undefined : timeOf(since) }
-    let isWhole = true
+    let isComplete = true
     let isEmpty = true
-    for await (const line of nodeLines({ dataDir }, 'audit-events', query)) {
-      const told = JSON.parse(line) as ShownEvent | { node: string; problem: string }
-      if ('problem' in told) {
-        isWhole = false
-        context.log.warn('the events of a node are missing', { node: told.node, why: told.problem })
+    for await (const line of nodeLines({ dataDir }, auditEventsCall, query)) {
+      const entry = JSON.parse(line) as ShownEvent | { node: string; problem: string }
+      if ('problem' in entry) {
+        isComplete = false
+        context.log.warn('the events of a node are missing', { node: entry.node, why: entry.problem })
       } else {
         isEmpty = false
         if (context.output === 'json') context.print(line)
-        else if (told.stage !== 'RequestReceived') context.print(eventText(told))
+        else if (entry.stage !== 'RequestReceived') context.print(eventText(entry))
       }
     }
-    if (isEmpty && isWhole) context.log.info('nobody did such a thing, as far as the audit policy tells')
-    return isWhole ? 0 : 1
+    if (isEmpty && isComplete) context.log.info('nobody did such a thing, as far as the audit policy tells')
+    return isComplete ? 0 : 1
   },
 }
 
@@ -70,7 +75,7 @@ export function eventText(event: ShownEvent): string {
   const isBegun = stage === 'ResponseStarted' && code < 400
   const what = objectRef ? objectText(objectRef) : event.requestURI
   const line = `${stageTimestamp.slice(0, 19)}Z ${node} ${who}${as}: ${verb} ${what}: ${how}${isBegun ? ', begun' : ''}`
-  // People choose names and messages: they are text, and no commands for a terminal.
+  // Users choose names and messages, so control characters must not reach the terminal.
   return line.replaceAll(/\p{C}/gu, ' ')
 }
 

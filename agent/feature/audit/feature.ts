@@ -8,7 +8,7 @@ export const audit = defineFeature({
   commands: [
     {
       name: 'audit',
-      summary: 'show who asked what of the API, on all nodes of the cluster',
+      summary: 'show the audit log of API requests from all nodes',
       load: () => import('./command.ts'),
     },
   ],

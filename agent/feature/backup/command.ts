@@ -6,72 +6,182 @@ import { Damaged } from '../../../mesh/log/codec/damaged.ts'
 import { nodeName } from '../../cluster/assignment/flags.ts'
 import { recordEntry } from '../../cluster/first-start.ts'
 import { streamAdmin } from '../../framework/admin-socket/client.ts'
-import { choice } from '../../framework/command/choice.ts'
-import { askNode, declareDataDirectory } from '../../framework/command/running-node.ts'
+import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
-import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
+import { type CommandContext, CommandError, type CommandGroup, type Subcommand } from '../../framework/command.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { decryptionKeyOf, type RestoreOptions, restoreSnapshot, writeSnapshot } from './archive/snapshot.ts'
 import { parseAddress } from './destination/address.ts'
 import type { Destination } from './destination/destination.ts'
 import { withDestination } from './destination/open.ts'
-import { saveSnapshotCall } from './rpc.ts'
+import {
+  checkSnapshotsCall,
+  listSnapshotsCall,
+  pruneSnapshotsCall,
+  saveSnapshotCall,
+  scheduleCall,
+  takeSnapshotCall,
+} from './rpc.ts'
 import { snapshotsAmong } from './scheduled/name.ts'
 import { newestFor } from './scheduled/newest.ts'
 import type { Listing } from './scheduled/report.ts'
-import type { CheckResult } from './scheduled/repository.ts'
 
-interface SnapshotFlags {
-  dataDir: string
-  plain?: boolean
-  recoveryKeyFile?: string
-  name?: string
+interface DestinationFlags extends RunningNodeFlags {
   snapshotsCredentials?: string
+}
+
+interface ScheduleFlags extends RunningNodeFlags {
   every?: string
   keep?: string
   prune?: boolean
 }
 
-export const command: CommandModule<SnapshotFlags> = {
-  configured: ['name', 'snapshots-credentials'],
+interface RestoreFlags extends DestinationFlags {
+  recoveryKeyFile?: string
+  name?: string
+}
+
+const credentialsFlag = [
+  '--snapshots-credentials <file>',
+  'file with the credentials for the SFTP or S3 server',
+] as const
+const restoreFlags = ['--recovery-key-file', '--name', '--snapshots-credentials']
+
+const list: Subcommand<DestinationFlags> = {
+  name: 'list',
+  summary: 'list the snapshots and where they are stored',
+  description: 'The exit status is 1 if a node or destination could not be reached.',
+  examples: {
+    'skein snapshot list': "List the cluster's snapshots on all nodes and destinations.",
+    'skein snapshot list s3://backups/shop --snapshots-credentials /etc/skein/backup':
+      'List the snapshots in a bucket. This needs no running node.',
+  },
+  configured: ['snapshots-credentials'],
+  ignoredFlags: ['--plain', '--recovery-key-file', '--name'],
   declare(command) {
     command
-      .addArgument(choice('action', ['save', 'restore', 'list', 'take', 'check', 'schedule']))
-      .argument(
-        '[file]',
-        'save, restore: the snapshot; restore, list: a folder, sftp://USER@HOST/FOLDER or s3://BUCKET/PREFIX',
-      )
-    declareDataDirectory(command)
-    command
-      .option('--plain', "save: leave the cluster's keys unsealed")
-      .option('--recovery-key-file <file>', 'restore: the recovery key that was written when the cluster was made')
-      .option('--name <name>', "restore: this node's name (default: the host's)")
-      .option('--snapshots-credentials <file>', 'restore, list: what the SFTP or S3 server asks for')
-      .option('--every <duration>', 'schedule: between two snapshots, or never (at first: 1d)')
-      .option('--keep <number>', 'schedule: how many stay in each place (at first: 7)')
-      .option('--prune', 'schedule: remove all snapshots that exceed --keep now, and list the rest')
+      .argument('[directory]', 'list only this local directory, sftp://USER@HOST/FOLDER or s3://BUCKET/PREFIX')
+      .option(...credentialsFlag)
   },
-  /** Exit status of `list`, `take` and `--prune`: 1 when a node or destination is missing from the answer. */
-  async run(flags, [action, file], context) {
-    const needsFile = action === 'save' || action === 'restore'
-    if (needsFile && !file) throw new CommandError(`name the snapshot: skein snapshot ${action} FILE`, usageStatus)
-    if (!needsFile && action !== 'list' && file !== undefined)
-      throw new CommandError(`skein snapshot ${action} takes no file`, usageStatus)
-    if (action !== 'schedule' && (flags.every ?? flags.keep ?? flags.prune) !== undefined) {
-      throw new CommandError('--every, --keep and --prune go with skein snapshot schedule', usageStatus)
-    }
-    if (action === 'list')
-      return show(file ? await listIn(file, flags) : await askNode(flags, 'snapshot-list'), context)
-    if (action === 'take') return show(await take(flags), context)
+  async run(flags, [directory], context) {
+    return show(directory ? await listIn(directory, flags) : await askNode(flags, listSnapshotsCall), context)
+  },
+}
+
+const take: Subcommand<RunningNodeFlags> = {
+  name: 'take',
+  summary: 'take a snapshot now, and store it like a scheduled snapshot',
+  description:
+    'The snapshot counts towards the number that is kept. The exit status is 1 if a node or destination could not be reached.',
+  examples: { 'skein snapshot take': 'Take a snapshot and show where it was stored.' },
+  ignoredFlags: ['--plain', ...restoreFlags],
+  async run(flags, _args, context) {
+    const taken = await askNode(flags, takeSnapshotCall)
+    const { snapshots, problems } = await askNode(flags, listSnapshotsCall)
+    return show({ snapshots: snapshots.filter(({ name }) => name === taken.name), problems }, context)
+  },
+}
+
+const schedule: Subcommand<ScheduleFlags> = {
+  name: 'schedule',
+  summary: 'show or change how often snapshots are taken and how many are kept',
+  description: 'The schedule applies to the whole cluster.',
+  examples: {
+    'skein snapshot schedule --every 6h --keep 28': 'Take a snapshot every six hours and keep those of one week.',
+    'skein snapshot schedule': 'Show the schedule.',
+  },
+  ignoredFlags: ['--plain', ...restoreFlags],
+  declare(command) {
+    command
+      .option('--every <duration>', 'interval between snapshots, or never (initially 1d)')
+      .option('--keep <number>', 'number of snapshots to keep on each node and destination (initially 7)')
+      .option('--prune', 'remove all snapshots that exceed --keep now, and list the rest')
+  },
+  async run(flags, _args, context) {
+    const { every, keep } = await askNode(flags, scheduleCall, { every: flags.every, keep: flags.keep })
     if (flags.prune) return show(await prune(flags), context)
-    if (action === 'save') await save(resolve(file!), flags, context)
-    if (action === 'restore') await restore(file!, flags, context)
-    if (action === 'check') await check(flags, context)
-    if (action === 'schedule') await schedule(flags, context)
+    const when = every === 'never' ? 'no snapshot is taken by itself' : `a snapshot is taken every ${every}`
+    const lines = [`${when}; the newest ${keep} are kept`]
+    if (flags.keep !== undefined) lines.push('if more are stored already, skein snapshot schedule --prune removes them')
+    context.print(context.output === 'json' ? JSON.stringify({ every, keep: Number(keep) }) : lines.join('\n'))
     return 0
   },
 }
 
+const check: Subcommand<RunningNodeFlags> = {
+  name: 'check',
+  summary: 'verify the newest snapshot with a trial restore',
+  description: 'The restored data is compared with the running cluster. The cluster is not changed.',
+  examples: { 'skein snapshot check': 'Run the weekly trial restore now.' },
+  ignoredFlags: ['--plain', ...restoreFlags],
+  async run(flags, _args, context) {
+    const checked = await askNode(flags, checkSnapshotsCall)
+    const lines = checked.map(
+      ({ name, from, restored, compared }) =>
+        `${name} from ${from}: ${restored} keys restored; the ${compared} that are unchanged since are as in the cluster`,
+    )
+    context.print(context.output === 'json' ? JSON.stringify(checked) : lines.join('\n'))
+    return 0
+  },
+}
+
+const save: Subcommand<RunningNodeFlags & { plain?: boolean }> = {
+  name: 'save',
+  summary: 'write a snapshot of the cluster to a file',
+  description:
+    "The cluster's keys are encrypted with the recovery key. The objects, including Secrets, are not encrypted. The contents of volumes are not included.",
+  examples: { 'skein snapshot save /var/backups/skein.snapshot': 'Back up the cluster to this file.' },
+  ignoredFlags: restoreFlags,
+  declare(command) {
+    command.argument('<file>', 'file to write').option('--plain', "do not encrypt the cluster's keys")
+  },
+  async run({ dataDir, plain = false }, [path = ''], context) {
+    const file = resolve(path)
+    const { adminSocket } = dataDirectoryAt(resolve(dataDir))
+    const sizeBytes = await writeSnapshot(streamAdmin(adminSocket, saveSnapshotCall, { plain }), file)
+    const isSealed = !plain
+    context.print(
+      context.output === 'json'
+        ? JSON.stringify({ file, sizeBytes, isSealed })
+        : `${file}: ${sizeBytes} bytes, the cluster's keys ${isSealed ? 'sealed by the recovery key' : 'open: keep it like a key'}; objects, Secrets among them, are not sealed`,
+    )
+    return 0
+  },
+}
+
+const restore: Subcommand<RestoreFlags> = {
+  name: 'restore',
+  summary: 'restore a cluster from a snapshot on a fresh server',
+  description: 'Run this before the first start of the node. The other nodes must then join the cluster again.',
+  examples: {
+    'skein snapshot restore /root/skein.snapshot --recovery-key-file /root/skein-recovery-key': 'Restore from a file.',
+    'skein snapshot restore s3://backups/shop --recovery-key-file /root/key --snapshots-credentials /root/s3':
+      'Restore the newest snapshot in a bucket.',
+  },
+  configured: ['name', 'snapshots-credentials'],
+  ignoredFlags: ['--plain'],
+  declare(command) {
+    command
+      .argument(
+        '<file>',
+        'a snapshot, or for the newest one a directory, sftp://USER@HOST/FOLDER or s3://BUCKET/PREFIX',
+      )
+      .option('--recovery-key-file <file>', 'file with the recovery key that was written when the cluster was created')
+      .option('--name <name>', 'name of this node (default: the host name)')
+      .option(...credentialsFlag)
+  },
+  async run(flags, [source = ''], context) {
+    await restoreCluster(source, flags, context)
+    return 0
+  },
+}
+
+export const command: CommandGroup = {
+  declare: declareDataDirectory,
+  subcommands: [list, take, schedule, check, save, restore],
+}
+
+/** Prints the listing. Returns the exit status: 1 if a node or destination is missing from it. */
 function show(listing: Listing, context: CommandContext): number {
   const rows = listing.snapshots.map(({ name, taken, sizeBytes, nodes, destinations }) => [
     name,
@@ -85,22 +195,15 @@ function show(listing: Listing, context: CommandContext): number {
   return listing.problems.length === 0 ? 0 : 1
 }
 
-async function take(flags: SnapshotFlags): Promise<Listing> {
-  const taken = await askNode<{ name: string }>(flags, 'snapshot-take')
-  const { snapshots, problems } = await askNode<Listing>(flags, 'snapshot-list')
-  return { snapshots: snapshots.filter(({ name }) => name === taken.name), problems }
-}
-
-/** Changes the schedule first, if asked to. Lists what is left. */
-async function prune(flags: SnapshotFlags): Promise<Listing> {
-  await askNode(flags, 'snapshot-schedule', { every: flags.every, keep: flags.keep })
-  const pruned = await askNode<{ problems: string[] }>(flags, 'snapshot-prune')
-  const { snapshots, problems } = await askNode<Listing>(flags, 'snapshot-list')
+/** Removes the snapshots that exceed `keep`, and lists the rest. */
+async function prune(flags: RunningNodeFlags): Promise<Listing> {
+  const pruned = await askNode(flags, pruneSnapshotsCall)
+  const { snapshots, problems } = await askNode(flags, listSnapshotsCall)
   return { snapshots, problems: [...pruned.problems, ...problems] }
 }
 
 /** Needs no node, and no key: it shows the snapshots of every cluster. */
-async function listIn(where: string, flags: SnapshotFlags): Promise<Listing> {
+async function listIn(where: string, flags: DestinationFlags): Promise<Listing> {
   const found = snapshotsAmong(await visitNamed(where, flags, (destination) => destination.list()))
   const snapshots = found.map(({ takenMs, ...file }) => ({
     ...file,
@@ -111,38 +214,7 @@ async function listIn(where: string, flags: SnapshotFlags): Promise<Listing> {
   return { snapshots, problems: [] }
 }
 
-async function check(flags: SnapshotFlags, context: CommandContext): Promise<void> {
-  const checked = await askNode<CheckResult[]>(flags, 'snapshot-check')
-  const lines = checked.map(
-    ({ name, from, restored, compared }) =>
-      `${name} from ${from}: ${restored} keys restored; the ${compared} that are unchanged since are as in the cluster`,
-  )
-  context.print(context.output === 'json' ? JSON.stringify(checked) : lines.join('\n'))
-}
-
-async function schedule(flags: SnapshotFlags, context: CommandContext): Promise<void> {
-  const { every, keep } = await askNode<{ every: string; keep: string }>(flags, 'snapshot-schedule', {
-    every: flags.every,
-    keep: flags.keep,
-  })
-  const when = every === 'never' ? 'no snapshot is taken by itself' : `a snapshot is taken every ${every}`
-  const lines = [`${when}; the newest ${keep} are kept`]
-  if (flags.keep !== undefined) lines.push('if more are stored already, skein snapshot schedule --prune removes them')
-  context.print(context.output === 'json' ? JSON.stringify({ every, keep: Number(keep) }) : lines.join('\n'))
-}
-
-async function save(file: string, { dataDir, plain = false }: SnapshotFlags, context: CommandContext): Promise<void> {
-  const { adminSocket } = dataDirectoryAt(resolve(dataDir))
-  const sizeBytes = await writeSnapshot(streamAdmin(adminSocket, saveSnapshotCall, { plain }), file)
-  const isSealed = !plain
-  context.print(
-    context.output === 'json'
-      ? JSON.stringify({ file, sizeBytes, isSealed })
-      : `${file}: ${sizeBytes} bytes, the cluster's keys ${isSealed ? 'sealed by the recovery key' : 'open: keep it like a key'}; objects, Secrets among them, are not sealed`,
-  )
-}
-
-async function restore(source: string, flags: SnapshotFlags, context: CommandContext): Promise<void> {
+async function restoreCluster(source: string, flags: RestoreFlags, context: CommandContext): Promise<void> {
   const key = flags.recoveryKeyFile === undefined ? undefined : await readFile(resolve(flags.recoveryKeyFile), 'utf8')
   const dataDirectory = resolve(flags.dataDir)
   const restored = await restoreFrom(source, flags, {
@@ -162,7 +234,7 @@ async function restore(source: string, flags: SnapshotFlags, context: CommandCon
 }
 
 /** From a file here or on a server, or from the newest in a folder or bucket. */
-async function restoreFrom(source: string, flags: SnapshotFlags, options: Omit<RestoreOptions, 'file'>) {
+async function restoreFrom(source: string, flags: DestinationFlags, options: Omit<RestoreOptions, 'file'>) {
   const isRemote = source.includes('://')
   if (!isRemote && !existsSync(source)) throw new CommandError(`${resolve(source)}: there is no such file or folder`)
   if (!isRemote && !statSync(source).isDirectory()) {
@@ -187,7 +259,7 @@ async function restoreFrom(source: string, flags: SnapshotFlags, options: Omit<R
 
 function visitNamed<T>(
   where: string,
-  flags: SnapshotFlags,
+  flags: DestinationFlags,
   work: (destination: Destination) => Promise<T>,
 ): Promise<T> {
   const address = parseAddress(where.includes('://') ? where : resolve(where))

@@ -8,7 +8,8 @@ export const backup = defineFeature({
   commands: [
     {
       name: 'snapshot',
-      summary: 'list, take and schedule snapshots of the cluster; restore one on a fresh server',
+      aliases: ['backup'],
+      summary: 'back up the cluster with snapshots, and restore it on a fresh server',
       load: () => import('./command.ts'),
     },
   ],

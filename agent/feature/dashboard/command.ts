@@ -1,6 +1,12 @@
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
-import type { OpenedPage } from './rpc.ts'
+import {
+  type CommandContext,
+  CommandError,
+  type CommandGroup,
+  type Subcommand,
+  usageStatus,
+} from '../../framework/command.ts'
+import { closeDashboardCall, type OpenedPage, openDashboardCall } from './rpc.ts'
 
 interface Flags extends RunningNodeFlags {
   listen?: string
@@ -9,31 +15,55 @@ interface Flags extends RunningNodeFlags {
   close?: boolean
 }
 
-export const command: CommandModule<Flags> = {
+const open: Subcommand<Flags> = {
+  name: 'open',
+  summary: 'serve the web dashboard on this node, and print a sign-in link',
+  description:
+    'The link works once, within five minutes. The node keeps serving the dashboard, also after a restart, until skein dashboard close.',
+  examples: {
+    'skein dashboard': 'Print a link that signs in as an administrator.',
+    'skein dashboard --listen 0.0.0.0': 'Serve the dashboard to other machines, by HTTPS on port 6480.',
+    'skein dashboard --user ann --group shop': 'Print a link with the permissions of this user and group.',
+  },
   declare(command) {
-    declareDataDirectory(command)
     command
-      .option('--listen <address>', 'where it is served from now on, such as 0.0.0.0:6480; at first 127.0.0.1:6480')
-      .option('--user <name>', 'whom the link signs in')
-      .option('--group <names...>', 'groups of that user; without --user and --group an administrator')
-      .option('--close', 'stop serving the page, and end its sessions')
+      .option('--listen <address>', 'address to serve on from now on, such as 0.0.0.0:6480 (initially 127.0.0.1:6480)')
+      .option('--user <name>', 'user that the link signs in (default: admin)')
+      .option('--group <names...>', 'groups of that user (default: system:masters for admin, otherwise none)')
+      .option('--close', 'the same as skein dashboard close')
   },
   async run(flags, _args, context) {
-    const isJson = context.output === 'json'
     if (flags.close) {
       if ((flags.listen ?? flags.user ?? flags.group) !== undefined) {
         throw new CommandError('--close goes without --listen, --user and --group', usageStatus)
       }
-      await askNode(flags, 'page-close')
-      context.print(isJson ? JSON.stringify({ links: [] }) : 'this node serves no page now')
-      return 0
+      return closeDashboard(flags, context)
     }
     const { listen, user = 'admin' } = flags
     const groups = flags.group ?? (user === 'admin' ? ['system:masters'] : [])
-    const opened = await askNode<OpenedPage>(flags, 'page-open', { listen, user, groups })
-    context.print(isJson ? JSON.stringify(opened, undefined, 2) : pageText(opened, user))
+    const opened = await askNode(flags, openDashboardCall, { listen, user, groups })
+    context.print(context.output === 'json' ? JSON.stringify(opened, undefined, 2) : pageText(opened, user))
     return 0
   },
+}
+
+const close: Subcommand<RunningNodeFlags> = {
+  name: 'close',
+  summary: 'stop serving the web dashboard on this node, and end its sessions',
+  examples: { 'skein dashboard close': "Close the dashboard's port." },
+  run: (flags, _args, context) => closeDashboard(flags, context),
+}
+
+export const command: CommandGroup = {
+  declare: declareDataDirectory,
+  subcommands: [open, close],
+  defaultSubcommand: 'open',
+}
+
+async function closeDashboard(flags: RunningNodeFlags, context: CommandContext): Promise<number> {
+  await askNode(flags, closeDashboardCall)
+  context.print(context.output === 'json' ? JSON.stringify({ links: [] }) : 'this node serves no page now')
+  return 0
 }
 
 function pageText({ links, fingerprint }: OpenedPage, user: string): string {

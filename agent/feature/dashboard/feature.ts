@@ -6,7 +6,8 @@ export const dashboard = defineFeature({
   commands: [
     {
       name: 'page',
-      summary: 'show the cluster in a browser: prints a link that signs in once',
+      aliases: ['dashboard'],
+      summary: 'open the web dashboard with a sign-in link',
       load: () => import('./command.ts'),
     },
   ],

@@ -6,7 +6,7 @@ export const history = defineFeature({
   commands: [
     {
       name: 'diff',
-      summary: 'show how the cluster differs between two times',
+      summary: 'show how objects differ between two points in time',
       load: () => import('./commands/diff.ts'),
     },
     {
@@ -16,22 +16,22 @@ export const history = defineFeature({
     },
     {
       name: 'restore',
-      summary: 'bring a namespace or objects back to how they were at a time',
+      summary: 'restore a namespace or objects to their state at an earlier time',
       load: () => import('./commands/restore.ts'),
     },
     {
       name: 'show',
-      summary: 'show what a change changed, as a diff',
+      summary: 'show one change as a diff',
       load: () => import('./commands/show.ts'),
     },
     {
       name: 'undo',
-      summary: 'take one change back, and keep all that came after it',
+      summary: 'revert one change, and keep all later changes',
       load: () => import('./commands/undo.ts'),
     },
     {
       name: 'why',
-      summary: 'tell why an object is as it is, or is gone, back to who caused it',
+      summary: 'explain what caused the state or deletion of an object',
       load: () => import('./commands/why.ts'),
     },
   ],

@@ -1,25 +1,35 @@
-import { choice } from '../../framework/command/choice.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
-import type { CommandModule } from '../../framework/command.ts'
+import type { CommandGroup, Subcommand } from '../../framework/command.ts'
 import { gatewayCrds } from './gateway/crds.ts'
+import { listRoutesCall } from './rpc.ts'
 import type { Overview } from './status/overview.ts'
 
-export const command: CommandModule<RunningNodeFlags> = {
-  declare(command) {
-    declareDataDirectory(command.addArgument(choice('action', ['list', 'definitions'])))
-  },
-  /** The exit status of `list` is 1 when something is wrong with a route. */
-  async run(flags, [action], context) {
-    if (action === 'definitions') {
-      context.print(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: gatewayCrds() }))
-      return 0
-    }
-    const all = await askNode<Overview[]>(flags, 'ingress-list')
+const list: Subcommand<RunningNodeFlags> = {
+  name: 'list',
+  summary: 'list the Ingresses, Gateways and routes that the built-in proxy serves',
+  description: 'The exit status is 1 if any of them has a problem.',
+  examples: { 'skein ingress list': 'Show hosts, addresses and problems.' },
+  async run(flags, _args, context) {
+    const all = await askNode(flags, listRoutesCall)
     context.print(context.output === 'json' ? JSON.stringify(all, undefined, 2) : overviewText(all))
     return all.some(({ problems }) => problems.length > 0) ? 1 : 0
   },
 }
+
+const crds: Subcommand = {
+  name: 'crds',
+  aliases: ['definitions'],
+  summary: 'print the Gateway API CRDs',
+  description: 'The CRDs are part of the executable, so this needs neither a running node nor Internet access.',
+  examples: { 'skein ingress crds | kubectl apply -f -': 'Install Gateway API in the cluster.' },
+  run(_flags, _args, context) {
+    context.print(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: gatewayCrds() }))
+    return 0
+  },
+}
+
+export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [list, crds] }
 
 function overviewText(all: Overview[]): string {
   if (all.length === 0) return "no Ingress or Gateway is served by the nodes' own proxy"
@@ -30,7 +40,7 @@ function overviewText(all: Overview[]): string {
     hosts.join(','),
     addresses.join(','),
   ])
-  // Names in a sentence are a tenant's text, and must not steer the terminal.
+  // A problem can quote a tenant's text, so control characters must not reach the terminal.
   const sentences = all.flatMap(({ kind, name, problems }) =>
     problems.map((problem) => `${kind} ${name}: ${problem.replace(/\p{Cc}/gu, '?')}`),
   )

@@ -6,7 +6,7 @@ export const ingress = defineFeature({
   commands: [
     {
       name: 'ingress',
-      summary: "list the Ingresses and Gateways that are served, with what is wrong; print Gateway API's definitions",
+      summary: 'list Ingresses and Gateways with their problems, and print the Gateway API CRDs',
       load: () => import('./command.ts'),
     },
   ],

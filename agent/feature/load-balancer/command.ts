@@ -1,26 +1,56 @@
-import { choice } from '../../framework/command/choice.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
-import type { CommandModule } from '../../framework/command.ts'
-import type { PoolList } from './rpc.ts'
+import type { CommandGroup, Subcommand } from '../../framework/command.ts'
+import { addPoolCall, enablePoolsCall, listPoolsCall, type PoolList } from './rpc.ts'
 
-export const command: CommandModule<RunningNodeFlags> = {
+const add: Subcommand<RunningNodeFlags> = {
+  name: 'add',
+  summary: 'add a pool of addresses for LoadBalancer Services',
+  description: 'This creates an IPAddressPool and an L2Advertisement of that name in the namespace metallb-system.',
+  examples: {
+    'skein pool add shop 192.168.1.240-192.168.1.250':
+      'Assign these unused addresses of the local network to Services.',
+  },
   declare(command) {
     command
-      .addArgument(choice('action', ['add', 'list', 'enable']))
-      .argument('[name]', 'add: of the pool')
-      .argument('[addresses...]', 'add: ranges such as 192.168.1.240-192.168.1.250 or 192.168.1.240/28')
-    declareDataDirectory(command)
+      .argument('<name>', 'name of the pool')
+      .argument('<addresses...>', 'ranges such as 192.168.1.240-192.168.1.250 or 192.168.1.240/28')
   },
-  async run(flags, [action, name, ...addresses], context) {
-    const answer = await askNode<object>(flags, `pool-${action}`, { name, addresses })
-    if (context.output === 'json') context.print(JSON.stringify(answer, undefined, 2))
-    else if (action === 'list') context.print(listText(answer as PoolList))
-    else if (action === 'add') context.print(`services of type LoadBalancer get addresses of the pool ${name}`)
-    else context.print('IPAddressPool and L2Advertisement can be applied in the namespace metallb-system')
+  async run(flags, [name = '', ...addresses], context) {
+    const pool = await askNode(flags, addPoolCall, { name, addresses })
+    const text = `services of type LoadBalancer get addresses of the pool ${name}`
+    context.print(context.output === 'json' ? JSON.stringify(pool, undefined, 2) : text)
     return 0
   },
 }
+
+const list: Subcommand<RunningNodeFlags> = {
+  name: 'list',
+  summary: 'list the pools, the assigned addresses and the node that announces each address',
+  examples: { 'skein pool list': 'Show which Service has which address.' },
+  ignoredArguments: Infinity,
+  async run(flags, _args, context) {
+    const listing = await askNode(flags, listPoolsCall)
+    context.print(context.output === 'json' ? JSON.stringify(listing, undefined, 2) : listText(listing))
+    return 0
+  },
+}
+
+const enable: Subcommand<RunningNodeFlags> = {
+  name: 'enable',
+  summary: 'install the IPAddressPool and L2Advertisement CRDs',
+  description: 'You need this only to apply MetalLB manifests with kubectl: skein pool add installs the CRDs itself.',
+  examples: { 'skein pool enable': 'Prepare the cluster for MetalLB manifests.' },
+  ignoredArguments: Infinity,
+  async run(flags, _args, context) {
+    const result = await askNode(flags, enablePoolsCall)
+    const text = 'IPAddressPool and L2Advertisement can be applied in the namespace metallb-system'
+    context.print(context.output === 'json' ? JSON.stringify(result, undefined, 2) : text)
+    return 0
+  },
+}
+
+export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [add, list, enable] }
 
 function listText({ pools, addresses }: PoolList): string {
   const ofPools = pools.map((pool) => [pool.name, pool.addresses.join(', '), pool.fault ?? 'good'])

@@ -8,7 +8,7 @@ export const loadBalancer = defineFeature({
   commands: [
     {
       name: 'pool',
-      summary: 'give services of type LoadBalancer addresses of the local network, and show who answers for them',
+      summary: 'manage the address pools for LoadBalancer Services',
       load: () => import('./command.ts'),
     },
   ],

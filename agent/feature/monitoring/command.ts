@@ -1,10 +1,17 @@
+import type { Command } from 'commander'
 import { writeYaml } from '../../../api/codec/yaml/write.ts'
 import { choice } from '../../framework/command/choice.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
+import {
+  type CommandContext,
+  CommandError,
+  type CommandGroup,
+  type Subcommand,
+  usageStatus,
+} from '../../framework/command.ts'
 import { type GrafanaDashboardName, grafanaDashboard, grafanaDashboardNames } from './grafana.ts'
-import type { OperatedPrometheus } from './installed.ts'
 import { monitoringObjects } from './manifests.ts'
+import { monitoringSetupCall } from './rpc.ts'
 import rules from './rules.yaml'
 import { podCredentials, prometheusConfiguration } from './scrape.ts'
 
@@ -17,34 +24,94 @@ interface Flags extends RunningNodeFlags {
 
 const outsideCredentials = '/etc/prometheus/skein'
 
-export const command: CommandModule<Flags> = {
-  declare(command) {
-    command
-      .addArgument(choice('part', ['manifests', 'scrape', 'rules', 'board']).argOptional())
-      .addArgument(choice('board', grafanaDashboardNames).argOptional())
-      .option('-n, --namespace <name>', 'where Prometheus and Grafana run', 'monitoring')
-      .option('--server <url>', 'for a Prometheus outside of the cluster: the API through which it reaches all nodes')
-      .option('--credentials <directory>', `where that one has token and ca.crt (default: ${outsideCredentials})`)
-      .option('--remote-write <url>', 'a receiver for what is worth keeping for years')
-    declareDataDirectory(command)
-  },
-  async run(flags, [part = 'manifests', board], context) {
-    if ((part === 'board') !== (board !== undefined)) {
-      throw new CommandError(`name one board: skein monitoring board ${grafanaDashboardNames.join('|')}`, usageStatus)
-    }
-    const document = board
-      ? grafanaDashboard(board as GrafanaDashboardName)
-      : part === 'rules'
-        ? rules
-        : await ofCluster(flags, part)
-    context.print(
-      board || context.output === 'json' ? JSON.stringify(document, null, 2) : writeYaml(document).trimEnd(),
+const scrapeFlags = ['--namespace', '--server', '--credentials', '--remote-write']
+
+function declareScrapeFlags(command: Command): void {
+  command
+    .option('-n, --namespace <name>', 'namespace in which Prometheus and Grafana run', 'monitoring')
+    .option('--server <url>', 'for a Prometheus outside the cluster: the API server through which it scrapes all nodes')
+    .option(
+      '--credentials <directory>',
+      `directory in which that Prometheus finds token and ca.crt (default: ${outsideCredentials})`,
     )
+    .option('--remote-write <url>', 'remote write endpoint for the metrics that are worth keeping for years')
+}
+
+const manifests: Subcommand<Flags> = {
+  name: 'manifests',
+  summary: 'print the Kubernetes objects that Prometheus and Grafana need',
+  description:
+    'The objects are permissions, scrape configuration, alert rules and dashboards. They use the Prometheus operator if it runs a Prometheus in the namespace.',
+  examples: {
+    'skein monitoring --namespace monitoring | kubectl apply -f -': 'Set up a Prometheus that runs in the cluster.',
+    'skein monitoring --server https://server-1:6443 -n kube-system | kubectl apply -f -':
+      'Create a token and permissions for a Prometheus outside the cluster.',
+  },
+  declare: declareScrapeFlags,
+  async run(flags, _args, context) {
+    const { options, operated } = await setupOf(flags)
+    if (options.remoteWrite && (options.server || operated)) {
+      const where = options.server ? 'give it to skein monitoring scrape' : 'set spec.remoteWrite of your Prometheus'
+      throw new CommandError(`--remote-write has no place in these manifests: ${where}`, usageStatus)
+    }
+    return print(
+      { apiVersion: 'v1', kind: 'List', items: monitoringObjects(flags.namespace, options, operated) },
+      context,
+    )
+  },
+}
+
+const scrape: Subcommand<Flags> = {
+  name: 'scrape',
+  summary: 'print a prometheus.yml that scrapes all nodes',
+  examples: {
+    'skein monitoring scrape --server https://server-1:6443 > skein.yml':
+      'Write the configuration for a Prometheus outside the cluster.',
+  },
+  declare: declareScrapeFlags,
+  run: async (flags, _args, context) => print(prometheusConfiguration((await setupOf(flags)).options), context),
+}
+
+const alertRules: Subcommand = {
+  name: 'rules',
+  summary: 'print the Prometheus alert rules',
+  examples: { 'skein monitoring rules > skein-rules.yaml': 'Write the rules to a file.' },
+  ignoredFlags: scrapeFlags,
+  run: (_flags, _args, context) => print(rules, context),
+}
+
+const dashboard: Subcommand = {
+  name: 'dashboard',
+  aliases: ['board'],
+  summary: 'print a Grafana dashboard as JSON',
+  examples: {
+    'skein monitoring dashboard cluster > cluster.json': 'Write a dashboard that you can import into Grafana.',
+  },
+  ignoredFlags: scrapeFlags,
+  declare(command) {
+    const name = choice('dashboard', grafanaDashboardNames)
+    name.description = 'name of the dashboard'
+    command.addArgument(name)
+  },
+  run(_flags, [name], context) {
+    context.print(JSON.stringify(grafanaDashboard(name as GrafanaDashboardName), null, 2))
     return 0
   },
 }
 
-async function ofCluster(flags: Flags, part: string): Promise<object> {
+export const command: CommandGroup = {
+  declare: declareDataDirectory,
+  subcommands: [manifests, scrape, alertRules, dashboard],
+  defaultSubcommand: 'manifests',
+}
+
+function print(document: object, context: CommandContext): number {
+  context.print(context.output === 'json' ? JSON.stringify(document, null, 2) : writeYaml(document).trimEnd())
+  return 0
+}
+
+/** Checks the flags, and adds what the node knows about the cluster. */
+async function setupOf(flags: Flags) {
   const { namespace } = flags
   if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(namespace)) {
     throw new CommandError('--namespace is a name of small letters, digits and dashes, such as monitoring', usageStatus)
@@ -52,15 +119,8 @@ async function ofCluster(flags: Flags, part: string): Promise<object> {
   const server = urlOf('--server', flags.server, ['https:'], 'https://server-1:6443')
   const remoteWrite = urlOf('--remote-write', flags.remoteWrite, ['https:', 'http:'], 'https://archive/api/v1/write')
   const { credentials = server ? outsideCredentials : podCredentials } = flags
-  type Found = { cluster: string; operated?: OperatedPrometheus }
-  const { cluster, operated } = await askNode<Found>(flags, 'monitoring', { namespace })
-  const options = { cluster, server, credentials, remoteWrite }
-  if (part === 'scrape') return prometheusConfiguration(options)
-  if (remoteWrite && (server || operated)) {
-    const where = server ? 'give it to skein monitoring scrape' : 'set spec.remoteWrite of your Prometheus'
-    throw new CommandError(`--remote-write has no place in these manifests: ${where}`, usageStatus)
-  }
-  return { apiVersion: 'v1', kind: 'List', items: monitoringObjects(namespace, options, operated) }
+  const { cluster, operated } = await askNode(flags, monitoringSetupCall, { namespace })
+  return { options: { cluster, server, credentials, remoteWrite }, operated }
 }
 
 /** The text is not repeated in the refusal: it may hold a password. */

@@ -6,7 +6,7 @@ export const monitoring = defineFeature({
   commands: [
     {
       name: 'monitoring',
-      summary: 'print what Prometheus and Grafana need for this cluster: scraping, alerts, boards',
+      summary: 'print configuration, alert rules and dashboards for Prometheus and Grafana',
       load: () => import('./command.ts'),
     },
   ],

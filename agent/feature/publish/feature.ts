@@ -8,7 +8,7 @@ export const publish = defineFeature({
   commands: [
     {
       name: 'publish',
-      summary: 'have an application behind NAT reached through a public member or rendezvous',
+      summary: 'expose an application behind NAT through a public node or rendezvous',
       load: () => import('./command.ts'),
     },
   ],

@@ -51,7 +51,7 @@ export class Administration {
     const domain = domainOf(name)
     const before = await this.#settings()
     if (!isAllowed && !domainsIn(before).includes(domain))
-      throw new Error(`${domain} is not among the domains that were added by skein certificate allow`)
+      throw new Error(`${domain} is not among the domains that were added by skein certificate add-domain`)
     const domains = [...domainsIn(before).filter((other) => other !== domain), ...(isAllowed ? [domain] : [])]
     const resource = this.#options.client.resource(configmaps, settingsNamespace)
     const data = { domains: domains.join('\n') }

@@ -1,11 +1,25 @@
 import { readFile } from 'node:fs/promises'
-import { choice } from '../../framework/command/choice.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
-import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
-import type { CertificateListing, NewIssuer, Trust } from './rpc.ts'
+import {
+  type CommandContext,
+  CommandError,
+  type CommandGroup,
+  type Subcommand,
+  usageStatus,
+} from '../../framework/command.ts'
+import {
+  addIssuerCall,
+  allowDomainCall,
+  type CertificateListing,
+  listCertificatesCall,
+  type NewIssuer,
+  removeIssuerCall,
+  type Trust,
+  trustCall,
+} from './rpc.ts'
 
-interface CertificateFlags extends RunningNodeFlags {
+interface IssuerFlags extends RunningNodeFlags {
   server?: string
   email?: string
   agreeTerms?: boolean
@@ -15,86 +29,127 @@ interface CertificateFlags extends RunningNodeFlags {
   eabKeyFile?: string
 }
 
-const issuerFlags = ['server', 'email', 'agreeTerms', 'domains', 'caFile', 'eabId', 'eabKeyFile'] as const
-
 const knownServers = new Map([
   ['letsencrypt', 'https://acme-v02.api.letsencrypt.org/directory'],
   ['letsencrypt-staging', 'https://acme-staging-v02.api.letsencrypt.org/directory'],
 ])
 
-export const command: CommandModule<CertificateFlags> = {
-  declare(command) {
-    command
-      .addArgument(choice('action', ['list', 'trust', 'allow', 'disallow', 'add-issuer', 'remove-issuer']))
-      .argument(
-        '[name]',
-        "allow, disallow: a domain for the cluster's own authority; else the issuer (default: default)",
-      )
-      .option(
-        '--server <url>',
-        "add-issuer: letsencrypt, letsencrypt-staging, or the URL of an ACME server's directory",
-      )
-      .option('--agree-terms', "add-issuer: you agree to that authority's terms of service")
-      .option('--email <address>', 'add-issuer: where the authority may write to')
-      .option(
-        '--domains <domains>',
-        'add-issuer: ask it only for these, with commas between (default: every public name)',
-      )
-      .option(
-        '--ca-file <file>',
-        "add-issuer: the authority of the server's own certificate, where it is no public one",
-      )
-      .option('--eab-id <id>', 'add-issuer: the key identifier of an external account')
-      .option('--eab-key-file <file>', "add-issuer: that account's HMAC key")
-    declareDataDirectory(command)
-  },
-  async run(flags, [action = '', name], context) {
-    if (action !== 'add-issuer' && issuerFlags.some((flag) => flags[flag] !== undefined)) {
-      throw new CommandError('these flags go with skein certificate add-issuer', usageStatus)
-    }
-    const [answer, text] = await act(action, name, flags, context.isTerminal)
-    context.print(context.output === 'json' ? JSON.stringify(answer) : text)
-    return 0
+const defaultIssuer = 'default'
+const caChangedText =
+  "the authority's certificate names its domains, and has changed: give devices the new one, see skein certificate trust"
+
+const list: Subcommand<RunningNodeFlags> = {
+  name: 'list',
+  summary: 'list the issued certificates and the ACME issuers',
+  examples: { 'skein certificate list': 'Show the host names, issuer and expiry date of each certificate.' },
+  async run(flags, _args, context) {
+    const listing = await askNode(flags, listCertificatesCall)
+    return print(context, listing, listingText(listing))
   },
 }
 
-async function act(
-  action: string,
-  named: string | undefined,
-  flags: CertificateFlags,
-  isTerminal: boolean,
-): Promise<[object, string]> {
-  if (action === 'allow' || action === 'disallow') {
-    if (named === undefined) throw new CommandError(`name the domain: skein certificate ${action} DOMAIN`, usageStatus)
-    const answer = await askNode<object>(flags, 'certificate-allow', { name: named, isAllowed: action === 'allow' })
-    return [
-      answer,
-      "the authority's certificate names its domains, and has changed: give devices the new one, see skein certificate trust",
-    ]
-  }
-  const name = named ?? 'default'
-  if (action === 'add-issuer') {
+const trust: Subcommand<RunningNodeFlags> = {
+  name: 'trust',
+  summary: "print the certificate of the cluster's own CA for sites",
+  description: 'On a terminal, the output also explains how to install the certificate on computers and phones.',
+  examples: {
+    'skein certificate trust > skein-sites.crt': 'Save the CA certificate, to install it on client devices.',
+  },
+  async run(flags, _args, context) {
+    const ca = await askNode(flags, trustCall)
+    // A file gets only the certificate, because some systems reject text around it.
+    return print(context, ca, context.isTerminal ? `${ca.certificate}\n${trustText(ca)}` : ca.certificate.trimEnd())
+  },
+}
+
+const addDomain: Subcommand<RunningNodeFlags> = {
+  name: 'add-domain',
+  aliases: ['allow'],
+  summary: "allow the cluster's own CA to sign certificates for a domain",
+  description: 'The CA certificate lists its domains, so client devices need the new CA certificate afterwards.',
+  examples: { 'skein certificate add-domain intranet.example.org': 'Allow this domain and its subdomains.' },
+  declare(command) {
+    command.argument('<domain>', 'domain such as intranet.example.org')
+  },
+  async run(flags, [name = ''], context) {
+    return print(context, await askNode(flags, allowDomainCall, { name, isAllowed: true }), caChangedText)
+  },
+}
+
+const removeDomain: Subcommand<RunningNodeFlags> = {
+  name: 'remove-domain',
+  aliases: ['disallow'],
+  summary: "remove a domain from the cluster's own CA",
+  description: addDomain.description,
+  examples: { 'skein certificate remove-domain intranet.example.org': 'Stop signing certificates for this domain.' },
+  declare(command) {
+    command.argument('<domain>', 'a domain that skein certificate add-domain has added')
+  },
+  async run(flags, [name = ''], context) {
+    return print(context, await askNode(flags, allowDomainCall, { name, isAllowed: false }), caChangedText)
+  },
+}
+
+const addIssuer: Subcommand<IssuerFlags> = {
+  name: 'add-issuer',
+  summary: "add an ACME issuer, such as Let's Encrypt",
+  description: 'The ACME account is registered at once, so a wrong setting is reported by this command.',
+  examples: {
+    'skein certificate add-issuer --server letsencrypt --email ops@example.org --agree-terms':
+      "Get certificates for public host names from Let's Encrypt.",
+    'skein certificate add-issuer office --server https://ca.office.lan/acme/directory --domains office.lan':
+      'Use a private ACME server for one domain.',
+  },
+  declare(command) {
+    command
+      .argument('[name]', `name of the issuer (default: ${defaultIssuer})`)
+      .option('--server <url>', "letsencrypt, letsencrypt-staging, or the URL of an ACME server's directory (required)")
+      .option('--agree-terms', "accept the CA's terms of service")
+      .option('--email <address>', 'contact address for the ACME account')
+      .option(
+        '--domains <domains>',
+        'use the issuer only for these domains, separated by commas (default: all public names)',
+      )
+      .option(
+        '--ca-file <file>',
+        "CA certificate for the ACME server, if a public CA did not sign the server's certificate",
+      )
+      .option('--eab-id <id>', 'key ID for external account binding')
+      .option('--eab-key-file <file>', 'file that contains the HMAC key for external account binding')
+  },
+  async run(flags, [name = defaultIssuer], context) {
     const issuer = await issuerOf(name, flags)
-    await askNode(flags, 'certificate-add-issuer', issuer)
-    return [{ name, server: issuer.server }, `the issuer ${name} has an account with ${issuer.server}`]
-  }
-  if (action === 'remove-issuer') {
-    await askNode(flags, 'certificate-remove-issuer', { name })
-    return [{ name }, `the issuer ${name} is removed, and renews nothing any more`]
-  }
-  if (named !== undefined) throw new CommandError(`skein certificate ${action} takes no name`, usageStatus)
-  if (action === 'list') {
-    const listing = await askNode<CertificateListing>(flags, 'certificate-list')
-    return [listing, listingText(listing)]
-  }
-  const trust = await askNode<Trust>(flags, 'certificate-trust')
-  // In a file there is the certificate alone: not every system passes over text beside it.
-  return [trust, isTerminal ? `${trust.certificate}\n${trustText(trust)}` : trust.certificate.trimEnd()]
+    await askNode(flags, addIssuerCall, issuer)
+    return print(context, { name, server: issuer.server }, `the issuer ${name} has an account with ${issuer.server}`)
+  },
+}
+
+const removeIssuer: Subcommand<RunningNodeFlags> = {
+  name: 'remove-issuer',
+  summary: 'remove an ACME issuer',
+  examples: { 'skein certificate remove-issuer office': 'Stop getting and renewing certificates from this issuer.' },
+  declare(command) {
+    command.argument('[name]', `name of the issuer (default: ${defaultIssuer})`)
+  },
+  async run(flags, [name = defaultIssuer], context) {
+    await askNode(flags, removeIssuerCall, { name })
+    return print(context, { name }, `the issuer ${name} is removed, and renews nothing any more`)
+  },
+}
+
+export const command: CommandGroup = {
+  declare: declareDataDirectory,
+  subcommands: [list, trust, addDomain, removeDomain, addIssuer, removeIssuer],
+}
+
+function print(context: CommandContext, value: object, text: string): number {
+  context.print(context.output === 'json' ? JSON.stringify(value) : text)
+  return 0
 }
 
 async function issuerOf(
   name: string,
-  { server, email, agreeTerms = false, domains, caFile, eabId, eabKeyFile }: CertificateFlags,
+  { server, email, agreeTerms = false, domains, caFile, eabId, eabKeyFile }: IssuerFlags,
 ): Promise<NewIssuer> {
   if (!server)
     throw new CommandError('name the authority: --server letsencrypt, or the URL of its directory', usageStatus)

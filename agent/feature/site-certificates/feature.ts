@@ -6,7 +6,7 @@ export const siteCertificates = defineFeature({
   commands: [
     {
       name: 'certificate',
-      summary: "certificates of sites: set up ACME, or trust the cluster's own authority",
+      summary: "manage TLS certificates for Ingresses and Gateways: ACME issuers and the cluster's own CA",
       load: () => import('./command.ts'),
     },
   ],

@@ -10,14 +10,20 @@ interface DiffFlags {
 }
 
 export const command = onNode<DiffFlags>({
+  description:
+    'Status fields are left out. Objects that controllers create for other objects are shown only if you name them.',
+  examples: {
+    'skein diff "yesterday 14:00" -n shop': 'Show what has changed in a namespace since that time.',
+    'skein diff -2h -1h deployment/web -n shop': 'Compare a Deployment between two hours and one hour ago.',
+  },
   declare(command) {
     command
       .argument('<from>', momentForms)
-      .argument('[to]', 'the same; now, unless it is said')
-      .argument('[objects...]', 'only these, such as deployment/web')
-      .option('-n, --namespace <name>', 'only what is in this namespace')
+      .argument('[to]', 'in the same forms as from (default: now)')
+      .argument('[objects...]', 'only these objects, such as deployment/web')
+      .option('-n, --namespace <name>', 'only objects in this namespace')
       .option('-l, --selector <labels>', 'only objects that have these labels now')
-      .option('--secrets', 'with the values of Secrets')
+      .option('--secrets', 'include the values of Secrets')
       // -2h is a time.
       .allowUnknownOption()
   },

@@ -5,22 +5,27 @@ import {
   nodeItems,
   type RunningNodeFlags,
 } from '../../../framework/command/running-node.ts'
-import type { CommandContext, CommandModule } from '../../../framework/command.ts'
+import type { CommandContext, CommandModule, Examples } from '../../../framework/command.ts'
 import type { History } from '../api/root-history.ts'
 import { diffCall, exportCall, followCall, logCall, reverseCall, showCall, whyCall } from '../api/rpc.ts'
 
-/** A command that is the same as `skein` on a node and as `kubectl skein` anywhere. */
+/** A command that works both as `skein` on a node and as `kubectl skein` on any machine. */
 export interface HistoryCommand<Flags> {
+  description: string
+  /** They must also work with `kubectl` in front. */
+  examples: Examples
   declare(command: Command): void
   run(flags: Flags, args: string[], context: CommandContext, history: History): Promise<number>
 }
 
-/** It asks the node that runs here. */
+/** The form of the command that queries the node on this machine. */
 export function onNode<Flags>(
   of: HistoryCommand<Flags>,
 ): CommandModule<Flags & RunningNodeFlags> & { of: HistoryCommand<Flags> } {
   return {
     of,
+    description: of.description,
+    examples: of.examples,
     declare(command) {
       of.declare(command)
       declareDataDirectory(command)

@@ -19,19 +19,24 @@ interface LogFlags {
 }
 
 export const command = onNode<LogFlags>({
+  description: 'Each line has a revision, which skein show and skein undo accept.',
+  examples: {
+    'skein log -n shop': 'List the changes in a namespace.',
+    'skein log deployment/web --since 2h': 'List the changes to one object in the last two hours.',
+  },
   declare(command) {
     command
-      .argument('[objects...]', 'only what changed these, such as deployment/web')
-      .option('-n, --namespace <name>', 'only what changed something in this namespace')
-      .option('-l, --selector <labels>', 'only what changed objects that have these labels now')
-      .option('--author <name>', 'only what this user did')
-      .option('--since <time>', 'only what came later: a duration such as 2h, or a time such as "yesterday 14:00"')
-      .option('--before <revision>', 'only what came before this revision')
-      .option('--limit <count>', 'at most so many lines (default: 100)')
-      .option('--follow', 'oldest first, and go on with what comes, until interrupted')
-      .option('--all', 'what loops did line by line too, instead of with the change that caused it')
-      .option('--export <directory>', 'write it as files and commits of a new Git repository')
-      .option('--secrets', 'with --export: with the values of Secrets')
+      .argument('[objects...]', 'only changes to these objects, such as deployment/web')
+      .option('-n, --namespace <name>', 'only changes in this namespace')
+      .option('-l, --selector <labels>', 'only changes to objects that have these labels now')
+      .option('--author <name>', 'only changes by this user')
+      .option('--since <time>', 'only later changes: a duration such as 2h, or a time such as "yesterday 14:00"')
+      .option('--before <revision>', 'only changes before this revision')
+      .option('--limit <count>', 'maximum number of lines (default: 100)')
+      .option('--follow', 'print oldest first, and keep printing new changes until interrupted')
+      .option('--all', 'list each change by a controller, instead of counting it with its cause')
+      .option('--export <directory>', 'write the history to a new Git repository (only on a node)')
+      .option('--secrets', 'with --export: include the values of Secrets')
   },
   async run(flags, objects, context, history) {
     const { namespace, selector, author, since, before, limit, all, follow, secrets = false } = flags

@@ -4,11 +4,20 @@ import { momentIn } from './log.ts'
 import { declareReversalFlags, type ReversalFlags, runReversal } from './reversal.ts'
 
 export const command = onNode<ReversalFlags & { to: string }>({
+  description:
+    'On a terminal, the command shows the changes and asks before it applies them. It does not restore the contents of volumes.',
+  examples: {
+    'skein restore --to "tuesday 14:00" -n shop': 'Restore a whole namespace.',
+    'skein restore --to -2h deployment/web -n shop --dry-run': 'Show what restoring one object would change.',
+  },
   declare(command) {
     command
-      .argument('[objects...]', 'only these, such as deployment/web')
+      .argument('[objects...]', 'only these objects, such as deployment/web')
       .requiredOption('--to <time>', momentForms)
-      .option('-n, --namespace <name>', 'of the objects; without any, all that is in it')
+      .option(
+        '-n, --namespace <name>',
+        'namespace of the objects; if no object is named, the whole namespace is restored',
+      )
     declareReversalFlags(command)
   },
   run: (flags, objects, context, history) => runReversal({ to: momentIn(flags.to), objects }, flags, context, history),

@@ -18,10 +18,10 @@ export interface ReversalFlags {
 
 export function declareReversalFlags(command: Command): void {
   command
-    .option('-m, --message <text>', 'why, for the log')
+    .option('-m, --message <text>', 'reason to record in the log')
     .option('--discard-data', 'allow deleting the data of volumes and snapshots, and objects with finalizers')
     .option('--dry-run', 'show what would change, and change nothing')
-    .option('-y, --yes', 'do not ask at a terminal')
+    .option('-y, --yes', 'do not ask for confirmation')
 }
 
 /** Shows the changes and makes them; a person at a terminal is asked in between. */

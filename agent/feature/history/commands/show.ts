@@ -9,10 +9,14 @@ interface ShowFlags {
 }
 
 export const command = onNode<ShowFlags>({
+  description: 'The output says who made the change, and has a diff for each object that it changed.',
+  examples: {
+    'skein show 48213': 'Show the change with this revision.',
+  },
   declare(command) {
     command
-      .argument('<revision>', 'of the change: skein log shows them')
-      .option('--secrets', 'with the values of Secrets')
+      .argument('<revision>', 'revision of the change, as skein log shows it')
+      .option('--secrets', 'include the values of Secrets')
   },
   async run(flags, [revision = ''], context, history) {
     for await (const told of history.show({ revision: revisionIn(revision), secrets: flags.secrets === true })) {

@@ -4,12 +4,17 @@ import { declareReversalFlags, type ReversalFlags, runReversal } from './reversa
 import { revisionIn } from './show.ts'
 
 export const command = onNode<ReversalFlags & { last?: boolean; command?: boolean }>({
+  description: 'On a terminal, the command shows the changes and asks before it applies them.',
+  examples: {
+    'skein undo 48213': 'Revert the change with this revision.',
+    'skein undo --last -n shop --dry-run': 'Show what reverting the last command in a namespace would change.',
+  },
   declare(command) {
     command
-      .argument('[revision]', 'of the change: skein log shows them')
-      .option('--command', 'with all that the same run of kubectl changed')
-      .option('--last', "the last command: on a node any person's, through kubectl your own")
-      .option('-n, --namespace <name>', 'with --last: the last that changed something in this namespace')
+      .argument('[revision]', 'revision of the change, as skein log shows it')
+      .option('--command', 'also revert the other changes of the same kubectl command')
+      .option('--last', "revert the last command: any user's on a node, your own through kubectl")
+      .option('-n, --namespace <name>', 'with --last: the last command that changed something in this namespace')
     declareReversalFlags(command)
   },
   run(flags, [revision], context, history) {

@@ -2,10 +2,14 @@ import { onNode } from './history-command.ts'
 import { plain } from './log.ts'
 
 export const command = onNode<{ namespace?: string }>({
+  description: 'The explanation follows the changes by controllers back to the user who caused them.',
+  examples: {
+    'skein why pod/web-7f -n shop': 'Explain why this pod was created, changed or deleted.',
+  },
   declare(command) {
     command
-      .argument('<object>', 'such as pod/web-7f; also one that is gone')
-      .option('-n, --namespace <name>', 'of the object')
+      .argument('<object>', 'object such as pod/web-7f; it can be a deleted object')
+      .option('-n, --namespace <name>', 'namespace of the object')
   },
   async run({ namespace }, [object = ''], context, history) {
     for (const sentence of (await history.why({ object, namespace })).sentences) {
