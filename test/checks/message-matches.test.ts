@@ -1,0 +1,86 @@
+import { expect, test } from 'bun:test'
+import { findMessageMatches } from './message-matches.ts'
+import { readSource } from './source-files.ts'
+import { productFiles } from './syntax.ts'
+
+/** For each file: how many matches it may have, and why a code cannot replace them. */
+const exceptions: Record<string, [count: number, why: string]> = {
+  // The one decoder of a format that is stored, or that nodes of earlier releases send.
+  'agent/feature/alerts/alert.ts': [1, 'the ids of open alerts are derived from the sentences of earlier releases'],
+  'agent/feature/history/api/obstacle-warning.ts': [1, 'an HTTP warning has only a text'],
+  'agent/feature/history/model/operation-message.ts': [3, 'messages of operations in the replicated log'],
+  'agent/feature/publish/annotations.ts': [1, 'the annotation skein.local/publish-status'],
+  'api/server/pod/pod-streams.ts': [1, 'a tunnel is reset with a text only'],
+  'mesh/tunnel/refusal.ts': [1, 'a tunnel is refused with a text only'],
+
+  // Texts of other programs that come without a code.
+  'agent/cli/command-line.ts': [1, 'commander names an unknown command only in its message'],
+  'agent/feature/dashboard/model/field-position.ts': [
+    2,
+    "Kubernetes' decoding errors name the field only in the message",
+  ],
+  'agent/feature/disk-health/kernel-log.ts': [2, "the kernel's log"],
+  'agent/feature/history/commands/kubectl-history.ts': [1, "kubectl's standard error"],
+  'agent/feature/ingress/haproxy/haproxy.ts': [4, "HAProxy's alerts, and the configuration lines that they point to"],
+  'agent/feature/ingress/haproxy/servers.ts': [1, "HAProxy's runtime API"],
+  'agent/network/host-firewall/firewalld.ts': [1, "firewall-cmd's output"],
+  'agent/worker/image/images.ts': [1, 'containerd names a corrupt layer only in its message'],
+  'agent/worker/runtime/orphaned-task.ts': [1, 'containerd names the task only in its message'],
+  'agent/worker/runtime/systemd-slice.ts': [1, "systemd's error, as its command-line tools print it"],
+  'agent/worker/volume/nfs.ts': [1, "the mount program's error"],
+  'api/webhook/connection.ts': [1, "the TLS library lists a certificate's names in its message"],
+
+  // No decision depends on the wording.
+  'agent/config/config-files.ts': [
+    3,
+    "finds flag names and the user's values in an error, to add a file and line to it",
+  ],
+  'agent/framework/logging/text.ts': [1, 'escapes control characters'],
+  'api/schema/validation/admissionregistration/policy.ts': [1, "validates a user's message field"],
+
+  // Syntax and identifiers that contain a space.
+  'agent/control/controller/certificate/signers.ts': [1, "Kubernetes' names of key usages"],
+  'agent/feature/alerts/receiver.ts': [1, 'PEM'],
+  'agent/feature/dashboard/browser/cluster/collection.ts': [1, "Kubernetes' names of table columns"],
+  'agent/feature/dashboard/model/kubeconfig.ts': [1, 'PEM'],
+  'agent/feature/dashboard/server/dashboard-server.ts': [1, 'an HTTP header'],
+  'agent/feature/ingress/haproxy/backends.ts': [1, "HAProxy's configuration syntax"],
+  'agent/network/services/table.ts': [1, 'keys of the form KIND NAME'],
+  'agent/worker/runtime/host-capabilities.ts': [1, '/proc/mounts'],
+  'agent/worker/stats/usage.ts': [1, '/proc/stat'],
+  'api/schema/cron/schedule.ts': [1, 'cron syntax'],
+  'api/schema/warning/ingress-access.ts': [1, 'ModSecurity syntax'],
+  'api/server/tls/early-headers.ts': [1, 'an HTTP header'],
+}
+
+test('no decision depends on the wording of a message: use a code, an error class or a field', () => {
+  const matches = findMessageMatches(new Map(productFiles().map((file) => [file, readSource(file)])))
+  const byFile = Map.groupBy(matches, ({ file }) => file)
+  const unlisted = matches.filter(({ file }) => byFile.get(file)!.length !== exceptions[file]?.[0])
+  expect(unlisted.map(({ file, line, code }) => `${file}:${line}: ${code}`)).toEqual([])
+  expect(Object.keys(exceptions).filter((file) => !byFile.has(file))).toEqual([])
+}, 120_000)
+
+test.each([
+  ["message.startsWith('delete ')", 1],
+  ["error.message?.toLowerCase().includes('timeout')", 1],
+  ['/^(undo|restore) /.test(line)', 1],
+  ['status.startsWith(reachedPrefix)', 1],
+  ['reason === removedReason', 1],
+  ["switch (error.message) { case 'gone': }", 1],
+  ["['it is gone'].includes(reason)", 1],
+  ["reason === 'CrashLoopBackOff'", 0],
+  ["action.type === 'create pod'", 0],
+  ['before.message !== message', 0],
+  ["message.split('\\n')", 0],
+])('%s has %d matches', (text, count) => {
+  const constants = "export const reachedPrefix = 'reached: '\nexport const removedReason = 'this node was removed'"
+  expect(
+    findMessageMatches(
+      new Map([
+        ['a.ts', text],
+        ['b.ts', constants],
+      ]),
+    ),
+  ).toHaveLength(count)
+})
