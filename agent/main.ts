@@ -5,7 +5,7 @@ import { writeSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import { restartWithRuntimeSettings } from '../mesh/thread/runtime-settings.ts'
 import { runCommandLine, type Terminal } from './cli/command-line.ts'
-import { packedToken } from './cluster/token-source.ts'
+import { packedToken } from './payload/packed-token.ts'
 
 /** Whole and in order before the process ends; a reader that has gone (`skein help | head -1`) is no failure. */
 function write(fd: number, text: string): void {

@@ -3,7 +3,8 @@ import { chmodSync, chownSync, mkdtempSync, rmSync, symlinkSync, truncateSync, w
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { hasRoot } from '../../test/lab/root.ts'
-import { findToken, type TokenSources, tokenTail } from './token-source.ts'
+import { tokenTail } from '../payload/packed-token.ts'
+import { findToken, type TokenSources } from './token-source.ts'
 
 let directory: string
 let beside: string

@@ -3,12 +3,11 @@ import { EventRecorder } from '../../api/client/event/event-recorder.ts'
 import { namespaces } from '../../api/schema/generated/resources.ts'
 import type { Clock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
-import { LoadBalancers } from '../feature/load-balancer/controller/load-balancers.ts'
 import { controllerDefinitions } from './controller/controllers.ts'
 import { GarbageCollector } from './controller/garbage-collector/collector.ts'
 import { QuotaUsage } from './controller/quota/quota-usage.ts'
 import type { ClusterAuthority } from './controller-runtime/cluster-authority.ts'
-import type { ControlContext, Runnable } from './controller-runtime/context.ts'
+import type { ControlContext, ControllerFactory, Runnable } from './controller-runtime/context.ts'
 import { Controller } from './controller-runtime/controller.ts'
 import { Informers } from './controller-runtime/informers.ts'
 import { Scheduler } from './scheduler/scheduler.ts'
@@ -27,6 +26,8 @@ export interface ControlOptions {
   heard?: () => ReadonlyMap<string, number>
   /** See ControlContext. Absent: there is no other build. */
   readyForCustomObjects?: ControlContext['readyForCustomObjects']
+  /** The controllers that features add. They share the informers of the built-in ones. */
+  featureControllers?: readonly ControllerFactory[]
   /** How often autoscalers look. Default 15 s. */
   autoscalerSyncMs?: number
   /** [0, 1). Default Math.random. */
@@ -83,7 +84,7 @@ async function startLoops(options: ControlOptions, log: Logger, signal: AbortSig
     new QuotaUsage(context),
     ...controllers,
   ]
-  loops.push(new LoadBalancers(context))
+  loops.push(...(options.featureControllers ?? []).map((create) => create(context)))
   const start = async (loop: Runnable) => {
     try {
       await loop.start()

@@ -2,9 +2,6 @@ import { rmSync } from 'node:fs'
 import type { LinkStatus } from '../../mesh/link/links.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { KeptHistory } from '../../mesh/store/replicated/retention.ts'
-import type { SnapshotStatus } from '../feature/backup/scheduled/report.ts'
-import type { Upkeep } from '../node/status/upkeep.ts'
-import type { PullStatus } from '../worker/image/images.ts'
 import type { HealthFailure } from './health.ts'
 import type { Acknowledgement, Warning } from './warning.ts'
 
@@ -18,6 +15,7 @@ export interface ComponentStatus {
   message: string
 }
 
+/** What `skein status --output json` prints. A feature adds its own fields by `declare module`. */
 export interface NodeStatus {
   node: string
   cluster: string
@@ -32,18 +30,12 @@ export interface NodeStatus {
   failures?: (HealthFailure & { part?: ComponentName })[]
   /** Once this node is in a cluster. */
   quorum?: QuorumStatus
-  /** Once this node is in a cluster: what runs out with time. */
-  upkeep?: Upkeep
-  /** Of the whole cluster, once this node has asked the others. */
-  snapshots?: SnapshotStatus
   /** `host:port` each: where the API is reached whichever server is off. */
   apiAddresses?: string[]
   /** To each other member. */
   links?: NamedLink[]
   /** What this node has of the cluster's history, and keeps at most. */
   history?: KeptHistory
-  /** Images that this node pulls now. */
-  pulls?: PullStatus[]
   /** The lines of `warnings`, except those about components that have failed or are starting. */
   remarks?: string[]
   /** This node's active warnings. Absent in older releases. */

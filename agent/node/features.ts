@@ -2,7 +2,7 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 import type { CoreOptions } from '../cluster/component-options.ts'
 import { alerts } from '../feature/alerts/feature.ts'
 import { audit } from '../feature/audit/feature.ts'
-import { backup } from '../feature/backup/feature.ts'
+import { backup, snapshotSave } from '../feature/backup/feature.ts'
 import { dashboard } from '../feature/dashboard/feature.ts'
 import { diskHealth } from '../feature/disk-health/feature.ts'
 import { history, reversal } from '../feature/history/feature.ts'
@@ -12,7 +12,7 @@ import { monitoring } from '../feature/monitoring/feature.ts'
 import { publish } from '../feature/publish/feature.ts'
 import { siteCertificates } from '../feature/site-certificates/feature.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
-import { FeatureList } from '../framework/feature.ts'
+import { type Feature, FeatureList } from '../framework/feature.ts'
 import type { RunningFeatures } from '../framework/running-features.ts'
 import * as core from './components/manifests.ts'
 
@@ -28,6 +28,8 @@ export interface NodeContext extends NodeCalls {
   options: CoreOptions
   directory: DataDirectory
   log: Logger
+  /** The manifests of all features. */
+  features: readonly Feature[]
   /** The features that have started. */
   parts: RunningFeatures
 }
@@ -46,6 +48,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(core.store)
   .with(core.health)
   .with(core.recovery)
+  .with(snapshotSave)
   .with(core.adminSocket)
   .with(core.localApi)
   .with(alerts)
@@ -68,4 +71,4 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(monitoring)
   .with(ingress)
   .with(core.runtime)
-  .with(core.news)
+  .with(core.firstSecrets)

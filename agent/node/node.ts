@@ -25,7 +25,7 @@ export async function startNode(options: NodeOptions, log: Logger, calls: NodeCa
   try {
     const directory = await openDirectory(options.dataDirectory, log)
     const { news } = await Promise.race([
-      parts.start(nodeFeatures, { ...calls, options, directory, log, parts }),
+      parts.start(nodeFeatures, { ...calls, options, directory, log, parts, features: nodeFeatures.features }),
       aborted,
     ])
     return { news, stop: () => parts.stop() }

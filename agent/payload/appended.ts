@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
-import { packedToken } from '../cluster/token-source.ts'
+import { packedToken } from './packed-token.ts'
 
 /**
  * The archive stands at the end of the executable, after what Bun compiled, and is followed by this trailer: its size

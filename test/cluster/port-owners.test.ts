@@ -4,6 +4,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'bun:test'
 import { join as joinPath } from 'node:path'
 import { type Control, startControl } from '../../agent/control/control.ts'
 import { addNodes, pretendNode } from '../../agent/control/test/fake-worker.ts'
+import { controllers as featureControllers } from '../../agent/feature/load-balancer/controller/load-balancers.ts'
 import { type Network, type NetworkOptions, startNetwork } from '../../agent/network/network.ts'
 import { type Echo, echo, source } from '../../agent/network/test/echo.ts'
 import { join, Namespace } from '../../agent/network/test/namespace.ts'
@@ -51,7 +52,15 @@ beforeAll(async () => {
   ]
   await addNodes(t.client, [{ ...one, status: { ...one.status, addresses } }])
   const heard = () => new Map([['one', clock.monotonicMs()]])
-  control = startControl({ client: t.api.client('system:control'), term: 1, clock, log, heard, clusterCaPem: 'PEM' })
+  control = startControl({
+    featureControllers,
+    client: t.api.client('system:control'),
+    term: 1,
+    clock,
+    log,
+    heard,
+    clusterCaPem: 'PEM',
+  })
   await control.ready()
   options = {
     client: t.client,

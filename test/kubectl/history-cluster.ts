@@ -7,6 +7,7 @@ import { addNodes, PretendWorkers, pretendNode } from '../../agent/control/test/
 import { historyAdmin, reversalAdmin } from '../../agent/feature/history/admin.ts'
 import { serveHistory } from '../../agent/feature/history/api/group.ts'
 import { RootHistory } from '../../agent/feature/history/api/root-history.ts'
+import { controllers as featureControllers } from '../../agent/feature/load-balancer/controller/load-balancers.ts'
 import { AdminRegistry } from '../../agent/framework/admin-rpc.ts'
 import { serveAdmin } from '../../agent/framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
@@ -65,7 +66,14 @@ async function startLoops({ api }: TestServer) {
   const client = api.client('system:node:node-0')
   const workers = new PretendWorkers({ client, clock: systemClock })
   await addNodes(client, [pretendNode('node-0')])
-  const control = startControl({ client, term: 1, clock: systemClock, log: logger, clusterCaPem: 'PEM' })
+  const control = startControl({
+    featureControllers,
+    client,
+    term: 1,
+    clock: systemClock,
+    log: logger,
+    clusterCaPem: 'PEM',
+  })
   await control.ready()
   return [control, workers]
 }

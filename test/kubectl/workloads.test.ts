@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { type Control, startControl } from '../../agent/control/control.ts'
 import { addNodes, PretendWorkers, pretendNode } from '../../agent/control/test/fake-worker.ts'
+import { controllers as featureControllers } from '../../agent/feature/load-balancer/controller/load-balancers.ts'
 import { pods } from '../../api/schema/generated/resources.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
@@ -19,7 +20,14 @@ beforeAll(async () => {
   const client = t.api.client('system:test')
   workers = new PretendWorkers({ client, clock: systemClock })
   await addNodes(client, [pretendNode('node-0'), pretendNode('node-1'), pretendNode('node-2')])
-  control = startControl({ client, term: 1, clock: systemClock, log: silentLogger, clusterCaPem: 'PEM' })
+  control = startControl({
+    featureControllers,
+    client,
+    term: 1,
+    clock: systemClock,
+    log: silentLogger,
+    clusterCaPem: 'PEM',
+  })
   await control.ready()
 })
 afterAll(async () => {

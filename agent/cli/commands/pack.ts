@@ -1,9 +1,9 @@
 import { chmod, copyFile, open, rename, rm, truncate } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { createTokenCall } from '../../cluster/rpc.ts'
-import { packedToken, tokenTail } from '../../cluster/token-source.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { CommandError, type CommandModule } from '../../framework/command.ts'
+import { packedToken, tokenTail } from '../../payload/packed-token.ts'
 import { declareTokenFlags, type TokenFlags, tokenRequest } from './token-flags.ts'
 
 interface Flags extends RunningNodeFlags, TokenFlags {

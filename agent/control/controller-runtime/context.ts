@@ -31,3 +31,12 @@ export interface Runnable {
   /** Resolves once it has stopped completely. */
   stop(): Promise<void>
 }
+
+export type ControllerFactory = (context: ControlContext) => Runnable
+
+declare module '../../framework/feature.ts' {
+  interface Feature<Needs, Gives, Options> {
+    /** Loads its Kubernetes controllers, which run on the leader beside the built-in ones. */
+    controllers?(): Promise<{ controllers: readonly ControllerFactory[] }>
+  }
+}

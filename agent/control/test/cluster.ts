@@ -5,6 +5,7 @@ import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { type Clock, systemClock } from '../../../mesh/clock/clock.ts'
 import { type Logger, silentLogger } from '../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../mesh/store/test/memory.ts'
+import { controllers as featureControllers } from '../../feature/load-balancer/controller/load-balancers.ts'
 import { type Control, startControl } from '../control.ts'
 import type { ClusterAuthority } from '../controller-runtime/cluster-authority.ts'
 import { addNodes, type Fate, PretendWorkers, pretendNode } from './fake-worker.ts'
@@ -91,6 +92,7 @@ export class SimulatedCluster {
     const { clock = systemClock, log = silentLogger, random, heard, readyForCustomObjects, authority } = this.#options
     const client = this.api.client('system:control')
     return startControl({
+      featureControllers,
       client,
       term: this.#term,
       clock,

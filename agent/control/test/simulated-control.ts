@@ -2,6 +2,7 @@ import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../mesh/store/test/memory.ts'
 import type { Ask } from '../../../test/fixtures/scenes/stage.ts'
 import { startTestServer } from '../../../test/kubectl/test-server.ts'
+import { controllers as featureControllers } from '../../feature/load-balancer/controller/load-balancers.ts'
 import { startControl } from '../control.ts'
 import { VirtualTime } from './virtual-time.ts'
 
@@ -18,7 +19,14 @@ export async function startSimulatedControl(serviceAccountAdmission: boolean): P
   const time = new VirtualTime(1)
   const server = await startTestServer({ serviceAccountAdmission, clock: time }, new MemoryStore({ clock: time }))
   const client = server.api.client('system:control')
-  const control = startControl({ client, term: 1, clock: time, log: silentLogger, clusterCaPem: 'PEM' })
+  const control = startControl({
+    featureControllers,
+    client,
+    term: 1,
+    clock: time,
+    log: silentLogger,
+    clusterCaPem: 'PEM',
+  })
   await control.ready()
   return {
     time,

@@ -16,3 +16,9 @@ export const backup = defineFeature({
   warnings: () => [import('./scheduled/warnings.ts')],
   load: () => import('./start.ts'),
 })
+
+/** Starts right after the store, so that a snapshot can be saved from a node that has no quorum. */
+export const snapshotSave = defineFeature({
+  name: 'backup-save',
+  load: () => import('./save.ts'),
+})

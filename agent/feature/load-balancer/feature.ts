@@ -13,5 +13,6 @@ export const loadBalancer = defineFeature({
     },
   ],
   warnings: () => [import('./announce/warnings.ts')],
+  controllers: () => import('./controller/load-balancers.ts'),
   load: () => import('./start.ts'),
 })

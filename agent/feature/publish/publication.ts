@@ -9,7 +9,7 @@ import type { NetworkAccess } from '../../network/network-access.ts'
 import { everyAddressOf, hasPortClaims, serviceOwner } from '../../network/ownership/claims.ts'
 import type { Listener } from '../../network/ownership/node-report.ts'
 import type { PortOwners } from '../../network/ownership/port-owners.ts'
-import type { HostOwners } from '../ingress/model/host-owners.ts'
+import type { HostOwners } from '../ingress/index.ts'
 import { isPort, maxRoutes, type Route, routeText, wordsOf } from './allow-list.ts'
 import {
   entranceAnnotation,

@@ -19,8 +19,8 @@ import { isIpv4, type Listener } from '../../network/ownership/node-report.ts'
 import type { Frontend } from '../../network/services/frontend.ts'
 import { chooseEndpoints } from '../../network/services/service-frontends.ts'
 import { sourceRangesOf } from '../../network/services/source-ranges.ts'
-import { entrySocket } from '../ingress/haproxy/paths.ts'
-import type { HostOwners } from '../ingress/model/host-owners.ts'
+import type { HostOwners } from '../ingress/index.ts'
+import { entrySocket } from '../ingress/index.ts'
 import { type AllowList, isPort, namePorts, type Route } from './allow-list.ts'
 import {
   encodeStatus,

@@ -11,7 +11,7 @@ import { handle } from '../../framework/admin-rpc.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { ValueOf } from '../../framework/flags.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
-import type { WatchedOwners } from '../ingress/watch/watched-owners.ts'
+import type { WatchedOwners } from '../ingress/index.ts'
 import { isOfPublishing } from './annotations.ts'
 import type { publishFlags } from './flags.ts'
 import type { Published } from './publication.ts'
@@ -43,7 +43,7 @@ export async function start(node: Needs): Promise<Started> {
   let owners: WatchedOwners | undefined
   const load = async () => {
     const { Publisher } = await import('./publisher.ts')
-    const { WatchedOwners } = await import('../ingress/watch/watched-owners.ts')
+    const { WatchedOwners } = await import('../ingress/index.ts')
     const followed = new WatchedOwners(client, log, () => saw())
     owners = followed
     return new Publisher({

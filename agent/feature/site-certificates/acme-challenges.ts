@@ -1,7 +1,7 @@
 import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { configmaps } from '../../../api/schema/generated/resources.ts'
-import { challengesName as name } from '../ingress/plan/plan.ts'
+import { challengesName as name } from '../ingress/index.ts'
 import type { Publish } from './acme-order.ts'
 import type { CertificateOptions } from './options.ts'
 import { settingsNamespace as namespace } from './settings.ts'

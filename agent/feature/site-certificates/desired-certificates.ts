@@ -1,9 +1,8 @@
 /** Which certificates a cluster's Ingresses and Gateways ask for. Pure. */
 import type { KubernetesObject } from '../../../api/object/object.ts'
 import type { Ingress } from '../../../api/schema/generated/types/networking-v1.ts'
-import type { Gateway } from '../ingress/model/gateway-kinds.ts'
-import type { HostOwners } from '../ingress/model/host-owners.ts'
-import { byAge } from '../ingress/model/hosts.ts'
+import type { Gateway, HostOwners } from '../ingress/index.ts'
+import { byAge } from '../ingress/index.ts'
 import { ignoredAmong, issuerNamedBy, type Terms, termsOf } from './annotations.ts'
 import { isDnsName, withoutWildcard } from './names.ts'
 

@@ -10,9 +10,15 @@ import {
   namespaces,
   secrets,
 } from '../../../api/schema/generated/resources.ts'
-import { controllerName, isOurIngress } from '../ingress/model/classes.ts'
-import { type Gateway, gatewayclasses, gateways, routeKinds } from '../ingress/model/gateway-kinds.ts'
-import { HostOwners } from '../ingress/model/host-owners.ts'
+import {
+  controllerName,
+  type Gateway,
+  gatewayclasses,
+  gateways,
+  HostOwners,
+  isOurIngress,
+  routeKinds,
+} from '../ingress/index.ts'
 import { gatewaySite, ingressSite, type Site } from './desired-certificates.ts'
 import type { CertificateOptions } from './options.ts'
 import {

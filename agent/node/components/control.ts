@@ -12,7 +12,7 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import { clusterAuthority } from '../../cluster/signer.ts'
 import { startControl } from '../../control/control.ts'
-import type { Started } from '../../framework/feature.ts'
+import type { Feature, Started } from '../../framework/feature.ts'
 import type { OnLeader } from '../../framework/runnable.ts'
 
 interface Needs {
@@ -22,11 +22,15 @@ interface Needs {
   mesh: Mesh
   localApi: LocalApi
   podStreams: NodePodStreams
+  features: readonly Feature[]
   log: Logger
 }
 
-/** The loops that run while this node leads; each leader first sees to it that the cluster has what every cluster has. */
-export async function start({ keyring, addresses, place, mesh, localApi, podStreams, log }: Needs): Promise<Started> {
+/** Runs the scheduler and the controllers while this node leads. Each new leader first creates the default objects that are missing. */
+export async function start(node: Needs): Promise<Started> {
+  const { keyring, addresses, place, mesh, localApi, podStreams, log } = node
+  const modules = await Promise.all(node.features.map((feature) => feature.controllers?.()))
+  const featureControllers = modules.flatMap((module) => module?.controllers ?? [])
   const { consensus } = mesh
   const { certificatePem: clusterCaPem } = await validCa(keyring.authority, consensus.clock.nowMs())
   const authority = clusterAuthority(keyring.authority, localApi, podStreams, consensus.clock)
@@ -51,6 +55,7 @@ export async function start({ keyring, addresses, place, mesh, localApi, podStre
       authority,
       heard,
       readyForCustomObjects,
+      featureControllers,
     })
     return {
       ready: () => bootstrapped.then(() => loops.ready()),

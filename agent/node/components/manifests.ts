@@ -141,7 +141,7 @@ export const runtime = defineFeature({
   load: () => import('./runtime.ts'),
 })
 
-export const news = defineFeature({
-  name: 'news',
+export const firstSecrets = defineFeature({
+  name: 'first-secrets',
   load: () => import('./first-secrets.ts'),
 })

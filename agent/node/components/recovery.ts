@@ -5,7 +5,6 @@ import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import { recoveryHandlers } from '../../cluster/recovery/recover.ts'
-import { snapshotHandlers } from '../../feature/backup/archive/snapshot.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 
@@ -18,9 +17,9 @@ interface Needs {
   log: Logger
 }
 
-/** Snapshots of the cluster, and going on from this node alone. */
+/** Serves `skein recover`, which continues from this node's data after quorum is permanently lost. */
 export async function start(node: Needs): Promise<Started> {
   const { store } = node.cluster
   const asked = { ...node, whoAnswers: () => whoAnswers(node), revision: () => store.revision }
-  return { admin: [...snapshotHandlers({ ...node, store }), ...recoveryHandlers(asked)] }
+  return { admin: recoveryHandlers(asked) }
 }

@@ -14,6 +14,13 @@ export interface Upkeep {
   hasRecoveryKey: boolean
 }
 
+declare module '../../framework/status.ts' {
+  interface NodeStatus {
+    /** Free disk space and key expiry, once this node is in a cluster. */
+    upkeep?: Upkeep
+  }
+}
+
 /** Below it there is no room for what may come before a person looks again: a log, an image. */
 const scarceBytes = 1e9
 

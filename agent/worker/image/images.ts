@@ -29,6 +29,13 @@ export interface PullStatus {
   progress?: PullProgress
 }
 
+declare module '../../framework/status.ts' {
+  interface NodeStatus {
+    /** Images that this node is pulling. */
+    pulls?: PullStatus[]
+  }
+}
+
 /** The runtime's images: looked up, pulled, imported from archives. */
 export class Images {
   readonly #connection: RuntimeConnection

@@ -17,9 +17,10 @@ import { streamAdmin } from '../../../framework/admin-socket/client.ts'
 import { serveAdmin } from '../../../framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../../../framework/data-directory.ts'
 import { saveSnapshotCall } from '../rpc.ts'
+import { snapshotHandlers } from '../save.ts'
 import { type Opened, openStore } from '../test/open-store.ts'
 import { placeOf } from '../test/place.ts'
-import { restoreSnapshot, snapshotHandlers, writeSnapshot } from './snapshot.ts'
+import { restoreSnapshot, writeSnapshot } from './snapshot.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-snapshot-'))
 const place = placeOf('server-7', 7, true)

@@ -14,11 +14,10 @@ import type { ReplicatedStore } from '../../../../mesh/store/replicated/replicat
 import { firstNodeNumber } from '../../../cluster/assignment/cluster-addresses.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import { activateNextState, prepareNextState } from '../../../cluster/recovery/next-state.ts'
-import { type AdminHandler, AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../../framework/data-directory.ts'
 import { release } from '../../../framework/release.ts'
 import { assertNoneRuns } from '../../../framework/status.ts'
-import { saveSnapshotCall } from '../rpc.ts'
 import { type DecryptionKey, decryptSnapshot, isEncrypted } from './encryption.ts'
 
 export interface SnapshotSources {
@@ -29,11 +28,6 @@ export interface SnapshotSources {
 
 /** The keyring in a snapshot, as JSON. */
 type KeyringSection = { format: 1; sealed: string } | { format: 1; plain: Keyring }
-
-/** Serves `skein snapshot save`. */
-export function snapshotHandlers(sources: SnapshotSources): AdminHandler[] {
-  return [handle(saveSnapshotCall, ({ plain = false }) => snapshotImage(sources, plain))]
-}
 
 /** The bytes of a snapshot of now. `plain`: the keyring in it is not sealed. */
 export function snapshotImage(sources: SnapshotSources, plain: boolean): AsyncGenerator<Uint8Array> {

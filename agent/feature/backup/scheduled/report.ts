@@ -17,6 +17,13 @@ export interface SnapshotStatus {
   surplus?: number
 }
 
+declare module '../../../framework/status.ts' {
+  interface NodeStatus {
+    /** The snapshots of the whole cluster, once this node has asked the others. */
+    snapshots?: SnapshotStatus
+  }
+}
+
 /** A line of `skein snapshot list`. */
 export interface Listed {
   name: string

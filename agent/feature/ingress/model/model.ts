@@ -174,3 +174,6 @@ export function byPrecedence(one: Rule, other: Rule): number {
     more('cookie')
   )
 }
+
+/** The ConfigMap with the responses to pending ACME challenges, by token. */
+export const challengesName = 'skein-acme-challenges'

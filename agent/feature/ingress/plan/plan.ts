@@ -10,12 +10,9 @@ import { isOurIngress } from '../model/classes.ts'
 import { type Route, routeKinds } from '../model/gateway-kinds.ts'
 import { HostOwners } from '../model/host-owners.ts'
 import { byAge } from '../model/hosts.ts'
-import { type Certificate, type Ports, type Problem, siteOf } from '../model/model.ts'
+import { type Certificate, challengesName, type Ports, type Problem, siteOf } from '../model/model.ts'
 import { type Objects, type PlanInput, Sources } from '../model/sources.ts'
 import { excludeOwnedHosts } from './wildcard-gaps.ts'
-
-/** The ConfigMap with the answers to ACME's pending challenges, by token. */
-export const challengesName = 'skein-acme-challenges'
 
 /** What the proxy shall do, and what to tell those who asked for it. */
 export interface Plan {

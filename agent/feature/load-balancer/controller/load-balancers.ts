@@ -5,7 +5,7 @@ import {
   deployments,
 } from '../../../../api/schema/generated/resources.ts'
 import type { Deployment } from '../../../../api/schema/generated/types/apps-v1.ts'
-import type { ControlContext, Runnable } from '../../../control/controller-runtime/context.ts'
+import type { ControlContext, ControllerFactory, Runnable } from '../../../control/controller-runtime/context.ts'
 import { Controller } from '../../../control/controller-runtime/controller.ts'
 import { nameOf, namespaceOf } from '../../../control/object/meta.ts'
 import { advertisementsRef, poolNamespaces, poolsRef } from './kinds.ts'
@@ -101,3 +101,5 @@ export class LoadBalancers implements Runnable {
     this.#controller.start().catch(() => {})
   }
 }
+
+export const controllers: readonly ControllerFactory[] = [(context) => new LoadBalancers(context)]

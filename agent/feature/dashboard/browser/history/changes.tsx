@@ -1,4 +1,4 @@
-import type { ObjectDiff, ObjectName } from '../../../history/model/kinds.ts'
+import type { ObjectDiff, ObjectName } from '../../../history/index.ts'
 import { linkToObject } from '../state/route.ts'
 import { texts } from '../text/texts.ts'
 import { Diff } from '../widget/diff.tsx'

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { type ExplanationStatus, historyPath, type Operation } from '../../../history/model/kinds.ts'
+import { type ExplanationStatus, historyPath, type Operation } from '../../../history/index.ts'
 import type { Kind } from '../cluster/kinds.ts'
 import { requestApi } from '../cluster/request.ts'
 import { useLive, useResponse } from '../state/live.ts'

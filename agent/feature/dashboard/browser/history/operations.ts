@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
-import { historyApiVersion, historyPath, type Operation } from '../../../history/model/kinds.ts'
+import { historyApiVersion, historyPath, type Operation } from '../../../history/index.ts'
 import { fieldIs } from '../cluster/collection.ts'
 import { type Query, type RequestError, requestApi, withQuery } from '../cluster/request.ts'
 import { useShared } from '../cluster/shared.ts'

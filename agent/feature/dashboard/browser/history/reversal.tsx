@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { ReversalSpec, ReversalStatus } from '../../../history/model/kinds.ts'
+import type { ReversalSpec, ReversalStatus } from '../../../history/index.ts'
 import { useResponse } from '../state/live.ts'
 import { texts } from '../text/texts.ts'
 import { Check } from '../widget/controls.tsx'
