@@ -1,4 +1,7 @@
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import type { ImportRule } from './import-graph.ts'
+import { root } from './source-files.ts'
 
 /** The top folders; whatever else is imported is a package. */
 export const areas = ['agent', 'api', 'mesh', 'scripts', 'test', 'package.json']
@@ -45,18 +48,35 @@ export const compiledPackages = [
   'yaml',
 ]
 
-/** What any part may use of the mesh: interfaces without a word of consensus or storage in them. */
+/** The utilities in mesh/ that all code may use. They know nothing of consensus or storage. */
 const common = ['mesh/logger', 'mesh/clock', 'mesh/thread', 'mesh/removal', 'mesh/concurrency']
 
-/** Types and constants of Kubernetes' kinds, the way to the cluster, and counters: all that the agent's roles may see. */
+/** All that control, worker and network may use of api/: the kinds' types, the client and metrics. */
 const cluster = ['api/client', 'api/schema', 'api/object', 'api/resource/metrics.ts']
 
-/** How the leader and the nodes speak of the addresses that are announced. */
-const announced = ['address', 'announce/plan.ts', 'announce/api-address.ts', 'ingress/node-state.ts', 'ownership'].map(
-  (name) => `agent/network/${name}`,
-)
+/** The top folders of agent/. Each may import only those before it. */
+const agentOrder = [
+  'framework',
+  'payload',
+  'addon',
+  'config',
+  'network',
+  'worker',
+  'control',
+  'cluster',
+  'feature',
+  'node',
+  'host',
+  'cli',
+].map((name) => `agent/${name}`)
 
-/** Folders of api/, each with those before it as all that it may use of them. */
+const ofAgent = ['api', 'mesh', 'package.json']
+const below = (folder: string): string[] => agentOrder.slice(0, agentOrder.indexOf(folder))
+
+const features = readdirSync(join(root, 'agent/feature')).map((name) => `agent/feature/${name}`)
+const featureIndexes = features.map((folder) => `${folder}/index.ts`)
+
+/** The folders of api/. Each may import only those before it. */
 const apiOrder = [
   'object',
   'schema',
@@ -76,12 +96,13 @@ const apiOrder = [
 
 const ofApi = [...common, 'mesh/store/store.ts', 'mesh/store/prefix-mirror.ts', 'mesh/identity', 'mesh/tunnel']
 
-/** The architecture's arrows: agent -> api -> mesh/store (its interface), agent -> mesh. */
+/** agent -> api -> mesh/store (its interface), and agent -> mesh. Of two rules for one folder, the first counts. */
 export const importRules: readonly ImportRule[] = [
-  // The process wires everything; only the roles below are held on a shorter line.
-  { from: 'agent', to: ['api', 'mesh', 'package.json'] },
-  // Where a node's API listens is told by its Node object.
-  { from: 'agent/control', to: [...common, ...cluster, 'agent/network/ownership/agent-ports.ts', ...announced] },
+  { from: 'agent', to: ofAgent },
+  {
+    from: 'agent/control',
+    to: [...common, ...cluster, 'agent/framework', 'agent/network/address', 'agent/network/ownership'],
+  },
   {
     from: 'agent/worker',
     to: [
@@ -111,22 +132,13 @@ export const importRules: readonly ImportRule[] = [
       'agent/payload',
     ],
   },
-  // The authority of sites follows from the cluster's.
-  {
-    from: 'agent/feature/site-certificates',
-    to: [...common, ...cluster, 'agent/feature/ingress', 'mesh/identity/certificate.ts'],
-  },
+  ...agentOrder.map((from) => ({ from, to: [...ofAgent, ...below(from)] })),
+  ...features.map((from) => ({ from, to: [...ofAgent, ...below('agent/feature'), ...featureIndexes] })),
   // What runs in a browser.
   { from: 'agent/feature/dashboard/model', to: ['api/object', 'api/schema'] },
   {
     from: 'agent/feature/dashboard/browser',
-    to: [
-      'api/object',
-      'api/schema',
-      'agent/feature/dashboard/model/protocol.ts',
-      'agent/feature/dashboard/model',
-      'agent/feature/history/model/kinds.ts',
-    ],
+    to: ['api/object', 'api/schema', 'agent/feature/dashboard/model', 'agent/feature/history/index.ts'],
   },
   { from: 'api', to: ofApi },
   ...apiOrder.map((from, place) => ({ from, to: [...ofApi, ...apiOrder.slice(0, place)] })),
@@ -141,7 +153,7 @@ const ofTests = ['mesh/store', 'mesh/log', 'test', 'scripts/benchmark']
 function forTests(from: string): string[] {
   if (from === 'mesh/raft') return ['test/random']
   if (from.startsWith('api')) return [...ofTests, 'api']
-  return from.startsWith('agent') ? [...ofTests, 'api/local'] : ofTests
+  return from.startsWith('agent') ? [...ofTests, 'api/local', 'agent'] : ofTests
 }
 
 /** Of tests, benches and `test/` folders, which only tests run. */
