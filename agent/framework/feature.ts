@@ -9,6 +9,7 @@ import type { AdminHandler, AdminHandlers, AdminRegistry } from './admin-rpc.ts'
 import type { CommandEntry } from './command.ts'
 import type { Flags } from './flags.ts'
 import type { Runnable } from './runnable.ts'
+import type { SettingsModule } from './settings-checks.ts'
 import type { ComponentName, NodeStatus } from './status.ts'
 import type { WarningModules } from './warning.ts'
 import type { WarningCollector, WarningSource, WarningStatus } from './warning-collector.ts'
@@ -22,6 +23,8 @@ export interface Feature<Needs = never, Gives = unknown, Options extends object 
   commands?: readonly CommandEntry[]
   /** Its flags of `skein start`, which are also keys of the configuration file. `start` finds their values in `options`. */
   flags?: Flags<Options>
+  /** Imports the `settings.ts` that declares its ConfigMaps, Secrets and annotations, so that writes to them are validated. */
+  settings?: () => Promise<SettingsModule>
   /** The `warnings.ts` files that define its health warnings. */
   warnings?: WarningModules
   /** Loads the code that runs in a node. */

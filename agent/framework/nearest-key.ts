@@ -12,7 +12,7 @@ export function nearestKey(typed: string, keys: Iterable<string>): string {
 }
 
 /** Insertions, deletions, substitutions and swaps of neighbours that turn one word into the other. */
-function editDistance(one: string, other: string): number {
+export function editDistance(one: string, other: string): number {
   const rows = [Array.from({ length: other.length + 1 }, (_, column) => column)]
   for (let i = 1; i <= one.length; i++) {
     const above = rows[i - 1]!

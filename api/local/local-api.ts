@@ -3,6 +3,7 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 import type { Store } from '../../mesh/store/store.ts'
 import { hostClaims } from '../admission/host-claims.ts'
 import { namespaceLifecycle } from '../admission/namespace-lifecycle.ts'
+import { objectChecks } from '../admission/object-checks.ts'
 import type { Client } from '../client/client.ts'
 import { CustomResources } from '../custom/custom-resources.ts'
 import { builtInResources } from '../kind/built-in.ts'
@@ -10,6 +11,7 @@ import { finalize } from '../kind/namespace-finalize.ts'
 import { bindPod } from '../kind/pod/binding.ts'
 import { evictPod } from '../kind/pod/eviction.ts'
 import type { ServiceRanges } from '../kind/service/allocation.ts'
+import type { ObjectCheck } from '../object/object-check.ts'
 import { Admission } from '../resource/admission.ts'
 import { Registry } from '../resource/registry.ts'
 import { SubresourceActions } from '../resource/write/subresource.ts'
@@ -23,6 +25,8 @@ interface LocalApiOptions {
   peer: string
   /** Default 10.43.0.0/16 and 30000-32767. */
   ranges?: ServiceRanges
+  /** Extra validation for the process's own settings objects. */
+  checks?: readonly ObjectCheck[]
 }
 
 /** The API of this process without a socket: what the server serves, and what `agent/` parts and their tests use. */
@@ -38,14 +42,14 @@ const defaultRanges: ServiceRanges = { clusterCidr: '10.43.0.0/16', nodePorts: {
 
 /** Loads the state and follows it. Does not close the store on `stop`. */
 export async function startLocalApi(options: LocalApiOptions): Promise<LocalApi> {
-  const { store, clock, log, peer, ranges = defaultRanges } = options
+  const { store, clock, log, peer, ranges = defaultRanges, checks = [] } = options
   const registry = new Registry({
     store,
     clock,
     log,
     peer,
     resources: builtInResources(ranges),
-    admission: new Admission([namespaceLifecycle, hostClaims]),
+    admission: new Admission([namespaceLifecycle, hostClaims, objectChecks(checks)]),
   })
   const actions = new SubresourceActions()
     .add('', 'pods', 'binding', bindPod)

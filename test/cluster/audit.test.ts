@@ -94,3 +94,8 @@ test('of a node that is away the events are missing, and it is said', async () =
   expect(stderr).toContain('s2')
   expect(linesOf(stdout)).toHaveLength(2)
 }, 120_000)
+
+test("every node validates the features' settings", async () => {
+  const create = ['-n', 'kube-system', 'create', 'configmap', 'skein-snapshots', '--from-literal=every=daily']
+  for (const node of [first, second]) await expect(node.kubectl(create)).rejects.toThrow('data[every]: Invalid value')
+}, 120_000)

@@ -11,14 +11,13 @@ import { controllers as featureControllers } from '../../agent/feature/load-bala
 import { AdminRegistry } from '../../agent/framework/admin-rpc.ts'
 import { serveAdmin } from '../../agent/framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
-import type { ApiServerOptions } from '../../api/server/server.ts'
 import { type Clock, systemClock } from '../../mesh/clock/clock.ts'
 import { openLoneVoter, testVoter } from '../../mesh/log/test/lone-voter.ts'
 import { silentLogger as logger } from '../../mesh/logger/logger.ts'
 import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
-import { startTestServer, type TestServer } from './test-server.ts'
+import { startTestServer, type TestServer, type TestServerOptions } from './test-server.ts'
 
-interface Options extends Partial<ApiServerOptions> {
+interface Options extends TestServerOptions {
   /** What operations are stamped by. */
   logClock?: Clock
   /** Without the leader's loops and workers: nothing happens by itself. */

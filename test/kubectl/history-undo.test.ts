@@ -1,12 +1,13 @@
 import { afterAll, expect, test } from 'bun:test'
-import { deployments, namespaces } from '../../api/schema/generated/resources.ts'
+import { configmaps, deployments, namespaces } from '../../api/schema/generated/resources.ts'
 import type { Deployment } from '../../api/schema/generated/types/apps-v1.ts'
 import { Random } from '../random/random.ts'
 import { startHistoryCluster } from './history-cluster.ts'
+import { nodeSettingsChecks } from './settings-checks.ts'
 
 // Random histories through the API and a real store. SKEIN_UNDO_SEEDS=500 tries more of them.
 
-const t = await startHistoryCluster({ isStill: true })
+const t = await startHistoryCluster({ isStill: true, checks: await nodeSettingsChecks() })
 afterAll(() => t.stop())
 
 const seeds = Number(process.env.SKEIN_UNDO_SEEDS ?? 5)
@@ -87,3 +88,42 @@ test(
   },
   60_000 * seeds,
 )
+
+test('kubectl cannot write invalid settings, but can correct stored ones, and the correction can be undone', async () => {
+  const metadata = { name: 'skein-snapshots', namespace: 'kube-system' }
+  const apply = (data: object, ...flags: string[]) =>
+    t.kubectlWith(
+      { input: JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }) },
+      'apply',
+      '-f',
+      '-',
+      ...flags,
+    )
+  const onSchedule = (verb: string, ...rest: string[]) =>
+    t.kubectl(verb, '-n', 'kube-system', 'configmap/skein-snapshots', ...rest)
+  const refusal = 'is invalid: data[every]: Invalid value: "daily": expected never, or from 10s to 366d, such as 6h'
+  for (const flags of [[], ['--server-side'], ['--dry-run=server']]) {
+    expect(await apply({ every: 'daily' }, ...flags)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining(refusal),
+    })
+  }
+  expect(await apply({ every: '6h', kepe: '3' })).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('Warning: data[kepe]: unknown key; the nearest valid key is "keep"'),
+  })
+  expect((await onSchedule('patch', '-p', '{"data":{"every":"daily"}}')).stderr).toContain(refusal)
+
+  // As an earlier release stored it.
+  const stored = t.client.resource(configmaps, metadata.namespace)
+  await stored.update({ metadata, data: { every: 'daily', keep: 'all' } })
+  expect((await onSchedule('label', 'team=a')).code).toBe(0)
+  expect((await onSchedule('patch', '-p', '{"data":{"keep":"0"}}')).stderr).toContain('is invalid: data[keep]')
+  expect(await onSchedule('patch', '-p', '{"data":{"keep":"3"}}')).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('Warning: data[every]: Invalid value'),
+  })
+  await t.skein('undo', (await stored.get(metadata.name)).metadata!.resourceVersion!, '--yes')
+  expect((await stored.get(metadata.name)).data).toEqual({ every: 'daily', keep: 'all' })
+  expect((await onSchedule('delete')).code).toBe(0)
+}, 120_000)

@@ -5,6 +5,7 @@ import { ensureBootstrapRoles } from '../../api/auth/bootstrap.ts'
 import type { Client } from '../../api/client/client.ts'
 import { type LocalApi, startLocalApi } from '../../api/local/local-api.ts'
 import { ApiError, isReason } from '../../api/object/api-error.ts'
+import type { ObjectCheck } from '../../api/object/object-check.ts'
 import { namespaces } from '../../api/schema/generated/resources.ts'
 import type { PodStreams } from '../../api/server/pod/pod-streams.ts'
 import { type ApiServer, type ApiServerOptions, startApiServer } from '../../api/server/server.ts'
@@ -54,6 +55,10 @@ export interface TestServer {
   stop(): Promise<void>
 }
 
+export interface TestServerOptions extends Partial<ApiServerOptions> {
+  checks?: readonly ObjectCheck[]
+}
+
 export interface Output {
   code: number
   stdout: string
@@ -62,12 +67,12 @@ export interface Output {
 
 /** A real API server over the store, with certificates of its own and a kubeconfig for real clients. */
 export async function startTestServer(
-  options: Partial<ApiServerOptions> = {},
+  { checks, ...options }: TestServerOptions = {},
   store: Store = new MemoryStore({ clock: systemClock }),
 ): Promise<TestServer> {
   const { clock = systemClock } = options
   const directory = mkdtempSync(join(tmpdir(), 'skein-server-'))
-  const api = await startLocalApi({ store, clock, log: silentLogger, peer: 'test' })
+  const api = await startLocalApi({ store, clock, log: silentLogger, peer: 'test', checks })
   const client = api.client('system:test')
   for (const name of ['default', 'kube-system', 'kube-public', 'kube-node-lease']) {
     await client

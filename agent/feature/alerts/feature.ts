@@ -3,6 +3,7 @@ import { defineFeature } from '../../framework/feature.ts'
 /** Sends alerts by webhook and email. */
 export const alerts = defineFeature({
   name: 'alerts',
+  settings: () => import('./settings.ts'),
   commands: [
     {
       name: 'notify',

@@ -143,7 +143,7 @@ test.each([
   [{ webhook: 'https://chat.test', after: '1' }, 'from 5s'],
   [{ mail: 'ann@shop.test' }, 'smtp: expected HOST'],
   [{ mail: 'ann@shop.test', smtp: 'smtp://ann:hush@mail.test' }, 'given apart'],
-  [{ mail: 'ann@shop.test', smtp: 'mail.test', from: 'a@shop.test\nBcc: b' }, 'expected addresses'],
+  [{ mail: 'ann@shop.test', smtp: 'mail.test', from: 'a@shop.test\nBcc: b' }, 'from: expected an address'],
   [{ mail: 'ann@shop.test', smtp: 'mail.test', user: 'ann' }, 'go together'],
 ])('%j is refused', (settings, sentence) => {
   expect(() => parseReceiver('ops', settings)).toThrow(sentence)

@@ -3,8 +3,10 @@ import { isReason } from '../../../api/object/api-error.ts'
 import { secrets } from '../../../api/schema/generated/resources.ts'
 import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
 import { AdminRefusal } from '../../framework/admin-rpc.ts'
+import { decodeSecretData } from '../../framework/settings.ts'
 import type { Warning } from '../../framework/warning.ts'
-import { parseReceiver, type Receiver, receiverSecrets } from './receiver.ts'
+import { parseReceiver, type Receiver } from './receiver.ts'
+import { receiverSecrets } from './settings.ts'
 import { receiverInvalid } from './warnings.ts'
 
 const { namespace, type, prefix } = receiverSecrets
@@ -16,8 +18,7 @@ export function receiversOf(stored: readonly Secret[]): { receivers: Receiver[];
   for (const { metadata: { name = '' } = {}, data = {} } of stored) {
     try {
       if (!name.startsWith(prefix)) throw new Error(`its name has to begin with ${prefix}`)
-      const settings = Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()])
-      receivers.push(parseReceiver(name.slice(prefix.length), Object.fromEntries(settings)))
+      receivers.push(parseReceiver(name.slice(prefix.length), decodeSecretData(data)))
     } catch (error) {
       warnings.push(receiverInvalid(`${namespace}/${name}`, (error as Error).message))
     }

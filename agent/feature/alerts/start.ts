@@ -11,9 +11,10 @@ import type { RunningNode, Started } from '../../framework/feature.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
 import type { Notifier } from './notifier.ts'
 import { servePeerCalls } from './peer-rpc.ts'
-import { receiverSecrets, targetOf } from './receiver.ts'
+import { targetOf } from './receiver.ts'
 import { addReceiver, receiversOf, removeReceiver, unknownReceiver } from './receivers.ts'
 import { addReceiverCall, listReceiversCall, removeReceiverCall, testReceiverCall } from './rpc.ts'
+import { receiverSecrets } from './settings.ts'
 
 interface Needs {
   parts: RunningNode

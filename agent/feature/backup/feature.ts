@@ -4,6 +4,7 @@ import { backupFlags } from './flags.ts'
 /** Takes scheduled snapshots of the cluster and copies them to other nodes and destinations. */
 export const backup = defineFeature({
   name: 'backup',
+  settings: () => import('./scheduled/settings.ts'),
   flags: backupFlags,
   commands: [
     {

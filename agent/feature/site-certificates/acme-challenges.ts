@@ -1,10 +1,10 @@
 import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { configmaps } from '../../../api/schema/generated/resources.ts'
+import { settingsNamespace as namespace } from '../../framework/settings.ts'
 import { challengesName as name } from '../ingress/index.ts'
 import type { Publish } from './acme-order.ts'
 import type { CertificateOptions } from './options.ts'
-import { settingsNamespace as namespace } from './settings.ts'
 
 /** For a node that runs no proxy, or has another program on port 80, and so never answers. */
 const patienceMs = 30_000

@@ -1,8 +1,13 @@
-/** What administrators have said about certificates, as objects of kube-system. */
+/** The settings of site certificates: objects in kube-system, and cert-manager's annotations. */
+import { createPrivateKey } from 'node:crypto'
+import type { ObjectCheck } from '../../../api/object/object-check.ts'
+import { customresourcedefinitions, ingresses } from '../../../api/schema/generated/resources.ts'
 import type { ConfigMap, Secret } from '../../../api/schema/generated/types/core-v1.ts'
+import { decodeSecretData, type SettingKey, SettingsSchema } from '../../framework/settings.ts'
+import { configMapSettings, secretSettings, warningAbout } from '../../framework/settings-checks.ts'
+import { ignoredAmong, issuerNamedBy, termsOf } from './annotations.ts'
 import { isDnsName } from './names.ts'
 
-export const settingsNamespace = 'kube-system'
 /** A ConfigMap: its key `domains` has those that the cluster's own authority signs beside the private ones. */
 export const authoritySettings = 'skein-site-authority'
 export const issuerSecrets = { type: 'skein.local/acme-issuer', prefix: 'skein-issuer-' }
@@ -20,25 +25,71 @@ export interface Issuer {
   domains: string[]
 }
 
+const domains: SettingKey<string[]> = {
+  default: '',
+  parse(text, reject) {
+    const words = text.toLowerCase().split(/[\s,]/).filter(Boolean)
+    if (!words.every(isDnsName)) {
+      reject('expected domains without wildcards, such as shop.example.org, separated by commas or white space')
+    }
+    return words.filter(isDnsName)
+  },
+}
+
+const authoritySchema = new SettingsSchema({ keys: { domains } })
+
+const expectedServer = 'the https:// URL of an ACME directory'
+const expectedKey = 'an unencrypted ECDSA P-256 private key as PEM'
+
+/** An invalid value is returned as it is, so that the order which uses it fails with its own error. */
+const issuerSchema = new SettingsSchema({
+  isSecret: true,
+  keys: {
+    server: {
+      required: expectedServer,
+      parse(text, reject) {
+        if (URL.parse(text)?.protocol !== 'https:') reject(`expected ${expectedServer}`)
+        return text
+      },
+    },
+    'account.key': {
+      required: expectedKey,
+      parse(text, reject) {
+        if (!isAccountKey(text)) reject(`expected ${expectedKey}`)
+        return text
+      },
+    },
+    'ca.crt': {
+      parse(text, reject) {
+        if (text !== '' && !text.includes('-----BEGIN CERTIFICATE-----')) reject('expected certificates as PEM')
+        return text || undefined
+      },
+    },
+    domains,
+  },
+})
+
+function isAccountKey(pem: string): boolean {
+  try {
+    return createPrivateKey(pem).asymmetricKeyDetails?.namedCurve === 'prime256v1'
+  } catch {
+    // The parser's message could quote the key.
+    return false
+  }
+}
+
 export function domainsIn(settings: ConfigMap | undefined): string[] {
-  return domainsOf(settings?.data?.domains)
+  return authoritySchema.inspect(settings?.data).values.domains ?? []
 }
 
-function domainsOf(text = ''): string[] {
-  return text.toLowerCase().split(/[\s,]/).filter(isDnsName)
-}
-
-export function issuerOf({ metadata, data = {} }: Secret): Issuer {
-  const text = (key: string) =>
-    Buffer.from(data[key] ?? '', 'base64')
-      .toString()
-      .trim()
+export function issuerOf({ metadata, data }: Secret): Issuer {
+  const { values } = issuerSchema.inspect(decodeSecretData(data))
   return {
     name: metadata!.name!.replace(issuerSecrets.prefix, ''),
-    server: text('server'),
-    accountKey: text('account.key'),
-    caPem: text('ca.crt') || undefined,
-    domains: domainsOf(text('domains')),
+    server: values.server ?? '',
+    accountKey: values['account.key'] ?? '',
+    caPem: values['ca.crt'],
+    domains: values.domains ?? [],
   }
 }
 
@@ -49,3 +100,27 @@ export function issuerSecretOf({ name, server, accountKey, caPem = '', domains }
     stringData: { server, 'account.key': accountKey, 'ca.crt': caPem, domains: domains.join(' ') },
   }
 }
+
+/** If cert-manager is installed, the annotations are meant for it, and it allows more. */
+const certificateAnnotations: ObjectCheck = {
+  resources: [ingresses, { group: 'gateway.networking.k8s.io', resource: 'gateways' }],
+  matches: ({ metadata }) => issuerNamedBy(metadata.annotations ?? {}) !== undefined,
+  inspect({ metadata: { annotations = {} } }, exists) {
+    if (exists(customresourcedefinitions, 'certificates.cert-manager.io')) return []
+    const ignored = ignoredAmong(annotations).map((name) =>
+      warningAbout(`metadata.annotations[${name}]`, 'has no effect without cert-manager'),
+    )
+    try {
+      termsOf(annotations)
+      return ignored
+    } catch (error) {
+      return [warningAbout('metadata.annotations', `${(error as Error).message}. No certificate is issued`), ...ignored]
+    }
+  },
+}
+
+export const settingsChecks = (): ObjectCheck[] => [
+  configMapSettings(authoritySettings, authoritySchema),
+  secretSettings(issuerSecrets, issuerSchema, 'warning'),
+  certificateAnnotations,
+]

@@ -10,6 +10,7 @@ import {
   namespaces,
   secrets,
 } from '../../../api/schema/generated/resources.ts'
+import { settingsNamespace as namespace } from '../../framework/settings.ts'
 import {
   controllerName,
   type Gateway,
@@ -21,14 +22,7 @@ import {
 } from '../ingress/index.ts'
 import { gatewaySite, ingressSite, type Site } from './desired-certificates.ts'
 import type { CertificateOptions } from './options.ts'
-import {
-  authoritySettings,
-  domainsIn,
-  type Issuer,
-  issuerOf,
-  issuerSecrets,
-  settingsNamespace as namespace,
-} from './settings.ts'
+import { authoritySettings, domainsIn, type Issuer, issuerOf, issuerSecrets } from './settings.ts'
 
 interface Selection {
   namespace?: string

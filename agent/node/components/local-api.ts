@@ -1,28 +1,42 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import { startLocalApi } from '../../../api/local/local-api.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { ClusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
 import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import { countedClient } from '../../framework/client-metrics.ts'
-import type { Started } from '../../framework/feature.ts'
+import type { Feature, Started } from '../../framework/feature.ts'
+import { loadSettingsChecks } from '../../framework/settings-checks.ts'
 import { nodePorts } from '../../network/services/frontend.ts'
 
 interface Needs {
+  /** All of them, also those that start later. */
+  features: readonly Feature[]
   place: NodeAssignment
+  addresses: ClusterAddresses
   mesh: Mesh
   cluster: OpenCluster
   log: Logger
 }
 
 /** The Kubernetes API for this process; `api` serves it to others. */
-export async function start({ place, mesh, cluster, log }: Needs): Promise<Started<{ localApi: LocalApi }>> {
+export async function start({
+  features,
+  place,
+  addresses,
+  mesh,
+  cluster,
+  log,
+}: Needs): Promise<Started<{ localApi: LocalApi }>> {
+  const checks = await loadSettingsChecks(features, { clusterDomain: place.clusterDomain, dnsAddress: addresses.dns })
   const localApi = await startLocalApi({
     store: cluster.store,
     clock: mesh.consensus.clock,
     log: log.child('api'),
     peer: place.nodeName,
     ranges: { clusterCidr: place.serviceCidr, nodePorts },
+    checks,
   })
   const client = (user: string) => countedClient(localApi.client(user), user)
   return { gives: { localApi: { ...localApi, client } }, stop: () => localApi.stop() }

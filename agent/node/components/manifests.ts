@@ -94,6 +94,7 @@ export const networkAddress = defineFeature({
 export const api = defineFeature({
   name: 'api',
   readiness: 'api',
+  settings: () => import('./api-settings.ts'),
   load: () => import('./api.ts'),
 })
 
@@ -110,6 +111,7 @@ export const diskReserve = defineFeature({
 export const network = defineFeature({
   name: 'network',
   readiness: 'network',
+  settings: () => import('../../network/dns/settings.ts'),
   warnings: () => [
     import('../../network/dns/warnings.ts'),
     import('../../network/host-firewall/warnings.ts'),

@@ -1,26 +1,48 @@
+import type { ObjectCheck } from '../../../../api/object/object-check.ts'
 import { durationMs } from '../../../framework/duration.ts'
+import { type SettingsData, SettingsSchema, settingsNamespace } from '../../../framework/settings.ts'
+import { configMapSettings } from '../../../framework/settings-checks.ts'
 
-/** The ConfigMap that holds a cluster's schedule. It comes back with a restore, so that nothing is removed by the default. */
-export const scheduleObject = { namespace: 'kube-system', name: 'skein-snapshots' }
+/** The ConfigMap with the cluster's schedule. A restore brings it back, so that the default does not remove snapshots. */
+export const scheduleObject = { namespace: settingsNamespace, name: 'skein-snapshots' }
 
 export const scheduleByDefault = { every: '1d', keep: '7' }
 
 export interface Schedule {
-  /** Undefined: none is taken by itself. */
+  /** Undefined: no snapshot is taken automatically. */
   everyMs?: number
-  /** On each node that keeps some, and in each destination. */
+  /** On each node that keeps snapshots, and in each destination. */
   keep: number
 }
 
-/** From the ConfigMap's data. Throws with what is expected. */
-export function parseSchedule(data: Readonly<Record<string, string>> = {}): Schedule {
-  const { every, keep, ...others } = { ...scheduleByDefault, ...data }
-  const [unknown] = Object.keys(others)
-  if (unknown !== undefined) throw new Error(`${unknown}: expected only every and keep`)
-  const count = /^\d{1,4}$/.test(keep.trim()) ? Number(keep) : 0
-  if (count < 1 || count > 1000) throw new Error(`keep ${keep}: expected a number from 1 to 1000`)
-  if (every.trim() === 'never') return { keep: count }
-  const everyMs = durationMs(every.trim()) ?? 0
-  if (everyMs >= 10_000 && everyMs <= 366 * 24 * 3600_000) return { everyMs, keep: count }
-  throw new Error(`every ${every}: expected never, or from 10s to 366d, such as 6h`)
+const scheduleSchema = new SettingsSchema({
+  keys: {
+    every: {
+      default: scheduleByDefault.every,
+      parse(text, reject) {
+        if (text === 'never') return 'never' as const
+        const everyMs = durationMs(text) ?? 0
+        return everyMs >= 10_000 && everyMs <= 366 * 24 * 3600_000
+          ? everyMs
+          : reject('expected never, or from 10s to 366d, such as 6h')
+      },
+    },
+    keep: {
+      default: scheduleByDefault.keep,
+      parse(text, reject) {
+        const count = /^\d{1,4}$/.test(text) ? Number(text) : 0
+        return count >= 1 && count <= 1000 ? count : reject('expected a number from 1 to 1000')
+      },
+    },
+  },
+  // A misspelled `keep` must not let the default remove snapshots.
+  unknownKeyEffect: 'While the key is there, this release takes a snapshot daily and removes none',
+})
+
+/** From the ConfigMap's data. Throws an Error that says what is expected. */
+export function parseSchedule(data?: SettingsData): Schedule {
+  const { every, keep } = scheduleSchema.read(data)
+  return every === 'never' ? { keep } : { everyMs: every, keep }
 }
+
+export const settingsChecks = (): ObjectCheck[] => [configMapSettings(scheduleObject.name, scheduleSchema)]

@@ -3,16 +3,13 @@ import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { namespaces } from '../../../../api/schema/generated/resources.ts'
 import { ValidationError } from './checks.ts'
 import { entryOf } from './model.ts'
+import { budgetAnnotation, maxBudgetFactor } from './setting-names.ts'
 
 /** The part of the cluster that budgets depend on. */
 interface Objects {
   get(ref: typeof namespaces, key: string): KubernetesObject | undefined
   slicesOf(serviceKey: string): { endpoints?: unknown[] }[]
 }
-
-/** On a Namespace, which tenants cannot edit: a whole number that multiplies its limits. */
-const budgetAnnotation = 'skein.local/ingress-budget'
-const maxFactor = 64
 
 const limits = {
   routes: [8192, 'combinations of host, path and backend'],
@@ -41,7 +38,7 @@ interface Account {
 
 export function budgetFactor(objects: Pick<Objects, 'get'>, namespace: string): number {
   const factor = Number(objects.get(namespaces, namespace)?.metadata?.annotations?.[budgetAnnotation])
-  return Number.isInteger(factor) && factor > 1 ? Math.min(factor, maxFactor) : 1
+  return Number.isInteger(factor) && factor > 1 ? Math.min(factor, maxBudgetFactor) : 1
 }
 
 /** How many conditions a regular expression counts as. PCRE2 compiles a group once for each counted repetition. */

@@ -10,6 +10,7 @@ import { controllerName, isOurIngress } from './classes.ts'
 import { type Gateway, gatewayclasses, gateways, type Route, routeKinds } from './gateway-kinds.ts'
 import { anyHost, byAge, nameOf, widerHosts } from './hosts.ts'
 import { entryOf } from './model.ts'
+import { shareAnnotation } from './setting-names.ts'
 import type { Objects } from './sources.ts'
 
 export type ClaimingObjects = Pick<Objects, 'list' | 'get'>
@@ -30,7 +31,6 @@ interface Holding {
   depth: number
 }
 
-const shareAnnotation = 'skein.local/share-host'
 /** Twice what the proxy serves for a namespace. Further names of a namespace are not reserved. */
 const maxClaimsPerNamespace = 16_384
 

@@ -11,6 +11,7 @@ import { type Route, routeKinds } from '../model/gateway-kinds.ts'
 import { HostOwners } from '../model/host-owners.ts'
 import { byAge } from '../model/hosts.ts'
 import { type Certificate, challengesName, type Ports, type Problem, siteOf } from '../model/model.ts'
+import { defaultCertificateName } from '../model/setting-names.ts'
 import { type Objects, type PlanInput, Sources } from '../model/sources.ts'
 import { excludeOwnedHosts } from './wildcard-gaps.ts'
 
@@ -57,7 +58,7 @@ export function createPlan(objects: Objects, facts: PlanInput): Plan {
     (pair) => pair.every((text) => text.length <= 512 && /^[\w.-]+$/.test(text)),
   )
   if (challenges.length > 0 && ports.size + gateways.length > 0) siteOf(ports, ingressPorts.plain, false)
-  const given = attempt(() => sources.certificate('kube-system/skein-default-certificate'))
+  const given = attempt(() => sources.certificate(`kube-system/${defaultCertificateName}`))
   const defaultCertificate = given instanceof ValidationError ? undefined : given
   const { passwords, patterns, certificates, used, problems } = sources
   for (const key of sources.budget.tooLarge) used.add(`services ${key}`)

@@ -179,8 +179,8 @@ function whyNotShared(one: Service, other: Service): string | undefined {
   return ': to share it, both need externalTrafficPolicy Cluster, or Local with the same selector'
 }
 
-/** Or what is wrong with them. */
-function askedAddresses(service: Service): string[] | string {
+/** The addresses that a Service requests, or what is wrong with the request. */
+export function askedAddresses(service: Service): string[] | string {
   const annotated = annotationOf(service, 'loadBalancerIPs')
   const inSpec = service.spec?.loadBalancerIP ?? ''
   if (annotated && inSpec && annotated !== inSpec)

@@ -1,0 +1,83 @@
+import type { ObjectCheck } from '../../../api/object/object-check.ts'
+import { durationMs } from '../../framework/duration.ts'
+import { type Reject, type SettingsData, SettingsSchema, settingsNamespace } from '../../framework/settings.ts'
+import { secretSettings } from '../../framework/settings-checks.ts'
+
+/** Each receiver is a Secret of this type. */
+export const receiverSecrets = { namespace: settingsNamespace, type: 'skein.local/notify', prefix: 'skein-notify-' }
+
+const keysOf = {
+  webhook: ['webhook', 'token', 'ca.crt', 'after'],
+  mail: ['mail', 'smtp', 'from', 'user', 'password', 'ca.crt', 'after'],
+}
+
+const expectedServer = 'expected HOST[:PORT] or smtps://HOST[:PORT], with user and password given apart'
+const isMailAddress = (text: string) => /^[^\s@<>"]+@[^\s@<>"]+$/.test(text)
+const notEmpty = (text: string, reject: Reject) => text || reject('expected a value: give one, or leave the key out')
+
+export const receiverSchema = new SettingsSchema({
+  isSecret: true,
+  keys: {
+    webhook: {
+      parse(text, reject) {
+        const url = URL.parse(text)
+        return url !== null && ['http:', 'https:'].includes(url.protocol)
+          ? url
+          : reject('expected a URL that begins with https:// or http://')
+      },
+    },
+    token: { parse: (text, reject) => (/^[!-~]+$/.test(text) ? text : reject('expected one word')) },
+    mail: {
+      parse(text, reject) {
+        const to = text.split(/[\s,;]/).filter(Boolean)
+        return to.length > 0 && to.every(isMailAddress) ? to : reject('expected addresses such as ann@example.org')
+      },
+    },
+    smtp: {
+      parse(text, reject) {
+        const url = URL.parse(text.includes('://') ? text : `smtp://${text}`)
+        const isServer = url?.hostname && ['smtp:', 'smtps:'].includes(url.protocol)
+        return isServer && !url.username && !url.password && !url.search ? url : reject(expectedServer)
+      },
+    },
+    from: {
+      parse: (text, reject) => (isMailAddress(text) ? text : reject('expected an address such as ann@example.org')),
+    },
+    user: { parse: notEmpty },
+    password: { parse: notEmpty },
+    'ca.crt': {
+      parse: (text, reject) =>
+        text.includes('-----BEGIN CERTIFICATE-----') ? text : reject('expected certificates as PEM'),
+    },
+    after: {
+      default: '1m',
+      parse(text, reject) {
+        const afterMs = durationMs(text) ?? 0
+        return afterMs >= 5000 && afterMs <= 24 * 3600_000 ? afterMs : reject('expected from 5s to 1d, such as 5m')
+      },
+    },
+  },
+  checkCombination,
+  unknownKeyEffect: 'While the key is there, this release sends no alerts to this receiver',
+})
+
+function checkCombination(data: SettingsData, reject: (key: string, message: string) => void): void {
+  const has = (key: string) => data[key] !== undefined
+  if (has('webhook') === has('mail')) {
+    for (const key of has('mail') ? ['webhook', 'mail'] : ['webhook']) reject(key, 'expected either webhook or mail')
+    return
+  }
+  const [kind, other] = has('mail') ? (['mail', 'webhook'] as const) : (['webhook', 'mail'] as const)
+  for (const key of keysOf[other].filter((each) => has(each) && !keysOf[kind].includes(each))) {
+    reject(key, `${key} does not go with ${kind}: expected ${keysOf[kind].join(', ')}`)
+  }
+  if (kind === 'webhook') return
+  if (!has('smtp')) reject('smtp', `smtp: ${expectedServer}`)
+  if (has('user') !== has('password')) reject(has('user') ? 'password' : 'user', 'user and password go together')
+  const user = data.user?.trim()
+  if (!has('from') && user?.includes('@') && !isMailAddress(user)) {
+    reject('user', 'user is the sender unless from is given: expected an address such as ann@example.org')
+  }
+}
+
+export const settingsChecks = (): ObjectCheck[] => [secretSettings(receiverSecrets, receiverSchema, 'error')]

@@ -1,0 +1,41 @@
+import type { ObjectCheck } from '../../../api/object/object-check.ts'
+import { ingresses, namespaces, nodes, secrets } from '../../../api/schema/generated/resources.ts'
+import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
+import { settingsNamespace } from '../../framework/settings.ts'
+import { metadataSettings, warningAbout } from '../../framework/settings-checks.ts'
+import { gateways, routeKinds } from './model/gateway-kinds.ts'
+import { budgetAnnotation, defaultCertificateName, maxBudgetFactor, shareAnnotation } from './model/setting-names.ts'
+
+/** Only a warning, because the program that writes this Secret may fill it in several steps. */
+const defaultCertificate: ObjectCheck = {
+  resources: [secrets],
+  matches: ({ metadata }) => metadata.name === defaultCertificateName && metadata.namespace === settingsNamespace,
+  async inspect(secret) {
+    const { certificateIn } = await import('./model/certificates.ts')
+    // Results are cached by object, and this one is not stored yet.
+    const certificate = certificateIn({ data: (secret as Secret).data })
+    return typeof certificate === 'string' ? [warningAbout('data', `the Secret ${certificate}`)] : []
+  },
+}
+
+const isNamespaceOrAll = (word: string) => /^(\*|[a-z0-9-]{0,63})$/.test(word.trim())
+
+export const settingsChecks = (): ObjectCheck[] => [
+  defaultCertificate,
+  metadataSettings([ingresses, gateways, ...routeKinds], 'annotations', {
+    [shareAnnotation]: (text) =>
+      text.split(',').every(isNamespaceOrAll) ? [] : ['expected namespace names separated by commas, or *'],
+  }),
+  metadataSettings([namespaces], 'annotations', {
+    [budgetAnnotation](text) {
+      const factor = Number(text)
+      return Number.isInteger(factor) && factor >= 1 && factor <= maxBudgetFactor
+        ? []
+        : [`expected a whole number from 1 to ${maxBudgetFactor}`]
+    },
+  }),
+  metadataSettings([nodes], 'labels', {
+    'skein.local/ingress': (text) =>
+      text === 'true' || text === 'false' ? [] : ['expected true or false; only false keeps the proxy off this node'],
+  }),
+]

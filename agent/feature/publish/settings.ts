@@ -1,0 +1,24 @@
+import type { ObjectCheck } from '../../../api/object/object-check.ts'
+import type { ResourceRef } from '../../../api/object/resource-ref.ts'
+import { ingresses, nodes, services } from '../../../api/schema/generated/resources.ts'
+import { metadataSettings } from '../../framework/settings-checks.ts'
+import { wordsOf } from './allow-list.ts'
+import { nodesAnnotation, publishAnnotation } from './annotations.ts'
+import type { Published } from './publication.ts'
+
+function publishAnnotations(resource: ResourceRef): ObjectCheck {
+  return metadataSettings([resource], 'annotations', {
+    async [publishAnnotation](_, object) {
+      const { wantedOf } = await import('./publication.ts')
+      return wantedOf({ kind: resource.kind, object } as Published).filter((wanted) => typeof wanted === 'string')
+    },
+    [nodesAnnotation]: (text, _, exists) =>
+      wordsOf(text)
+        .filter((name) => !exists(nodes, name))
+        .map(
+          (name) => `there is no node ${JSON.stringify(name.slice(0, 100))}: expected node names, separated by commas`,
+        ),
+  })
+}
+
+export const settingsChecks = (): ObjectCheck[] => [publishAnnotations(services), publishAnnotations(ingresses)]

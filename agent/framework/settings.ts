@@ -1,0 +1,100 @@
+/**
+ * Settings that are stored in the cluster. A feature declares a schema for the keys of its ConfigMap or Secret in its `settings.ts`,
+ * and reads the object with that schema. The functions in settings-checks.ts turn the same schema into a check at admission, which
+ * the feature's manifest names in `settings`.
+ */
+import { shortened } from '../../api/object/short-text.ts'
+
+/** Only administrators can write to this namespace. */
+export const settingsNamespace = 'kube-system'
+
+/** The data of a ConfigMap, or the decoded data of a Secret. */
+export type SettingsData = Readonly<Record<string, string | undefined>>
+
+/** Records a problem. The message says what is allowed; for a Secret it must not contain the value. */
+export type Reject = (message: string) => undefined
+
+export interface SettingKey<Value> {
+  /** Parsed like a given value. */
+  default?: string
+  /** The key must be present. This says what it holds, such as `the URL of the ACME directory`. */
+  required?: string
+  /** For text in which indentation matters. Otherwise `parse` gets the text without surrounding white space. */
+  keepsWhiteSpace?: boolean
+  /** After `reject` it may still return the usable part of the value. */
+  parse(text: string, reject: Reject): Value | undefined
+}
+
+export interface SettingsProblem {
+  key: string
+  message: string
+  /** The problem is in how keys are combined, and the message names them. */
+  isCombination?: boolean
+}
+
+type Keys = Record<string, SettingKey<unknown>>
+type ValueOf<Key> = Key extends SettingKey<infer Value> ? Value : never
+type UsableValues<K extends Keys> = { [Name in keyof K]?: ValueOf<K[Name]> }
+type ValidValues<K extends Keys> = {
+  [Name in keyof K]: ValueOf<K[Name]> | (K[Name] extends { default: string } | { required: string } ? never : undefined)
+}
+
+export interface SettingsSpec<K extends Keys> {
+  keys: K
+  /** Values never appear in messages. */
+  isSecret?: boolean
+  /** Checks which keys go together. */
+  checkCombination?(data: SettingsData, reject: (key: string, message: string) => void): void
+  /** What the reader does about an unknown key, if it does not ignore it. Ends the warning about such a key. */
+  unknownKeyEffect?: string
+}
+
+export interface Inspection<K extends Keys> {
+  /** What could be parsed, for a reader that goes on in spite of problems. */
+  values: UsableValues<K>
+  problems: SettingsProblem[]
+  unknownKeys: string[]
+}
+
+export class SettingsSchema<K extends Keys = Keys> {
+  readonly spec: SettingsSpec<K>
+
+  constructor(spec: SettingsSpec<K>) {
+    this.spec = spec
+  }
+
+  /** Finds every problem, and never throws. */
+  inspect(data: SettingsData = {}): Inspection<K> {
+    const { keys, checkCombination } = this.spec
+    const problems: SettingsProblem[] = []
+    const values: Record<string, unknown> = {}
+    checkCombination?.(data, (key, message) => problems.push({ key, message, isCombination: true }))
+    for (const [key, { default: fallback, required, keepsWhiteSpace, parse }] of Object.entries(keys)) {
+      const reject: Reject = (message) => void problems.push({ key, message })
+      const text = data[key] ?? fallback
+      if (text !== undefined) values[key] = parse(keepsWhiteSpace ? text : text.trim(), reject)
+      else if (required !== undefined) reject(`expected ${required}`)
+    }
+    const unknownKeys = Object.keys(data).filter((key) => !Object.hasOwn(keys, key))
+    return { values: values as UsableValues<K>, problems, unknownKeys }
+  }
+
+  /** Throws an Error about the first unknown key or problem. */
+  read(data: SettingsData = {}): ValidValues<K> {
+    const { values, problems, unknownKeys } = this.inspect(data)
+    const known = Object.keys(this.spec.keys)
+    if (unknownKeys.length > 0) {
+      throw new Error(`${unknownKeys[0]}: expected only ${known.join(', ').replace(/, (?!.*, )/, ' and ')}`)
+    }
+    if (problems.length === 0) return values as ValidValues<K>
+    const { key, message, isCombination } = problems[0]!
+    if (isCombination) throw new Error(message)
+    const value = this.spec.isSecret ? undefined : data[key]
+    throw new Error(value === undefined ? `${key}: ${message}` : `${key} ${shortened(value)}: ${message}`)
+  }
+}
+
+/** The `data` of a Secret as text. */
+export function decodeSecretData(data: Readonly<Record<string, string>> = {}): Record<string, string> {
+  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]))
+}

@@ -1,0 +1,13 @@
+import type { ObjectCheck } from '../../../api/object/object-check.ts'
+import { SettingsSchema } from '../../framework/settings.ts'
+import { configMapSettings } from '../../framework/settings-checks.ts'
+
+/** The API server parses and validates these values itself, so only unknown keys are reported here. */
+function knownKeys(...keys: string[]): SettingsSchema {
+  return new SettingsSchema({ keys: Object.fromEntries(keys.map((key) => [key, { parse: () => undefined }])) })
+}
+
+export const settingsChecks = (): ObjectCheck[] => [
+  configMapSettings('admission-configuration', knownKeys('PodSecurity', 'ResourceQuota')),
+  configMapSettings('audit-policy', knownKeys('policy.yaml')),
+]
