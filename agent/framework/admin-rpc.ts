@@ -114,22 +114,16 @@ async function* jsonLines(items: AsyncIterable<unknown>): AsyncGenerator<Uint8Ar
   for await (const item of items) yield Buffer.from(`${JSON.stringify(item)}\n`)
 }
 
-/** Handlers by name, without a declaration. Use `handle` instead. */
-export type AdminHandlers = Readonly<Record<string, AdminHandler['respond']>>
-
 /** The calls that a node serves. Each component adds its handlers when it has started. */
 export class AdminRegistry {
   readonly #handlers = new Map<string, AdminHandler>()
 
-  constructor(handlers: readonly AdminHandler[] | AdminHandlers = []) {
+  constructor(handlers: readonly AdminHandler[] = []) {
     this.add(handlers)
   }
 
   /** Throws if a name already has a handler. */
-  add(given: readonly AdminHandler[] | AdminHandlers): void {
-    const handlers: readonly AdminHandler[] = Array.isArray(given)
-      ? given
-      : Object.entries(given as AdminHandlers).map(([name, respond]) => ({ name, respond }))
+  add(handlers: readonly AdminHandler[]): void {
     for (const handler of handlers) {
       if (this.#handlers.has(handler.name)) throw new Error(`the admin call ${handler.name} is registered twice`)
       this.#handlers.set(handler.name, handler)

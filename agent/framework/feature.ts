@@ -5,7 +5,7 @@
  */
 
 import type { MetricSample } from '../../api/server/metrics.ts'
-import type { AdminHandler, AdminHandlers, AdminRegistry } from './admin-rpc.ts'
+import type { AdminHandler, AdminRegistry } from './admin-rpc.ts'
 import type { CommandEntry } from './command.ts'
 import type { Flags } from './flags.ts'
 import type { Runnable } from './runnable.ts'
@@ -47,7 +47,7 @@ export type Started<Gives = unknown> = WarningSource & {
   /** Its fields of `skein status`. */
   status?(): StatusFields | Promise<StatusFields>
   /** Its handlers for calls from `skein` commands on this machine. */
-  admin?: readonly AdminHandler[] | AdminHandlers
+  admin?: readonly AdminHandler[]
   /** Its samples for /metrics. */
   figures?(): readonly MetricSample[]
 }

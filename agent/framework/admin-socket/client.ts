@@ -13,24 +13,22 @@ export class NoNodeRuns extends Error {
 }
 
 /** Calls the node that listens on this socket. Throws NoNodeRuns, AdminRefusal, or an Error with the node's message. */
-export function askAdmin<Request, Response>(
+export async function askAdmin<Request, Result>(
   socket: string,
-  call: JsonCall<Request, Response>,
-  ...request: RequestArgument<NoInfer<Request>>
-): Promise<Response>
-export function askAdmin(socket: string, name: string, request?: unknown): Promise<unknown>
-export async function askAdmin(socket: string, call: string | { name: string }, request?: unknown): Promise<unknown> {
-  const response = await post(socket, typeof call === 'string' ? call : call.name, request)
-  return await response.json()
+  call: JsonCall<Request, Result>,
+  ...[request]: RequestArgument<NoInfer<Request>>
+): Promise<Result> {
+  const response = await post(socket, call.name, request)
+  return (await response.json()) as Result
 }
 
 /** Reads a stream of bytes as fast as it is consumed. Throws as `askAdmin` does, and if the stream is incomplete. */
 export function streamAdmin<Request>(
   socket: string,
-  call: ByteStreamCall<Request> | string,
+  call: ByteStreamCall<Request>,
   ...[request]: RequestArgument<NoInfer<Request>>
 ): AsyncGenerator<Uint8Array> {
-  return readStream(socket, typeof call === 'string' ? call : call.name, request)
+  return readStream(socket, call.name, request)
 }
 
 /** Reads a stream of JSON values. Throws as `streamAdmin` does. */

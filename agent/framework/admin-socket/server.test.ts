@@ -151,3 +151,21 @@ test('a stream of items is JSON lines on the wire', async () => {
     expect(bytes.toString()).toBe('{"text":"a\\nb"}\n{"text":"ü"}\n')
   })
 })
+
+test('the compiler holds callers and handlers to the declaration', async () => {
+  const countCall = adminCall('count', { name: field.string }).returns<{ count: number }>()
+  // @ts-expect-error The response has the wrong type.
+  handle(countCall, () => ({ count: 'one' }))
+  // @ts-expect-error The request has no such field.
+  handle(countCall, ({ size }) => ({ count: size }))
+  // @ts-expect-error A stream needs a handler that streams.
+  handle(bytesCall, async () => ({}))
+  await serving([handle(countCall, ({ name }) => ({ count: name.length }))], async (path) => {
+    const { count }: { count: number } = await askAdmin(path, countCall, { name: 'abc' })
+    expect(count).toBe(3)
+    // @ts-expect-error The request is required.
+    expect((await failureOf(askAdmin(path, countCall))).message).toContain('name is required')
+    // @ts-expect-error The field has the wrong type.
+    expect((await failureOf(askAdmin(path, countCall, { name: 1 }))).message).toContain('name must be a string')
+  })
+})

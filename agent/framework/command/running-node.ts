@@ -21,20 +21,14 @@ export function declareDataDirectory(command: Command): void {
 }
 
 /** Makes an admin call to the node that runs on this machine. A refusal or a missing node becomes a CommandError. */
-export function askNode<Request, Response>(
-  flags: RunningNodeFlags,
+export async function askNode<Request, Response>(
+  { dataDir }: RunningNodeFlags,
   call: JsonCall<Request, Response>,
   ...request: RequestArgument<NoInfer<Request>>
-): Promise<Response>
-export function askNode<Response>(flags: RunningNodeFlags, name: string, request?: object): Promise<Response>
-export async function askNode(
-  { dataDir }: RunningNodeFlags,
-  call: string | { name: string },
-  request?: unknown,
-): Promise<unknown> {
+): Promise<Response> {
   const { root, adminSocket } = dataDirectoryAt(resolve(dataDir))
   try {
-    return await askAdmin(adminSocket, typeof call === 'string' ? call : call.name, request)
+    return await askAdmin(adminSocket, call, ...request)
   } catch (error) {
     throw commandErrorOf(error, root)
   }
@@ -43,7 +37,7 @@ export async function askNode(
 /** The lines of a streamed text response. Throws as `askNode` does. */
 export function nodeLines<Request>(
   flags: RunningNodeFlags,
-  call: ByteStreamCall<Request> | string,
+  call: ByteStreamCall<Request>,
   ...request: RequestArgument<NoInfer<Request>>
 ): AsyncGenerator<string> {
   return streamOfNode(flags, (socket) => linesOf(streamAdmin(socket, call, ...request)))
