@@ -17,7 +17,7 @@ import type { StatefulSet } from '../../api/schema/generated/types/apps-v1.ts'
 import type { Job } from '../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import { SimulatedCluster } from './test/cluster.ts'
-import { addNodes, type Fate, pretendNode } from './test/fake-worker.ts'
+import { addNodes, type Fate, fakeNode } from './test/fake-worker.ts'
 
 let cluster: SimulatedCluster
 let fate: (pod: Pod) => Fate
@@ -159,7 +159,7 @@ test('a DaemonSet has one pod on every node it belongs on, and rolls', async () 
     return status?.numberAvailable === count && status.updatedNumberScheduled === count
   }
   await cluster.until('3 daemons', () => isUp(3))
-  await addNodes(client, [pretendNode('node-3')])
+  await addNodes(client, [fakeNode('node-3')])
   await cluster.until('4 daemons', () => isUp(4))
   const onNodes = async () =>
     (await client.resource(pods, 'default').list()).items.map((pod) => pod.spec?.nodeName).sort()

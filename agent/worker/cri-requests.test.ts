@@ -16,16 +16,16 @@ import { startTestServer, type TestServer } from '../../test/kubectl/test-server
 import { until } from '../../test/lab/until.ts'
 import { bindTree } from './host/mount.ts'
 import { testInNamespace } from './test/namespace.ts'
-import { makeNodeDirectory, prepareNamespace, removeNode, testLogger, testWorkerOptions } from './test/node.ts'
-import { NotingRuntime } from './test/recording-runtime.ts'
+import { createNodeDirectory, prepareNamespace, removeNode, testLogger, testWorkerOptions } from './test/node.ts'
+import { RecordingRuntime } from './test/recording-runtime.ts'
 import { startWorker, type Worker } from './worker.ts'
 
 const namespace = 'dress'
 const partOf = (path: string) => path.slice(0, path.indexOf(': '))
 
 testInNamespace('what a node asks of its container runtime', import.meta.path, {}, () => {
-  const directory = makeNodeDirectory()
-  const runtime = new NotingRuntime(join(directory, 'runtime.sock'))
+  const directory = createNodeDirectory()
+  const runtime = new RecordingRuntime(join(directory, 'runtime.sock'))
   const options = testWorkerOptions(directory, undefined, testLogger())
   let api: TestServer
   let worker: Worker

@@ -12,7 +12,7 @@ import { loadPauseImage, type OpenRuntime, openRuntime } from './runtime/open-ru
 import { shimsOf } from './runtime/orphaned-shims.ts'
 import { testInNamespace } from './test/namespace.ts'
 import {
-  makeNodeDirectory,
+  createNodeDirectory,
   prepareNamespace,
   removeFiles,
   TestNode,
@@ -28,7 +28,7 @@ testInNamespace(
   { fetch: () => [makeImages(['busybox', 'nginx']), unpackContainerd2()] },
   () => {
     const log = testLogger()
-    const directory = makeNodeDirectory()
+    const directory = createNodeDirectory()
     // The machine's own containerd, which knows nothing of this node.
     const outside = mkdtempSync('/tmp/skein-worker-outside-')
     const outsideState = `/run/${basename(outside)}`

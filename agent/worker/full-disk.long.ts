@@ -9,7 +9,7 @@ import { until } from '../../test/lab/until.ts'
 import { ImageGarbageCollector } from './image/gc/garbage-collector.ts'
 import { connectRuntime } from './runtime/connection.ts'
 import { testInNamespace } from './test/namespace.ts'
-import { makeNodeDirectory, stateDirectoryOf, TestNode } from './test/node.ts'
+import { createNodeDirectory, stateDirectoryOf, TestNode } from './test/node.ts'
 import { inPhase, isReady, shell, statusOf } from './test/pod.ts'
 
 const port = 5093
@@ -24,7 +24,7 @@ testInNamespace(
     },
   },
   () => {
-    const directory = makeNodeDirectory()
+    const directory = createNodeDirectory()
     /** The worker's own file system: images, volumes and logs. */
     const disk = join(directory, 'worker')
     const image = `${directory}.ext4`

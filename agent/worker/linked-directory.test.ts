@@ -7,7 +7,7 @@ import { makeImages } from '../../test/fixtures/images/make.ts'
 import { until } from '../../test/lab/until.ts'
 import { removeWorker } from './remove.ts'
 import { testInNamespace } from './test/namespace.ts'
-import { makeNodeDirectory, removeFiles, TestNode, testWorkerOptions } from './test/node.ts'
+import { createNodeDirectory, removeFiles, TestNode, testWorkerOptions } from './test/node.ts'
 import { forever, isReady, shell, statusOf } from './test/pod.ts'
 
 testInNamespace(
@@ -15,7 +15,7 @@ testInNamespace(
   import.meta.path,
   { fetch: () => makeImages(['busybox']) },
   () => {
-    const disk = makeNodeDirectory()
+    const disk = createNodeDirectory()
     const directory = `${disk}-link`
     const people = join(disk, 'people')
     let node: TestNode

@@ -17,7 +17,7 @@ import { until } from '../../test/lab/until.ts'
 import { openPayload } from '../payload/payload.ts'
 import { removeWorker } from './remove.ts'
 import { testInNamespace } from './test/namespace.ts'
-import { makeNodeDirectory, prepareNamespace, removeNode, testLogger, testWorkerOptions } from './test/node.ts'
+import { createNodeDirectory, prepareNamespace, removeNode, testLogger, testWorkerOptions } from './test/node.ts'
 import { forever, isReady, shell, statusOf } from './test/pod.ts'
 import { localPathClass } from './volume/local-path/provisioner.ts'
 import { startWorker, type Worker, type WorkerOptions } from './worker.ts'
@@ -72,7 +72,7 @@ testInNamespace(
   import.meta.path,
   { fetch: () => makeImages(['busybox']) },
   () => {
-    const directory = makeNodeDirectory()
+    const directory = createNodeDirectory()
     let options: Omit<WorkerOptions, 'client'>
     let working: Promise<Worker> | undefined
 

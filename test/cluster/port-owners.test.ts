@@ -3,7 +3,7 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'bun:test'
 import { join as joinPath } from 'node:path'
 import { type Control, startControl } from '../../agent/control/control.ts'
-import { addNodes, pretendNode } from '../../agent/control/test/fake-worker.ts'
+import { addNodes, fakeNode } from '../../agent/control/test/fake-worker.ts'
 import { controllers as featureControllers } from '../../agent/feature/load-balancer/controller/load-balancers.ts'
 import { type Network, type NetworkOptions, startNetwork } from '../../agent/network/network.ts'
 import { type Echo, echo, source } from '../../agent/network/test/echo.ts'
@@ -45,7 +45,7 @@ beforeAll(async () => {
     servers.push(await pod.enter(() => echo(name, '10.42.0.2', port)))
     await t.client.resource(namespaces).create({ metadata: { name } })
   }
-  const one = pretendNode('one')
+  const one = fakeNode('one')
   const addresses = [
     ...['10.44.0.1', vpn, second, lan].map((address) => ({ type: 'InternalIP', address })),
     { type: 'ExternalIP', address: '2001:db8::10' },

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { addNodes, type Fate, PretendWorkers, pretendNode } from '../../agent/control/test/fake-worker.ts'
+import { addNodes, FakeWorkers, type Fate, fakeNode } from '../../agent/control/test/fake-worker.ts'
 import type { Client } from '../../api/client/client.ts'
 import { namespaces } from '../../api/schema/generated/resources.ts'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
@@ -22,12 +22,12 @@ const patienceMs = 60_000
  */
 export class QuorumCluster {
   readonly client: Client
-  readonly workers: PretendWorkers
+  readonly workers: FakeWorkers
   readonly first: Voter
   readonly #wires: Wires
   #restarts: Promise<void> = Promise.resolve()
 
-  private constructor(first: Voter, workers: PretendWorkers, wires: Wires) {
+  private constructor(first: Voter, workers: FakeWorkers, wires: Wires) {
     this.first = first
     this.workers = workers
     this.#wires = wires
@@ -58,7 +58,7 @@ export class QuorumCluster {
     // A lone voter of three cannot open its store before another one is there.
     const [first] = await Promise.all([opening, ...others.map((other) => wires.startChild(other))])
     const client = patient(first.api.client('system:nodes'))
-    const workers = new PretendWorkers({ client, clock: time ?? systemClock, fateOf })
+    const workers = new FakeWorkers({ client, clock: time ?? systemClock, fateOf })
     const cluster = new QuorumCluster(first, workers, wires)
     for (const name of ['default', 'kube-system']) {
       await cluster.client.resource(namespaces).create({ metadata: { name } })
@@ -66,7 +66,7 @@ export class QuorumCluster {
     const names = Array.from({ length: nodes }, (_, i) => `node-${i}`)
     await addNodes(
       cluster.client,
-      names.map((name) => pretendNode(name)),
+      names.map((name) => fakeNode(name)),
     )
     return cluster
   }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { runCommandLine } from '../../agent/cli/command-line.ts'
 import { startControl } from '../../agent/control/control.ts'
-import { addNodes, PretendWorkers, pretendNode } from '../../agent/control/test/fake-worker.ts'
+import { addNodes, FakeWorkers, fakeNode } from '../../agent/control/test/fake-worker.ts'
 import { historyAdmin, reversalAdmin } from '../../agent/feature/history/admin.ts'
 import { serveHistory } from '../../agent/feature/history/api/group.ts'
 import { RootHistory } from '../../agent/feature/history/api/root-history.ts'
@@ -63,8 +63,8 @@ export async function startHistoryCluster({ logClock: clock = systemClock, isSti
 
 async function startLoops({ api }: TestServer) {
   const client = api.client('system:node:node-0')
-  const workers = new PretendWorkers({ client, clock: systemClock })
-  await addNodes(client, [pretendNode('node-0')])
+  const workers = new FakeWorkers({ client, clock: systemClock })
+  await addNodes(client, [fakeNode('node-0')])
   const control = startControl({
     featureControllers,
     client,

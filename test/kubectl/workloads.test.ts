@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { type Control, startControl } from '../../agent/control/control.ts'
-import { addNodes, PretendWorkers, pretendNode } from '../../agent/control/test/fake-worker.ts'
+import { addNodes, FakeWorkers, fakeNode } from '../../agent/control/test/fake-worker.ts'
 import { controllers as featureControllers } from '../../agent/feature/load-balancer/controller/load-balancers.ts'
 import { pods } from '../../api/schema/generated/resources.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
@@ -13,13 +13,13 @@ import { startTestServer, type TestServer } from './test-server.ts'
 
 let t: TestServer
 let control: Control
-let workers: PretendWorkers
+let workers: FakeWorkers
 
 beforeAll(async () => {
   t = await startTestServer({ serviceAccountAdmission: true })
   const client = t.api.client('system:test')
-  workers = new PretendWorkers({ client, clock: systemClock })
-  await addNodes(client, [pretendNode('node-0'), pretendNode('node-1'), pretendNode('node-2')])
+  workers = new FakeWorkers({ client, clock: systemClock })
+  await addNodes(client, [fakeNode('node-0'), fakeNode('node-1'), fakeNode('node-2')])
   control = startControl({
     featureControllers,
     client,

@@ -17,7 +17,7 @@ import { Expectations } from '../controller-runtime/expectations.ts'
 import { Informers } from '../controller-runtime/informers.ts'
 import { Writer } from '../controller-runtime/writer.ts'
 import { SimulatedCluster } from '../test/cluster.ts'
-import { pretendNode } from '../test/fake-worker.ts'
+import { fakeNode } from '../test/fake-worker.ts'
 import { ttlAfterFinishedController } from './job/ttl.ts'
 import { namespaceController } from './namespace/controller.ts'
 import { podGcController } from './pod-gc.ts'
@@ -123,7 +123,7 @@ test('a pod stays whose node the loop has not heard of yet', async () => {
   let nowMs = 0
   const controller = podGcController({ ...context, clock: { ...systemClock, monotonicMs: () => nowMs } })
   await fallBehind(nodes)
-  await client.resource(nodes).create(pretendNode('late'))
+  await client.resource(nodes).create(fakeNode('late'))
   const all = client.resource(pods, 'default')
   for (const [name, nodeName] of [
     ['kept', 'late'],

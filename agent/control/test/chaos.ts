@@ -18,7 +18,7 @@ import { controllerOf, nameOf, namespaceOf } from '../object/meta.ts'
 import { isFinished, isReady } from '../object/pod.ts'
 import type { ResourceRef } from '../object/types.ts'
 import { SimulatedCluster } from './cluster.ts'
-import { addNodes, type Fate, type PretendWorkers, pretendNode } from './fake-worker.ts'
+import { addNodes, type FakeWorkers, type Fate, fakeNode } from './fake-worker.ts'
 import { VirtualTime } from './virtual-time.ts'
 
 /** The longest back-off, a quarter of an hour, has to fit in, and what slow machines need. */
@@ -39,7 +39,7 @@ export interface ChaosOptions {
 /** What the simulation is played on. */
 export interface ChaosCluster {
   readonly client: Client
-  readonly workers: PretendWorkers
+  readonly workers: FakeWorkers
   /** Another leader takes over. */
   changeLeader(): Promise<void>
   /** Of the loops and workers; the process's timers follow it. */
@@ -227,7 +227,7 @@ export class Chaos {
     const name = `node-${this.#pick(nodeCount)}`
     this.#cluster.workers.switchOff(name)
     await this.#cluster.client.resource(nodes).delete(name)
-    await addNodes(this.#cluster.client, [pretendNode(name)])
+    await addNodes(this.#cluster.client, [fakeNode(name)])
   }
 
   async #replaceDeployment(): Promise<void> {

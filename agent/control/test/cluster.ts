@@ -8,7 +8,7 @@ import { MemoryStore } from '../../../mesh/store/test/memory.ts'
 import { controllers as featureControllers } from '../../feature/load-balancer/controller/load-balancers.ts'
 import { type Control, startControl } from '../control.ts'
 import type { ClusterAuthority } from '../controller-runtime/cluster-authority.ts'
-import { addNodes, type Fate, PretendWorkers, pretendNode } from './fake-worker.ts'
+import { addNodes, FakeWorkers, type Fate, fakeNode } from './fake-worker.ts'
 
 export interface SimulationOptions {
   nodes?: number
@@ -31,7 +31,7 @@ export class SimulatedCluster {
   readonly store: MemoryStore
   readonly api: LocalApi
   readonly client: Client
-  readonly workers: PretendWorkers
+  readonly workers: FakeWorkers
   control: Control
   #options: SimulationOptions
   #term = 1
@@ -42,7 +42,7 @@ export class SimulatedCluster {
     this.api = api
     this.client = api.client('alice')
     const { fateOf, clock = systemClock } = options
-    this.workers = new PretendWorkers({ client: api.client('system:nodes'), clock, fateOf })
+    this.workers = new FakeWorkers({ client: api.client('system:nodes'), clock, fateOf })
     this.control = this.#startControl()
   }
 
@@ -55,7 +55,7 @@ export class SimulatedCluster {
     const names = Array.from({ length: options.nodes ?? 3 }, (_, i) => `node-${i}`)
     await addNodes(
       client,
-      names.map((name) => pretendNode(name, options.room)),
+      names.map((name) => fakeNode(name, options.room)),
     )
     const cluster = new SimulatedCluster(options, store, api)
     await cluster.control.ready()

@@ -11,7 +11,7 @@ import { isDeleting, keyOf, nameOf, namespaceOf } from '../object/meta.ts'
 import { isFinished, isReady } from '../object/pod.ts'
 import type { ObjectKey } from '../object/types.ts'
 
-export interface PretendWorkersOptions {
+export interface FakeWorkersOptions {
   client: Client
   clock: Clock
   /** What becomes of a pod that was just started. Default: it runs. */
@@ -25,8 +25,8 @@ export type Fate = 'run' | 'succeed' | 'fail' | 'pend'
 const heartbeatMs = 10_000
 
 /** For tests: what the workers of all nodes would do to pods, without containers. */
-export class PretendWorkers {
-  #options: PretendWorkersOptions
+export class FakeWorkers {
+  #options: FakeWorkersOptions
   #pods: Informer<Pod>
   #work = new Set<Promise<void>>()
   /** Nodes whose workers are dead: nothing happens to their pods, and nobody hears of them. */
@@ -37,7 +37,7 @@ export class PretendWorkers {
   #running = new Map<ObjectKey, { uid: string; nodeName: string }>()
   readonly #heartbeats: ReturnType<typeof setInterval>
 
-  constructor(options: PretendWorkersOptions) {
+  constructor(options: FakeWorkersOptions) {
     this.#options = options
     this.#pods = createInformer(options.client, pods, { log: silentLogger })
     const handle = (pod: Pod) => this.#handle(pod)
@@ -169,7 +169,7 @@ function endedStatus(pod: Pod, phase: string, nowMs: number): Pod['status'] {
 }
 
 /** A node that is ready and has room. */
-export function pretendNode(name: string, room: Record<string, string> = {}): Node {
+export function fakeNode(name: string, room: Record<string, string> = {}): Node {
   const allocatable = { cpu: '64', memory: '256Gi', pods: '500', 'ephemeral-storage': '1Ti', ...room }
   return {
     apiVersion: 'v1',

@@ -7,11 +7,11 @@ import { until } from '../../../test/lab/until.ts'
 import { mount } from '../host/mount.ts'
 import { parseThreshold } from '../model/eviction-thresholds.ts'
 import { testInNamespace } from '../test/namespace.ts'
-import { makeNodeDirectory, TestNode } from '../test/node.ts'
+import { createNodeDirectory, TestNode } from '../test/node.ts'
 import { forever, inPhase, isReady, shell, statusOf } from '../test/pod.ts'
 
 testInNamespace('a disk that gets short', import.meta.path, { fetch: () => makeImages(['busybox']) }, () => {
-  const directory = makeNodeDirectory()
+  const directory = createNodeDirectory()
   let node: TestNode
 
   beforeAll(async () => {

@@ -7,11 +7,11 @@ import { messageOf } from '../../../test/lab/failure.ts'
 import { SmallDisk } from '../../../test/lab/small-disk.ts'
 import { readImageArchive } from '../oci/archive.ts'
 import { testInNamespace } from '../test/namespace.ts'
-import { makeNodeDirectory, TestNode } from '../test/node.ts'
+import { createNodeDirectory, TestNode } from '../test/node.ts'
 import { shortId } from './listing.ts'
 
 testInNamespace('imports of one name, again and again', import.meta.path, {}, () => {
-  const directory = makeNodeDirectory()
+  const directory = createNodeDirectory()
   const [folder, worker, layer] = ['images', 'worker', 'layer'].map((name) => join(directory, name)) as [
     string,
     string,

@@ -46,7 +46,7 @@ export interface TestNodeOptions {
   hardware?: WorkerOptions['hardware']
 }
 
-export function makeNodeDirectory(): string {
+export function createNodeDirectory(): string {
   return mkdtempSync('/tmp/skein-worker-test-')
 }
 
@@ -66,7 +66,7 @@ export class TestNode {
 
   /** Of a node that is still to start. */
   constructor(options: TestNodeOptions = {}) {
-    this.directory = options.directory ?? makeNodeDirectory()
+    this.directory = options.directory ?? createNodeDirectory()
     this.#options = options
     this.#clock = options.clock ?? systemClock
   }

@@ -30,13 +30,13 @@ interface Sandbox {
 }
 
 /** What was asked for, by pod; the configurations of containers by their names, the newest run's. */
-export interface Noted {
+export interface RecordedCall {
   sandbox?: JsonObject
   containers: Map<string, JsonObject>
 }
 
-export class NotingRuntime {
-  readonly noted = new Map<string, Noted>()
+export class RecordingRuntime {
+  readonly noted = new Map<string, RecordedCall>()
   readonly #sandboxes = new Map<string, Sandbox>()
   readonly #containers = new Map<string, { sandbox: Sandbox; status: ContainerStatus }>()
   readonly #listeners = new Set<(event: ContainerEventResponse) => void>()
@@ -56,7 +56,7 @@ export class NotingRuntime {
     await new Promise((resolve) => this.#server.close(resolve))
   }
 
-  #of({ metadata }: PodSandboxConfig): Noted {
+  #of({ metadata }: PodSandboxConfig): RecordedCall {
     const name = metadata!.name
     const noted = this.noted.get(name) ?? { containers: new Map() }
     this.noted.set(name, noted)

@@ -24,7 +24,7 @@ import { failureOf } from '../../../../test/lab/failure.ts'
 import type { FieldContext } from '../../model/downward-api.ts'
 import { KubeletDirectory } from '../../plugin/kubelet-directory.ts'
 import { testInNamespace } from '../../test/namespace.ts'
-import { makeNodeDirectory, prepareNamespace, removeFiles } from '../../test/node.ts'
+import { createNodeDirectory, prepareNamespace, removeFiles } from '../../test/node.ts'
 import { ServiceAccountTokens } from '../driver/service-account-token.ts'
 import { PodVolumes } from '../pod-volumes.ts'
 import { generateKey } from './key.ts'
@@ -50,7 +50,7 @@ async function issued(request: string, nowMs: number) {
 }
 
 testInNamespace('certificates as volumes', import.meta.path, {}, () => {
-  const directory = makeNodeDirectory()
+  const directory = createNodeDirectory()
   let t: TestServer
   let volumes: PodVolumes
   let nowMs = Date.now()

@@ -23,7 +23,7 @@ import { until } from '../../../../test/lab/until.ts'
 import type { FieldContext } from '../../model/downward-api.ts'
 import { KubeletDirectory } from '../../plugin/kubelet-directory.ts'
 import { testInNamespace } from '../../test/namespace.ts'
-import { makeNodeDirectory, removeFiles } from '../../test/node.ts'
+import { createNodeDirectory, removeFiles } from '../../test/node.ts'
 import { serveSocket } from '../../test/socket-server.ts'
 import { ServiceAccountTokens } from '../driver/service-account-token.ts'
 import { PodVolumes } from '../pod-volumes.ts'
@@ -47,7 +47,7 @@ async function describeCluster(client: Client): Promise<void> {
 }
 
 testInNamespace("a driver's volumes on a node", import.meta.path, {}, () => {
-  const directory = makeNodeDirectory()
+  const directory = createNodeDirectory()
   const kubelet = new KubeletDirectory(directory, undefined)
   const driver = new FolderDriver(kubelet, join(directory, 'disk'))
   const plugin = { name: csi.driver, endpoint: join(directory, 'csi.sock'), versions: ['1.0.0'] }
