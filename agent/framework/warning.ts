@@ -100,6 +100,11 @@ export function warningIdOf({ code, subject, scope }: Warning, reporter: string)
 /** Stored in the alert ledger, so the format must not change. */
 export const warningKey = ({ code, subject, node = '' }: WarningId): string => `${code} ${node} ${subject}`
 
+/** For people, as in `disk-failing sda on s2`. */
+export function warningName({ code, subject, node }: { code: string; subject?: string; node?: string }): string {
+  return [code, subject, node && `on ${node}`].filter(Boolean).join(' ')
+}
+
 /** An administrator knows of this warning: it is not alerted and does not fail `skein status --strict`. */
 export interface Acknowledgement extends WarningId {
   /** ISO. */

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { join } from 'node:path'
+import { messageOf } from '../lab/failure.ts'
 import { Lab } from '../lab/lab.ts'
 import {
   conditionOf,
@@ -67,4 +68,26 @@ test('a firewall that drops packets between pods is reported, and moves no pod',
   await until('the condition', async () => (await conditionOf(s2, 'HealthCheckFailing', 's1'))?.status === 'True')
   expect((await conditionOf(s1, 'Ready'))?.status).toBe('True')
   expect((await nodeOf(s1)).spec?.taints).toBeUndefined()
+}, 300_000)
+
+test('that failure is acknowledged on the other node, which silences --strict until it is taken back', async () => {
+  const refusal = async (...flags: string[]) =>
+    (await s2.skein(['status', ...flags, '--data-dir', s2.dataDirectory])).stderr
+  expect(await refusal('--acknowledge', 'pod-to-nowhere')).toContain('there is no warning with the code')
+  expect(await refusal('--acknowledge', 'disk-failing', '--subject', 'none')).toMatch(
+    /is not active .*pod-to-pod on s1/,
+  )
+  expect(await s2.ask('status', '--acknowledge', 'pod-to-pod')).toContain('acknowledged pod-to-pod on s1')
+  await untilEqual('--strict passes', () => exitCodeOf(s1, 'status', '--strict'), 0)
+  expect(await s1.ask('status')).toMatch(
+    /^- acknowledged: pods on this node cannot reach each other.* \[pod-to-pod\]$/m,
+  )
+  expect(await s1.kubectl(['get', '--raw', '/metrics'])).toContain(
+    'skein_warning{code="pod-to-pod",subject="",severity="critical",acknowledged="true"} 1',
+  )
+  const asTenant = ['--as', 'system:serviceaccount:default:default', '--namespace', 'kube-system']
+  const deletion = s1.kubectl(['delete', 'configmap', 'skein-acknowledged-warnings', ...asTenant])
+  expect(await messageOf(deletion)).toContain('Forbidden')
+  await s1.ask('status', '--unacknowledge', 'pod-to-pod')
+  expect(await exitCodeOf(s1, 'status', '--strict')).toBe(1)
 }, 300_000)

@@ -1,6 +1,9 @@
 import { expect, test } from 'bun:test'
+import { diskFailing } from '../../feature/disk-health/warnings.ts'
 import type { NodeStatus } from '../../framework/status.ts'
-import { statusText } from './status-text.ts'
+import { componentFailed } from '../../framework/warnings.ts'
+import { podToPod } from '../../network/probe/warnings.ts'
+import { statusText, unacknowledgedFailures } from './status-text.ts'
 
 const status: NodeStatus = {
   node: 'server-2',
@@ -90,4 +93,30 @@ test('a node that has not joined yet says so', () => {
   expect(statusText({ ...status, node: '', ready: false, parts: [] })).toBe(
     'this node is in no cluster yet, and is not ready (skein 0.1.0, pid 7)',
   )
+})
+
+test('a warning ends with its code, and an acknowledged one is listed but does not make the node unhealthy', () => {
+  const acknowledgement = { time: '2027-01-01T00:00:00Z', reporters: [] }
+  const withCheck = (acknowledged: boolean): NodeStatus => ({
+    ...status,
+    parts: [],
+    failures: [{ check: 'pod-to-pod', message: '', remedy: '' }],
+    warnings: [
+      { ...componentFailed('network', 'no nftables'), acknowledged: false },
+      { ...podToPod('10.42.0.0/16'), line: 'no path', acknowledged },
+      { ...diskFailing('sda', []), line: 'bad disk', acknowledged: false },
+    ],
+    acknowledgements: [
+      { ...acknowledgement, code: 'pod-to-pod', subject: '', node: 'server-2' },
+      { ...acknowledgement, code: 'disk-failing', subject: 'sda', node: 'server-3' },
+    ],
+  })
+  expect(statusText(withCheck(true)).split('\n')).toEqual([
+    'node server-2 of cluster home is ready; its failing health checks are acknowledged (skein 0.1.0, pid 7)',
+    '! bad disk [disk-failing sda]',
+    '- acknowledged: no path [pod-to-pod]',
+    '- acknowledged: [disk-failing sda on server-3]',
+  ])
+  const ofOlderAgent = { ...withCheck(true), warnings: undefined }
+  expect([withCheck(true), withCheck(false), ofOlderAgent].map(unacknowledgedFailures)).toEqual([0, 1, 1])
 })

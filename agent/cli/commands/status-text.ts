@@ -1,12 +1,14 @@
 import type { KeptHistory } from '../../../mesh/store/replicated/retention.ts'
 import { statusRow } from '../../feature/backup/scheduled/report.ts'
 import type { ComponentStatus, NamedLink, NodeStatus, QuorumStatus } from '../../framework/status.ts'
+import { warningIdOf, warningKey, warningName } from '../../framework/warning.ts'
+import { componentFailed, componentStarting } from '../../framework/warnings.ts'
 import type { Upkeep } from '../../node/status/upkeep.ts'
 import type { PullStatus } from '../../worker/image/images.ts'
 
 /** A node's status for people. */
 export function statusText(status: NodeStatus): string {
-  const { node, cluster, ready, version, pid, parts, quorum, upkeep, links = [], pulls = [], remarks = [] } = status
+  const { node, cluster, ready, version, pid, parts, quorum, upkeep, links = [], pulls = [] } = status
   const who = node === '' ? 'this node is in no cluster yet, and' : `node ${node} of cluster ${cluster}`
   const head = `${who} is ${ready ? healthText(status) : 'not ready'} (skein ${version}, pid ${pid})`
   const rows = parts.map((part) => partRow(part, status))
@@ -21,12 +23,37 @@ export function statusText(status: NodeStatus): string {
   const lines = rows.map(
     ([name, state, text]) => `  ${name!.padEnd(widths[0]!)}  ${state!.padEnd(widths[1]!)}  ${text}`,
   )
-  return [head, ...lines.map((line) => line.trimEnd()), ...remarks.map((remark) => `! ${remark}`)].join('\n')
+  return [head, ...lines.map((line) => line.trimEnd()), ...warningLines(status)].join('\n')
 }
 
-function healthText({ failures = [] }: NodeStatus): string {
-  if (failures.length === 0) return 'ready'
-  return `unhealthy: ${failures.length === 1 ? '1 health check fails' : `${failures.length} health checks fail`}`
+/** The rows already show these. */
+const componentCodes = [componentFailed.kind.code, componentStarting.kind.code]
+
+function warningLines({ node, warnings, remarks = [], acknowledgements = [] }: NodeStatus): string[] {
+  // An agent of an older release has no codes.
+  if (warnings === undefined) return remarks.map((remark) => `! ${remark}`)
+  const listed = warnings.filter(({ code }) => !componentCodes.includes(code))
+  const keys = new Set(listed.map((warning) => warningKey(warningIdOf(warning, node))))
+  return [
+    ...listed.filter(({ acknowledged }) => !acknowledged).map((one) => `! ${one.line} [${warningName(one)}]`),
+    ...listed
+      .filter(({ acknowledged }) => acknowledged)
+      .map((one) => `- acknowledged: ${one.line} [${warningName(one)}]`),
+    ...acknowledgements
+      .filter((one) => !keys.has(warningKey(one)))
+      .map((one) => `- acknowledged: [${warningName(one)}]`),
+  ]
+}
+
+/** The number of health checks that fail and are not acknowledged. */
+export function unacknowledgedFailures({ warnings, failures = [] }: NodeStatus): number {
+  return (warnings?.filter(({ isHealthCheck, acknowledged }) => isHealthCheck && !acknowledged) ?? failures).length
+}
+
+function healthText(status: NodeStatus): string {
+  const count = unacknowledgedFailures(status)
+  if (count > 0) return `unhealthy: ${count === 1 ? '1 health check fails' : `${count} health checks fail`}`
+  return status.failures?.length ? 'ready; its failing health checks are acknowledged' : 'ready'
 }
 
 function partRow({ name, state, message }: ComponentStatus, { failures = [] }: NodeStatus): string[] {

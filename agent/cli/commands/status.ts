@@ -1,8 +1,8 @@
 import { resolve } from 'node:path'
-import { CommandError, type CommandModule } from '../../framework/command.ts'
+import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
 import { type NodeStatus, readStatus } from '../../framework/status.ts'
-import { statusText } from './status-text.ts'
+import { statusText, unacknowledgedFailures } from './status-text.ts'
 
 /** Between two looks of `--watch`: a status can only be asked for. */
 const watchPauseMs = 500
@@ -11,16 +11,37 @@ interface StatusFlags {
   dataDir: string
   watch?: boolean
   strict?: boolean
+  acknowledge?: string
+  unacknowledge?: string
+  subject?: string
+  node?: string
+  listCodes?: boolean
 }
 
 export const command: CommandModule<StatusFlags> = {
+  description:
+    'A warning is a line that starts with "!" and ends with its code and subject in brackets. An acknowledged warning starts with "-": it is not alerted and does not fail --strict.',
+  examples: {
+    'skein status': 'Show the components, links and warnings of this node.',
+    'skein status --strict': 'Exit with 1 if this node is unhealthy, for a monitoring script.',
+    'skein status --acknowledge node-silent --subject till-2': 'Send no alert about till-2 while it is switched off.',
+  },
   declare(command) {
     command.option('--data-dir <directory>', 'where the node keeps its data', defaultDataDirectory)
     command.option('--watch', 'show it again at each change, until interrupted')
-    command.option('--strict', 'also exit with 1 when a health check fails or there is no quorum')
+    command.option('--strict', 'also exit with 1 when an unacknowledged health check fails or there is no quorum')
+    command.option(
+      '--acknowledge <code>',
+      'silence the active warnings of this code, in the whole cluster, until they clear',
+    )
+    command.option('--unacknowledge <code>', 'take an acknowledgement back')
+    command.option('--subject <subject>', 'with --acknowledge or --unacknowledge: only the warning about this subject')
+    command.option('--node <name>', 'with --acknowledge or --unacknowledge: only the warnings that this node reports')
+    command.option('--list-codes', 'list the code of every warning')
   },
   /** Exit status 0 when all parts are ready, else 1. With `--strict` the node must also be healthy and have a quorum. */
   async run(flags, _args, context) {
+    if (await actOnWarnings(flags, context)) return 0
     if (flags.strict && flags.watch)
       throw new CommandError('--strict sets the exit status, and --watch never exits: give only one of them')
     const { root, statusSocket } = dataDirectoryAt(resolve(flags.dataDir))
@@ -40,9 +61,28 @@ export const command: CommandModule<StatusFlags> = {
   },
 }
 
+/** False if the flags ask for the status. */
+async function actOnWarnings(flags: StatusFlags, context: CommandContext): Promise<boolean> {
+  const { acknowledge, unacknowledge, subject, node, listCodes, watch, strict } = flags
+  const code = acknowledge ?? unacknowledge
+  if (code === undefined && (subject ?? node) !== undefined)
+    throw new CommandError('--subject and --node go with --acknowledge or --unacknowledge', usageStatus)
+  if (code === undefined && !listCodes) return false
+  const given = Object.entries({ acknowledge, unacknowledge, 'list-codes': listCodes, watch, strict }).flatMap(
+    ([name, value]) => (value === undefined ? [] : `--${name}`),
+  )
+  if (given.length > 1) throw new CommandError(`give only one of ${given.join(' and ')}`, usageStatus)
+  const actions = await import('./status-warnings.ts')
+  if (code === undefined) await actions.listCodes(context)
+  else if (acknowledge === undefined) await actions.unacknowledge(flags, { code, subject, node }, context)
+  else await actions.acknowledge(flags, { code, subject, node }, context)
+  return true
+}
+
 /** An agent of an older release, which still runs during an upgrade, reports no failures and only whether it knows a leader. */
-function isHealthy({ failures = [], quorum }: NodeStatus): boolean {
-  return failures.length === 0 && quorum !== undefined && (quorum.hasQuorum ?? quorum.leader !== null)
+function isHealthy(status: NodeStatus): boolean {
+  const { quorum } = status
+  return unacknowledgedFailures(status) === 0 && quorum !== undefined && (quorum.hasQuorum ?? quorum.leader !== null)
 }
 
 /** One line a change while it is watched. */

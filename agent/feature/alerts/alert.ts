@@ -1,84 +1,132 @@
-/** What is wrong with a cluster, from what its nodes say of themselves. Pure. */
-import { createHash } from 'node:crypto'
-import type { NodeStatus } from '../../framework/status.ts'
+/** Turns the nodes' reports into alerts, and recognises the alerts that were already sent. Pure. */
+import { nodeSilent } from '../../cluster/warnings.ts'
+import { type Severity, type Warning, type WarningId, warningIdOf, warningKey } from '../../framework/warning.ts'
+import { digestOf } from './digest.ts'
+import { legacyAlertId } from './legacy-sentences.ts'
+import { isAlertedFromReports, type Report, silentNodes } from './report.ts'
+import { deliveryFailed } from './warnings.ts'
 
+/** As a webhook gets it: fields are only added. The optional ones are absent if only nodes without warning codes report it. */
 export interface Alert {
-  /** The same for as long as it lasts, while the figures in its text change. */
+  /** The same when the alert opens and when it is resolved. */
   id: string
+  /** The warning's line. */
   text: string
-  /** Those that say so; none for a node that is silent. */
+  /** The nodes that report it; none for a silent node. */
   nodes: string[]
+  code?: string
+  subject?: string
+  severity?: Severity
+  remedy?: string
+}
+
+/** An alert with the ids that follow from the codes and subjects of its warnings. They differ from `id` if that is a legacy id. */
+export interface TrackedAlert extends Alert {
+  codedIds?: string[]
+}
+
+export interface ActiveAlert extends TrackedAlert {
+  codedIds: string[]
+  /** The ids under which a release without warning codes would have opened it. */
+  legacyIds: string[]
   /** A health check has already confirmed it by several attempts. */
-  isConfirmed?: boolean
+  isConfirmed: boolean
+  isAcknowledged: boolean
 }
 
-/** What one node says. */
-export interface Report {
-  node: string
-  /** What `skein status` marks as wrong there. */
-  wrong: string[]
-  /** Those of `wrong` that are failing health checks. Absent in older releases. */
-  confirmed?: string[]
-  /** Names of the nodes that it has a link with. */
-  linked: string[]
+export interface AlertRules {
+  /** Keys of the acknowledged warnings. */
+  acknowledged: ReadonlySet<string>
+  /** Group and identify alerts as releases without warning codes do. */
+  useLegacyIds: boolean
 }
 
-const maxSentences = 50
-const maxSentenceLength = 1000
+/** These two kinds had ids of this form before there were codes. */
+const idPrefixes = new Map([
+  [nodeSilent.kind.code, 'silent'],
+  [deliveryFailed.kind.code, 'receiver'],
+])
 
-export function wrongIn({ parts, remarks = [] }: Pick<NodeStatus, 'parts' | 'remarks'>): string[] {
-  const failed = parts
-    .filter(({ state }) => state === 'failed')
-    .map(({ name, message }) => `this node's ${name} has failed: ${message}`)
-  const starting = parts
-    .filter(({ state }) => state === 'starting')
-    .slice(0, 1)
-    .map(({ name }) => `this node is not ready: its ${name} is still starting`)
-  const all = [...failed, ...starting, ...remarks].map((text) =>
-    text.length > maxSentenceLength ? `${text.slice(0, maxSentenceLength)}...` : text,
+/** A long-lived legacy alert stands for at most this many warnings. */
+const maxCodedIds = 100
+
+export function alertIdOf(id: WarningId): string {
+  const prefix = idPrefixes.get(id.code)
+  return digestOf(prefix === undefined ? `warning ${warningKey(id)}` : `${prefix} ${id.subject}`)
+}
+
+/** @param reporter undefined for a warning that the coordinator raises itself */
+export function alertOf(warning: Warning, reporter: string | undefined, rules: AlertRules): ActiveAlert {
+  const { code, subject, severity, remedy, line, isHealthCheck = false } = warning
+  const warningId = warningIdOf(warning, reporter ?? '')
+  const codedId = alertIdOf(warningId)
+  const legacyId = reporter === undefined ? codedId : legacyAlertId(reporter, line)
+  return {
+    id: rules.useLegacyIds ? legacyId : codedId,
+    text: line,
+    nodes: reporter === undefined ? [] : [reporter],
+    code,
+    subject,
+    severity,
+    remedy,
+    codedIds: [codedId],
+    legacyIds: [legacyId],
+    isConfirmed: isHealthCheck,
+    isAcknowledged: rules.acknowledged.has(warningKey(warningId)),
+  }
+}
+
+/** Silent nodes first. What several nodes report about the cluster is one alert. */
+export function activeAlerts(reports: readonly Report[], members: readonly string[], rules: AlertRules): ActiveAlert[] {
+  const silent = silentNodes(reports, members).map(({ warning }) => alertOf(warning, undefined, rules))
+  const reported = reports.flatMap((report) =>
+    report.warnings
+      ? report.warnings.filter(isAlertedFromReports).map((warning) => alertOf(warning, report.node, rules))
+      : uncodedAlerts(report),
   )
-  if (all.length <= maxSentences) return all
   return [
-    ...all.slice(0, maxSentences),
-    `${all.length - maxSentences} more things are wrong with this node: see skein status`,
+    ...silent,
+    ...Map.groupBy(reported, ({ id }) => id)
+      .values()
+      .map(merged),
   ]
 }
 
-/** Members that nobody has a link with first. What several nodes say alike of the cluster is one trouble. */
-export function troublesOf(reports: readonly Report[], members: readonly string[]): Alert[] {
-  const heard = new Set(reports.flatMap(({ node, linked }) => [node, ...linked]))
-  const silent = members
-    .filter((name) => !heard.has(name))
-    .map((name) => ({
-      id: idOf(`silent ${name}`),
-      text: `${name} has fallen silent: look at its power and its network`,
-      nodes: [],
-    }))
-  const said = new Map<string, Alert>()
-  for (const { node, wrong, confirmed } of reports) {
-    for (const text of wrong) {
-      const whose = /this (?:node|machine|server)/.test(text) ? node : ''
-      const id = idOf(`${whose} ${subjectOf(text)}`)
-      const trouble = said.get(id) ?? { id, text, nodes: [], ...(confirmed?.includes(text) && { isConfirmed: true }) }
-      said.set(id, { ...trouble, nodes: [...new Set([...trouble.nodes, node])] })
-    }
-  }
-  return [...silent, ...said.values()]
+function uncodedAlerts({ node, wrong, confirmed = [] }: Report): ActiveAlert[] {
+  return wrong.map((text) => {
+    const id = legacyAlertId(node, text)
+    const isConfirmed = confirmed.includes(text)
+    return { id, text, nodes: [node], codedIds: [], legacyIds: [id], isConfirmed, isAcknowledged: false }
+  })
+}
+
+function merged(alerts: readonly ActiveAlert[]): ActiveAlert {
+  const all = (field: 'nodes' | 'codedIds' | 'legacyIds') => [...new Set(alerts.flatMap((alert) => alert[field]))]
+  const coded = alerts.filter(({ code }) => code !== undefined)
+  const first = coded.find(({ isAcknowledged }) => !isAcknowledged) ?? coded[0] ?? alerts[0]!
+  return { ...first, nodes: all('nodes'), codedIds: all('codedIds'), legacyIds: all('legacyIds') }
+}
+
+/** Whether `sent` was sent for this active alert, by any release. */
+export function isSameAlert({ codedIds, legacyIds }: ActiveAlert, sent: TrackedAlert): boolean {
+  return legacyIds.includes(sent.id) || codedIds.some((id) => id === sent.id || sent.codedIds?.includes(id))
 }
 
 /**
- * What a sentence is about. Reason and advice go, where enough stands before them: a disk that shows one more sign is not over and
- * wrong anew. So do counts, sizes and times, and the order in which nodes are named; names with digits and addresses stay.
+ * Adds the codes to an open alert that has a legacy id, so that it is still recognised when its text changes. Undefined if there is
+ * nothing to add.
  */
-function subjectOf(text: string): string {
-  const head = text.split(/: | \(/)[0]!.split(' ')
-  const isFigure = (word: string) => /^\(?\d/.test(word) && word.split('.').length < 4
-  return (head.length >= 5 ? head : text.split(' '))
-    .filter((word) => !isFigure(word))
-    .sort()
-    .join(' ')
+export function withCodes<Sent extends TrackedAlert>(sent: Sent, active: readonly ActiveAlert[]): Sent | undefined {
+  const same = active.filter(({ code, legacyIds }) => code !== undefined && legacyIds.includes(sent.id))
+  const { id, codedIds: known = [] } = sent
+  const missing = same.flatMap(({ codedIds }) => codedIds).filter((one) => one !== id && !known.includes(one))
+  const isComplete = sent.code !== undefined && (missing.length === 0 || known.length >= maxCodedIds)
+  if (same.length === 0 || isComplete) return undefined
+  const { code, subject, severity, remedy } = sent.code === undefined ? same[0]! : sent
+  return { ...sent, code, subject, severity, remedy, codedIds: [...known, ...missing].slice(0, maxCodedIds) }
 }
 
-export function idOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 16)
+/** Without the fields that only the coordinator uses. */
+export function publicFields({ id, text, nodes, code, subject, severity, remedy }: Alert): Alert {
+  return { id, text, nodes, code, subject, severity, remedy }
 }

@@ -1,46 +1,47 @@
-import type { Alert } from './alert.ts'
+import { type ActiveAlert, isSameAlert, publicFields, type TrackedAlert } from './alert.ts'
 
+/** The alerts to open (`wrong`) and to resolve (`over`), named as in the webhook's JSON. */
 export interface AlertChanges {
-  wrong: Alert[]
-  over: Alert[]
+  wrong: TrackedAlert[]
+  over: TrackedAlert[]
 }
 
-interface Look {
-  present: readonly Alert[]
-  /** What the receiver was told is wrong. */
-  open: readonly Alert[]
-  /** Members that did not report: of their troubles nobody knows whether they are over. */
-  unheard: readonly string[]
+interface Observation {
+  active: readonly ActiveAlert[]
+  /** The alerts that the receiver has been sent and that are not resolved. */
+  open: readonly TrackedAlert[]
+  /** Members without a complete report: their alerts are not resolved. */
+  uncertain: readonly string[]
   /** Monotonic. */
   nowMs: number
 }
 
-/** A receiver that waits no longer than this, the default, is told of a confirmed failure at once. */
+/** A receiver whose delay is at most this, the default, is notified of a failing health check at once. */
 const promptMs = 60_000
 
-/** What one receiver has to be told: how the cluster differs from what it knows, once that has lasted. Pure. */
+/** Finds the changes that one receiver must be notified of, once they have lasted for its delay. Pure. */
 export class Debouncer {
   #sinceMs = new Map<string, number>()
 
-  /** Undefined while there is nothing to tell. */
-  look({ present, open, unheard, nowMs }: Look, afterMs: number): AlertChanges | undefined {
-    const lacks = (troubles: readonly Alert[], id: string) => !troubles.some((trouble) => trouble.id === id)
-    const isKnown = ({ nodes }: Alert) => nodes.every((node) => !unheard.includes(node))
-    const differences = {
-      wrong: present.filter(({ id }) => lacks(open, id)),
-      over: open.filter((trouble) => lacks(present, trouble.id) && isKnown(trouble)),
+  /** Undefined while nothing is due. An alert that is acknowledged after it was sent stays open until it clears. */
+  due({ active, open, uncertain, nowMs }: Observation, afterMs: number): AlertChanges | undefined {
+    const isCleared = (sent: TrackedAlert) =>
+      !active.some((alert) => isSameAlert(alert, sent)) && !sent.nodes.some((node) => uncertain.includes(node))
+    const changes = {
+      wrong: active.filter((alert) => !alert.isAcknowledged && !open.some((sent) => isSameAlert(alert, sent))),
+      over: open.filter(isCleared),
     }
-    const keys = Object.entries(differences).flatMap(([kind, troubles]) => troubles.map(({ id }) => kind + id))
+    const keys = Object.entries(changes).flatMap(([kind, alerts]) => alerts.map(({ id }) => kind + id))
     this.#sinceMs = new Map(keys.map((key) => [key, this.#sinceMs.get(key) ?? nowMs]))
-    const prompt = differences.wrong.filter(({ isConfirmed }) => isConfirmed && afterMs <= promptMs)
+    const prompt = changes.wrong.filter(({ isConfirmed }) => isConfirmed && afterMs <= promptMs)
     const ageMs = (key: string) =>
       prompt.some(({ id }) => key === `wrong${id}`) ? afterMs : nowMs - this.#sinceMs.get(key)!
     if (!keys.some((key) => ageMs(key) >= afterMs)) return undefined
-    // One cause shows here a little later than there: what is half-way goes along, not in a message of its own.
-    const ripe = (kind: keyof AlertChanges) =>
-      differences[kind]
+    // One cause shows on some nodes later than on others, so changes that are half due go into the same notification.
+    const included = (kind: keyof AlertChanges) =>
+      changes[kind]
         .filter(({ id }) => ageMs(kind + id) >= afterMs / 2)
-        .map(({ id, text, nodes }) => ({ id, text, nodes }))
-    return { wrong: ripe('wrong'), over: ripe('over') }
+        .map((alert) => ({ ...publicFields(alert), codedIds: alert.codedIds }))
+    return { wrong: included('wrong'), over: included('over') }
   }
 }

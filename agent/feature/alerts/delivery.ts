@@ -1,5 +1,5 @@
 import { within } from '../../../mesh/clock/deadline.ts'
-import type { Notification } from './notification.ts'
+import { mailText, type Notification } from './notification.ts'
 import type { Mail, Receiver, Webhook } from './receiver.ts'
 
 /** Without a problem, the message has arrived. */
@@ -47,7 +47,7 @@ async function post({ url, token, caPem }: Webhook, message: Notification): Prom
   }
 }
 
-async function mail({ to, from, server, login, caPem }: Mail, { title, text }: Notification): Promise<Outcome> {
+async function mail({ to, from, server, login, caPem }: Mail, message: Notification): Promise<Outcome> {
   const { createTransport } = await import('nodemailer')
   const secure = server.protocol === 'smtps:' || server.port === '465'
   // A password goes only to a server that proves its name. A relay that asks for none is taken as mail servers take each other.
@@ -68,8 +68,8 @@ async function mail({ to, from, server, login, caPem }: Mail, { title, text }: N
     const sent = transport.sendMail({
       from,
       to,
-      subject: title,
-      text: `${text}\n`,
+      subject: message.title,
+      text: mailText(message),
       headers: { 'Auto-Submitted': 'auto-generated' },
     })
     const { rejected = [] } = await within(deliveryMs, sent, () => new Error('it answers too slowly'))

@@ -1,63 +1,69 @@
-import { type Alert, idOf } from './alert.ts'
+import type { TrackedAlert } from './alert.ts'
+import { digestOf } from './digest.ts'
 
-/** The last that a receiver was told of a trouble. Stored and sent: fields only get added. */
-export interface LedgerEntry extends Alert {
+/** The last notification of one alert to one receiver. Stored and sent between nodes: fields are only added. */
+export interface LedgerEntry extends TrackedAlert {
   receiver: string
+  /** The alert is resolved. */
   isOver: boolean
   atMs: number
 }
 
-/** That a trouble is over is remembered so long, for nodes that were away and still have it as open. */
+/** Resolved alerts are remembered this long, for nodes that were offline and still have them as open. */
 const rememberedMs = 30 * 24 * 3600_000
-/** Beyond it the oldest that are over are forgotten. */
-const maxOver = 500
+/** Beyond this, the oldest resolved alerts are forgotten. */
+const maxResolved = 500
 
 /**
- * What was told to whom. It is no part of the cluster's state, since the worst news come when nothing can be written: each node has a
- * copy, and two that meet take the later of each line. Pure.
+ * Records which alerts were sent to which receiver. It is not part of the replicated state, because the most important alerts come
+ * when there is no quorum. Each node has a copy, and two copies are merged by taking the later of each entry. Pure.
  */
 export class Ledger {
-  #lines = new Map<string, LedgerEntry>()
+  readonly #entries = new Map<string, LedgerEntry>()
 
-  get lines(): LedgerEntry[] {
-    return [...this.#lines.values()]
+  get entries(): LedgerEntry[] {
+    return [...this.#entries.values()]
   }
 
   /** Equal for equal ledgers. */
   get digest(): string {
-    return idOf(
-      [...this.#lines]
+    return digestOf(
+      [...this.#entries]
         .map(([key, { atMs, isOver }]) => `${key} ${atMs} ${isOver}`)
         .sort()
         .join(),
     )
   }
 
-  /** What a receiver takes to be wrong. */
   openFor(receiver: string): LedgerEntry[] {
-    return this.lines.filter((line) => line.receiver === receiver && !line.isOver)
+    return this.entries.filter((entry) => entry.receiver === receiver && !entry.isOver)
   }
 
-  note(receiver: string, troubles: readonly Alert[], isOver: boolean, nowMs: number): void {
-    const lines = troubles.map((trouble) => {
-      // Later than what it replaces, also when the clock was set back.
-      const beforeMs = this.#lines.get(keyOf({ receiver, id: trouble.id }))?.atMs ?? 0
-      return { ...trouble, receiver, isOver, atMs: Math.max(nowMs, beforeMs + 1) }
+  record(receiver: string, alerts: readonly TrackedAlert[], isOver: boolean, nowMs: number): void {
+    const entries = alerts.map((alert) => {
+      // Later than the entry that it replaces, even if the clock was set back.
+      const beforeMs = this.#entries.get(keyOf({ receiver, id: alert.id }))?.atMs ?? 0
+      return { ...alert, receiver, isOver, atMs: Math.max(nowMs, beforeMs + 1) }
     })
-    this.merge(lines, nowMs)
+    this.merge(entries, nowMs)
   }
 
-  merge(lines: readonly LedgerEntry[], nowMs: number): void {
-    for (const line of lines) {
-      const own = this.#lines.get(keyOf(line))
-      if (own === undefined || line.atMs > own.atMs || (line.atMs === own.atMs && line.isOver))
-        this.#lines.set(keyOf(line), line)
+  /** Replaces an entry without a new notification. Any later notification from another node still wins. */
+  amend(entry: LedgerEntry): void {
+    this.#entries.set(keyOf(entry), { ...entry, atMs: entry.atMs + 1 })
+  }
+
+  merge(entries: readonly LedgerEntry[], nowMs: number): void {
+    for (const entry of entries) {
+      const own = this.#entries.get(keyOf(entry))
+      if (own === undefined || entry.atMs > own.atMs || (entry.atMs === own.atMs && entry.isOver))
+        this.#entries.set(keyOf(entry), entry)
     }
-    const over = this.lines
+    const resolved = this.entries
       .filter(({ isOver }) => isOver)
       .sort((a, b) => b.atMs - a.atMs || keyOf(a).localeCompare(keyOf(b)))
-    for (const [rank, line] of over.entries()) {
-      if (rank >= maxOver || line.atMs < nowMs - rememberedMs) this.#lines.delete(keyOf(line))
+    for (const [rank, entry] of resolved.entries()) {
+      if (rank >= maxResolved || entry.atMs < nowMs - rememberedMs) this.#entries.delete(keyOf(entry))
     }
   }
 }

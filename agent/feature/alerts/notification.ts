@@ -1,38 +1,51 @@
-import type { Alert } from './alert.ts'
+import { type Alert, publicFields } from './alert.ts'
 import type { AlertChanges } from './debouncer.ts'
 
-/** What goes out: as it is to a webhook, `title` and `text` by mail. Fields only get added. */
-export interface Notification extends AlertChanges {
+/** The JSON that a webhook gets. Fields are only added. */
+export interface Notification {
   cluster: string
   /** ISO. */
   time: string
+  /** Alerts that open. */
+  wrong: Alert[]
+  /** Alerts that are resolved. */
+  over: Alert[]
   title: string
   text: string
 }
 
 const maxTitleLength = 150
 
-/** Without news it is the message of `skein notify test`. Pure. */
+/** Without changes it is the notification of `skein notify test`. Pure. */
 export function notificationOf(cluster: string, { wrong, over }: AlertChanges, nowMs: number): Notification {
-  const lines = [
-    ...wrong.map((trouble) => `Wrong: ${lineOf(trouble)}`),
-    ...over.map((trouble) => `Over: ${lineOf(trouble)}`),
-  ]
+  const lines = [...wrong.map((alert) => `Wrong: ${lineOf(alert)}`), ...over.map((alert) => `Over: ${lineOf(alert)}`)]
   const [first = 'This is a test: what is wrong with the cluster will be told here.', ...more] = lines
   const short = first.length > maxTitleLength ? `${first.slice(0, maxTitleLength)}...` : first
   const time = new Date(nowMs).toISOString()
   return {
     cluster,
     time,
-    wrong,
-    over,
+    wrong: wrong.map(publicFields),
+    over: over.map(publicFields),
     title: `[${cluster}] ${short}${more.length > 0 ? ` (and ${more.length} more)` : ''}`,
     text: [`Cluster ${cluster}, ${time.slice(0, 19).replace('T', ' ')} UTC`, first, ...more].join('\n'),
   }
 }
 
-/** One line, whatever a tenant has put into the object that a remark is about. */
+/** The body of an email: the text, then the code, severity and remedy of each alert that opens. Pure. */
+export function mailText({ text, wrong }: Notification): string {
+  const details = wrong.flatMap(({ code, subject, severity, remedy }) =>
+    code === undefined ? [] : oneLine(`${code}${subject ? ` ${subject}` : ''} (${severity}): ${remedy}`),
+  )
+  if (details.length === 0) return `${text}\n`
+  const hint = 'To silence a warning that you know of, run skein status --acknowledge CODE on any node.'
+  return `${text}\n\n${[...new Set(details)].join('\n')}\n\n${hint}\n`
+}
+
 function lineOf({ text, nodes }: Alert): string {
   const who = nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(', ')
-  return `${who === '' ? '' : `on ${who}: `}${text.replace(/\s/g, ' ')}`
+  return `${who === '' ? '' : `on ${who}: `}${oneLine(text)}`
 }
+
+/** A warning can quote what a tenant has written into an object. */
+const oneLine = (text: string): string => text.replace(/\s/g, ' ')

@@ -1,138 +1,90 @@
-import { afterAll, expect, test } from 'bun:test'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { silentLogger as log } from '../../../mesh/logger/logger.ts'
+import { expect, test } from 'bun:test'
 import { messageOf } from '../../../test/lab/failure.ts'
-import { failureText, type HealthFailure } from '../../framework/health.ts'
-import { linkedPeers } from '../../framework/test/peers.ts'
-import type { Notification } from './notification.ts'
-import { Notifier } from './notifier.ts'
-import { servePeerCalls } from './peer-rpc.ts'
+import { componentStarting } from '../../framework/warnings.ts'
+import { mailText } from './notification.ts'
 import { parseReceiver } from './receiver.ts'
+import { AlertingCluster, warningOf } from './test/alerting-cluster.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'skein-notify-'))
-/** Nodes and receivers that the webhook refuses. */
-const barred = new Set<string>()
-const arrived: string[] = []
-const webhook = Bun.serve({
-  hostname: '127.0.0.1',
-  port: 0,
-  async fetch(request) {
-    const [, receiver = '', node = ''] = new URL(request.url).pathname.split('/')
-    if (request.headers.get('authorization') !== 'Bearer hush') return new Response('', { status: 401 })
-    if (barred.has(node) || barred.has(receiver)) return Response.redirect('/elsewhere')
-    const { text } = (await request.json()) as Notification
-    arrived.push(`${receiver} by ${node}: ${text.split('\n').slice(1).join(' | ')}`)
-    return new Response()
-  },
-})
-afterAll(async () => {
-  await webhook.stop(true)
-  rmSync(root, { recursive: true, force: true })
-})
-
-async function clusterOf(count: number, names = ['ops']) {
-  barred.clear()
-  const directory = mkdtempSync(join(root, 'cluster-'))
-  const { network, all } = linkedPeers(count, 0)
-  const remarks: Record<string, string[]> = {}
-  const failures: Record<string, HealthFailure[]> = {}
-  let nowMs = 1e12
-  const clock = { nowMs: () => nowMs, monotonicMs: () => nowMs }
-  const nodes = new Map<string, Notifier>()
-  const restart = async () => {
-    for (const peers of all) {
-      const nodeName = peers.links.self
-      const receivers = () =>
-        names.map((name) =>
-          parseReceiver(name, { webhook: `${webhook.url}${name}/${nodeName}/hush`, token: 'hush\r\n' }),
-        )
-      const status = async () => ({
-        parts: [],
-        failures: failures[nodeName],
-        remarks: [
-          ...(failures[nodeName] ?? []).map(failureText),
-          ...(remarks[nodeName] ?? []),
-          ...nodes.get(nodeName)!.warnings.map(({ line }) => line),
-        ],
-      })
-      nodes.set(
-        nodeName,
-        await Notifier.open({
-          clusterName: 'shop',
-          nodeName,
-          peers,
-          receivers,
-          status,
-          file: join(directory, nodeName),
-          clock,
-          log,
-        }),
-      )
-    }
-  }
-  await restart()
-  for (const { tunnels, links } of all) servePeerCalls(tunnels, async () => nodes.get(links.self)!)
-  /** What arrives in this time. */
-  const during = async (minutes: number) => {
-    for (let round = 0; round < 4 * minutes; round++) {
-      nowMs += 15_000
-      await Promise.all([...nodes.values()].map((node) => node.round().then(() => node.sent())))
-    }
-    return arrived.splice(0)
-  }
-  return { network, remarks, failures, nodes, during, restart }
-}
-
-test('a failing health check is told at the next round, and once', async () => {
-  const { failures, during } = await clusterOf(3)
-  failures.s3 = [{ check: 'pod-to-pod', message: 'pods on this node cannot reach each other', remedy: 'open it' }]
-  expect(await during(0.25)).toEqual(['ops by s1: Wrong: on s3: pods on this node cannot reach each other: open it'])
-  expect(await during(3)).toEqual([])
-})
-
-test('what lasts is told once, whatever its figures and through restarts, and once when it is over', async () => {
-  const { remarks, during, restart } = await clusterOf(3)
-  remarks.s3 = ['a hiccup']
-  expect(await during(0.75)).toEqual([])
-  Object.assign(remarks, {
-    s2: ['900 MB are free on this node', 'no <!channel>\nleader'],
-    s3: ['no <!channel>\nleader'],
-  })
-  expect(await during(3)).toEqual([
-    'ops by s1: Wrong: on s2: 900 MB are free on this node | Wrong: on s2, s3: no &lt;!channel&gt; leader',
+test('a failing health check is alerted in the next round, once, with its code and remedy', async () => {
+  await using cluster = await AlertingCluster.open(3)
+  const fields = { subject: 's1', severity: 'critical', isHealthCheck: true } as const
+  cluster.warnings.s3 = [warningOf('no-path', 'no path to s1', fields)]
+  expect(await cluster.during(0.25)).toEqual(['ops by s1: Wrong: on s3: no path to s1'])
+  expect(await cluster.during(3)).toEqual([])
+  const [notification] = cluster.notifications
+  expect(notification!.wrong).toEqual([
+    {
+      id: '2da3a9a003e31177',
+      text: 'no path to s1',
+      nodes: ['s3'],
+      code: 'no-path',
+      subject: 's1',
+      severity: 'critical',
+      remedy: 'Fix it.',
+    },
   ])
-  remarks.s2 = ['12 MB are free on this node: hurry']
-  await restart()
-  expect(await during(3)).toEqual([])
-  remarks.s1 = remarks.s2.splice(0)
-  expect(await during(3)).toEqual([
-    'ops by s1: Wrong: on s1: 12 MB are free on this node: hurry | Over: on s2: 900 MB are free on this node',
+  expect(mailText(notification!)).toContain('Wrong: on s3: no path to s1\n\nno-path s1 (critical): Fix it.\n')
+})
+
+test('a lasting warning is alerted once, whatever its text and through restarts, and resolved once', async () => {
+  await using cluster = await AlertingCluster.open(3)
+  const { warnings } = cluster
+  warnings.s3 = [warningOf('hiccup', 'a hiccup')]
+  expect(await cluster.during(0.75)).toEqual([])
+  const noLeader = warningOf('no-leader', 'no <!channel>\nleader', { scope: 'cluster' })
+  Object.assign(warnings, { s2: [warningOf('full', '900 MB are free'), noLeader], s3: [noLeader] })
+  expect(await cluster.during(3)).toEqual([
+    'ops by s1: Wrong: on s2: 900 MB are free | Wrong: on s2, s3: no &lt;!channel&gt; leader',
+  ])
+  warnings.s2 = [warningOf('full', 'the disk is nearly full')]
+  for (const name of cluster.nodes.keys()) await cluster.restart(name)
+  expect(await cluster.during(3)).toEqual([])
+  warnings.s1 = warnings.s2.splice(0)
+  expect(await cluster.during(3)).toEqual([
+    'ops by s1: Wrong: on s1: the disk is nearly full | Over: on s2: 900 MB are free',
   ])
 }, 120_000)
 
-test('the teller falls silent: the others say so, repeat nothing, and do not take its troubles for over', async () => {
-  const { remarks, during, network } = await clusterOf(3, ['ops'])
-  Object.assign(remarks, { s1: ['this node is hot'], s3: ['this node is cold'] })
-  expect(await during(2)).toHaveLength(1)
+test('the id of an alert follows from its code and subject, not from its text', async () => {
+  await using cluster = await AlertingCluster.open(1)
+  for (const warnings of [[warningOf('hot', 'it is hot')], [], [warningOf('hot', 'the CPU overheats')]]) {
+    cluster.warnings.s1 = warnings
+    await cluster.during(1.5)
+  }
+  const ids = cluster.notifications.flatMap(({ wrong, over }) => [...wrong, ...over].map(({ id }) => id))
+  expect(ids).toEqual(Array(3).fill(ids[0]))
+}, 120_000)
+
+test('the alerts of a node that is still starting are not resolved', async () => {
+  await using cluster = await AlertingCluster.open(2)
+  cluster.warnings.s2 = [warningOf('hot', 'hot')]
+  await cluster.during(1.5)
+  cluster.warnings.s2 = [componentStarting('runtime')]
+  expect(await cluster.during(2)).toEqual([expect.stringMatching(/Wrong: [^|]*is still starting$/)])
+}, 120_000)
+
+test('when the coordinator falls silent, the others alert that, repeat nothing, and resolve none of its alerts', async () => {
+  await using cluster = await AlertingCluster.open(3)
+  const { warnings, network, barred } = cluster
+  Object.assign(warnings, { s1: [warningOf('hot', 'hot')], s3: [warningOf('cold', 'cold')] })
+  expect(await cluster.during(2)).toHaveLength(1)
   network.cut('s1')
   barred.add('s1').add('s2')
-  expect(await during(5)).toEqual([expect.stringMatching(/^ops by s3: Wrong: s1 has fallen silent[^|]*$/)])
+  expect(await cluster.during(5)).toEqual([expect.stringMatching(/^ops by s3: Wrong: s1 has fallen silent[^|]*$/)])
   network.heal('s1')
   barred.clear()
-  expect(await during(5)).toEqual([expect.stringMatching(/^ops by s1: Over: s1 has fallen silent[^|]*$/)])
+  expect(await cluster.during(5)).toEqual([expect.stringMatching(/^ops by s1: Over: s1 has fallen silent[^|]*$/)])
 }, 120_000)
 
-test('a receiver that fails is told later, and the others are told of it', async () => {
-  const { remarks, during, nodes } = await clusterOf(1, ['ops', 'chat'])
-  barred.add('chat')
-  const failure = `no node gets a message to chat; from s1: ${webhook.url.host} answers with status 302`
-  expect(await messageOf(nodes.get('s1')!.test('chat'))).toBe(failure)
-  remarks.s1 = ['hot']
-  expect(await during(4)).toEqual(['ops by s1: Wrong: on s1: hot', `ops by s1: Wrong: ${failure}`])
-  barred.clear()
-  expect(await during(6)).toEqual(['chat by s1: Wrong: on s1: hot', `ops by s1: Over: ${failure}`])
+test('a receiver that fails is notified later, and the others get an alert about it', async () => {
+  await using cluster = await AlertingCluster.open(1, { receivers: ['ops', 'chat'] })
+  cluster.barred.add('chat')
+  const failure = `no node gets a message to chat; from s1: ${cluster.webhook.url.host} answers with status 302`
+  expect(await messageOf(cluster.notifier('s1').test('chat'))).toBe(failure)
+  cluster.warnings.s1 = [warningOf('hot', 'hot')]
+  expect(await cluster.during(4)).toEqual(['ops by s1: Wrong: on s1: hot', `ops by s1: Wrong: ${failure}`])
+  cluster.barred.clear()
+  expect(await cluster.during(6)).toEqual(['chat by s1: Wrong: on s1: hot', `ops by s1: Over: ${failure}`])
 }, 120_000)
 
 test.each([

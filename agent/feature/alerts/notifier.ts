@@ -4,36 +4,39 @@ import { within } from '../../../mesh/clock/deadline.ts'
 import { readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { type Election, elect, precedesThisNode } from '../../framework/election.ts'
-import { failureText } from '../../framework/health.ts'
 import { linkedMembers, type Peers } from '../../framework/peer-rpc.ts'
 import type { NodeStatus } from '../../framework/status.ts'
-import type { Warning } from '../../framework/warning.ts'
-import { type Alert, idOf, type Report, troublesOf, wrongIn } from './alert.ts'
+import { type Acknowledgement, type Warning, warningKey } from '../../framework/warning.ts'
+import { AcknowledgementExpiry } from './acknowledgement.ts'
+import { type AlertRules, activeAlerts, alertOf, withCodes } from './alert.ts'
 import { type AlertChanges, Debouncer } from './debouncer.ts'
 import { deliver, type Outcome } from './delivery.ts'
 import { Ledger, type LedgerEntry } from './ledger.ts'
+import { CodeSupport } from './legacy-sentences.ts'
 import { type Notification, notificationOf } from './notification.ts'
 import { type Answer, ledgerCall, reportCall, sendCall } from './peer-rpc.ts'
 import type { Receiver } from './receiver.ts'
-import { deliveryFailed } from './warnings.ts'
+import { clusterWarnings, type Report, reportOf, uncertainNodes } from './report.ts'
+import { deliveryFailed, statusUnavailable } from './warnings.ts'
 
 interface NotifierOptions {
   clusterName: string
   nodeName: string
   peers: Peers
   receivers(): readonly Receiver[]
-  status(): Promise<Pick<NodeStatus, 'parts' | 'remarks' | 'failures'>>
+  status(): Promise<Pick<NodeStatus, 'warnings'>>
+  acknowledgements: { list(): Acknowledgement[]; remove(ended: readonly Acknowledgement[]): Promise<void> }
   /** Holds this node's ledger: `{"format":1,"lines":[...]}`. */
   file: string
   clock: Clock
   log: Logger
 }
 
-/** What the teller knows of one receiver. */
+/** The coordinator's state for one receiver. */
 interface Outbox {
-  settling: Debouncer
+  debouncer: Debouncer
   sending?: Promise<void>
-  failure?: { trouble: Alert; pauseMs: number; atMs: number }
+  failure?: { warning: Warning; pauseMs: number; atMs: number }
   /** The node that got the last message out, and is asked first. */
   sender?: string
 }
@@ -43,14 +46,18 @@ const maxRefusals = 3
 const deliveryBackoff = { firstMs: 10_000, maxMs: 10 * 60_000 }
 
 /**
- * One node's share in telling people. Of the nodes that reach each other the one with the lowest number is the teller: it asks the others
- * what is wrong, and has the news sent by whichever gets through. That needs neither leader nor majority.
+ * One node's share in alerting. Among the nodes that reach each other, the one with the lowest number is the coordinator: it collects
+ * the others' warnings, has the notifications sent by any node that gets through, and ends the acknowledgements of cleared warnings.
+ * Sending needs neither a leader nor a quorum.
  */
 export class Notifier {
   readonly #options: NotifierOptions
   readonly #ledger = new Ledger()
   readonly #outboxes = new Map<string, Outbox>()
-  /** When a node with a lower number last asked: while it does, this one need not look. */
+  readonly #codeSupport = new CodeSupport()
+  #expiry = new AcknowledgementExpiry()
+  #removing: Promise<void> | undefined
+  /** When a node with a lower number last asked for a report. While one does, this node is not the coordinator. */
   #askedMs = Number.NEGATIVE_INFINITY
   #storedDigest = ''
   #storing: Promise<void> = Promise.resolve()
@@ -65,33 +72,40 @@ export class Notifier {
       const { lines = [] } = JSON.parse((await readPrivateFile(options.file)) ?? '{}')
       notifier.#ledger.merge(lines, options.clock.nowMs())
     } catch (error) {
-      options.log.warn('what was told before cannot be read, and may be told again', { error: String(error) })
+      options.log.warn('the alert ledger cannot be read, so open alerts may be sent again', { error: String(error) })
     }
     notifier.#storedDigest = notifier.#ledger.digest
     return notifier
   }
 
-  /** At the teller: messages that do not get out. */
+  /** At the coordinator: notifications that cannot be delivered. */
   get warnings(): Warning[] {
-    return [...this.#outboxes].flatMap(([name, { failure }]) =>
-      failure ? deliveryFailed(name, failure.trouble.text) : [],
-    )
+    return [...this.#outboxes.values()].flatMap(({ failure }) => failure?.warning ?? [])
   }
 
   openFor(receiver: string): LedgerEntry[] {
     return this.#ledger.openFor(receiver)
   }
 
-  /** Gives the pause until the next; none without receivers. Messages go out beside the rounds: a slow receiver holds up no other. */
+  /**
+   * Resolves to the pause until the next round; undefined without receivers and acknowledgements. Notifications are sent in the
+   * background, so a slow receiver does not delay the others.
+   */
   async round(): Promise<number | undefined> {
-    const { clock } = this.#options
+    const { clock, acknowledgements } = this.#options
     const receivers = this.#options.receivers()
+    const isUnused = receivers.length === 0 && acknowledgements.list().length === 0
     const pauseMs = Math.min(15_000, ...receivers.map(({ afterMs }) => afterMs / 4))
-    const isResting = receivers.length === 0 || clock.monotonicMs() - this.#askedMs < 2 * pauseMs
-    const election = isResting ? undefined : await this.#gather()
-    if (election?.isChosen) this.#tell(receivers, election.responses)
-    else this.#outboxes.clear()
-    return receivers.length === 0 ? undefined : pauseMs
+    const isResting = isUnused || clock.monotonicMs() - this.#askedMs < 2 * pauseMs
+    const election = isResting ? undefined : await this.gather()
+    if (election?.isChosen) {
+      this.#notify(receivers, election.responses)
+      this.#endAcknowledgements(election.responses)
+    } else {
+      this.#outboxes.clear()
+      this.#expiry = new AcknowledgementExpiry()
+    }
+    return isUnused ? undefined : pauseMs
   }
 
   /** Resolves when no message is on its way. */
@@ -99,10 +113,10 @@ export class Notifier {
     await Promise.all([...this.#outboxes.values()].map(({ sending }) => sending))
   }
 
-  /** A receiver was removed: one that gets its name is told everything. */
+  /** Call it when a receiver is removed, so that a new one of that name gets all open alerts. */
   forget(receiver: string): Promise<void> {
     this.#outboxes.delete(receiver)
-    this.#ledger.note(receiver, this.openFor(receiver), true, this.#options.clock.nowMs())
+    this.#ledger.record(receiver, this.openFor(receiver), true, this.#options.clock.nowMs())
     return this.#store()
   }
 
@@ -115,18 +129,17 @@ export class Notifier {
     const { peers, nodeName, clock, status } = this.#options
     const linked = linkedMembers(peers)
     if (precedesThisNode(peers, asker)) this.#askedMs = clock.monotonicMs()
-    const own = this.warnings.map(({ line }) => line)
-    const { wrong, confirmed } = await within(10_000, status(), () => new Error('a part of it hangs')).then(
-      (told) => ({ wrong: wrongIn(told), confirmed: told.failures?.map(failureText) }),
-      (error: Error) => ({ wrong: [`this node cannot tell its status: ${error.message}`], confirmed: undefined }),
+    const warnings = await within(10_000, status(), () => new Error('a part of it hangs')).then(
+      ({ warnings = [] }) => warnings,
+      (error: Error) => [statusUnavailable(error.message)],
     )
     return {
-      node: nodeName,
-      // The teller adds these itself, for the receivers that they are not about.
-      wrong: wrong.filter((text) => !own.includes(text)),
-      ...(confirmed?.length && { confirmed }),
-      linked: linked.map(({ name }) => name),
-      ...(digest !== this.#ledger.digest && { ledger: this.#ledger.lines }),
+      ...reportOf(
+        nodeName,
+        warnings,
+        linked.map(({ name }) => name),
+      ),
+      ...(digest !== this.#ledger.digest && { ledger: this.#ledger.entries }),
     }
   }
 
@@ -139,13 +152,13 @@ export class Notifier {
     const receiver = this.#options.receivers().find((known) => known.name === name)
     if (receiver === undefined) return { problem: 'it does not know this receiver yet' }
     const outcome = await deliver(receiver, message)
-    // Here too: the teller may be lost before it hears of it.
-    if (outcome.problem === undefined) this.#note(name, message)
+    // Here too: the coordinator may fail before it gets the response.
+    if (outcome.problem === undefined) this.#record(name, message)
     return outcome
   }
 
-  /** By the nodes' numbers. An earlier release does not answer, and is not silent as long as it has a link. */
-  async #gather(): Promise<Election<Answer>> {
+  /** The reports of all linked nodes by their numbers, so the coordinator's is first. A node that does not answer is left out. */
+  async gather(): Promise<Election<Answer>> {
     const { peers } = this.#options
     const { digest } = this.#ledger
     const election = await elect(peers, reportCall, { digest }, () => this.report(digest, peers.links.self))
@@ -157,50 +170,83 @@ export class Notifier {
     return election
   }
 
-  #tell(receivers: readonly Receiver[], reports: readonly Report[]): void {
-    const members = this.#options.peers.members().map(({ name }) => name)
-    const troubles = troublesOf(reports, members)
-    const unheard = members.filter((name) => !reports.some(({ node }) => node === name))
+  #notify(receivers: readonly Receiver[], reports: readonly Report[]): void {
+    const members = this.#memberNames()
+    const rules: AlertRules = {
+      acknowledged: new Set(this.#options.acknowledgements.list().map(warningKey)),
+      useLegacyIds: this.#codeSupport.needsLegacyIds(reports, members),
+    }
+    const alerts = activeAlerts(reports, members, rules)
+    const uncertain = uncertainNodes(reports, members)
     const nowMs = this.#options.clock.monotonicMs()
-    const failures = [...this.#outboxes.values()].flatMap(({ failure }) => failure?.trouble ?? [])
-    // Where all fail the cluster is off the net, and has nobody to tell that.
-    if (failures.length === receivers.length) failures.length = 0
+    // If all receivers fail, the cluster is offline, and there is nobody to notify of that.
+    const undelivered = this.warnings.length === receivers.length ? [] : this.warnings
     for (const { name, afterMs } of receivers) {
-      const outbox = this.#outboxes.get(name) ?? { settling: new Debouncer() }
+      const outbox = this.#outboxes.get(name) ?? { debouncer: new Debouncer() }
       this.#outboxes.set(name, outbox)
       const { failure } = outbox
-      const present = [...troubles, ...failures.filter((trouble) => trouble !== failure?.trouble)]
-      const news = outbox.settling.look({ present, open: this.openFor(name), unheard, nowMs }, afterMs)
-      if (news === undefined) outbox.failure = undefined
+      const ofOthers = undelivered.filter(({ subject }) => subject !== name)
+      const active = [...alerts, ...ofOthers.map((warning) => alertOf(warning, undefined, rules))]
+      const amended = this.openFor(name).flatMap((entry) => withCodes(entry, active) ?? [])
+      for (const entry of amended) this.#ledger.amend(entry)
+      if (amended.length > 0) void this.#store()
+      const changes = outbox.debouncer.due({ active, open: this.openFor(name), uncertain, nowMs }, afterMs)
+      if (changes === undefined) outbox.failure = undefined
       else if (failure === undefined || nowMs >= failure.atMs + failure.pauseMs)
-        outbox.sending ??= this.#post(name, news, outbox)
+        outbox.sending ??= this.#post(name, changes, outbox)
     }
   }
 
-  async #post(receiver: string, news: AlertChanges, outbox: Outbox): Promise<void> {
+  /** In the background: a write waits when there is no quorum, and alerts must not. */
+  #endAcknowledgements(reports: readonly Report[]): void {
+    const { acknowledgements, clock, log } = this.#options
+    const members = this.#memberNames()
+    const ended = this.#expiry.expired({
+      acknowledgements: acknowledgements.list(),
+      active: clusterWarnings(reports, members),
+      uncertain: uncertainNodes(reports, members),
+      nowMs: clock.monotonicMs(),
+    })
+    if (ended.length === 0) return
+    this.#removing ??= acknowledgements
+      .remove(ended)
+      .then(
+        () => log.info('acknowledged warnings have cleared', { codes: ended.map(({ code }) => code).join(', ') }),
+        (error) => log.warn('acknowledgements of cleared warnings cannot be removed yet', { error: String(error) }),
+      )
+      .finally(() => {
+        this.#removing = undefined
+      })
+  }
+
+  #memberNames(): string[] {
+    return this.#options.peers.members().map(({ name }) => name)
+  }
+
+  async #post(receiver: string, changes: AlertChanges, outbox: Outbox): Promise<void> {
     const { log, clock } = this.#options
     try {
-      const { node, rejected } = await this.#send(receiver, news, outbox.sender)
-      log.info('a notification went out', { receiver, node, wrong: news.wrong.length, over: news.over.length })
+      const { node, rejected } = await this.#send(receiver, changes, outbox.sender)
+      log.info('a notification went out', { receiver, node, wrong: changes.wrong.length, over: changes.over.length })
       if (rejected?.length)
         log.warn('the mail server does not take these addresses', { receiver, rejected: rejected.join(', ') })
       outbox.sender = node
       outbox.failure = undefined
-      this.#note(receiver, news)
+      this.#record(receiver, changes)
       await Promise.all([this.#storing, this.#spread()])
     } catch (error) {
-      const trouble = { id: idOf(`receiver ${receiver}`), text: (error as Error).message, nodes: [] }
+      const warning = deliveryFailed(receiver, (error as Error).message)
       const pauseMs = nextBackoffMs(deliveryBackoff, outbox.failure?.pauseMs)
-      outbox.failure = { trouble, pauseMs, atMs: clock.monotonicMs() }
-      log.warn('a notification did not go out, and is tried again', { error: trouble.text })
+      outbox.failure = { warning, pauseMs, atMs: clock.monotonicMs() }
+      log.warn('a notification did not go out, and is tried again', { error: warning.text })
     }
     outbox.sending = undefined
   }
 
   /** One node after the other, never two at a time: it is to arrive once. */
-  async #send(receiver: string, news: AlertChanges, first?: string): Promise<Outcome & { node: string }> {
+  async #send(receiver: string, changes: AlertChanges, first?: string): Promise<Outcome & { node: string }> {
     const { peers, clusterName, clock } = this.#options
-    const message = notificationOf(clusterName, news, clock.nowMs())
+    const message = notificationOf(clusterName, changes, clock.nowMs())
     const failed: (Outcome & { node: string })[] = []
     for (const { key, name: node } of linkedMembers(peers).sort(
       (a, b) => Number(b.name === first) - Number(a.name === first),
@@ -214,26 +260,26 @@ export class Notifier {
       failed.push(outcome)
       if (failed.filter(({ isRefused }) => isRefused).length === maxRefusals) break
     }
-    const telling = failed.find(({ isRefused }) => isRefused) ?? failed[0]
-    throw new Error(`no node gets a message to ${receiver}; from ${telling?.node}: ${telling?.problem}`)
+    const clearest = failed.find(({ isRefused }) => isRefused) ?? failed[0]
+    throw new Error(`no node gets a message to ${receiver}; from ${clearest?.node}: ${clearest?.problem}`)
   }
 
-  #note(receiver: string, { wrong, over }: AlertChanges): void {
-    this.#ledger.note(receiver, wrong, false, this.#options.clock.nowMs())
-    this.#ledger.note(receiver, over, true, this.#options.clock.nowMs())
+  #record(receiver: string, { wrong, over }: AlertChanges): void {
+    this.#ledger.record(receiver, wrong, false, this.#options.clock.nowMs())
+    this.#ledger.record(receiver, over, true, this.#options.clock.nowMs())
     void this.#store()
   }
 
-  /** Who misses it is found out by its digest. */
+  /** A node that misses it is found by its digest in the next round. */
   async #spread(): Promise<void> {
-    await ledgerCall.askAll(this.#options.peers, { ledger: this.#ledger.lines })
+    await ledgerCall.askAll(this.#options.peers, { ledger: this.#ledger.entries })
   }
 
-  /** Never rejects, and does not wait long: a disk that fails is just what has to be told. */
+  /** Never rejects, and does not wait long: a failing disk must not delay the alert about it. */
   #store(): Promise<void> {
     const { file, log } = this.#options
     const write = async () => {
-      const { digest, lines } = this.#ledger
+      const { digest, entries: lines } = this.#ledger
       if (digest === this.#storedDigest) return
       await within(
         10_000,
@@ -244,7 +290,7 @@ export class Notifier {
     }
     this.#storing = this.#storing
       .then(write)
-      .catch((error) => log.warn('what was told is not on the disk', { error: String(error) }))
+      .catch((error) => log.warn('the alert ledger cannot be written', { error: String(error) }))
     return this.#storing
   }
 }

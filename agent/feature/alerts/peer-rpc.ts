@@ -1,11 +1,11 @@
 import type { Tunnels } from '../../../mesh/tunnel/tunnels.ts'
 import { PeerCall } from '../../framework/peer-rpc.ts'
-import type { Report } from './alert.ts'
 import { deliveryMs, type Outcome } from './delivery.ts'
 import type { LedgerEntry } from './ledger.ts'
 import type { Notification } from './notification.ts'
+import type { Report } from './report.ts'
 
-/** With the node's ledger, if its digest is not that of who asks. */
+/** With the node's ledger, if its digest differs from the caller's. */
 export type Answer = Report & { ledger?: LedgerEntry[] }
 
 export const reportCall = new PeerCall<{ digest: string }, Answer>('notify-report', 15_000)

@@ -1,5 +1,6 @@
 import { adminCall } from '../../framework/admin-rpc.ts'
 import { field } from '../../framework/request-schema.ts'
+import type { Acknowledgement } from '../../framework/warning.ts'
 import type { Outcome } from './delivery.ts'
 
 export interface ReceiverListing {
@@ -20,3 +21,15 @@ export const removeReceiverCall = adminCall('notify-remove', { name: field.strin
 export const testReceiverCall = adminCall('notify-test', { name: field.string }).returns<Outcome & { node: string }>()
 
 export const listReceiversCall = adminCall('notify-list').returns<ReceiverListing>()
+
+const warningSelector = {
+  code: field.string,
+  subject: field.optional(field.string),
+  node: field.optional(field.string),
+}
+
+/** Returns the acknowledgements of the selected warnings, including those that existed before. */
+export const acknowledgeCall = adminCall('warning-acknowledge', warningSelector).returns<Acknowledgement[]>()
+
+/** Returns the acknowledgements that were removed. */
+export const unacknowledgeCall = adminCall('warning-unacknowledge', warningSelector).returns<Acknowledgement[]>()

@@ -1,7 +1,10 @@
-import type { ObjectCheck } from '../../../api/object/object-check.ts'
+import type { ApiObject } from '../../../api/object/object.ts'
+import type { Finding, ObjectCheck } from '../../../api/object/object-check.ts'
+import type { ConfigMap } from '../../../api/schema/generated/types/core-v1.ts'
 import { durationMs } from '../../framework/duration.ts'
 import { type Reject, type SettingsData, SettingsSchema, settingsNamespace } from '../../framework/settings.ts'
-import { secretSettings } from '../../framework/settings-checks.ts'
+import { invalidValue, secretSettings, systemConfigMapCheck } from '../../framework/settings-checks.ts'
+import { acknowledgementsName, maxAcknowledgements, parseAcknowledgement } from './acknowledgement.ts'
 
 /** Each receiver is a Secret of this type. */
 export const receiverSecrets = { namespace: settingsNamespace, type: 'skein.local/notify', prefix: 'skein-notify-' }
@@ -80,4 +83,29 @@ function checkCombination(data: SettingsData, reject: (key: string, message: str
   }
 }
 
-export const settingsChecks = (): ObjectCheck[] => [secretSettings(receiverSecrets, receiverSchema, 'error')]
+function acknowledgementFindings(data: SettingsData): Finding[] {
+  const entries = Object.entries(data)
+  if (entries.length > maxAcknowledgements) {
+    const message = `Too many: ${entries.length}: must have at most ${maxAcknowledgements} items`
+    return [{ severity: 'error', reason: 'FieldValueTooMany', field: 'data', message }]
+  }
+  return entries.flatMap(([key, value = '']) => {
+    try {
+      parseAcknowledgement(value)
+      return []
+    } catch (error) {
+      const isUnchanged = (stored: ApiObject) => (stored as ConfigMap).data?.[key] === value
+      return invalidValue(
+        `data[${key}]`,
+        value,
+        `${(error as Error).message}; use skein status --acknowledge`,
+        isUnchanged,
+      )
+    }
+  })
+}
+
+export const settingsChecks = (): ObjectCheck[] => [
+  secretSettings(receiverSecrets, receiverSchema, 'error'),
+  systemConfigMapCheck(acknowledgementsName, acknowledgementFindings),
+]

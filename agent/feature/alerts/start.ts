@@ -9,11 +9,20 @@ import { handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
+import type { AcknowledgeSources } from './acknowledge.ts'
+import { AcknowledgementStore } from './acknowledgement-store.ts'
 import type { Notifier } from './notifier.ts'
 import { servePeerCalls } from './peer-rpc.ts'
 import { targetOf } from './receiver.ts'
 import { addReceiver, receiversOf, removeReceiver, unknownReceiver } from './receivers.ts'
-import { addReceiverCall, listReceiversCall, removeReceiverCall, testReceiverCall } from './rpc.ts'
+import {
+  acknowledgeCall,
+  addReceiverCall,
+  listReceiversCall,
+  removeReceiverCall,
+  testReceiverCall,
+  unacknowledgeCall,
+} from './rpc.ts'
 import { receiverSecrets } from './settings.ts'
 
 interface Needs {
@@ -26,7 +35,7 @@ interface Needs {
   log: Logger
 }
 
-/** Tells people what is wrong. Without a receiver it waits for one, and does nothing else. */
+/** Sends alerts and keeps acknowledgements. It is idle while there are neither receivers nor acknowledgements. */
 export async function start({
   parts,
   directory,
@@ -41,6 +50,8 @@ export async function start({
   const { namespace, type, prefix } = receiverSecrets
   const stored = createInformer(client, secrets, { namespace, fieldSelector: `type=${type}`, log })
   const receivers = () => receiversOf(stored.list()).receivers
+  const acknowledgements = new AcknowledgementStore(client, log, () => reconciler.wake())
+  parts.warnings.useAcknowledgements(nodeName, () => acknowledgements.list())
   let opened: Promise<Notifier> | undefined
   const load = async () => {
     const { Notifier } = await import('./notifier.ts')
@@ -52,6 +63,7 @@ export async function start({
       peers,
       receivers,
       status,
+      acknowledgements,
       file: directory.notified,
       clock: mesh.consensus.clock,
       log,
@@ -62,8 +74,12 @@ export async function start({
     return opened
   }
   servePeerCalls(mesh.tunnels, open)
-  const reconciler = new Reconciler({
-    reconcile: async () => (await open()).round(),
+  const reconciler: Reconciler = new Reconciler({
+    async reconcile() {
+      // Otherwise an acknowledged warning could be alerted right after a start.
+      await acknowledgements.synced()
+      return (await open()).round()
+    },
     failed: ({ message }) => log.warn('alerts were not evaluated; trying again', { error: message }),
     retry: 60_000,
   })
@@ -73,15 +89,27 @@ export async function start({
     deleted: ({ metadata }) => void open().then((notifier) => notifier.forget(metadata!.name!.slice(prefix.length))),
   })
   const warnings = async () => [...receiversOf(stored.list()).warnings, ...((await opened)?.warnings ?? [])]
+  const sources: AcknowledgeSources = {
+    store: acknowledgements,
+    gather: async () => (await (await open()).gather()).responses,
+    members: () => cluster.membership.members.map(({ name }) => name),
+    quorum: async () => (await parts.status()).quorum,
+    nowMs: () => mesh.consensus.clock.nowMs(),
+  }
   return {
     runnables: [{ runsOn: 'one-node', reconciler }],
     async stop() {
       stored.stop()
+      acknowledgements.stop()
       // A message that has just arrived is noted, and not sent again.
       if (opened) await Promise.race([(await opened).sent(), Bun.sleep(2000)])
     },
     warnings,
     admin: [
+      handle(acknowledgeCall, async (selector) => (await import('./acknowledge.ts')).acknowledge(sources, selector)),
+      handle(unacknowledgeCall, async (selector) =>
+        (await import('./acknowledge.ts')).unacknowledge(sources, selector),
+      ),
       handle(addReceiverCall, ({ name, settings }) => addReceiver(client, name, settings)),
       handle(removeReceiverCall, ({ name }) => removeReceiver(client, stored.list(), name)),
       handle(testReceiverCall, async ({ name }) => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'bun:test'
+import { componentFailed } from '../../../framework/warnings.ts'
 import { meshView, type ReceivedReport } from './mesh-view.ts'
 import type { NodeReport } from './report.ts'
 
@@ -25,5 +26,21 @@ test('a node of an earlier release is shown by what the others tell', () => {
 test('what a silent node said last does not count', () => {
   const silent = { ...c, isSilent: true }
   expect(waysOf(b, silent)).toEqual(['a b direct', 'a c down', 'b c down'])
-  expect(meshView(a, [silent]).nodes[1]).toMatchObject({ answers: false, role: 'voter', remarks: [] })
+  expect(meshView(a, [silent]).nodes[1]).toMatchObject({ answers: false, role: 'voter' })
+  expect(meshView(a, [silent]).warnings.map(({ text }) => text)).toEqual(['of a', 'c has fallen silent'])
+})
+
+test('a warning about the cluster is listed once, one about a node for each node, and acknowledged ones stay', () => {
+  const ofNode = { ...componentFailed('api', 'no port'), acknowledged: false }
+  const ofCluster = { ...ofNode, code: 'no-leader', subject: '', scope: 'cluster' as const, acknowledged: true }
+  const [first, second] = [a, b].map(({ name, report }) => ({
+    name,
+    report: { ...report!, warnings: [ofNode, { ...ofCluster, text: `as ${name} says it` }], expectedSilent: ['c'] },
+  }))
+  expect(meshView(first!, [second!, { ...c, isSilent: true }]).warnings).toMatchObject([
+    { code: 'component-failed', nodes: ['a'], severity: 'critical', acknowledged: false, remedy: ofNode.remedy },
+    { code: 'no-leader', nodes: ['a', 'b'], acknowledged: true },
+    { code: 'component-failed', nodes: ['b'] },
+    { code: 'node-silent', subject: 'c', nodes: [], acknowledged: true },
+  ])
 })

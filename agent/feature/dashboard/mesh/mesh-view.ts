@@ -1,4 +1,5 @@
 import type { MeshLink, MeshNode, MeshView } from '../model/protocol.ts'
+import { meshWarnings } from './mesh-warnings.ts'
 import type { NodeReport } from './report.ts'
 
 export interface ReceivedReport {
@@ -20,10 +21,11 @@ export function meshView(own: ReceivedReport, others: readonly ReceivedReport[])
     const { name, report } = node
     const answers = answering.has(node)
     const role = answers && quorum?.leader === name ? 'leader' : quorum?.voters.includes(name) ? 'voter' : 'learner'
-    return { name, role, answers, version: report?.version, remarks: (answers && report?.remarks) || [] }
+    return { name, role, answers, version: report?.version }
   })
   const links = all.flatMap((from, index) => all.slice(index + 1).flatMap((to) => between(from, to, answering) ?? []))
-  return { nodes, links }
+  const reporters = all.map((node) => ({ ...node, answers: answering.has(node) }))
+  return { nodes, links, warnings: meshWarnings(reporters, own.report?.expectedSilent ?? []) }
 }
 
 /** Undefined where neither end tells. */

@@ -75,7 +75,7 @@ export class MeshWatch {
     })
     const view = meshView({ name: nodeName, report: await ownReport() }, heard)
     // Figures change all the time, and links grow with the square of the nodes: of many they are told less often.
-    const shape = JSON.stringify([view.nodes, view.links.map(({ way }) => way)])
+    const shape = JSON.stringify([view.nodes, view.warnings, view.links.map(({ way }) => way)])
     if (this.#newest && shape === this.#told.shape && ++this.#told.looksAgo < others.length / 2) return this.#newest
     this.#told = { shape, looksAgo: 0 }
     this.#newest = Buffer.from(`${JSON.stringify(view)}\n`)

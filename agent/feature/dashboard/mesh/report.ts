@@ -1,6 +1,7 @@
 import { hostAddresses } from '../../../cluster/own-addresses.ts'
+import { nodeSilent } from '../../../cluster/warnings.ts'
 import type { RunningNode } from '../../../framework/feature.ts'
-import type { NamedLink, QuorumStatus } from '../../../framework/status.ts'
+import type { NamedLink, NodeWarning, QuorumStatus } from '../../../framework/status.ts'
 import { networkWaysCall } from '../../../network/rpc.ts'
 
 export const heartbeatMs = 500
@@ -8,7 +9,12 @@ export const heartbeatMs = 500
 /** What a node tells of itself while somebody looks at the page of another. */
 export interface NodeReport {
   version: string
+  /** For older releases, which do not read `warnings`. */
   remarks: string[]
+  /** Absent in older releases. */
+  warnings?: NodeWarning[]
+  /** The nodes whose silence is acknowledged. */
+  expectedSilent?: string[]
   quorum?: Pick<QuorumStatus, 'leader' | 'voters'>
   /** Of its own devices: a node that is seen at another one is behind NAT. */
   addresses: string[]
@@ -26,6 +32,10 @@ export async function ownReport(parts: RunningNode): Promise<NodeReport> {
   return {
     version: status.version,
     remarks: [...unready, ...(status.remarks ?? [])],
+    warnings: status.warnings,
+    expectedSilent: status.acknowledgements
+      ?.filter(({ code }) => code === nodeSilent.kind.code)
+      .map(({ subject }) => subject),
     quorum: status.quorum && { leader: status.quorum.leader, voters: status.quorum.voters },
     addresses: hostAddresses(),
     links: (status.links ?? []).map(({ node, state, way, via, host, rttMs, lastError }) =>

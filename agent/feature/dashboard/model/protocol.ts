@@ -67,8 +67,20 @@ export interface MeshNode {
   answers: boolean
   /** Absent for a node that has not told of itself: it is away, or of an earlier release. */
   version?: string
-  /** In the words of `skein status`. */
-  remarks: string[]
+}
+
+/** A health warning. One from a node of an older release has no code, subject or remedy. */
+export interface MeshWarning {
+  /** Unique in the view. */
+  key: string
+  text: string
+  /** The nodes that report it; none for a silent node. */
+  nodes: string[]
+  severity: 'critical' | 'warning'
+  acknowledged: boolean
+  code?: string
+  subject?: string
+  remedy?: string
 }
 
 export interface MeshLink {
@@ -86,4 +98,5 @@ export interface MeshLink {
 export interface MeshView {
   nodes: MeshNode[]
   links: MeshLink[]
+  warnings: MeshWarning[]
 }

@@ -79,9 +79,9 @@ export const texts = {
     warnings: 'Latest warnings',
   },
   problems: {
-    silent: (node: string) => `Node ${node} does not answer`,
-    silentAdvice: 'Check its power and its network, then run skein status on it.',
-    saidBy: (nodes: string[]) => `From skein status on ${nodes.join(', ')}.`,
+    severities: { critical: 'Critical', warning: 'Warning' },
+    acknowledged: 'Acknowledged',
+    reportedBy: (nodes: string[]) => `Reported by ${nodes.join(', ')}`,
     notReady: (node: string) => `Node ${node} is not ready`,
     askNode: 'skein status on it says which part fails.',
     pressure: (message: string) => `Make room there, or its pods are evicted: ${message}`,

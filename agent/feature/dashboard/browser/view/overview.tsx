@@ -15,10 +15,11 @@ import { Icon } from '../widget/icon.tsx'
 import { Meter } from '../widget/indicators.tsx'
 import { Card, Failure, Heading } from '../widget/layout.tsx'
 import { NodeTable } from './node-table.tsx'
-import { nodeProblems, type Problem, workloadProblems } from './problems.ts'
+import { nodeProblems, type Problem, warningProblem, workloadProblems } from './problems.ts'
 
 const words = texts.overview
 const problemsAtFirst = 6
+const toneOrder = ['bad', 'warn', 'quiet']
 
 function Tile<Item>({
   title,
@@ -45,21 +46,23 @@ function Tile<Item>({
 /** `doubt`: why "all is well" cannot be said even without a problem. */
 function Verdict({ problems, doubt, scope }: { problems: Problem[]; doubt?: string; scope: string }) {
   const [count, setCount] = useState(problemsAtFirst)
-  const tone: Tone = problems[0]?.tone ?? (doubt ? 'quiet' : 'good')
+  const pending = problems.filter(({ tone }) => tone !== 'quiet')
+  const tone: Tone = pending[0]?.tone ?? (doubt ? 'quiet' : 'good')
   return (
     <Card>
       <div class={`verdict ${tone}`} role="status">
-        <Icon name={problems.length > 0 ? 'alert' : doubt ? 'waiting' : 'well'} />
+        <Icon name={pending.length > 0 ? 'alert' : doubt ? 'waiting' : 'well'} />
         <div>
-          <h2>{problems.length > 0 ? words.needsYou(problems.length) : (doubt ?? words.allWell)}</h2>
+          <h2>{pending.length > 0 ? words.needsYou(pending.length) : (doubt ?? words.allWell)}</h2>
           <p>{scope}</p>
         </div>
       </div>
       <ul class="list">
-        {problems.slice(0, count).map(({ tone, what, advice, link }) => (
-          <li key={what} class={`problem ${tone}`}>
+        {problems.slice(0, count).map(({ tone, what, advice, link, details }) => (
+          <li key={`${what} ${details}`} class={`problem ${tone}`}>
             <a href={link}>{what}</a>
-            <p class="muted">{advice}</p>
+            {advice && <p class="muted">{advice}</p>}
+            {details && <p class="muted">{details}</p>}
           </li>
         ))}
         {problems.length > count && (
@@ -80,8 +83,12 @@ export function Overview() {
   const { workloads, podList, isLoading, error } = useWorkloads(namespace)
   const members = mesh.view?.nodes ?? []
   const ofWorkloads = useMemo(() => (isLoading ? [] : workloadProblems(workloads, podList.rows)), [workloads])
-  const problems = [...nodeProblems(members, nodeList.rows), ...ofWorkloads]
-  problems.sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'))
+  const problems = [
+    ...(mesh.view?.warnings ?? []).map(warningProblem),
+    ...nodeProblems(members, nodeList.rows),
+    ...ofWorkloads,
+  ]
+  problems.sort((a, b) => toneOrder.indexOf(a.tone) - toneOrder.indexOf(b.tone))
   const isLooking = isLoading || podList.isLoading || nodeList.isLoading || !(mesh.view ?? mesh.error)
   const doubt = isCutOff || error ? words.unknown : isLooking ? words.looking : undefined
   const voters = members.filter(({ role }) => role !== 'learner')

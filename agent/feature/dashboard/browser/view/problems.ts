@@ -1,6 +1,6 @@
 /** What hurts, and what to do. Pure. */
 
-import type { MeshNode } from '../../model/protocol.ts'
+import type { MeshNode, MeshWarning } from '../../model/protocol.ts'
 import { conditionsOf, holds, toneOf } from '../../model/workload.ts'
 import type { Row } from '../cluster/collection.ts'
 import type { Workload } from '../cluster/workloads.ts'
@@ -8,29 +8,39 @@ import { linkTo, linkToObject } from '../state/route.ts'
 import { texts } from '../text/texts.ts'
 
 export interface Problem {
-  tone: 'bad' | 'warn'
+  /** `quiet`: an acknowledged warning. */
+  tone: 'bad' | 'warn' | 'quiet'
   what: string
   advice: string
   link: string
+  /** Of a health warning: its code, its severity and who reports it. */
+  details?: string
 }
 
 const words = texts.problems
 
+export function warningProblem({
+  text,
+  nodes,
+  severity,
+  acknowledged,
+  code,
+  subject,
+  remedy = '',
+}: MeshWarning): Problem {
+  const details = [
+    code && [code, subject].join(' ').trim(),
+    code && words.severities[severity],
+    acknowledged && words.acknowledged,
+    nodes.length > 0 && words.reportedBy(nodes),
+  ]
+  const tone = acknowledged ? 'quiet' : severity === 'critical' ? 'bad' : 'warn'
+  return { tone, what: text, advice: remedy, link: linkTo('mesh'), details: details.filter(Boolean).join(' · ') }
+}
+
 export function nodeProblems(members: MeshNode[], nodes: Row[]): Problem[] {
   const silent = members.filter(({ answers }) => !answers).map(({ name }) => name)
-  const found = silent.map(
-    (name): Problem => ({ tone: 'bad', what: words.silent(name), advice: words.silentAdvice, link: linkTo('mesh') }),
-  )
-  const remarks = members.flatMap(({ name, remarks }) => remarks.map((remark) => ({ name, remark })))
-  const failing = nodes
-    .flatMap(({ object }) => conditionsOf(object))
-    .flatMap(({ type, status, message = '' }) =>
-      type === 'HealthCheckFailing' && status === 'True' ? message.split('\n') : [],
-    )
-  for (const [what, said] of Map.groupBy(remarks, ({ remark }) => remark)) {
-    const tone = failing.includes(what) ? 'bad' : 'warn'
-    found.push({ tone, what, advice: words.saidBy(said.map(({ name }) => name)), link: linkTo('mesh') })
-  }
+  const found: Problem[] = []
   for (const { object } of nodes) {
     const name = object.metadata.name!
     if (silent.includes(name)) continue
