@@ -117,6 +117,12 @@ describe('help', () => {
     expect(out).toContain('  skein fruit remove\n')
   })
 
+  test('of a group shows the flags of its default subcommand only', async () => {
+    expect((await skein('help stock')).out).toContain('--basket <name>')
+    expect((await skein('help stock')).out).not.toContain('--color')
+    expect((await skein('help fruit')).out).not.toContain('--basket')
+  })
+
   test('lists the aliases of commands, and loads no command', async () => {
     expect(await skein('help')).toEqual({ status: 0, out: expect.stringContaining('fruit|produce'), err: '' })
   })

@@ -3,7 +3,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { StandIn } from '../../test/fixtures/command-line/stand-in.ts'
 import { commandsBelow, namesOf } from '../framework/command/command-tree.ts'
+import type { CommandModule } from '../framework/command.ts'
 import { runCommandLine } from './command-line.ts'
+import { pluginTable } from './kubectl-plugin.ts'
 import { declaredProgram } from './program.ts'
 import { commandTable } from './table.ts'
 
@@ -34,6 +36,16 @@ describe.each(leaves.map((command) => [command.path, command] as const))('skein 
       expect(effect).toMatch(/^[A-Z].*\.$/)
     }
   })
+})
+
+test('the examples of kubectl skein reach their handlers', async () => {
+  for (const { name, load } of pluginTable) {
+    const { command } = await load()
+    for (const example of Object.keys((command as CommandModule).examples!)) {
+      const { handler, err } = await standIn.invoke(pluginTable, wordsOf(example), true)
+      expect({ example, handler, err }).toEqual({ example, handler: [name], err: '' })
+    }
+  }
 })
 
 test('summaries are short, and fit into a list', () => {

@@ -5,7 +5,7 @@ import { runCommandLine } from '../../agent/cli/command-line.ts'
 import { optionsOf } from '../../agent/cli/flags/node-flags.ts'
 import { declaredProgram } from '../../agent/cli/program.ts'
 import { commandTable } from '../../agent/cli/table.ts'
-import { findCommand } from '../../agent/framework/command/command-tree.ts'
+import { commandsBelow, findCommand } from '../../agent/framework/command/command-tree.ts'
 import { readSource, root, sourceFiles } from './source-files.ts'
 
 const documents = [
@@ -89,9 +89,16 @@ test.each(documents)('flags and commands in the text of %s exist', async (docume
   }
 })
 
-test('the list of commands and the layout in CONTRIBUTING are whole', () => {
-  const named = shellLines('docs/commands.md').map((line) => wordsOf(line)[1])
-  expect(commandTable.filter(({ name }) => !named.includes(name))).toEqual([])
+test('the command reference has every command, subcommand and alias', async () => {
+  const commands = commandsBelow(await declaredProgram())
+  const lines = shellLines('docs/commands.md').map((line) => `${wordsOf(line).join(' ')} `)
+  const paths = commands.map(({ path }) => path)
+  expect(paths.filter((path) => !lines.some((line) => line.startsWith(`skein ${path} `)))).toEqual([])
+  const aliases = commands.flatMap((command) => command.aliases().map((alias) => command.path.replace(/\S+$/, alias)))
+  expect(aliases.filter((alias) => !readSource('docs/commands.md').includes(`\`skein ${alias}\``))).toEqual([])
+})
+
+test('the layout in CONTRIBUTING is whole', () => {
   const layout = /```\n(agent\/[\s\S]*?)```/.exec(readSource('CONTRIBUTING.md'))![1]!
   for (const area of ['agent', 'api', 'mesh', 'test']) {
     const begin = layout.search(new RegExp(`^${area}/`, 'm'))

@@ -69,6 +69,13 @@ describe.each(Object.keys(askers) as (keyof typeof askers)[])('%s', (shell) => {
     ['token list r', []],
     ['help token l', ['list']],
     ['hel', ['help']],
+    ['dash', ['dashboard']],
+    ['dashboard --li', ['--listen']],
+    ['backup sc', ['schedule']],
+    ['backup schedule --ev', ['--every']],
+    // Not the flags of `skein restore`.
+    ['snapshot restore --t', []],
+    ['monitoring board clu', ['cluster']],
     ['start --join x --rec', ['--recovery-key-file']],
     ['help unin', ['uninstall']],
     // As bash takes it apart; the others get it whole.

@@ -66,6 +66,10 @@ function declareGroup(command: DeclaredCommand, group: CommandGroup): void {
     const [firstExample] = Object.entries(subcommand.examples)
     if (firstExample) command.examples = { ...command.examples, [firstExample[0]]: firstExample[1] }
   }
+  const usual = findCommand(command, group.defaultSubcommand)
+  if (usual === undefined) return
+  // The default subcommand's flags work without a verb, so the group's help lists them.
+  command.configureHelp({ ...command.configureHelp(), visibleOptions: () => usual.createHelp().visibleOptions(usual) })
 }
 
 function helpAfterFlags(command: DeclaredCommand): string {
