@@ -5,6 +5,7 @@ import { runCommandLine, type Terminal } from './command-line.ts'
 import { commandTable } from './table.ts'
 
 const failing: CommandModule = {
+  examples: {},
   declare: (command) => void command.argument('[kind]').option('--data-dir <directory>', 'a flag'),
   run(flags, [kind]) {
     if (kind === 'plain') throw new Error('it broke')
@@ -21,7 +22,7 @@ const table: CommandEntry[] = [
     name: 'paint',
     summary: 'tells whether it may use colours',
     load: async () => ({
-      command: { declare() {}, run: (_f, _a, context) => void context.print(String(context.color)) },
+      command: { examples: {}, run: (_f, _a, context) => void context.print(String(context.color)) },
     }),
   },
 ]

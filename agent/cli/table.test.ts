@@ -41,7 +41,7 @@ describe.each(leaves.map((command) => [command.path, command] as const))('skein 
 test('the examples of kubectl skein reach their handlers', async () => {
   for (const { name, load } of pluginTable) {
     const { command } = await load()
-    for (const example of Object.keys((command as CommandModule).examples!)) {
+    for (const example of Object.keys((command as CommandModule).examples)) {
       const { handler, err } = await standIn.invoke(pluginTable, wordsOf(example), true)
       expect({ example, handler, err }).toEqual({ example, handler: [name], err: '' })
     }

@@ -30,7 +30,7 @@ export interface CommandModule<Flags = Record<string, unknown>> {
   /** Whole sentences that its help shows after the summary. */
   description?: string
   /** At least one. */
-  examples?: Examples
+  examples: Examples
   /** It runs until it is stopped, so a slow reader of its log must not block it. */
   isServer?: boolean
   /**
@@ -63,7 +63,6 @@ export interface CommandName {
  * A flag that only another subcommand of the group declares is a usage error, which names that subcommand.
  */
 export interface Subcommand<Flags = Record<string, unknown>> extends CommandName, CommandModule<Flags> {
-  examples: Examples
   /**
    * Flags of other subcommands, such as `--ttl`, that a release has accepted here without using them. They stay accepted and
    * hidden, `run` does not get them, and a line on standard error says that they have no effect.

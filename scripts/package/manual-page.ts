@@ -6,6 +6,11 @@ export function manualPage(program: Command, version: string): string {
   const commands = commandsBelow(program).flatMap(commandLines)
   return `${[
     `.TH SKEIN 8 "" "skein ${version}"`,
+    // No hyphenation and no justification: the text is full of flags and paths. groff 1.23 reads HY and AD.
+    '.nr HY 0',
+    '.ds AD l',
+    '.nh',
+    '.ad l',
     '.SH NAME',
     'skein \\- Kubernetes node: worker and control\\-plane peer at once',
     '.SH SYNOPSIS',

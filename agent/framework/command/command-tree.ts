@@ -51,7 +51,7 @@ export function declareCommand(command: DeclaredCommand, module: CommandModule |
   if ('subcommands' in module) declareGroup(command, module)
   else {
     module.declare?.(command)
-    command.examples = module.examples ?? {}
+    command.examples = module.examples
   }
   command.addHelpText('after', () => helpAfterFlags(command))
 }
