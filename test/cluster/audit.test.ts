@@ -80,6 +80,11 @@ test('a policy for the cluster holds on all nodes, and one that makes no sense i
   expect(text).not.toContain('silent')
 }, 120_000)
 
+test("every node validates the features' settings", async () => {
+  const create = ['-n', 'kube-system', 'create', 'configmap', 'skein-snapshots', '--from-literal=every=daily']
+  for (const node of [first, second]) await expect(node.kubectl(create)).rejects.toThrow('data[every]: Invalid value')
+}, 120_000)
+
 test('of a node that is away the events are missing, and it is said', async () => {
   await second.end('SIGTERM')
   const { exitCode, stdout, stderr } = await first.skein([
@@ -93,9 +98,4 @@ test('of a node that is away the events are missing, and it is said', async () =
   expect(stderr).toContain('the events of a node are missing')
   expect(stderr).toContain('s2')
   expect(linesOf(stdout)).toHaveLength(2)
-}, 120_000)
-
-test("every node validates the features' settings", async () => {
-  const create = ['-n', 'kube-system', 'create', 'configmap', 'skein-snapshots', '--from-literal=every=daily']
-  for (const node of [first, second]) await expect(node.kubectl(create)).rejects.toThrow('data[every]: Invalid value')
 }, 120_000)
