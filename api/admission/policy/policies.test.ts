@@ -112,6 +112,17 @@ test('how policies do is counted under upstream names', async () => {
   }
 })
 
+test('a policy that exceeds its cost budget is counted as out_of_budget', async () => {
+  // Each costs several hundred thousand: below the limit of one expression, and together above the policy's budget.
+  const validations = Array.from({ length: 40 }, () => ({
+    expression: '!object.data.text.contains(object.data.other)',
+  }))
+  await bind({ validations }, {}, 'costly')
+  const refused = await post(maps, map('a', { text: 'a'.repeat(7000), other: 'b'.repeat(7000) }))
+  expect(refused.body.message).toContain('running out of cost budget')
+  expect(await (await t.fetch('/metrics')).text()).toContain('policy_binding="costly-b",error_type="out_of_budget"')
+})
+
 test('rights may be asked for', async () => {
   const expression = "authorizer.group('').resource('nodes').check('delete').allowed()"
   await bind({ validations: [{ expression }, { expression: "authorizer.requestResource.check('get').allowed()" }] })
