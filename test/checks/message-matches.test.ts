@@ -6,7 +6,7 @@ import { productFiles } from './syntax.ts'
 /** For each file: how many matches it may have, and why a code cannot replace them. */
 const exceptions: Record<string, [count: number, why: string]> = {
   // The one decoder of a format that is stored, or that nodes of earlier releases send.
-  'agent/feature/alerts/alert.ts': [1, 'the ids of open alerts are derived from the sentences of earlier releases'],
+  'agent/feature/alerts/legacy-sentences.ts': [1, 'nodes of earlier releases send their warnings as sentences'],
   'agent/feature/history/api/obstacle-warning.ts': [1, 'an HTTP warning has only a text'],
   'agent/feature/history/model/operation-message.ts': [3, 'messages of operations in the replicated log'],
   'agent/feature/publish/annotations.ts': [1, 'the annotation skein.local/publish-status'],
@@ -40,7 +40,6 @@ const exceptions: Record<string, [count: number, why: string]> = {
 
   // Syntax and identifiers that contain a space.
   'agent/control/controller/certificate/signers.ts': [1, "Kubernetes' names of key usages"],
-  'agent/feature/alerts/receiver.ts': [1, 'PEM'],
   'agent/feature/dashboard/browser/cluster/collection.ts': [1, "Kubernetes' names of table columns"],
   'agent/feature/dashboard/model/kubeconfig.ts': [1, 'PEM'],
   'agent/feature/dashboard/server/dashboard-server.ts': [1, 'an HTTP header'],

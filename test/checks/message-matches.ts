@@ -42,6 +42,7 @@ export function findMessageMatches(files: ReadonlyMap<string, string>): MessageM
   })
   return candidates.flatMap(({ match, subject, literal, name, isSearch }) => {
     const wording = literal ?? exported.get(name) ?? ''
+    if (wording.startsWith('-----BEGIN ')) return []
     // Equality with a phrase is fine for the tag of a union type, such as `action.type === 'create pod'`.
     if (prose.test(wording) && (isSearch || textName.test(subject))) return [match]
     return sentenceName.test(subject) && (isSearch || /[a-z]{3}/i.test(wording)) ? [match] : []

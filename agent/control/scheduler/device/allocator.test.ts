@@ -8,7 +8,7 @@ import { AllocatedState } from './allocated-state.ts'
 import { allocationOf } from './allocation.ts'
 import { findDevices } from './allocator.ts'
 import { poolsOf } from './pools.ts'
-import { AllocationError, alternativesOf } from './request.ts'
+import { AllocationError, alternativesOf, SelectorRuntimeError } from './request.ts'
 
 interface Case {
   node: Node
@@ -59,4 +59,19 @@ test('a search among countless combinations is given up', () => {
     claims: [{ spec: { devices: { requests } } }],
   }
   expect(() => allocate(hopeless)).toThrow('timed out')
+})
+
+test('only a selector that fails on a device ends the attempt on all nodes, not one that does not compile', () => {
+  const pool = { name: 'p', generation: 1, resourceSliceCount: 1 }
+  const allocating = (expression: string) => () =>
+    allocate({
+      node: {},
+      given: [],
+      classes: [{ metadata: { name: 'any' }, spec: { selectors: [{ cel: { expression } }] } }],
+      slices: [{ spec: { driver: 'example.com', pool, allNodes: true, devices: [{ name: 'd' }] } }],
+      claims: [{ spec: { devices: { requests: [{ name: 'a', exactly: { deviceClassName: 'any', count: 1 } }] } } }],
+    })
+  expect(allocating("device.attributes['example.com'].missing == 1")).toThrow(SelectorRuntimeError)
+  expect(allocating('device.')).toThrow(AllocationError)
+  expect(allocating('device.')).not.toThrow(SelectorRuntimeError)
 })
