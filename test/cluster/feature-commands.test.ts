@@ -1,0 +1,81 @@
+/** The features' commands against a real node: each request passes the node's schema and reaches a registered handler. */
+
+import { afterAll, beforeAll, expect, test } from 'bun:test'
+import { join } from 'node:path'
+import { failureOf } from '../lab/failure.ts'
+import { Lab } from '../lab/lab.ts'
+import type { Server } from '../lab/server.ts'
+
+let lab: Lab
+let server: Server
+
+beforeAll(async () => {
+  lab = await Lab.forTest('commands')
+  server = await lab.server('s1', { flags: ['--dht', 'none'], images: [] })
+  await server.up()
+}, 300_000)
+afterAll(() => lab?.close(), 300_000)
+
+/** The JSON output of a command line that succeeds. */
+async function skein(line: string) {
+  return JSON.parse(await server.ask(...line.split(' '), '--output', 'json'))
+}
+
+const errorOf = async (line: string) => (await failureOf(skein(line))).message
+
+test('notify adds, lists, tests and removes a receiver', async () => {
+  expect(await skein('notify add chat --webhook http://127.0.0.1:9/ --after 1h')).toEqual({ name: 'chat' })
+  expect((await skein('notify list')).receivers).toMatchObject([{ name: 'chat', afterMs: 3_600_000 }])
+  expect(await errorOf('notify test other')).toContain('there is no receiver other')
+  expect(await skein('notify remove chat')).toEqual({ name: 'chat' })
+}, 120_000)
+
+test.each([
+  ['dashboard', 'dashboard close'],
+  ['page', 'page --close'],
+])(
+  'skein %s serves the dashboard until skein %s',
+  async (open, close) => {
+    const isServed = async () => (await server.host.run(['curl', '-sf', 'http://127.0.0.1:6480/'])).exitCode === 0
+    expect((await skein(`${open} --user ann --group shop`)).links[0]).toStartWith('http://127.0.0.1:6480/#/link/')
+    expect(await isServed()).toBe(true)
+    expect(await skein(close)).toEqual({ links: [] })
+    expect(await isServed()).toBe(false)
+  },
+  120_000,
+)
+
+test('backup changes only the given part of the schedule, and takes, checks and saves snapshots', async () => {
+  expect(await skein('backup schedule --every 6h')).toEqual({ every: '6h', keep: 7 })
+  const [{ name }] = (await skein('backup take')).snapshots
+  expect((await skein('snapshot list')).snapshots).toMatchObject([{ name }])
+  expect(await skein('backup check')).toMatchObject([{ name }])
+  expect((await skein('backup schedule --keep 1 --prune')).snapshots).toMatchObject([{ name }])
+  const file = join(server.directory, 'saved.snapshot')
+  expect(await skein(`backup save ${file} --plain`)).toEqual({ file, sizeBytes: Bun.file(file).size, isSealed: false })
+}, 120_000)
+
+test("certificate adds and removes a domain of the cluster's CA, by the verbs and by their aliases", async () => {
+  expect(await skein('certificate add-domain a.example.org')).toEqual({ domains: ['a.example.org'] })
+  expect(await skein('certificate allow b.example.org')).toEqual({ domains: ['a.example.org', 'b.example.org'] })
+  expect(await skein('certificate remove-domain a.example.org')).toEqual({ domains: ['b.example.org'] })
+  expect((await skein('certificate trust')).domains).toContain('b.example.org')
+  expect(await skein('certificate disallow b.example.org')).toEqual({ domains: [] })
+  expect(await skein('certificate list')).toEqual({ issuers: [], certificates: [] })
+  expect(await errorOf('certificate remove-issuer')).toContain('there is no issuer default')
+}, 120_000)
+
+test('pool adds and lists a pool', async () => {
+  const pool = { name: 'shop', addresses: ['192.168.77.240/30', '192.168.78.240/30'] }
+  expect(await skein('pool enable')).toEqual({})
+  expect(await skein(`pool add shop ${pool.addresses.join(' ')}`)).toEqual(pool)
+  expect((await skein('pool list')).pools).toMatchObject([pool])
+}, 120_000)
+
+test('publish, ingress and monitoring query the node', async () => {
+  expect((await skein('publish key')).key).toMatch(/^[0-9a-f]{64}$/)
+  expect(await errorOf('publish add service/web -n shop')).toContain('there is no service/web in the namespace shop')
+  expect(await skein('publish remove service/kubernetes')).toMatchObject({ status: 'not published' })
+  expect(await skein('ingress list')).toEqual([])
+  expect((await skein('monitoring -n shop')).items[0].metadata.namespace).toBe('shop')
+}, 120_000)
