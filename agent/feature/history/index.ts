@@ -1,2 +1,2 @@
 /** What other features may import of the history: its API's types and paths. The dashboard bundles this for browsers. */
-export * from './model/kinds.ts'
+export * from './shared/kinds.ts'

@@ -1,8 +1,8 @@
 import { listSchema, versionSchema } from '../../../../api/custom/version-schema.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import type { VirtualResource } from '../../../../api/server/verb/virtual.ts'
-import { historyGroup } from '../model/kinds.ts'
 import type { HistorySources } from '../model/query-context.ts'
+import { historyGroup } from '../shared/kinds.ts'
 import { schemas } from './schemas.ts'
 
 /**

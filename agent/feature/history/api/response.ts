@@ -3,7 +3,7 @@ import { badRequest } from '../../../../api/object/status.ts'
 import type { Call } from '../../../../api/server/request/call.ts'
 import { contentTypes } from '../../../../api/server/request/negotiation.ts'
 import { headersFor } from '../../../../api/server/response/respond.ts'
-import type { ObjectDiff } from '../model/kinds.ts'
+import type { ObjectDiff } from '../shared/kinds.ts'
 
 const maxAnswerBytes = 32_000_000
 

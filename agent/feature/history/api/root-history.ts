@@ -1,4 +1,10 @@
 import { type Exported, type ExportRequest, exported } from '../export/commits.ts'
+import { outlineOf } from '../model/origins.ts'
+import { Permissions, rootUser } from '../model/permissions.ts'
+import { type HistorySources, type QueryContext, queryContextOf } from '../model/query-context.ts'
+import { changesOf, described, operationAt } from '../query/operation.ts'
+import { coming, diff, type LogAnswer, type LogRequest, log } from '../query/queries.ts'
+import { reverse } from '../reversal/reversal.ts'
 import type {
   ComparisonSpec,
   ExplanationSpec,
@@ -8,13 +14,7 @@ import type {
   ReversalSpec,
   ReversalStatus,
   ShownOperation,
-} from '../model/kinds.ts'
-import { outlineOf } from '../model/origins.ts'
-import { Permissions, rootUser } from '../model/permissions.ts'
-import { type HistorySources, type QueryContext, queryContextOf } from '../model/query-context.ts'
-import { changesOf, described, operationAt } from '../query/operation.ts'
-import { coming, diff, type LogAnswer, type LogRequest, log } from '../query/queries.ts'
-import { reverse } from '../reversal/reversal.ts'
+} from '../shared/kinds.ts'
 import { explain } from '../why/why.ts'
 
 export interface ShowRequest {

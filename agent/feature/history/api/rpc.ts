@@ -1,6 +1,7 @@
 import { adminCall } from '../../../framework/admin-rpc.ts'
 import { type Field, type FieldsFor, field } from '../../../framework/request-schema.ts'
 import type { Exported, ExportRequest } from '../export/commits.ts'
+import type { LogAnswer, LogRequest } from '../query/queries.ts'
 import type {
   ComparisonSpec,
   ExplanationSpec,
@@ -12,8 +13,7 @@ import type {
   ReversalStatus,
   Scope,
   ShownOperation,
-} from '../model/kinds.ts'
-import type { LogAnswer, LogRequest } from '../query/queries.ts'
+} from '../shared/kinds.ts'
 import type { ShowRequest } from './root-history.ts'
 
 const moment: Field<Moment> = field.either(

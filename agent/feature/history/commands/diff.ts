@@ -1,5 +1,5 @@
-import { nameText, type ObjectDiff } from '../model/kinds.ts'
 import { momentForms } from '../model/moment.ts'
+import { nameText, type ObjectDiff } from '../shared/kinds.ts'
 import { onNode } from './history-command.ts'
 import { momentIn, plain } from './log.ts'
 

@@ -2,6 +2,7 @@ import { linesOf } from '../../../framework/admin-socket/client.ts'
 import { CommandError } from '../../../framework/command.ts'
 import { isObstacleWarning } from '../api/obstacle-warning.ts'
 import type { History, ShowRequest } from '../api/root-history.ts'
+import type { LogAnswer, LogRequest } from '../query/queries.ts'
 import {
   type ComparisonSpec,
   type ComparisonStatus,
@@ -13,8 +14,7 @@ import {
   type Operation,
   type ReversalSpec,
   type ReversalStatus,
-} from '../model/kinds.ts'
-import type { LogAnswer, LogRequest } from '../query/queries.ts'
+} from '../shared/kinds.ts'
 
 interface OperationList {
   metadata: { resourceVersion: string; continue?: string }

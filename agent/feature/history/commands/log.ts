@@ -1,7 +1,7 @@
 import { CommandError, usageStatus } from '../../../framework/command.ts'
-import type { LoggedOperation, Moment, ShownOperation } from '../model/kinds.ts'
 import { momentForms, momentOf } from '../model/moment.ts'
 import type { LogRequest } from '../query/queries.ts'
+import type { LoggedOperation, Moment, ShownOperation } from '../shared/kinds.ts'
 import { writeRepository } from './git-export.ts'
 import { onNode } from './history-command.ts'
 

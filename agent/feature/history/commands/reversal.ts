@@ -3,7 +3,7 @@ import { isatty } from 'node:tty'
 import type { Command } from 'commander'
 import { type CommandContext, CommandError } from '../../../framework/command.ts'
 import type { History } from '../api/root-history.ts'
-import { nameText, type ReversalSpec, type ReversalStatus } from '../model/kinds.ts'
+import { nameText, type ReversalSpec, type ReversalStatus } from '../shared/kinds.ts'
 import { diffText } from './diff.ts'
 import { plain } from './log.ts'
 

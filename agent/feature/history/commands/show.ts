@@ -1,5 +1,5 @@
 import { CommandError, usageStatus } from '../../../framework/command.ts'
-import type { ShownOperation } from '../model/kinds.ts'
+import type { ShownOperation } from '../shared/kinds.ts'
 import { diffText } from './diff.ts'
 import { onNode } from './history-command.ts'
 import { plain, reasonText } from './log.ts'

@@ -2,10 +2,10 @@ import type { TransactionHistory } from '../../../../mesh/store/replicated/trans
 import type { Revision } from '../../../../mesh/store/store.ts'
 import type { KeyRange } from '../../../../mesh/store/view/rows.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import type { ObjectDiff } from '../model/kinds.ts'
 import { closedSecret } from '../model/permissions.ts'
 import { type QueryContext, slicesOf } from '../model/query-context.ts'
 import { controllerOf, nameOf, parsedObject } from '../model/stored-object.ts'
+import type { ObjectDiff } from '../shared/kinds.ts'
 import { bareDiff, objectDiff, parsedDiff } from './shown-object.ts'
 
 interface Asked {

@@ -3,8 +3,8 @@ import { isEqualJson, isObject, type JsonObject } from '../../../../api/object/j
 import type { ApiObject } from '../../../../api/object/object.ts'
 import { resourcePrefix } from '../../../../api/resource/cache/key.ts'
 import { claimsAnnotation as portClaimsAnnotation } from '../../../../api/schema/service/port-claims.ts'
-import type { ObjectDiff } from '../model/kinds.ts'
 import { nameOf, parsedObject } from '../model/stored-object.ts'
+import type { ObjectDiff } from '../shared/kinds.ts'
 import { fieldDiff } from './field-diff.ts'
 
 export interface Showing {

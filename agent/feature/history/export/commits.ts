@@ -3,13 +3,13 @@ import type { Revision } from '../../../../mesh/store/store.ts'
 import type { KeyRange } from '../../../../mesh/store/view/rows.ts'
 import { changedObjects } from '../diff/differences.ts'
 import { exportedObject } from '../diff/shown-object.ts'
-import type { ObjectName, Scope, ShownOperation } from '../model/kinds.ts'
 import { isOfStatus, outlineOf } from '../model/origins.ts'
 import { type QueryContext, readAtOnce, slicesOf } from '../model/query-context.ts'
 import { assertKnown, rangesOf, rangesOfCluster } from '../model/scope.ts'
 import { isDerived, isReport, living, nameOf, parsedObject } from '../model/stored-object.ts'
 import { assertPast, described } from '../query/operation.ts'
 import { contentOf } from '../reversal/plan/content.ts'
+import type { ObjectName, Scope, ShownOperation } from '../shared/kinds.ts'
 
 export interface ExportRequest extends Scope {
   sinceMs?: number

@@ -1,4 +1,4 @@
-import type { ShownOperation } from '../model/kinds.ts'
+import type { ShownOperation } from '../shared/kinds.ts'
 import type { ExportedFile } from './commits.ts'
 
 // The stream that git-fast-import(1) reads. Text of users is in it with its length before it, or without what has a meaning there.

@@ -1,5 +1,5 @@
 import { durationMs } from '../../../framework/duration.ts'
-import type { Moment } from './kinds.ts'
+import type { Moment } from '../shared/kinds.ts'
 
 export const momentForms =
   'a revision, a duration such as -2h, or a time such as "yesterday 14:00" or "2026-01-31 08:00"'

@@ -7,7 +7,7 @@ import type { TransactionHistory } from '../../../../mesh/store/replicated/trans
 import { rangeBelow } from '../../../../mesh/store/view/operations.ts'
 import type { KeyRange } from '../../../../mesh/store/view/rows.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import type { Scope } from './kinds.ts'
+import type { Scope } from '../shared/kinds.ts'
 import type { QueryContext } from './query-context.ts'
 
 const maxObjects = 1000

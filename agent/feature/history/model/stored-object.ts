@@ -3,7 +3,7 @@ import type { ApiObject } from '../../../../api/object/object.ts'
 import { objectKey, parseKey } from '../../../../api/resource/cache/key.ts'
 import type { Registry } from '../../../../api/resource/registry.ts'
 import { parseApiVersion } from '../../../../api/schema/resource.ts'
-import type { ObjectName } from './kinds.ts'
+import type { ObjectName } from '../shared/kinds.ts'
 
 export type Owner = NonNullable<ApiObject['metadata']['ownerReferences']>[number]
 

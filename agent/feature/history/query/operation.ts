@@ -5,12 +5,12 @@ import type { Revision } from '../../../../mesh/store/store.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { bareDiff, objectDiff } from '../diff/shown-object.ts'
 import { pastWithCauses } from '../model/causes.ts'
-import type { Moment, ObjectDiff, ShownOperation } from '../model/kinds.ts'
 import { type Outline, subjectsOf } from '../model/origins.ts'
 import { closedSecret } from '../model/permissions.ts'
 import { type QueryContext, slicesOf } from '../model/query-context.ts'
 import { gitOpsTools, reasonsIn } from '../model/reason.ts'
 import { keyOf, nameOf, parsedObject } from '../model/stored-object.ts'
+import type { Moment, ObjectDiff, ShownOperation } from '../shared/kinds.ts'
 
 type HistoryStore = Pick<ReplicatedStore, 'past' | 'revision' | 'compacted'>
 

@@ -4,10 +4,10 @@ import type { Revision } from '../../../../mesh/store/store.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { differences } from '../diff/differences.ts'
 import { pastWithCauses } from '../model/causes.ts'
-import type { ComparisonSpec, LoggedOperation, ObjectDiff, Scope } from '../model/kinds.ts'
 import { type LogQuery, logOf, maxReadOperations } from '../model/log.ts'
 import { type QueryContext, slicesOf } from '../model/query-context.ts'
 import { assertKnown, rangesOf, rangesOfCluster } from '../model/scope.ts'
+import type { ComparisonSpec, LoggedOperation, ObjectDiff, Scope } from '../shared/kinds.ts'
 import { assertKept, assertPast, described, mayReadSome, revisionAt } from './operation.ts'
 
 export interface LogRequest extends Scope {

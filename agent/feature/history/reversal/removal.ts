@@ -1,6 +1,6 @@
 import type { Item } from '../../../../api/resource/cache/item.ts'
-import type { ObjectName } from '../model/kinds.ts'
 import { controllerOf, isDerived, keyOf, living, nameOf } from '../model/stored-object.ts'
+import type { ObjectName } from '../shared/kinds.ts'
 import { definitions } from './data/cluster-state.ts'
 import type { Plan, Step } from './plan/plan.ts'
 

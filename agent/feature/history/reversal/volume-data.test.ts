@@ -13,7 +13,7 @@ import {
   persistentvolumes as volumes,
 } from '../../../../api/schema/generated/resources.ts'
 import { messageOf } from '../../../../test/lab/failure.ts'
-import type { ReversalSpec } from '../model/kinds.ts'
+import type { ReversalSpec } from '../shared/kinds.ts'
 import {
   claim,
   ephemeralVolume,

@@ -12,7 +12,7 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import { Random } from '../../../../test/random/random.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import type { ReversalSpec } from '../model/kinds.ts'
+import type { ReversalSpec } from '../shared/kinds.ts'
 import {
   claim,
   ephemeralVolume,

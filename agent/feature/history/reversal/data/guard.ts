@@ -1,5 +1,5 @@
-import { nameText } from '../../model/kinds.ts'
 import { nameOf } from '../../model/stored-object.ts'
+import { nameText } from '../../shared/kinds.ts'
 import type { Plan, Step } from '../plan/plan.ts'
 import { volumes } from './cluster-state.ts'
 import { dataAtRisk, type Loss } from './data-loss.ts'
