@@ -35,12 +35,15 @@ afterAll(async () => {
   await lab?.close()
 })
 
-test("the overview shows a node's warning when it appears", async () => {
+test("the overview shows a node's warning when it appears, and when it is acknowledged", async () => {
   await visit.go('overview')
   const manifests = join(server.dataDirectory, 'manifests')
   mkdirSync(manifests, { recursive: true, mode: 0o700 })
   writeFileSync(join(manifests, 'broken.yaml'), 'kind: [')
   await visit.sees('broken.yaml')
+  await visit.sees('Correct or remove the file.', '.problem.warn')
+  await server.ask('status', '--acknowledge', 'manifest-invalid')
+  await visit.sees('Warning · Acknowledged · Reported by s1', '.problem.quiet')
 })
 
 test('the mesh view shows the leader', async () => {
