@@ -8,13 +8,22 @@ import { until } from '../lab/until.ts'
 
 const root = resolve(import.meta.dir, '../..')
 
-/** The lines of the shell example in a document that begins with this command, without their comments. */
-async function example(begin: string, document = 'README.md'): Promise<string[]> {
+/** The shell examples in a document. */
+async function blocksOf(document: string): Promise<string[]> {
   const text = await readFile(join(root, document), 'utf8')
-  const blocks = [...text.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, block]) => block!.trim())
-  const block = blocks.find((candidate) => candidate.startsWith(begin))
-  if (block === undefined) throw new Error(`${document} has no example that begins with ${begin}`)
+  return [...text.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, block]) => block!.trim())
+}
+
+/** Without their comments. */
+function linesOf(block: string): string[] {
   return block.split('\n').map((line) => line.replace(/\s+#.*/, ''))
+}
+
+/** The lines of the shell example in a document that begins with this command. */
+async function example(begin: string, document = 'README.md'): Promise<string[]> {
+  const block = (await blocksOf(document)).find((candidate) => candidate.startsWith(begin))
+  if (block === undefined) throw new Error(`${document} has no example that begins with ${begin}`)
+  return linesOf(block)
 }
 
 /**
@@ -58,7 +67,7 @@ describe('the commands of README and docs', () => {
   }, 300_000)
 
   test('every command', async () => {
-    const lines = await example('skein check          ', 'docs/commands.md')
+    const lines = (await blocksOf('docs/commands.md')).flatMap(linesOf)
     const first = servers[0]!
     const refused: Record<string, string> = {
       'skein start': `pid ${first.pid}`,
@@ -72,22 +81,34 @@ describe('the commands of README and docs', () => {
       'skein undo 48213': 'yet to come',
       'skein restore --to -2h -n shop': 'before the history',
       'skein publish add ingress/shop': 'there is no',
+      'skein publish remove ingress/shop': 'there is no',
       'skein images remove app:1': 'no such image',
+      'skein token remove 3f9a1c0b7d2e': 'no token',
+      'skein volumes manifest pvc-5d41402a': 'no such volume folder',
+      'skein certificate remove-issuer': 'default',
+      'skein snapshot restore ./skein.snapshot': first.dataDirectory,
+      // Nothing listens at the webhook's address.
+      'skein notify test chat': 'chat',
     }
-    for (const line of lines) {
-      // Shown above.
-      if (line === 'skein install' || line === 'skein rendezvous') continue
-      if (line === 'skein uninstall') await first.end('SIGTERM')
+    await Bun.write(join(home(first), 'chat-url'), 'http://127.0.0.1:9/hook')
+    // The tests above run install and rendezvous, add-issuer would contact Let's Encrypt, and the removals come last.
+    const notInOrder = /^skein (install|rendezvous|certificate add-issuer|node remove|uninstall)\b/
+    const unexpected: string[] = []
+    for (const line of lines.filter((each) => !notInOrder.test(each))) {
       const { exitCode, stdout, stderr } = await shell(line, first)
       const reason = refused[line]
-      expect([line, exitCode === 0, stderr]).toEqual([
-        line,
-        reason === undefined,
-        expect.stringContaining(reason ?? ''),
-      ])
-      if (line !== 'skein uninstall') expect([line, stdout + stderr]).not.toEqual([line, ''])
+      const isExpected =
+        reason === undefined ? exitCode === 0 && stdout + stderr !== '' : exitCode !== 0 && stderr.includes(reason)
+      if (!isExpected) unexpected.push(`${line}: exit status ${exitCode}: ${stderr || stdout}`)
     }
-    expect(lines.length).toBeGreaterThan(10)
+    expect(unexpected).toEqual([])
+    await runLines(
+      lines.filter((line) => line.startsWith('skein node remove')),
+      first,
+    )
+    await first.end('SIGTERM')
+    await runLines(['skein uninstall'], first)
+    expect(lines.length).toBeGreaterThan(50)
   }, 300_000)
 
   async function equip(server: Server): Promise<void> {
