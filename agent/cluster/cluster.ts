@@ -31,13 +31,16 @@ export interface OpenCluster {
 
 /** Opens the log and the state over it, and takes part in the cluster from then on. Works without a quorum. */
 export async function openCluster(options: ClusterOptions): Promise<OpenCluster> {
-  const { directory, place, mesh, log } = options
+  const { directory, assignment, mesh, log } = options
   const { links, consensus } = mesh
   mesh.setPeers(mesh.remembered.peers)
   // With others a lost log comes from them: a new one would be another cluster's, of the same name.
   // The last node of a cluster, founder or not, has nobody to wait for: it stops with advice.
   const wasBegun = hadLog(directory, options.keyring)
-  const operations = await consensus.open((place.isFounder || wasBegun) && mesh.remembered.peers.size === 0, wasBegun)
+  const operations = await consensus.open(
+    (assignment.isFounder || wasBegun) && mesh.remembered.peers.size === 0,
+    wasBegun,
+  )
   const { clock } = consensus
   const logger = log.child('store')
   const store = await ReplicatedStore.open({
@@ -52,10 +55,10 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
     checkpointReached: (checkpoint) => mesh.checksums.reached(checkpoint),
     failed: options.failed,
   })
-  const membership = await Membership.open({ store, peer: place.nodeName, clock, log: log.child('mesh') })
-  if (place.isFounder && membership.members.length === 0) {
+  const membership = await Membership.open({ store, peer: assignment.nodeName, clock, log: log.child('mesh') })
+  if (assignment.isFounder && membership.members.length === 0) {
     await membership.change('the cluster is made', () =>
-      admitFounder(membership, links.self, place.nodeName, clock.nowMs()),
+      admitFounder(membership, links.self, assignment.nodeName, clock.nowMs()),
     )
     // Nobody of an earlier release takes part, so nobody has to be waited for later. If it fails, the first who needs a level raises it.
     await operations.raiseFeatureLevel(knownFeatureLevel).catch((error: Error) => {
@@ -70,7 +73,7 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
   })
   const stopping = new AbortController()
   const leave = async () => {
-    const leaving = { place, file: directory.place, consensus, signal: stopping.signal }
+    const leaving = { assignment, file: directory.assignment, consensus, signal: stopping.signal }
     if (await leaveCluster(leaving)) options.removed()
   }
   const left = (error: Error) => options.failed(error)
@@ -82,7 +85,7 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
     file: directory.peers,
     removed: () => void leave().catch(left),
   })
-  if (place.removed === 'leaving' && membership.member(links.self) === undefined) void leave().catch(left)
+  if (assignment.removed === 'leaving' && membership.member(links.self) === undefined) void leave().catch(left)
   const absence = new Absence({
     membership,
     links,
@@ -103,9 +106,9 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
   return { store, membership, stop }
 }
 
-function joinService({ keyring, place, mesh, log }: ClusterOptions, membership: Membership) {
+function joinService({ keyring, assignment, mesh, log }: ClusterOptions, membership: Membership) {
   const { links, consensus } = mesh
-  const { clusterName, clusterDomain, clusterCidr, serviceCidr, nodeCidr } = place
+  const { clusterName, clusterDomain, clusterCidr, serviceCidr, nodeCidr } = assignment
   const settings: ClusterSettings = { clusterName, clusterDomain, clusterCidr, serviceCidr, nodeCidr }
   return new JoinService({
     keyring,

@@ -23,7 +23,7 @@ export type CoreOptions = MemberOptions & ValueOf<typeof networkFlags> & { worke
 /** What the options of network and worker are computed from, both when a node starts and when it is uninstalled. */
 export interface ComponentSources {
   options: CoreOptions
-  place: NodeAssignment
+  assignment: NodeAssignment
   directory: DataDirectory
   addresses: ClusterAddresses
   payload?: Payload
@@ -34,14 +34,14 @@ export interface ComponentSources {
 
 export function networkOptions({
   options,
-  place,
+  assignment,
   directory,
   addresses,
   payload,
   clock = systemClock,
   log,
 }: ComponentSources): Omit<NetworkOptions, 'client'> {
-  const { nodeName, clusterCidr, serviceCidr, nodeCidr, clusterDomain } = place
+  const { nodeName, clusterCidr, serviceCidr, nodeCidr, clusterDomain } = assignment
   return {
     nodeName,
     clusterCidr,
@@ -68,22 +68,22 @@ export function networkOptions({
 
 export function workerOptions({
   options,
-  place,
+  assignment,
   directory,
   addresses,
   payload,
   clock = systemClock,
   log,
 }: ComponentSources): Omit<WorkerOptions, 'client'> {
-  const { has: isInside } = new MeshAddresses(place)
+  const { has: isInside } = new MeshAddresses(assignment)
   return {
     ...options.worker,
-    nodeName: place.nodeName,
+    nodeName: assignment.nodeName,
     dataDirectory: directory.worker,
     payload,
     cniConfiguration: cniDirectoryOf(directory),
     podAddresses: join(directory.network, 'pod-addresses'),
-    clusterDns: { address: addresses.dns, domain: place.clusterDomain },
+    clusterDns: { address: addresses.dns, domain: assignment.clusterDomain },
     podCidr: addresses.podCidr,
     nodeAddress: addresses.node,
     externalAddresses: () => hostAddresses(isInside),

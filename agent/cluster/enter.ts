@@ -37,10 +37,10 @@ export interface EnterOptions {
 
 /** A node's place in its cluster, and what its peers hold. */
 export interface Entered {
-  place: NodeAssignment
+  assignment: NodeAssignment
   keyring: Keyring
   /** This start made the cluster. */
-  made?: CreatedCluster
+  created?: CreatedCluster
 }
 
 export interface CreatedCluster {
@@ -55,17 +55,17 @@ export interface CreatedCluster {
  */
 export async function enterCluster(enter: EnterOptions): Promise<Entered> {
   const { options, directory } = enter
-  const place = await readAssignment(directory.place)
+  const assignment = await readAssignment(directory.assignment)
   const keyring = await readPrivateFile(directory.keyring)
   const named = { flag: options.join.token, env: process.env }
-  if (place !== undefined && keyring !== undefined) {
-    if (place.removed === 'gone') throw new NodeRemovedError()
-    assertAgrees(options, place)
+  if (assignment !== undefined && keyring !== undefined) {
+    if (assignment.removed === 'gone') throw new NodeRemovedError()
+    assertAgrees(options, assignment)
     const present = parseKeyring(directory.keyring, keyring)
     // A token that lies about since the join does no harm; who names one now means it.
     const token = await namedToken(named)
-    if (token !== undefined) assertSameCluster(token, place, present)
-    return { place, keyring: present }
+    if (token !== undefined) assertSameCluster(token, assignment, present)
+    return { assignment, keyring: present }
   }
   await assertFreeSpace(directory.root)
   const token = await findToken({ ...named, installed: directory.joinToken, executable: process.execPath })
@@ -83,10 +83,10 @@ export function assertSameCluster({ text, from }: FoundToken, { clusterName }: N
 
 /** Makes a new cluster. A keyring alone is left by a start that was cut short: it is the cluster's. */
 async function found({ options, directory, log }: EnterOptions, stored: string | undefined): Promise<Entered> {
-  const place = firstAssignment(options)
+  const assignment = firstAssignment(options)
   if (stored !== undefined) {
-    await writeAssignment(directory.place, place)
-    return { place, keyring: parseKeyring(directory.keyring, stored), made: {} }
+    await writeAssignment(directory.assignment, assignment)
+    return { assignment, keyring: parseKeyring(directory.keyring, stored), created: {} }
   }
   const nowMs = systemClock.nowMs()
   if (!isPlausibleTime(nowMs)) {
@@ -104,11 +104,11 @@ async function found({ options, directory, log }: EnterOptions, stored: string |
   }
   // First: without it the keyring could not be taken back.
   if (recoveryKeyFile !== undefined) await writeNewSecret(recoveryKeyFile, `${recoveryKey!.text}\n`)
-  const created = await createKeyring(place.clusterName, nowMs)
-  const keyring = recoveryKey === undefined ? created : { ...created, recoveryPublicKey: recoveryKey.publicKey }
+  const newKeyring = await createKeyring(assignment.clusterName, nowMs)
+  const keyring = recoveryKey === undefined ? newKeyring : { ...newKeyring, recoveryPublicKey: recoveryKey.publicKey }
   await writeKeyring(directory.keyring, keyring)
-  await writeAssignment(directory.place, place)
-  return { place, keyring, made: recoveryKeyFile === undefined ? { recoveryKey: recoveryKey?.text } : {} }
+  await writeAssignment(directory.assignment, assignment)
+  return { assignment, keyring, created: recoveryKeyFile === undefined ? { recoveryKey: recoveryKey?.text } : {} }
 }
 
 async function writeNewSecret(path: string, text: string): Promise<void> {
@@ -151,7 +151,7 @@ async function join(enter: EnterOptions, { text, from }: FoundToken): Promise<En
   }).finally(() => multicast.close())
   const { member, keyring, members } = joined
   const settings = joined.settings as ClusterSettings
-  const place: NodeAssignment = {
+  const assignment: NodeAssignment = {
     ...settings,
     format: 1,
     nodeName: member.name,
@@ -164,12 +164,12 @@ async function join(enter: EnterOptions, { text, from }: FoundToken): Promise<En
     rendezvous,
   })
   // The place first: a keyring without one would found a cluster at the next start.
-  await writeAssignment(directory.place, place)
+  await writeAssignment(directory.assignment, assignment)
   await writeKeyring(directory.keyring, keyring)
   await rm(directory.joinToken, { force: true })
   // A setting that is left from another cluster would otherwise stop the node at some later start, with nobody watching.
-  assertAgrees(options, place)
-  return { place, keyring }
+  assertAgrees(options, assignment)
+  return { assignment, keyring }
 }
 
 /** `host:port` of a WebSocket's URL. */

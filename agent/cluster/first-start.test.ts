@@ -38,7 +38,7 @@ function fill(name: string, ...files: string[]): void {
 async function enter(options: ReturnType<typeof optionsFor>): Promise<void> {
   const directory = dataDirectoryAt(options.dataDirectory)
   fill(directory.root.slice(root.length), 'node.json', 'keyring.json', 'place.json')
-  await recordEntry({ options, directory, place: placeOf('shop', 1, false), log: silentLogger })
+  await recordEntry({ options, directory, assignment: placeOf('shop', 1, false), log: silentLogger })
 }
 
 test('an interrupted first start or join goes on', async () => {

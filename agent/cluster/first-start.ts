@@ -17,8 +17,8 @@ export type Entry = 'resumes' | 'joins' | 'creates'
 type EntryOptions = Pick<MemberOptions, 'dataDirectory' | 'join' | 'configFile'>
 
 /** Whether the directory holds the keys of a cluster member. */
-export function isMember({ keyring, place }: DataDirectory): boolean {
-  return existsSync(keyring) && existsSync(place)
+export function isMember({ keyring, assignment }: DataDirectory): boolean {
+  return existsSync(keyring) && existsSync(assignment)
 }
 
 /** The log and the state that are in the directory. */
@@ -33,7 +33,7 @@ export function storedState({ operationsLog, view }: DataDirectory): string[] {
  */
 export async function plannedEntry(options: EntryOptions): Promise<Entry> {
   const directory = dataDirectoryAt(options.dataDirectory)
-  const { root, nodeKey, keyring, place } = directory
+  const { root, nodeKey, keyring, assignment } = directory
   // A restore or recovery that was interrupted brings its own keys.
   if (existsSync(join(dirname(directory.view), 'next', 'life.json'))) return 'resumes'
   const state = storedState(directory)
@@ -42,13 +42,13 @@ export async function plannedEntry(options: EntryOptions): Promise<Entry> {
     if (existsSync(nodeKey) || !state.includes(directory.operationsLog)) return 'resumes'
     throw new Error(missingFiles(directory, [nodeKey]))
   }
-  const missing = [keyring, place].filter((file) => !existsSync(file))
+  const missing = [keyring, assignment].filter((file) => !existsSync(file))
   if (state.length > 0 || innerRecord(root) !== undefined || existsSync(directory.servingCertificate)) {
     throw new Error(missingFiles(directory, missing))
   }
   const token = await tokenOf(options, directory)
   // A join writes the place before the keyring, and is repeated if it was interrupted in between.
-  if (token === undefined && existsSync(place)) throw new Error(missingFiles(directory, missing))
+  if (token === undefined && existsSync(assignment)) throw new Error(missingFiles(directory, missing))
   // A new token is somebody's request to join. The one that the node always starts with is not.
   const stands = ({ tokenDigest }: NodeRecord) => !isToken(token) || tokenDigest === digestOf(token)
   const here = outerRecordsOf(root).find(([, record]) => stands(record))
@@ -94,17 +94,20 @@ export function hadLog(directory: DataDirectory, keyring: Keyring): boolean {
 export interface RecordSources {
   options: EntryOptions
   directory: DataDirectory
-  place: NodeAssignment
+  assignment: NodeAssignment
   log: Logger
 }
 
 /** Records that the node is in its cluster. A full or read-only disk is a warning: it must not keep the node from running. */
-export async function recordEntry({ options, directory, place, log }: RecordSources, hasLog?: true): Promise<void> {
+export async function recordEntry(
+  { options, directory, assignment, log }: RecordSources,
+  hasLog?: true,
+): Promise<void> {
   // A member needs no token, so one that cannot be read does not matter.
   const token = await tokenOf(options, directory).catch(() => undefined)
   const tokenDigest = isToken(token) ? digestOf(token) : undefined
   try {
-    await recordNode(directory.root, { ...place, configFile: options.configFile, tokenDigest, hasLog })
+    await recordNode(directory.root, { ...assignment, configFile: options.configFile, tokenDigest, hasLog })
   } catch (error) {
     log.warn('the node record cannot be written, so a missing data disk may be mistaken for a first start', {
       error: (error as Error).message,

@@ -57,7 +57,7 @@ export type MeshOptions = ValueOf<typeof meshFlags>
 
 /** The flags of a node as a member of its cluster. */
 export const memberFlags = flagGroup({
-  place: placeFlags,
+  assignment: placeFlags,
   dataDirectory: flag('--data-dir <directory>', {
     help: 'directory in which the node stores its data',
     default: defaultDataDirectory,

@@ -15,7 +15,7 @@ export class NodeRemovedError extends Error {
 const lookMs = 200
 
 export interface Leaving {
-  place: NodeAssignment
+  assignment: NodeAssignment
   /** Where the place is kept. */
   file: string
   consensus: { readonly status: Pick<ConsensusStatus, 'role'> }
@@ -26,10 +26,10 @@ export interface Leaving {
  * Resolves when a node that was taken out of its cluster may end for good. The leader hands its vote over first: where it is the only
  * one, nothing could be written without it. Written down, so that a restart goes on from there. False: stopped before.
  */
-export async function leaveCluster({ place, file, consensus, signal }: Leaving): Promise<boolean> {
-  if (consensus.status.role === 'leader') await writeAssignment(file, { ...place, removed: 'leaving' })
+export async function leaveCluster({ assignment, file, consensus, signal }: Leaving): Promise<boolean> {
+  if (consensus.status.role === 'leader') await writeAssignment(file, { ...assignment, removed: 'leaving' })
   while (consensus.status.role === 'leader' && !signal.aborted) await Bun.sleep(lookMs)
   if (signal.aborted) return false
-  await writeAssignment(file, { ...place, removed: 'gone' })
+  await writeAssignment(file, { ...assignment, removed: 'gone' })
   return true
 }

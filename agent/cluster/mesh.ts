@@ -213,8 +213,8 @@ interface Guests {
 }
 
 async function openTransports(sources: MeshSources, remembered: KnownPeers, guests: Guests): Promise<Opened> {
-  const { nodeKey, keyring, options, place } = sources
-  const { has: isInside } = new MeshAddresses(place)
+  const { nodeKey, keyring, options, assignment } = sources
+  const { has: isInside } = new MeshAddresses(assignment)
   const { listen, rendezvous, dht: asked, advertise } = options.mesh
   const log = sources.log.child('mesh')
   const keys = keyPair(Buffer.from(nodeKey.seed, 'hex'))

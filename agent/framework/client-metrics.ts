@@ -42,7 +42,7 @@ class Requests {
     )
   }
 
-  figures(): MetricSample[] {
+  metrics(): MetricSample[] {
     return [...this.#counts.figures(), ...this.#durations.figures()]
   }
 }
@@ -61,7 +61,7 @@ function componentOf(user: string): Component {
   return isLoop ? 'controller-manager' : 'apiserver'
 }
 
-export const clientMetrics = (component: Component): MetricSample[] => requests[component].figures()
+export const clientMetrics = (component: Component): MetricSample[] => requests[component].metrics()
 
 /** The same client of this user, with its requests counted. */
 export function countedClient(client: Client, user: string): Client {

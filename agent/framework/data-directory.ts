@@ -6,7 +6,7 @@ export interface DataDirectory {
   nodeKey: string
   keyring: string
   /** The node's place in its cluster. */
-  place: string
+  assignment: string
   /** A join token for the first start, left by `skein install`. */
   joinToken: string
   /** Members and where they were last reached. */
@@ -55,7 +55,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     root,
     nodeKey: below('identity', 'node.json'),
     keyring: below('identity', 'keyring.json'),
-    place: below('identity', 'place.json'),
+    assignment: below('identity', 'place.json'),
     joinToken: below('identity', 'join-token'),
     peers: below('identity', 'peers.json'),
     notified: below('identity', 'notified.json'),

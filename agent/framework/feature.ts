@@ -49,7 +49,7 @@ export type Started<Gives = unknown> = WarningSource & {
   /** Its handlers for calls from `skein` commands on this machine. */
   admin?: readonly AdminHandler[]
   /** Its samples for /metrics. */
-  figures?(): readonly MetricSample[]
+  metrics?(): readonly MetricSample[]
 }
 
 type StatusFields = Partial<Omit<NodeStatus, keyof WarningStatus>>
@@ -58,7 +58,7 @@ type StatusFields = Partial<Omit<NodeStatus, keyof WarningStatus>>
 export interface RunningNode {
   status(): Promise<NodeStatus>
   readonly warnings: WarningCollector
-  figures(): readonly MetricSample[]
+  metrics(): readonly MetricSample[]
   readonly admin: Pick<AdminRegistry, 'call'>
 }
 

@@ -101,8 +101,8 @@ export class RunningFeatures implements RunningNode {
     this.#board.set(name, 'failed', message)
   }
 
-  figures(): readonly MetricSample[] {
-    return [...this.#running.flatMap((part) => part.figures?.() ?? []), ...this.warnings.figures()]
+  metrics(): readonly MetricSample[] {
+    return [...this.#running.flatMap((part) => part.metrics?.() ?? []), ...this.warnings.metrics()]
   }
 
   /** A part that starts yet ends first: it works with those before it. */

@@ -18,7 +18,7 @@ const noPath = defineWarning(
 )
 
 const seriesOf = (collector: WarningCollector, name: string) =>
-  collector.figures().flatMap((one) => (one.name === name ? `${Object.values(one.labels!).join()} ${one.value}` : []))
+  collector.metrics().flatMap((one) => (one.name === name ? `${Object.values(one.labels!).join()} ${one.value}` : []))
 
 test('remarks and failures follow from the warnings, and an acknowledgement only marks its own', async () => {
   const collector = new WarningCollector(() => [
@@ -70,6 +70,6 @@ test('a source that hangs is asked once by scrapes, and never for the health che
   const collector = new WarningCollector(() => [])
   let calls = 0
   collector.add(undefined, { warnings: () => new Promise(() => calls++) })
-  for (let scrape = 0; scrape < 3; scrape++) collector.figures()
+  for (let scrape = 0; scrape < 3; scrape++) collector.metrics()
   expect([collector.failures(), calls]).toEqual([[], 1])
 })

@@ -72,7 +72,7 @@ export class WarningCollector {
   }
 
   /** A scrape cannot wait, so a source that answers asynchronously shows what it answered last, usually to the scrape before. */
-  figures(): MetricSample[] {
+  metrics(): MetricSample[] {
     const all = [...componentWarnings(this.#components()), ...this.#entries.flatMap(withoutWaiting)]
     const labels = this.#marked(all).map(({ code, subject, severity, acknowledged }) => ({
       code,

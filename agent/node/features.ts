@@ -31,7 +31,7 @@ export interface NodeContext extends NodeCalls {
   /** The manifests of all features. */
   features: readonly Feature[]
   /** The features that have started. */
-  parts: RunningFeatures
+  running: RunningFeatures
 }
 
 /** Everything that runs in a node, in start order. A new feature is a folder in `agent/feature` and a line here. */

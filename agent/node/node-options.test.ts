@@ -8,7 +8,7 @@ import { nodeOptions } from './node-options.ts'
 test('defaults', () => {
   expect<object>(nodeOptions({ name: 'node-1' })).toEqual({
     dataDirectory: '/var/lib/skein',
-    place: { nodeName: 'node-1' },
+    assignment: { nodeName: 'node-1' },
     listen: [{ host: '127.0.0.1', port: 6443 }],
     apiAddresses: [],
     worker: {

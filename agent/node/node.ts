@@ -11,26 +11,26 @@ import { DiskReserve } from './storage/disk-reserve.ts'
 
 /** A running node. */
 export interface Node {
-  news?: FirstSecrets
+  firstSecrets?: FirstSecrets
   /** Ends the agent in reverse order of its start; pods and their network stay up. */
   stop(): Promise<void>
 }
 
 /** Resolves when every part is ready. Rejects when one cannot start, or with the signal's reason. */
 export async function startNode(options: NodeOptions, log: Logger, calls: NodeCalls): Promise<Node> {
-  const parts = new RunningFeatures(new StatusBoard(log), calls.signal)
+  const running = new RunningFeatures(new StatusBoard(log), calls.signal)
   const aborted = new Promise<never>((_, reject) => {
     calls.signal.addEventListener('abort', () => reject(calls.signal.reason))
   })
   try {
     const directory = await openDirectory(options.dataDirectory, log)
-    const { news } = await Promise.race([
-      parts.start(nodeFeatures, { ...calls, options, directory, log, parts, features: nodeFeatures.features }),
+    const { firstSecrets } = await Promise.race([
+      running.start(nodeFeatures, { ...calls, options, directory, log, running, features: nodeFeatures.features }),
       aborted,
     ])
-    return { news, stop: () => parts.stop() }
+    return { firstSecrets, stop: () => running.stop() }
   } catch (error) {
-    await parts.stop()
+    await running.stop()
     throw error
   }
 }

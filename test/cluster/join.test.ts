@@ -169,7 +169,7 @@ async function refusal(server: Server, name: string, token: string, data = serve
   const line = stderr.trim().split('\n').at(-1) ?? ''
   expect({ exitCode, line }).toMatchObject({ exitCode: 1 })
   const directory = dataDirectoryAt(data)
-  expect([directory.keyring, directory.place].filter(existsSync)).toEqual([])
+  expect([directory.keyring, directory.assignment].filter(existsSync)).toEqual([])
   return line
 }
 

@@ -10,10 +10,10 @@ import { probeMachine } from '../../host/check/probe.ts'
 import { findingsTable } from '../../host/check/table.ts'
 
 /** The pod range of this node's cluster, or the default one before the node is in any. */
-async function clusterCidrOf(placeFile: string): Promise<string> {
+async function clusterCidrOf(assignmentFile: string): Promise<string> {
   // `skein start` reports a file that cannot be read.
-  const place = await readAssignment(placeFile).catch(() => undefined)
-  return place?.clusterCidr ?? '10.42.0.0/16'
+  const assignment = await readAssignment(assignmentFile).catch(() => undefined)
+  return assignment?.clusterCidr ?? '10.42.0.0/16'
 }
 
 export const command: CommandModule<{ dataDir: string }> = {
@@ -32,7 +32,7 @@ export const command: CommandModule<{ dataDir: string }> = {
       throw new CommandError(`--data-dir ${directories.root} cannot be made: ${(error as Error).message}`)
     }
     const parts = await checkPayload(directories.root, directories.payload, context.log)
-    const firewall = await checkFirewall(parts.payload, await clusterCidrOf(directories.place))
+    const firewall = await checkFirewall(parts.payload, await clusterCidrOf(directories.assignment))
     const machine = judgeMachine(await probeMachine(directories.root, parts.payload))
     const findings = [...parts.findings, ...machine, ...firewall]
     if (context.output === 'json') context.print(JSON.stringify(findings, undefined, 2))

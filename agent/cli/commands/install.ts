@@ -160,14 +160,15 @@ function assertDropInAgrees(
 /** What the node will do when it starts. Throws what would stop it. */
 async function checkedEntry(options: NodeOptions, givenToken: string | undefined): Promise<Entry> {
   const entry = await plannedEntry(options)
-  const place = entry === 'resumes' ? await readAssignment(dataDirectoryAt(options.dataDirectory).place) : undefined
-  if (place?.removed === 'gone') throw new CommandError(removedReason)
-  if (place !== undefined) assertAgrees(options, place)
-  if (place !== undefined && givenToken !== undefined) {
+  const assignment =
+    entry === 'resumes' ? await readAssignment(dataDirectoryAt(options.dataDirectory).assignment) : undefined
+  if (assignment?.removed === 'gone') throw new CommandError(removedReason)
+  if (assignment !== undefined) assertAgrees(options, assignment)
+  if (assignment !== undefined && givenToken !== undefined) {
     const { keyring } = dataDirectoryAt(options.dataDirectory)
     assertSameCluster(
       { text: givenToken, from: 'this command' },
-      place,
+      assignment,
       parseKeyring(keyring, readFileSync(keyring, 'utf8')),
     )
   }
@@ -182,9 +183,9 @@ async function checkedEntry(options: NodeOptions, givenToken: string | undefined
 async function recordMember(dataDirectory: string, configFile: string, log: Logger): Promise<void> {
   const directory = dataDirectoryAt(dataDirectory)
   // A damaged place is the node's to report, and no reason to refuse other settings.
-  const place = isMember(directory) ? await readAssignment(directory.place).catch(() => undefined) : undefined
+  const assignment = isMember(directory) ? await readAssignment(directory.assignment).catch(() => undefined) : undefined
   const options = { dataDirectory, configFile, join: { replace: false } }
-  if (place !== undefined) await recordEntry({ options, directory, place, log })
+  if (assignment !== undefined) await recordEntry({ options, directory, assignment, log })
 }
 
 function checkNewCluster(options: NodeOptions, previous: string, isDirectoryGiven: boolean, log: Logger): void {

@@ -53,7 +53,7 @@ export const command: CommandModule<NodeFlags> = {
         ended: (error) => stopping.abort(error),
       })
       notifySystemd('READY=1')
-      if (node.news !== undefined) context.print(newsText(node.news))
+      if (node.firstSecrets !== undefined) context.print(firstSecretsText(node.firstSecrets))
       await ended
       await node.stop()
     } catch (error) {
@@ -86,7 +86,7 @@ function failure(error: unknown): unknown {
   return error instanceof NodeRemovedError ? new CommandError(error.message, permanentFailure) : error
 }
 
-function newsText({ recoveryKey, joinToken }: NonNullable<Node['news']>): string {
+function firstSecretsText({ recoveryKey, joinToken }: NonNullable<Node['firstSecrets']>): string {
   const recovery = [
     'The recovery key of this cluster, shown this once. Keep it away from the servers: it opens snapshots.',
     '',

@@ -7,7 +7,7 @@ import { placeFlags } from './flags.ts'
 import { readAssignment, writeAssignment } from './node-assignment.ts'
 import { assertAgrees, firstAssignment } from './requested-assignment.ts'
 
-const nodeOptions = (given: GivenFlags) => ({ place: placeFlags.parse(given) })
+const nodeOptions = (given: GivenFlags) => ({ assignment: placeFlags.parse(given) })
 
 test('the first node takes the defaults where nothing was asked for', () => {
   expect(firstAssignment(nodeOptions({ name: 'node-1', clusterCidr: '10.50.0.0/16' }))).toEqual({
@@ -24,13 +24,13 @@ test('the first node takes the defaults where nothing was asked for', () => {
 })
 
 test('a later start may repeat what is so, and not say otherwise', () => {
-  const place = firstAssignment(nodeOptions({ name: 'node-1' }))
-  assertAgrees(nodeOptions({}), place)
-  assertAgrees(nodeOptions({ name: 'node-1', clusterCidr: '10.42.0.0/16' }), place)
-  expect(() => assertAgrees(nodeOptions({ clusterCidr: '10.50.0.0/16' }), place)).toThrow(
+  const assignment = firstAssignment(nodeOptions({ name: 'node-1' }))
+  assertAgrees(nodeOptions({}), assignment)
+  assertAgrees(nodeOptions({ name: 'node-1', clusterCidr: '10.42.0.0/16' }), assignment)
+  expect(() => assertAgrees(nodeOptions({ clusterCidr: '10.50.0.0/16' }), assignment)).toThrow(
     '--cluster-cidr 10.50.0.0/16: this node is in a cluster where it is 10.42.0.0/16',
   )
-  expect(() => assertAgrees(nodeOptions({ name: 'other' }), place)).toThrow('--name other')
+  expect(() => assertAgrees(nodeOptions({ name: 'other' }), assignment)).toThrow('--name other')
 })
 
 test('it is read back as it was written; a newer format is refused', async () => {
@@ -38,10 +38,10 @@ test('it is read back as it was written; a newer format is refused', async () =>
   try {
     const path = join(directory, 'place.json')
     expect(await readAssignment(path)).toBeUndefined()
-    const place = firstAssignment(nodeOptions({ name: 'node-1' }))
-    await writeAssignment(path, place)
-    expect(await readAssignment(path)).toEqual(place)
-    await writeAssignment(path, { ...place, format: 2 as 1 })
+    const assignment = firstAssignment(nodeOptions({ name: 'node-1' }))
+    await writeAssignment(path, assignment)
+    expect(await readAssignment(path)).toEqual(assignment)
+    await writeAssignment(path, { ...assignment, format: 2 as 1 })
     await expect(readAssignment(path)).rejects.toThrow('upgrade this node')
   } finally {
     rmSync(directory, { recursive: true })

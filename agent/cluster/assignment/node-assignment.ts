@@ -27,16 +27,17 @@ export interface NodeAssignment extends ClusterSettings {
 export async function readAssignment(path: string): Promise<NodeAssignment | undefined> {
   const text = await readPrivateFile(path)
   if (text === undefined) return undefined
-  let place: NodeAssignment
+  let assignment: NodeAssignment
   try {
-    place = JSON.parse(text)
+    assignment = JSON.parse(text)
   } catch {
     throw new Error(`${path} is damaged (no JSON): restore it, or start with an empty data directory`)
   }
-  if (place.format !== 1) throw new Error(`${path} has format ${place.format}, this build knows 1: upgrade this node`)
-  return place
+  if (assignment.format !== 1)
+    throw new Error(`${path} has format ${assignment.format}, this build knows 1: upgrade this node`)
+  return assignment
 }
 
-export function writeAssignment(path: string, place: NodeAssignment): Promise<void> {
-  return writePrivateFile(path, `${JSON.stringify(place, undefined, 2)}\n`)
+export function writeAssignment(path: string, assignment: NodeAssignment): Promise<void> {
+  return writePrivateFile(path, `${JSON.stringify(assignment, undefined, 2)}\n`)
 }

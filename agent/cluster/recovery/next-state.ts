@@ -16,11 +16,14 @@ import { type NodeAssignment, writeAssignment } from '../assignment/node-assignm
 /** What a node begins a new generation of its cluster with, beside the state. */
 export interface NextGeneration {
   keyring: Keyring
-  place: NodeAssignment
+  assignment: NodeAssignment
 }
 
-interface LifeFile extends NextGeneration {
+/** The content of `life.json`. Its keys are part of the data directory's format. */
+interface LifeFile {
   format: 1
+  keyring: Keyring
+  place: NodeAssignment
   /** Name of the folder that takes what is replaced. */
   before: string
 }
@@ -40,7 +43,7 @@ function placesOf({ view }: DataDirectory) {
  */
 export async function prepareNextState(
   directory: DataDirectory,
-  life: NextGeneration,
+  { keyring, assignment }: NextGeneration,
   makeView: (viewFile: string) => Promise<unknown>,
 ): Promise<void> {
   const { making, next } = placesOf(directory)
@@ -50,7 +53,12 @@ export async function prepareNextState(
   await createPrivateDirectory(making)
   try {
     await makeView(join(making, basename(directory.view)))
-    const file: LifeFile = { format: 1, ...life, before: new Date().toISOString().replace(/[:.]/g, '-') }
+    const file: LifeFile = {
+      format: 1,
+      keyring,
+      place: assignment,
+      before: new Date().toISOString().replace(/[:.]/g, '-'),
+    }
     await writePrivateFile(join(making, 'life.json'), `${JSON.stringify(file)}\n`)
   } catch (error) {
     await own.remove(making)
@@ -68,7 +76,7 @@ export async function activateNextState(directory: DataDirectory, logger: Logger
   const { next, before } = placesOf(directory)
   const text = await readPrivateFile(join(next, 'life.json'))
   if (text === undefined) return undefined
-  const { format, keyring, place, before: name } = JSON.parse(text) as LifeFile
+  const { format, keyring, place: assignment, before: name } = JSON.parse(text) as LifeFile
   if (format !== 1) throw new Error(`${next} has format ${format}, this build knows 1: upgrade this node`)
   const kept = join(before, name)
   const view = join(next, basename(directory.view))
@@ -78,7 +86,7 @@ export async function activateNextState(directory: DataDirectory, logger: Logger
     await rename(view, directory.view)
     await syncDirectory(dirname(directory.view))
   }
-  await writeAssignment(directory.place, place)
+  await writeAssignment(directory.assignment, assignment)
   await writeKeyring(directory.keyring, keyring)
   await writePrivateFile(directory.snapshotDue, '')
   // An order to recover, and peers, were for what is replaced.
@@ -90,15 +98,15 @@ export async function activateNextState(directory: DataDirectory, logger: Logger
     logger.warn('what this node had before is kept: remove it when it is no longer needed', { kept })
   for (const old of (await readdir(before).catch(() => [])).sort().slice(0, -keptStates))
     await own.remove(join(before, old))
-  return { keyring, place }
+  return { keyring, assignment }
 }
 
 /** Log and view move, keys and place are copied: a node without them would begin another cluster. */
-async function setAside({ operationsLog, view, keyring, place }: DataDirectory, kept: string): Promise<void> {
+async function setAside({ operationsLog, view, keyring, assignment }: DataDirectory, kept: string): Promise<void> {
   const old = [operationsLog, view, `${view}-wal`, `${view}-shm`].filter((path) => existsSync(path))
   if (old.length === 0) return
   await createPrivateDirectory(kept)
-  for (const path of [keyring, place]) if (existsSync(path)) await copyFile(path, join(kept, basename(path)))
+  for (const path of [keyring, assignment]) if (existsSync(path)) await copyFile(path, join(kept, basename(path)))
   for (const path of old) await move(path, join(kept, basename(path)))
   await syncDirectory(kept)
 }

@@ -27,7 +27,7 @@ const root = mkdtempSync(join(tmpdir(), 'skein-recover-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 const shared = { clock: systemClock, logger: silentLogger, seed: new Uint8Array(32).fill(7), cluster: 'k' }
-const place = placeOf('server-2', 1, false)
+const assignment = placeOf('server-2', 1, false)
 let directory: DataDirectory
 let keyring: Keyring
 let cases = 0
@@ -56,7 +56,7 @@ async function lostCluster(): Promise<number> {
 const handlers = (answers: boolean[]) =>
   recoveryHandlers({
     directory,
-    place,
+    assignment,
     keyring,
     log: silentLogger,
     revision: () => 5,
@@ -70,7 +70,7 @@ const recover = (answering: string[] = ['2']) =>
     id: '2',
     secret: secretOf('2'),
     directory,
-    place,
+    assignment,
     keyring,
     answering: async (voters) => voters.filter((voter) => answering.includes(voter)),
   })
@@ -93,7 +93,7 @@ test('from one of three voters the cluster goes on alone, with all that was ackn
   const recovered = (await recover())!
   expect(recovered.keyring.operations.generation).toBe(2)
   expect(await openKeyring(directory.keyring, 'home', 0)).toEqual(recovered.keyring)
-  expect(await readAssignment(directory.place)).toEqual({ ...place, isFounder: true })
+  expect(await readAssignment(directory.assignment)).toEqual({ ...assignment, isFounder: true })
   expect(await recover()).toBeUndefined()
 
   const { store, close } = await openAlone(2)

@@ -21,7 +21,7 @@ import { type RecoveryOutlook, recoverCall, recoveryOutlookCall, type VoterAnswe
 
 export interface RecoverySources {
   directory: DataDirectory
-  place: NodeAssignment
+  assignment: NodeAssignment
   keyring: Keyring
   /** Asks each voter, waiting a few seconds at most. */
   whoAnswers(): Promise<VoterAnswer[]>
@@ -37,16 +37,17 @@ interface RecoveryOrder {
 }
 
 export function recoveryHandlers(sources: RecoverySources): AdminHandler[] {
-  const { directory, place, keyring, whoAnswers, revision, log } = sources
+  const { directory, assignment, keyring, whoAnswers, revision, log } = sources
   const outlook = async (): Promise<RecoveryOutlook> => {
     const voters = await whoAnswers()
     const majorityAnswers = voters.filter(({ answers }) => answers).length > voters.length / 2
-    return { clusterName: place.clusterName, voters, majorityAnswers, revision: revision() }
+    return { clusterName: assignment.clusterName, voters, majorityAnswers, revision: revision() }
   }
   return [
     handle(recoveryOutlookCall, outlook),
     handle(recoverCall, async ({ clusterName }) => {
-      if (clusterName !== place.clusterName) throw new AdminRefusal('the cluster is not called that: nothing was done')
+      if (clusterName !== assignment.clusterName)
+        throw new AdminRefusal('the cluster is not called that: nothing was done')
       assertNoQuorum(await outlook())
       const order: RecoveryOrder = { format: 1, generation: keyring.operations.generation + 1 }
       await writePrivateFile(directory.recoveryOrder, `${JSON.stringify(order)}\n`)
@@ -91,7 +92,7 @@ export function assertNoQuorum({ voters, majorityAnswers }: RecoveryOutlook): vo
 export interface RecoveryOptions
   extends Pick<MemberLogOptions, 'seed' | 'secret' | 'cluster' | 'id' | 'clock' | 'logger'> {
   directory: DataDirectory
-  place: NodeAssignment
+  assignment: NodeAssignment
   keyring: Keyring
   /** Those of these voters that answer, this node included; waits a few seconds for most of them. */
   answering(voters: readonly string[]): Promise<readonly string[]>
@@ -103,7 +104,7 @@ export interface RecoveryOptions
  * and place as they are then, or undefined when nothing was asked for, or most voters answer. Goes on after a crash.
  */
 export async function recoverIfRequested(options: RecoveryOptions): Promise<NextGeneration | undefined> {
-  const { directory, place, keyring, logger } = options
+  const { directory, assignment, keyring, logger } = options
   const order = await readOrder(directory.recoveryOrder)
   if (order === undefined) return undefined
   const { generation } = order
@@ -122,7 +123,7 @@ export async function recoverIfRequested(options: RecoveryOptions): Promise<Next
   }
   const life: NextGeneration = {
     keyring: { ...keyring, operations: { ...keyring.operations, generation } },
-    place: { ...place, isFounder: true, removed: undefined },
+    assignment: { ...assignment, isFounder: true, removed: undefined },
   }
   const own = ownKeys(options)
   const drops = (key: string) => key.startsWith(stateKeys.all) && !own.has(key)
@@ -149,9 +150,9 @@ async function faultOf(options: RecoveryOptions): Promise<string | undefined> {
 }
 
 /** Of all members only this one stays. */
-function ownKeys({ id, place }: RecoveryOptions): Set<string> {
+function ownKeys({ id, assignment }: RecoveryOptions): Set<string> {
   const { member, name, number, addressesOf } = stateKeys
-  return new Set([member(id), name(place.nodeName), number(place.nodeNumber), addressesOf(id)])
+  return new Set([member(id), name(assignment.nodeName), number(assignment.nodeNumber), addressesOf(id)])
 }
 
 function logOf(options: RecoveryOptions) {

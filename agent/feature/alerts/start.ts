@@ -26,9 +26,9 @@ import {
 import { receiverSecrets } from './settings.ts'
 
 interface Needs {
-  parts: RunningNode
+  running: RunningNode
   directory: DataDirectory
-  place: NodeAssignment
+  assignment: NodeAssignment
   cluster: OpenCluster
   mesh: Mesh
   localApi: LocalApi
@@ -37,9 +37,9 @@ interface Needs {
 
 /** Sends alerts and keeps acknowledgements. It is idle while there are neither receivers nor acknowledgements. */
 export async function start({
-  parts,
+  running,
   directory,
-  place: { clusterName, nodeName },
+  assignment: { clusterName, nodeName },
   cluster,
   mesh,
   localApi,
@@ -51,12 +51,12 @@ export async function start({
   const stored = createInformer(client, secrets, { namespace, fieldSelector: `type=${type}`, log })
   const receivers = () => receiversOf(stored.list()).receivers
   const acknowledgements = new AcknowledgementStore(client, log, () => reconciler.wake())
-  parts.warnings.useAcknowledgements(nodeName, () => acknowledgements.list())
+  running.warnings.useAcknowledgements(nodeName, () => acknowledgements.list())
   let opened: Promise<Notifier> | undefined
   const load = async () => {
     const { Notifier } = await import('./notifier.ts')
     const peers = { links: mesh.links, tunnels: mesh.tunnels, members: () => cluster.membership.members }
-    const status = () => parts.status()
+    const status = () => running.status()
     return Notifier.open({
       clusterName,
       nodeName,
@@ -93,7 +93,7 @@ export async function start({
     store: acknowledgements,
     gather: async () => (await (await open()).gather()).responses,
     members: () => cluster.membership.members.map(({ name }) => name),
-    quorum: async () => (await parts.status()).quorum,
+    quorum: async () => (await running.status()).quorum,
     nowMs: () => mesh.consensus.clock.nowMs(),
   }
   return {

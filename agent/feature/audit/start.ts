@@ -14,7 +14,7 @@ interface Needs {
   options: ValueOf<typeof auditFlags>
   directory: DataDirectory
   mesh: Mesh
-  place: NodeAssignment
+  assignment: NodeAssignment
   log: Logger
 }
 
@@ -23,13 +23,13 @@ export async function start({
   options,
   directory,
   mesh,
-  place,
+  assignment,
   log,
 }: Needs): Promise<Started<{ auditFiles: AuditFiles }>> {
   const auditFiles = new AuditFiles(directory.audit, options.auditLimits, log.child('audit'))
   const { tunnels } = mesh
   serveEvents(tunnels, auditFiles)
-  const cluster = { tunnels, nodeName: place.nodeName, members: () => mesh.membership?.members ?? [] }
+  const cluster = { tunnels, nodeName: assignment.nodeName, members: () => mesh.membership?.members ?? [] }
   return {
     gives: { auditFiles },
     stop: () => auditFiles.stop(),

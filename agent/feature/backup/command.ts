@@ -223,13 +223,13 @@ async function restoreCluster(source: string, flags: RestoreFlags, context: Comm
     recoveryKey: key,
     logger: context.log.child('restore'),
   })
-  const { place, revision, generation, file } = restored
+  const { assignment, revision, generation, file } = restored
   const options = { dataDirectory, join: { replace: false } }
-  await recordEntry({ options, directory: dataDirectoryAt(dataDirectory), place, log: context.log })
+  await recordEntry({ options, directory: dataDirectoryAt(dataDirectory), assignment, log: context.log })
   context.print(
     context.output === 'json'
-      ? JSON.stringify({ dataDirectory, cluster: place.clusterName, revision, generation, file })
-      : `cluster ${place.clusterName} as of revision ${revision} is in ${dataDirectory}: start it by skein start; the nodes of before have to join again\nit was restored from ${file}`,
+      ? JSON.stringify({ dataDirectory, cluster: assignment.clusterName, revision, generation, file })
+      : `cluster ${assignment.clusterName} as of revision ${revision} is in ${dataDirectory}: start it by skein start; the nodes of before have to join again\nit was restored from ${file}`,
   )
 }
 

@@ -32,7 +32,7 @@ import { parseSchedule, scheduleByDefault, scheduleObject } from './scheduled/se
 interface Needs {
   options: ValueOf<typeof backupFlags>
   directory: DataDirectory
-  place: NodeAssignment
+  assignment: NodeAssignment
   keyring: Keyring
   mesh: Mesh
   cluster: OpenCluster
@@ -47,7 +47,7 @@ const firstPauseMs = { usual: 10 * 60_000, inUse: 10_000, restored: 0 }
 export async function start({
   options,
   directory,
-  place,
+  assignment,
   keyring,
   mesh,
   cluster,
@@ -63,7 +63,7 @@ export async function start({
   let keeper: SnapshotScheduler | undefined
   const open = async () => {
     const [{ SnapshotScheduler }] = await Promise.all([import('./scheduled/scheduler.ts'), schedules.synced()])
-    const sources = { store: cluster.store, keyring, place, clock: mesh.consensus.clock, log }
+    const sources = { store: cluster.store, keyring, assignment, clock: mesh.consensus.clock, log }
     const files = { folder: directory.snapshots, dueFile: directory.snapshotDue }
     const readSchedule = () => currentSchedule(client)
     keeper ??= new SnapshotScheduler({ ...sources, ...options.snapshots, ...files, peers, schedule, readSchedule })
@@ -86,7 +86,7 @@ export async function start({
     },
     status: () => keeper?.status ?? {},
     warnings: () => keeper?.warnings ?? [],
-    figures: () => figuresOf(keeper?.status.snapshots),
+    metrics: () => metricsOf(keeper?.status.snapshots),
     admin: [
       handle(takeSnapshotCall, async () => ({ name: await (await open()).take() })),
       handle(listSnapshotsCall, async () => (await open()).list()),
@@ -118,7 +118,7 @@ async function changeSchedule(client: Client, present: Record<string, string> | 
   return data
 }
 
-function figuresOf({ everyMs = Number.NaN, newest, checked = '', surplus = 0 }: SnapshotStatus = {}) {
+function metricsOf({ everyMs = Number.NaN, newest, checked = '', surplus = 0 }: SnapshotStatus = {}) {
   return [
     gauge('skein_snapshot_interval_seconds', 'Between two snapshots, by the schedule.', everyMs / 1000),
     gauge(

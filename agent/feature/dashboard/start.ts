@@ -16,27 +16,35 @@ import { dashboardNotServed } from './warnings.ts'
 
 interface Needs {
   directory: DataDirectory
-  place: NodeAssignment
+  assignment: NodeAssignment
   keyring: Keyring
   mesh: Mesh
   apiGateway: Gateway
-  parts: RunningNode
+  running: RunningNode
   log: Logger
 }
 
 /** The page for browsers. Nothing of it is loaded, and no port open, before `skein page` has asked for it. */
-export async function start({ directory, place, keyring, mesh, apiGateway, parts, log }: Needs): Promise<Started> {
+export async function start({
+  directory,
+  assignment,
+  keyring,
+  mesh,
+  apiGateway,
+  running,
+  log,
+}: Needs): Promise<Started> {
   const sources = {
     directory,
-    nodeName: place.nodeName,
-    clusterName: place.clusterName,
+    nodeName: assignment.nodeName,
+    clusterName: assignment.clusterName,
     authority: keyring.authority,
     gateway: apiGateway,
     tunnels: mesh.tunnels,
     clock: mesh.consensus.clock,
     log: log.child('page'),
     members: () => mesh.membership?.members ?? [],
-    ownReport: () => ownReport(parts),
+    ownReport: () => ownReport(running),
   }
   reportStream.serve(mesh.tunnels, () => reportsAndHeartbeats(sources.ownReport))
   let loaded: Dashboard | undefined

@@ -20,7 +20,7 @@ interface Needs extends ComponentSources {
 /** The proxy for Ingresses and Gateways, from when the first one asks for it. Nothing waits for it. */
 export async function start({
   options,
-  place,
+  assignment,
   directory,
   payload,
   mesh,
@@ -35,8 +35,8 @@ export async function start({
     directory,
     payload,
     clock,
-    nodeName: place.nodeName,
-    serviceCidr: place.serviceCidr,
+    nodeName: assignment.nodeName,
+    serviceCidr: assignment.serviceCidr,
     network: networkAccess,
     client,
     reservedPorts: [...[...options.listen, options.mesh.listen].map(({ port }) => port), ...Object.values(ownPorts)],

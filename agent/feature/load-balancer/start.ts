@@ -33,7 +33,7 @@ export async function start(node: Needs): Promise<Started> {
     events,
     log,
     access: node.networkAccess,
-    nodeName: node.place.nodeName,
+    nodeName: node.assignment.nodeName,
     apiEndpoint: node.apiEndpoint,
     ownApiAddresses: node.options.apiAddresses,
     certify: node.certifyApi,

@@ -29,8 +29,8 @@ interface Needs extends ComponentSources {
 
 /** A page of figures for each program of Kubernetes that this node stands for, at the kubelet's port and through the API. */
 export async function start(node: Needs): Promise<Started> {
-  const { podStreams, apiMonitoring, addresses, place, ownPorts, log } = node
-  const text = (...figures: MetricSample[][]) => formatMetrics([...figures.flat(), ...processMetrics()])
+  const { podStreams, apiMonitoring, addresses, assignment, ownPorts, log } = node
+  const text = (...metrics: MetricSample[][]) => formatMetrics([...metrics.flat(), ...processMetrics()])
   podStreams.offer({
     metrics: async (ofWorker) => (await ofWorker()) + text(clientMetrics('kubelet')),
     'metrics/apiserver': () => apiMonitoring.text(),
@@ -38,32 +38,32 @@ export async function start(node: Needs): Promise<Started> {
     'metrics/controller-manager': () => text(queueMetrics(), clientMetrics('controller-manager')),
     'metrics/proxy': () => text(proxyMetrics()),
   })
-  const figures = () => [...nodeFigures(node), ...clientMetrics('apiserver'), ...processMetrics()]
+  const metrics = () => [...nodeMetrics(node), ...clientMetrics('apiserver'), ...processMetrics()]
   if (ownPorts.kubelet === undefined) {
     log.warn("another program has the kubelet's port 10250: this node's metrics are served through the API alone")
-    return { figures, admin: adminOf(node) }
+    return { metrics, admin: adminOf(node) }
   }
   const port = apiMonitoring.openKubeletPort({
     host: addresses.node,
     port: ownPorts.kubelet,
-    nodeName: place.nodeName,
+    nodeName: assignment.nodeName,
   })
-  return { figures, admin: adminOf(node), stop: () => port.stop() }
+  return { metrics, admin: adminOf(node), stop: () => port.stop() }
 }
 
 /** What `skein monitoring` has to know of the cluster. */
-function adminOf({ place, localApi }: Needs): AdminHandler[] {
+function adminOf({ assignment, localApi }: Needs): AdminHandler[] {
   return [
     handle(monitoringSetupCall, async ({ namespace }) => {
       const { operatedPrometheus } = await import('./installed.ts')
       const operated = await operatedPrometheus(localApi.client('system:apiserver'), namespace)
-      return { cluster: place.clusterName, operated }
+      return { cluster: assignment.clusterName, operated }
     }),
   ]
 }
 
 /** What the alerts go by that no other part tells. */
-function nodeFigures({ directory, keyring, apiMonitoring, mesh: { links, consensus } }: Needs): MetricSample[] {
+function nodeMetrics({ directory, keyring, apiMonitoring, mesh: { links, consensus } }: Needs): MetricSample[] {
   const linked = links.status().flatMap(({ peer, state }) => (state === 'connected' ? [peer] : []))
   const answering = consensus.status.configuration.voters.filter((key) => key === links.self || linked.includes(key))
   const end = (certificate: string, endMs: number) =>

@@ -55,10 +55,10 @@ export async function start(node: Needs): Promise<Started> {
       clock,
       log,
       events: new EventRecorder(client, clock, log),
-      nodeName: node.place.nodeName,
+      nodeName: node.assignment.nodeName,
       nodeAddress: node.addresses.node,
       runDirectory: node.directory.run,
-      serviceCidr: node.place.serviceCidr,
+      serviceCidr: node.assignment.serviceCidr,
       allowance: options.publishAllowance,
       rendezvous: () => rendezvousOf(node),
     })
@@ -76,7 +76,7 @@ export async function start(node: Needs): Promise<Started> {
     else if (!services.delete(key)) return
     saw(object)
   })
-  saw(access.nodes().find(({ metadata }) => metadata?.name === node.place.nodeName))
+  saw(access.nodes().find(({ metadata }) => metadata?.name === node.assignment.nodeName))
   const publishAdmin = () => import('./admin.ts')
   return {
     async stop() {

@@ -14,24 +14,24 @@ import { addIssuerCall, allowDomainCall, listCertificatesCall, removeIssuerCall,
 
 interface Needs {
   keyring: Keyring
-  place: NodeAssignment
+  assignment: NodeAssignment
   mesh: Mesh
   localApi: LocalApi
   log: Logger
 }
 
 /** Certificates for Ingresses and Gateways, got and renewed by the leader. */
-export async function start({ keyring: { authority }, place, mesh, localApi, ...node }: Needs): Promise<Started> {
+export async function start({ keyring: { authority }, assignment, mesh, localApi, ...node }: Needs): Promise<Started> {
   const log = node.log.child('certificates')
   const client = localApi.client('system:skein:certificates')
   const members = () => mesh.membership?.members ?? []
   const nodeNames = () => members().map(({ name }) => name)
   const linkedAddresses = () =>
-    linkedMembers({ links: mesh.links, members }).map(({ number }) => clusterAddresses(place, number).node)
+    linkedMembers({ links: mesh.links, members }).map(({ number }) => clusterAddresses(assignment, number).node)
   const options = {
     client,
     authority,
-    clusterDomain: place.clusterDomain,
+    clusterDomain: assignment.clusterDomain,
     nodeNames,
     linkedAddresses,
     clock: mesh.consensus.clock,
@@ -50,7 +50,7 @@ export async function start({ keyring: { authority }, place, mesh, localApi, ...
   return {
     runnables: [{ runsOn: 'leader', client, log, start: startOnLeader }],
     warnings: () => running?.controller?.warnings ?? [],
-    figures: () =>
+    metrics: () =>
       [...(running?.controller?.endsMs ?? [])].map(([certificate, endMs]) =>
         gauge('skein_certificate_expiration_timestamp_seconds', 'When a certificate ends.', endMs / 1000, {
           certificate,

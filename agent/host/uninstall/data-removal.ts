@@ -11,8 +11,8 @@ const volumeName = /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 
 /** Whether a node has lived in this directory: what else it may hold is not ours to touch. */
 export function hasNode(directory: DataDirectory): boolean {
-  const { root, nodeKey, keyring, place, joinToken, servingCertificate, operationsLog, view } = directory
-  const identity = [nodeKey, keyring, place, joinToken, servingCertificate, join(root, recordName)]
+  const { root, nodeKey, keyring, assignment, joinToken, servingCertificate, operationsLog, view } = directory
+  const identity = [nodeKey, keyring, assignment, joinToken, servingCertificate, join(root, recordName)]
   return [...identity, join(operationsLog, 'CORESTORE'), view].some((path) => existsSync(path))
 }
 

@@ -70,15 +70,15 @@ async function removeParts(options: CoreOptions, directory: DataDirectory, log: 
     },
   )
   // A node that never got into a cluster may still have made its addresses.
-  const known = await readAssignment(directory.place).catch((error: Error) => {
+  const known = await readAssignment(directory.assignment).catch((error: Error) => {
     log.warn('where this node was is not known; its network is removed as that of a first node', {
       error: error.message,
     })
     return undefined
   })
-  const place = known ?? firstAssignment(options)
-  const addresses = clusterAddresses(place, place.nodeNumber)
-  const sources = { options, place, directory, addresses, payload, log }
+  const assignment = known ?? firstAssignment(options)
+  const addresses = clusterAddresses(assignment, assignment.nodeNumber)
+  const sources = { options, assignment, directory, addresses, payload, log }
   await endProxy(programDirectory(directory.network))
   await removeWorker({ ...workerOptions(sources), clock: systemClock })
   await removeNetwork(networkOptions(sources))

@@ -6,10 +6,10 @@ import type { RunningFeatures } from '../../framework/running-features.ts'
 /** Answers this machine's root with what the parts answer. */
 export async function start({
   directory,
-  parts,
+  running,
 }: {
   directory: DataDirectory
-  parts: RunningFeatures
+  running: RunningFeatures
 }): Promise<Started> {
-  return serveAdmin(directory.adminSocket, parts.admin, () => parts.starting)
+  return serveAdmin(directory.adminSocket, running.admin, () => running.starting)
 }

@@ -23,7 +23,7 @@ import { auditPolicyInvalid } from '../status/warnings.ts'
 interface Needs {
   options: MemberOptions
   directory: DataDirectory
-  place: NodeAssignment
+  assignment: NodeAssignment
   keyring: Keyring
   addresses: ClusterAddresses
   mesh: Mesh
@@ -32,7 +32,7 @@ interface Needs {
   /** Where it has to answer what is sent to its service address. */
   apiEndpoint: { host: string; port: number }
   localApi: LocalApi
-  parts: RunningNode
+  running: RunningNode
   log: Logger
 }
 
@@ -40,11 +40,11 @@ interface Needs {
 export async function start(
   node: Needs,
 ): Promise<Started<{ apiGateway: Gateway; certifyApi(hosts: string[]): Promise<void>; apiMonitoring: ApiMonitoring }>> {
-  const { options, place, directory, keyring, addresses, parts } = node
+  const { options, assignment, directory, keyring, addresses, running } = node
   const { clock } = node.mesh.consensus
   const log = node.log.child('api')
   const reachable = [addresses.apiService, addresses.node, ...options.listen.map(({ host }) => host)]
-  const names = apiServingNames(place.clusterDomain, reachable, place.nodeName)
+  const names = apiServingNames(assignment.clusterDomain, reachable, assignment.nodeName)
   const { authority } = keyring
   const { certificateLifetimeMs: lifetimeMs } = options
   const certificate = { path: directory.servingCertificate, authority, names, clock, log, lifetimeMs }
@@ -58,7 +58,7 @@ export async function start(
     clientAuthorities: [authority.certificatePem],
     authority,
     serviceAccountKeys: keyring.serviceAccountKeys,
-    issuer: `https://kubernetes.default.svc.${place.clusterDomain}`,
+    issuer: `https://kubernetes.default.svc.${assignment.clusterDomain}`,
     podStreams: node.podStreams,
     audit: node.auditFiles,
     socketDirectory: join(directory.run, 'api'),
@@ -67,7 +67,7 @@ export async function start(
   const server = await starting.catch((error) => {
     throw refusedAddress(error, '--listen')
   })
-  server.metrics.addSource(() => parts.figures())
+  server.metrics.addSource(() => running.metrics())
   const renewal = new CertificateRenewal(certificate, serving, server.serve)
   const stop = async () => {
     await renewal.stop()

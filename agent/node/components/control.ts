@@ -18,7 +18,7 @@ import type { OnLeader } from '../../framework/runnable.ts'
 interface Needs {
   keyring: Keyring
   addresses: ClusterAddresses
-  place: NodeAssignment
+  assignment: NodeAssignment
   mesh: Mesh
   localApi: LocalApi
   podStreams: NodePodStreams
@@ -28,7 +28,7 @@ interface Needs {
 
 /** Runs the scheduler and the controllers while this node leads. Each new leader first creates the default objects that are missing. */
 export async function start(node: Needs): Promise<Started> {
-  const { keyring, addresses, place, mesh, localApi, podStreams, log } = node
+  const { keyring, addresses, assignment, mesh, localApi, podStreams, log } = node
   const modules = await Promise.all(node.features.map((feature) => feature.controllers?.()))
   const featureControllers = modules.flatMap((module) => module?.controllers ?? [])
   const { consensus } = mesh
@@ -42,7 +42,7 @@ export async function start(node: Needs): Promise<Started> {
     const bootstrapped = bootstrapCluster(apiServer, addresses)
     // Nothing waits for it: after an upgrade it is one write for each service.
     bootstrapped
-      .then(() => ensureServiceCidr(apiServer, place.serviceCidr, consensus.clock.nowMs()))
+      .then(() => ensureServiceCidr(apiServer, assignment.serviceCidr, consensus.clock.nowMs()))
       .catch((error: unknown) =>
         log.info('addresses of services are not all told by objects yet', { error: String(error) }),
       )

@@ -27,7 +27,7 @@ export async function start({ directory, log }: { directory: DataDirectory; log:
   return {
     runnables: [{ runsOn: 'every-node', reconciler, firstDelayMs: 0 }],
     warnings: () => reserves.filter(({ state }) => state.isReleased).map((one) => diskReserveReleased(diskOf(one))),
-    figures: () =>
+    metrics: () =>
       reserves.map((reserve) => {
         const help = 'Space held back so that the node can start on a full disk.'
         return gauge('skein_disk_reserve_bytes', help, reserve.state.heldBytes, { path: diskOf(reserve) })

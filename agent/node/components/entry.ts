@@ -27,11 +27,11 @@ interface Needs {
 
 interface Identity {
   nodeKey: NodeKey
-  place: NodeAssignment
+  assignment: NodeAssignment
   keyring: Keyring
   addresses: ClusterAddresses
   /** Only when this start created the cluster. */
-  made?: CreatedCluster
+  created?: CreatedCluster
 }
 
 /** Who this node is, and in which cluster: the one it is in, joins or makes; recovered first where that was asked for. */
@@ -40,7 +40,7 @@ export async function start({ options, directory, log, signal }: Needs): Promise
   // Before the node looks who it is: a restore may have been cut short.
   await activateNextState(directory, log)
   const entered = await enterCluster({ options, directory, log, nodeKey, signal })
-  await recordEntry({ options, directory, log, place: entered.place })
+  await recordEntry({ options, directory, log, assignment: entered.assignment })
   const answering = (voters: readonly PeerKey[]) =>
     reachableVoters({ ...entered, options, directory, log, nodeKey }, voters)
   const recovered = await recoverIfRequested({
@@ -51,10 +51,10 @@ export async function start({ options, directory, log, signal }: Needs): Promise
     logger: log,
     answering,
   })
-  const { place, keyring } = recovered ?? entered
-  const addresses = clusterAddresses(place, place.nodeNumber)
+  const { assignment, keyring } = recovered ?? entered
+  const addresses = clusterAddresses(assignment, assignment.nodeNumber)
   return {
-    gives: { nodeKey, place, keyring, addresses, made: entered.made },
-    status: () => ({ node: place.nodeName, cluster: place.clusterName }),
+    gives: { nodeKey, assignment, keyring, addresses, created: entered.created },
+    status: () => ({ node: assignment.nodeName, cluster: assignment.clusterName }),
   }
 }

@@ -14,7 +14,7 @@ export interface FirstSecrets extends CreatedCluster {
 interface Needs {
   options: MemberOptions
   keyring: Keyring
-  made?: CreatedCluster
+  created?: CreatedCluster
   mesh: Mesh
   cluster: OpenCluster
 }
@@ -23,7 +23,7 @@ interface Needs {
 const firstToken = { ttlMs: 24 * 3600_000, uses: 16 }
 
 /** The first token, and the recovery key, for who has just made a cluster. */
-export async function start(node: Needs): Promise<Started<{ news?: FirstSecrets }>> {
-  if (node.made === undefined || !node.options.showsSecrets) return { gives: {} }
-  return { gives: { news: { ...node.made, joinToken: await createJoinToken(node, firstToken) } } }
+export async function start(node: Needs): Promise<Started<{ firstSecrets?: FirstSecrets }>> {
+  if (node.created === undefined || !node.options.showsSecrets) return { gives: {} }
+  return { gives: { firstSecrets: { ...node.created, joinToken: await createJoinToken(node, firstToken) } } }
 }

@@ -9,12 +9,12 @@ import { StoreHealth, storeCheckIntervalMs } from '../status/store-health.ts'
 
 /** Reads the store again and again, and gives the failing health checks of all parts to /metrics. */
 export async function start({
-  parts,
+  running,
   mesh: { consensus },
   cluster: { store },
   log,
 }: {
-  parts: RunningFeatures
+  running: RunningFeatures
   mesh: Mesh
   cluster: OpenCluster
   log: Logger
@@ -29,7 +29,7 @@ export async function start({
     const { commit, applied } = consensus.status
     storeHealth.note({ error, revision: store.revision, commit, applied })
     if (store.failure === undefined) return
-    if (!hasFailed) parts.fail('store', 'it has stopped')
+    if (!hasFailed) running.fail('store', 'it has stopped')
     hasFailed = true
     // As a leader it could run no controller, and nobody would notice that it is not ready.
     consensus.standDown()
@@ -45,8 +45,8 @@ export async function start({
     stop: async () => void reconciler.stop(),
     warnings: () => storeHealth.warnings,
     hasHealthChecks: true,
-    figures() {
-      const failures = parts.warnings.failures()
+    metrics() {
+      const failures = running.warnings.failures()
       const checks = new Map(failures.map(({ check, peer = '' }) => [`${check} ${peer}`, { check, peer }]))
       return [
         gauge('skein_health_checks_failing', 'Health checks that fail on this node.', failures.length),

@@ -13,7 +13,7 @@ import { nodePorts } from '../../network/services/frontend.ts'
 interface Needs {
   /** All of them, also those that start later. */
   features: readonly Feature[]
-  place: NodeAssignment
+  assignment: NodeAssignment
   addresses: ClusterAddresses
   mesh: Mesh
   cluster: OpenCluster
@@ -23,19 +23,22 @@ interface Needs {
 /** The Kubernetes API for this process; `api` serves it to others. */
 export async function start({
   features,
-  place,
+  assignment,
   addresses,
   mesh,
   cluster,
   log,
 }: Needs): Promise<Started<{ localApi: LocalApi }>> {
-  const checks = await loadSettingsChecks(features, { clusterDomain: place.clusterDomain, dnsAddress: addresses.dns })
+  const checks = await loadSettingsChecks(features, {
+    clusterDomain: assignment.clusterDomain,
+    dnsAddress: addresses.dns,
+  })
   const localApi = await startLocalApi({
     store: cluster.store,
     clock: mesh.consensus.clock,
     log: log.child('api'),
-    peer: place.nodeName,
-    ranges: { clusterCidr: place.serviceCidr, nodePorts },
+    peer: assignment.nodeName,
+    ranges: { clusterCidr: assignment.serviceCidr, nodePorts },
     checks,
   })
   const client = (user: string) => countedClient(localApi.client(user), user)

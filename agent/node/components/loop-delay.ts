@@ -4,5 +4,5 @@ import { eventLoopMetrics, LoopDelay } from '../metrics/loop-delay.ts'
 /** How late the process answers. */
 export async function start(): Promise<Started> {
   const loop = new LoopDelay()
-  return { stop: async () => loop.stop(), figures: () => eventLoopMetrics(loop.read()) }
+  return { stop: async () => loop.stop(), metrics: () => eventLoopMetrics(loop.read()) }
 }

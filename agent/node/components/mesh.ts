@@ -23,6 +23,6 @@ export async function start(node: Needs): Promise<Started<{ mesh: Mesh }>> {
     stop: () => mesh.stop(),
     status: () => ({ clusterTime: new Date(consensus.clock.nowMs()).toISOString(), links: named() }),
     warnings: () => [...linkWarnings(named()), ...(consensus.waitsForQuorum ? [logMissing()] : [])],
-    figures: () => linkMetrics(links.status(), (key) => mesh.nameOf(key)),
+    metrics: () => linkMetrics(links.status(), (key) => mesh.nameOf(key)),
   }
 }

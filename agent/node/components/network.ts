@@ -26,14 +26,14 @@ type Gives = Pick<Network, 'podStatus' | 'policiesStand'> & { networkAccess: Net
 
 /** Pods' network, services and DNS; it leads what is sent to the API's service to where the API listens. */
 export async function start(node: Needs): Promise<Started<Gives>> {
-  const { options, place, mesh, localApi, networkLinks } = node
+  const { options, assignment, mesh, localApi, networkLinks } = node
   const { membership, store } = node.cluster
   const network = await startNetwork({
     ...networkOptions({ ...node, clock: mesh.consensus.clock }),
-    client: localApi.client(`system:node:${place.nodeName}`),
+    client: localApi.client(`system:node:${assignment.nodeName}`),
     links: networkLinks,
     members: {
-      ranges: () => memberRanges(place, membership.members),
+      ranges: () => memberRanges(assignment, membership.members),
       onChange: (changed) => membership.onChange(changed),
     },
     isStoreStopped: () => store.failure !== undefined,
@@ -51,7 +51,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     warnings: () => [...network.warnings, ...probes.warnings()],
     hasHealthChecks: true,
     admin: networkAdmin(network, probes),
-    figures: () => [
+    metrics: () => [
       ...networkMetrics(network.counters(), network.ways()),
       ...Object.entries(network.refusedClaims).map(([kind, count]) =>
         gauge('skein_port_claims_refused', 'Services and pods that are refused a port or address.', count, { kind }),

@@ -9,24 +9,24 @@ import { maxPods } from '../../worker/node/node-object.ts'
 
 interface Needs {
   mesh: Mesh
-  place: NodeAssignment
+  assignment: NodeAssignment
   log: Logger
 }
 
 /** Logs, exec, attach and port-forward of pods wherever they run; those of this node once its runtime is there. */
-export async function start({ mesh, place, log }: Needs): Promise<Started<{ podStreams: NodePodStreams }>> {
-  const podStreams = new NodePodStreams(place.nodeName, kubeletConfiguration(place))
+export async function start({ mesh, assignment, log }: Needs): Promise<Started<{ podStreams: NodePodStreams }>> {
+  const podStreams = new NodePodStreams(assignment.nodeName, kubeletConfiguration(assignment))
   podStreams.join(mesh.tunnels, (name) => mesh.membership?.named(name)?.key, log.child('streams'))
   return { gives: { podStreams } }
 }
 
 /** The fields of a kubelet's configuration that say something here, as tools read them at `configz`. */
-function kubeletConfiguration(place: NodeAssignment): object {
+function kubeletConfiguration(assignment: NodeAssignment): object {
   return {
     kind: 'KubeletConfiguration',
     apiVersion: 'kubelet.config.k8s.io/v1beta1',
-    clusterDomain: place.clusterDomain,
-    clusterDNS: [clusterAddresses(place, place.nodeNumber).dns],
+    clusterDomain: assignment.clusterDomain,
+    clusterDNS: [clusterAddresses(assignment, assignment.nodeNumber).dns],
     maxPods,
     containerLogMaxSize: `${maxLogBytes / 2 ** 20}Mi`,
     containerLogMaxFiles: maxLogFiles,

@@ -10,7 +10,7 @@ import type { Started } from '../../framework/feature.ts'
 
 interface Needs {
   directory: DataDirectory
-  place: NodeAssignment
+  assignment: NodeAssignment
   keyring: Keyring
   mesh: Mesh
   cluster: OpenCluster

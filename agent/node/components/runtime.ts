@@ -10,7 +10,7 @@ import type { WorkerOptions } from '../../worker/worker.ts'
 import { storageMetrics } from '../metrics/storage.ts'
 
 interface Needs extends ComponentSources {
-  parts: RunningNode
+  running: RunningNode
   cluster: OpenCluster
   mesh: Mesh
   localApi: LocalApi
@@ -28,11 +28,11 @@ export async function start(node: Needs): Promise<Started> {
   const { consensus } = node.mesh
   const worker = await startWorker({
     ...workerOptions({ ...node, clock: consensus.clock }),
-    client: node.localApi.client(`system:node:${node.place.nodeName}`),
+    client: node.localApi.client(`system:node:${node.assignment.nodeName}`),
     clockSkewMs: () => consensus.status.skewMs,
     // With a stopped store the node cannot write that it is not ready: the leader does, when it hears of it no more.
     live: () => node.cluster.store.failure === undefined && consensus.live(),
-    failures: () => node.parts.warnings.failures(),
+    failures: () => node.running.warnings.failures(),
     tellsPrivateApart: () => consensus.status.featureLevel >= timeSetLevel,
     pageOfNode: (nodeName, path) => node.podStreams.nodePage(nodeName, path),
     signal: node.signal,
@@ -45,7 +45,7 @@ export async function start(node: Needs): Promise<Started> {
     stop: () => worker.stop(),
     status: async () => ({ pulls: await worker.pulls() }),
     warnings: () => [...ofCgroups, ...worker.warnings],
-    admin: workerAdmin(worker, node.place.nodeName),
-    figures: () => storageMetrics(worker),
+    admin: workerAdmin(worker, node.assignment.nodeName),
+    metrics: () => storageMetrics(worker),
   }
 }

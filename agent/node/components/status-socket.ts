@@ -6,10 +6,10 @@ import { serveStatus } from '../../framework/status.ts'
 /** Answers `skein status`, from the first moment. */
 export async function start({
   directory,
-  parts,
+  running,
 }: {
   directory: DataDirectory
-  parts: RunningFeatures
+  running: RunningFeatures
 }): Promise<Started> {
-  return serveStatus(directory.statusSocket, () => parts.status())
+  return serveStatus(directory.statusSocket, () => running.status())
 }

@@ -16,13 +16,17 @@ interface Needs extends MeshSources {
 
 /** The cluster's log and state, and this node's place among its members. */
 export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster }>> {
-  const { mesh, place, log, ended } = node
+  const { mesh, assignment, log, ended } = node
   const cluster = await openCluster({
     ...node,
     failed: ({ message }) => ended(new Error(`${message}; start it again when that is mended`)),
     removed: () => ended(new NodeRemovedError()),
   })
-  log.info('in the cluster', { cluster: place.clusterName, node: place.nodeName, number: place.nodeNumber })
+  log.info('in the cluster', {
+    cluster: assignment.clusterName,
+    node: assignment.nodeName,
+    number: assignment.nodeNumber,
+  })
   const { consensus, links } = mesh
   return {
     gives: { cluster },
@@ -32,6 +36,6 @@ export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster
     }),
     warnings: async () => clusterWarningsOf(consensus.status, cluster.membership, await whoAnswers({ mesh, cluster })),
     admin: [...adminHandlers({ ...node, cluster }), ...timeHandlers({ mesh, cluster })],
-    figures: () => storeMetrics(links.self, consensus.status, consensus.durations, cluster.store.durations),
+    metrics: () => storeMetrics(links.self, consensus.status, consensus.durations, cluster.store.durations),
   }
 }

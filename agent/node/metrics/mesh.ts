@@ -24,7 +24,7 @@ export function storeMetrics(
 function consensusFigures(self: PeerKey, consensus: ConsensusStatus): MetricSample[] {
   const { role, term, leader, configuration, elections, commit, applied, skewMs, featureLevel } = consensus
   const { voters, learners } = configuration
-  const figures = [
+  const metrics = [
     gauge('skein_raft_has_leader', 'Whether a leader is known: 1 or 0.', leader === null ? 0 : 1),
     gauge('skein_raft_is_leader', 'Whether this node leads: 1 or 0.', role === 'leader' ? 1 : 0),
     gauge('skein_raft_is_voter', 'Whether this node votes: 1 or 0.', voters.includes(self) ? 1 : 0),
@@ -38,7 +38,7 @@ function consensusFigures(self: PeerKey, consensus: ConsensusStatus): MetricSamp
     gauge('skein_feature_level', 'What a node must understand to take part.', featureLevel),
   ]
   const skew = "How far the machine's clock is ahead of cluster time."
-  return skewMs === undefined ? figures : [...figures, gauge('skein_clock_skew_seconds', skew, skewMs / 1000)]
+  return skewMs === undefined ? metrics : [...metrics, gauge('skein_clock_skew_seconds', skew, skewMs / 1000)]
 }
 
 /** Of the links to the other nodes; by the begin of their keys where they have no name yet. Pure. */
@@ -47,14 +47,14 @@ export function linkMetrics(
   nameOf: (key: PeerKey) => string | undefined,
 ): MetricSample[] {
   return links
-    .flatMap((link) => figuresOf(nameOf(link.peer) ?? link.peer.slice(0, 16), link))
+    .flatMap((link) => metricsOf(nameOf(link.peer) ?? link.peer.slice(0, 16), link))
     .sort((one, other) => (one.name < other.name ? -1 : one.name > other.name ? 1 : 0))
 }
 
-function figuresOf(node: string, link: LinkStatus): MetricSample[] {
+function metricsOf(node: string, link: LinkStatus): MetricSample[] {
   const { state, way, rttMs, resentBytes, lostPackets } = link
   const labels = { node }
-  const figures = [
+  const metrics = [
     gauge('skein_link_connected', 'Whether the link to a node stands: 1 or 0.', state === 'connected' ? 1 : 0, {
       node,
       way: way ?? 'none',
@@ -64,12 +64,12 @@ function figuresOf(node: string, link: LinkStatus): MetricSample[] {
     counter('skein_link_way_changes_total', 'Changes of the way to a node, losses included.', link.wayChanges, labels),
   ]
   if (rttMs !== undefined)
-    figures.push(gauge('skein_link_round_trip_seconds', 'Round trip to a node.', rttMs / 1000, labels))
+    metrics.push(gauge('skein_link_round_trip_seconds', 'Round trip to a node.', rttMs / 1000, labels))
   if (resentBytes !== undefined)
-    figures.push(counter('skein_link_resent_bytes_total', 'Sent once more on another way.', resentBytes, labels))
+    metrics.push(counter('skein_link_resent_bytes_total', 'Sent once more on another way.', resentBytes, labels))
   if (lostPackets !== undefined)
-    figures.push(gauge('skein_link_lost_packets', 'Packets that the present connection lost.', lostPackets, labels))
-  return figures
+    metrics.push(gauge('skein_link_lost_packets', 'Packets that the present connection lost.', lostPackets, labels))
+  return metrics
 }
 
 function durations(name: string, help: string, of: Durations): MetricSample[] {

@@ -27,19 +27,19 @@ export function networkMetrics(counters: NetworkCounters, ways: ReadonlyMap<stri
     ...Object.entries(services).map(([result, value]) => count('service_rules', rules, value, { result })),
     ...Object.entries(policies).map(([result, value]) => count('network_policy_rules', policyRules, value, { result })),
     ...[...ways]
-      .flatMap(([node, figures]) => wayFigures(node, figures))
+      .flatMap(([node, metrics]) => transportMetrics(node, metrics))
       .sort((one, other) => (one.name < other.name ? -1 : one.name > other.name ? 1 : 0)),
   ]
 }
 
-function wayFigures(node: string, { kind, isWorking, roundTripMs, loss }: TransportMetrics): MetricSample[] {
+function transportMetrics(node: string, { kind, isWorking, roundTripMs, loss }: TransportMetrics): MetricSample[] {
   const isUp = isWorking === false || kind === 'none' ? 0 : 1
-  const figures = [
+  const metrics = [
     gauge('skein_network_way', 'How packets get to a node: 1 when it answers.', isUp, { node, way: kind }),
   ]
   const help = 'Of probes that take the way of packets to a node.'
   if (roundTripMs !== undefined)
-    figures.push(gauge('skein_network_round_trip_seconds', help, roundTripMs / 1000, { node }))
-  if (loss !== undefined) figures.push(gauge('skein_network_loss_ratio', help, loss, { node }))
-  return figures
+    metrics.push(gauge('skein_network_round_trip_seconds', help, roundTripMs / 1000, { node }))
+  if (loss !== undefined) metrics.push(gauge('skein_network_loss_ratio', help, loss, { node }))
+  return metrics
 }

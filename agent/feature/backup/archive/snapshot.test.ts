@@ -23,7 +23,7 @@ import { placeOf } from '../test/place.ts'
 import { restoreSnapshot, writeSnapshot } from './snapshot.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-snapshot-'))
-const place = placeOf('server-7', 7, true)
+const assignment = placeOf('server-7', 7, true)
 let keyring: Keyring
 let recoveryKey: RecoveryKey
 let old: Opened
@@ -43,7 +43,10 @@ afterAll(async () => {
 /** Takes a snapshot the way the command does. */
 async function save(file: string, sealing: Keyring, plain: boolean): Promise<string> {
   const socket = join(root, 'admin.sock')
-  const served = serveAdmin(socket, new AdminRegistry(snapshotHandlers({ store: old.store, keyring: sealing, place })))
+  const served = serveAdmin(
+    socket,
+    new AdminRegistry(snapshotHandlers({ store: old.store, keyring: sealing, assignment })),
+  )
   try {
     await writeSnapshot(streamAdmin(socket, saveSnapshotCall, { plain }), file)
     return file
@@ -68,7 +71,12 @@ test('a cluster comes back from its snapshot alone, on a fresh server, in a new 
     ...keyring,
     operations: { ...keyring.operations, generation: 2 },
   })
-  expect(await readAssignment(paths.place)).toEqual({ ...place, nodeName: 'fresh', nodeNumber: 0, isFounder: true })
+  expect(await readAssignment(paths.assignment)).toEqual({
+    ...assignment,
+    nodeName: 'fresh',
+    nodeNumber: 0,
+    isFounder: true,
+  })
   const { store, close } = await openStore(directory, 2)
   expect(store.revision).toBe(old.store.revision + revisionGap)
   expect((await store.list('registry/')).entries).toHaveLength(50)
@@ -92,7 +100,7 @@ test('a cluster without a recovery key gives its secrets only when told so', asy
   expect(await messageOf(save(file, unsealed, false))).toContain('--plain')
   expect(existsSync(file) || existsSync(`${file}.new`)).toBe(false)
   await save(file, unsealed, true)
-  const { place: back } = await restore(file, join(root, 'plain'))
+  const { assignment: back } = await restore(file, join(root, 'plain'))
   expect(back.clusterName).toBe('home')
 }, 120_000)
 
@@ -154,12 +162,12 @@ async function killedRestore(file: string, life: string, last: number): Promise<
   const isKilled = (await Bun.spawn(command, { stdout: 'ignore', stderr: 'inherit' }).exited) !== 0
   const paths = dataDirectoryAt(directory)
   const taken = await activateNextState(paths, silentLogger)
-  if (taken === undefined && !existsSync(paths.place)) {
+  if (taken === undefined && !existsSync(paths.assignment)) {
     expect(lifeIn(directory)).toEqual(lifeIn(life))
     return 'old'
   }
   expect((await openKeyring(paths.keyring, 'home', 0)).operations.generation).toBe(2)
-  expect(await readAssignment(paths.place)).toMatchObject({ clusterName: 'home', nodeName: 'fresh' })
+  expect(await readAssignment(paths.assignment)).toMatchObject({ clusterName: 'home', nodeName: 'fresh' })
   const database = new Database(paths.view, { readonly: true })
   expect(database.query('SELECT count(*) AS count FROM entries').get()).toEqual({ count: 50 })
   database.close()

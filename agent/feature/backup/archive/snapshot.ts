@@ -23,7 +23,7 @@ import { type DecryptionKey, decryptSnapshot, isEncrypted } from './encryption.t
 export interface SnapshotSources {
   store: ReplicatedStore
   keyring: Keyring
-  place: NodeAssignment
+  assignment: NodeAssignment
 }
 
 /** The keyring in a snapshot, as JSON. */
@@ -34,14 +34,14 @@ export function snapshotImage(sources: SnapshotSources, plain: boolean): AsyncGe
   return encodeImage(sections(sources, plain))
 }
 
-async function* sections({ store, keyring, place }: SnapshotSources, plain: boolean): AsyncGenerator<Section> {
+async function* sections({ store, keyring, assignment }: SnapshotSources, plain: boolean): AsyncGenerator<Section> {
   const { recoveryPublicKey } = keyring
   if (recoveryPublicKey === undefined && !plain) {
     throw new AdminRefusal(
       'this cluster was made without a recovery key, so its keys would lie open in the snapshot: say --plain to take it so, and keep the file like a key',
     )
   }
-  const { clusterName, clusterDomain, clusterCidr, serviceCidr, nodeCidr } = place
+  const { clusterName, clusterDomain, clusterCidr, serviceCidr, nodeCidr } = assignment
   const settings = { clusterName, clusterDomain, clusterCidr, serviceCidr, nodeCidr }
   const about = { ...settings, generation: keyring.operations.generation, release: release.version }
   for await (const section of store.image(false, about)) {
@@ -92,7 +92,7 @@ export interface RestoreOptions {
 
 /** What came back, for the one who asked. */
 export interface Restored {
-  place: NodeAssignment
+  assignment: NodeAssignment
   revision: number
   generation: number
 }
@@ -107,33 +107,33 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
   const directory = dataDirectoryAt(options.dataDirectory)
   const finished = await activateNextState(directory, logger)
   if (finished !== undefined) {
-    const { clusterName } = finished.place
+    const { clusterName } = finished.assignment
     throw new Error(
       `an earlier restore into ${directory.root} had been cut short and is finished now: start it (cluster ${clusterName}), or choose an empty --data-dir`,
     )
   }
   await assertNoNode(directory)
   const { header, keyring } = await readSecrets(options)
-  const place = placeOf(header, nodeName)
+  const assignment = placeOf(header, nodeName)
   for (const path of [directory.root, dirname(directory.view)]) await createPrivateDirectory(path)
   const lock = await DirectoryLock.take(dirname(directory.view))
   try {
     const operations = { ...keyring.operations, generation: keyring.operations.generation + 1 }
-    await prepareNextState(directory, { place, keyring: { ...keyring, operations } }, async (viewFile) => {
+    await prepareNextState(directory, { assignment, keyring: { ...keyring, operations } }, async (viewFile) => {
       const drops = (key: string) => key.startsWith(stateKeys.all)
       await importImage(imageOf(options), { viewFile, logger, as: 'anew', drops })
       // One may have begun while the snapshot was read.
       await assertNoNode(directory)
     })
     await activateNextState(directory, logger)
-    return { place, revision: header.position.revision, generation: operations.generation }
+    return { assignment, revision: header.position.revision, generation: operations.generation }
   } finally {
     await lock.release()
   }
 }
 
 async function assertNoNode(directory: DataDirectory): Promise<void> {
-  for (const path of [directory.keyring, directory.place]) {
+  for (const path of [directory.keyring, directory.assignment]) {
     if (existsSync(path))
       throw new Error(
         `${directory.root} is that of a node already: choose an empty --data-dir, or run skein uninstall --state first, which keeps its volumes and images`,

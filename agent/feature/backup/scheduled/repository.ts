@@ -67,11 +67,11 @@ export class SnapshotRepository {
   }
 
   async holdings(afresh = false): Promise<Holdings> {
-    const { folder, place, destinations } = this.#options
+    const { folder, assignment, destinations } = this.#options
     const own = snapshotsAmong(await this.#files(), this.#mark)
     const { bavail, bsize } = await statfs(existsSync(folder) ? folder : dirname(folder))
     return {
-      node: place.nodeName,
+      node: assignment.nodeName,
       own,
       hasRoom: bavail * bsize > reserveBytes + 2 * (own[0]?.sizeBytes ?? 0),
       destinations: afresh

@@ -57,13 +57,13 @@ function clusterOf(count: number, schedule: Record<string, string> = {}, hasDest
   const removed: unknown[] = []
   const info = (message: string, fields?: object) => void (message === 'old snapshot removed' && removed.push(fields))
   const keepers = all.map((peers, number) => {
-    const place = placeOf(peers.links.self, number, false)
+    const assignment = placeOf(peers.links.self, number, false)
     const destinations = hasDestination && number === count - 1 ? [parseAddress(outside)] : []
-    const folder = join(directory, place.nodeName)
+    const folder = join(directory, assignment.nodeName)
     const keeper = new SnapshotScheduler({
       store: opened.store,
       keyring,
-      place,
+      assignment,
       clock,
       log: Object.assign(Object.create(log), { info }),
       peers,

@@ -281,7 +281,7 @@ export class SnapshotScheduler {
   }
 
   #ownOf({ all }: PlanInput): Holdings {
-    const own = all.find(({ node }) => node === this.#options.place.nodeName)
+    const own = all.find(({ node }) => node === this.#options.assignment.nodeName)
     if (own === undefined) throw new Error('this node is no member of the cluster')
     return own
   }

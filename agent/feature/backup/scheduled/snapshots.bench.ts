@@ -26,7 +26,7 @@ const keyring = await createKeyring('bench', Date.now())
 const stock = new SnapshotRepository({
   store,
   keyring,
-  place: placeOf('s1', 0, true),
+  assignment: placeOf('s1', 0, true),
   clock,
   log,
   folder: join(root, 'snapshots'),

@@ -21,9 +21,9 @@ export interface NodeReport {
   links: (Pick<NamedLink, 'node' | 'way' | 'via' | 'host' | 'rttMs' | 'lastError'> & { loss?: number })[]
 }
 
-export async function ownReport(parts: RunningNode): Promise<NodeReport> {
-  const status = await parts.status()
-  const ways = (await parts.admin.call(networkWaysCall)) ?? []
+export async function ownReport(running: RunningNode): Promise<NodeReport> {
+  const status = await running.status()
+  const ways = (await running.admin.call(networkWaysCall)) ?? []
   // The network's probes go all the time; a busy link has no need to ping, so its own round trip may be old.
   const probed = new Map(ways.map((way) => [way.node, way]))
   const unready = status.parts
