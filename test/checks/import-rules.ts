@@ -76,6 +76,9 @@ const below = (folder: string): string[] => agentOrder.slice(0, agentOrder.index
 const features = readdirSync(join(root, 'agent/feature')).map((name) => `agent/feature/${name}`)
 const featureIndexes = features.map((folder) => `${folder}/index.ts`)
 
+const browserSafe = ['api/object', 'api/schema']
+const viewApi = 'agent/feature/dashboard/browser/view-api.ts'
+
 /** The folders of api/. Each may import only those before it. */
 const apiOrder = [
   'object',
@@ -134,12 +137,13 @@ export const importRules: readonly ImportRule[] = [
   },
   ...agentOrder.map((from) => ({ from, to: [...ofAgent, ...below(from)] })),
   ...features.map((from) => ({ from, to: [...ofAgent, ...below('agent/feature'), ...featureIndexes] })),
-  // What runs in a browser.
-  { from: 'agent/feature/dashboard/model', to: ['api/object', 'api/schema'] },
-  {
-    from: 'agent/feature/dashboard/browser',
-    to: ['api/object', 'api/schema', 'agent/feature/dashboard/model', 'agent/feature/history/index.ts'],
-  },
+  // What runs in a browser. A feature's `shared` folder holds what both its view and its server code import.
+  { from: 'agent/feature/dashboard/model', to: browserSafe },
+  { from: 'agent/feature/dashboard/browser', to: [...browserSafe, 'agent/feature/dashboard/model'] },
+  ...features.flatMap((folder) => [
+    { from: `${folder}/shared`, to: browserSafe, packages: [] },
+    { from: `${folder}/view`, to: [...browserSafe, viewApi, `${folder}/shared`], packages: ['preact', 'preact/hooks'] },
+  ]),
   { from: 'api', to: ofApi },
   ...apiOrder.map((from, place) => ({ from, to: [...ofApi, ...apiOrder.slice(0, place)] })),
   { from: 'mesh', to: [] },

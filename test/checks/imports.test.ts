@@ -61,6 +61,19 @@ test('every way of naming a module counts', () => {
   for (const form of forms) expect(check('mesh/log/log.ts', form)).toHaveLength(1)
 })
 
+test.each([
+  ['history/view/index.tsx', '../../dashboard/browser/view-api.ts', true],
+  ['history/view/index.tsx', '../shared/kinds.ts', true],
+  ['history/view/index.tsx', '../../dashboard/browser/shell.tsx', false],
+  ['history/view/index.tsx', '../start.ts', false],
+  ['history/view/index.tsx', 'node:fs', false],
+  ['history/shared/kinds.ts', '../start.ts', false],
+  ['history/shared/kinds.ts', 'node:fs', false],
+  ['dashboard/browser/shell.tsx', '../../history/view/index.tsx', false],
+])('browser code: %s may import %s: %p', (file, target, isAllowed) => {
+  expect(check(`agent/feature/${file}`, `import { a } from '${target}'`)).toHaveLength(isAllowed ? 0 : 1)
+})
+
 test('consensus may not even import a package', () => {
   expect(check('mesh/raft/raft.ts', "import { b } from './log.ts'\n")).toEqual([])
   expect(check('mesh/raft/raft.ts', "import b4a from 'b4a'\n")).toHaveLength(1)

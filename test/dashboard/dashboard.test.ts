@@ -74,6 +74,30 @@ test('an edit in the YAML editor reaches the API', async () => {
   expect(await server.kubectl(['get', 'deployment/till', '-o', 'jsonpath={.spec.replicas}'])).toBe('0')
 })
 
+test("a feature's view is in the navigation and the palette, with its styles", async () => {
+  await visit.go('overview')
+  const entries = visit.page.locator('nav.side > a')
+  expect(await entries.allTextContents()).toEqual(expect.arrayContaining(['Overview', 'History', 'All kinds']))
+  await visit.keys('Control+k')
+  await visit.page.getByRole('option', { name: 'History', exact: true }).click()
+  await visit.sees(/till/, '.operation')
+  expect(visit.page.url()).toEndWith('#/history')
+  expect(await visit.page.evaluate('getComputedStyle(document.querySelector(".operation > summary")).display')).toBe(
+    'grid',
+  )
+})
+
+test("an object's history is a tab, and stays on its page after its deletion", async () => {
+  await server.kubectl(['create', 'configmap', 'hours'])
+  await visit.go('object/configmaps/default/hours')
+  await visit.page.locator('nav.tabs').getByText('History').click()
+  await visit.sees('admin', '.why')
+  expect(visit.page.url()).toEndWith('/hours/history')
+  await server.kubectl(['delete', 'configmap', 'hours'])
+  await visit.sees('It does not exist')
+  await visit.sees(/delete.*hours/, '.operation')
+})
+
 test('a browser without a session is asked to sign in', async () => {
   const stranger = await Visit.open(browser, visit.origin)
   await stranger.sees('Sign in to Skein')

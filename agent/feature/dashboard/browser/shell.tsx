@@ -5,24 +5,19 @@ import { useCollection } from './cluster/collection.ts'
 import { discover, namespaces, servedKinds } from './cluster/kinds.ts'
 import { requestNode, sessionSecret } from './cluster/request.ts'
 import { disconnection } from './cluster/streams.ts'
-import { History } from './history/history.tsx'
 import { ObjectView } from './object/object.tsx'
 import { remembered, useLive, useResponse } from './state/live.ts'
 import { chosenNamespace, linkTo, route } from './state/route.ts'
 import { texts } from './text/texts.ts'
-import { EventList, KindList, Kinds } from './view/kinds.tsx'
-import { Mesh } from './view/mesh.tsx'
-import { Overview } from './view/overview.tsx'
+import { EventList, KindList } from './view/kinds.tsx'
+import { pages } from './view/pages.ts'
 import { Palette } from './view/palette.tsx'
-import { Workloads } from './view/workloads.tsx'
 import { Choice } from './widget/controls.tsx'
 import { notice } from './widget/dialog.tsx'
-import { Icon } from './widget/icon.tsx'
+import { Icon, PathIcon } from './widget/icon.tsx'
 import { Contained, Empty, Failure, lazyComponent } from './widget/layout.tsx'
 
 const Create = lazyComponent<object>(async () => (await import('./editor/edit.tsx')).Create)
-const views = { overview: Overview, mesh: Mesh, workloads: Workloads, history: History, kinds: Kinds }
-type ViewName = keyof typeof views
 
 /** Empty: as the system has it. */
 const theme = remembered('theme')
@@ -45,8 +40,8 @@ function View({ parts: [view = '', id = '', namespace = '-', name = '', tab] }: 
   const { value, error } = useResponse(async () => (kinds.length === 0 || (isOfKind && !kind) ? discover() : kinds), [])
   if (view === 'create') return <Create />
   if (!isOfKind) {
-    const Plain = Object.hasOwn(views, view) ? views[view as ViewName] : Overview
-    return <Plain />
+    const { Component } = pages.find((page) => page.name === view) ?? pages[0]!
+    return <Component />
   }
   if (!kind) return error ? <Failure error={error} /> : <Empty isLoading={!value}>{texts.kinds.unknown(id)}</Empty>
   if (view === 'list') return id === 'events' ? <EventList /> : <KindList kind={kind} />
@@ -83,10 +78,10 @@ function Navigation({ session, parts: [view, id] }: { session: SessionInfo; part
           <small>{texts.shell.servedBy(session.node)}</small>
         </span>
       </p>
-      {(Object.keys(views) as ViewName[]).map((name) => (
+      {pages.map(({ name, title, icon }) => (
         <a key={name} href={linkTo(name)} aria-current={(view || 'overview') === name && 'page'}>
-          <Icon name={name} />
-          {texts.views[name]}
+          <PathIcon path={icon} />
+          {title}
         </a>
       ))}
       <div class="often">

@@ -3,7 +3,8 @@ import { fieldIs, useCollection } from '../cluster/collection.ts'
 import { type Kind, pathOf } from '../cluster/kinds.ts'
 import { requestApi } from '../cluster/request.ts'
 import { podSelectionOf, type Subject } from '../cluster/subject.ts'
-import { ObjectHistory } from '../history/history.tsx'
+import type { ObjectTab } from '../extension/feature-view.ts'
+import { featureViews } from '../extension/installed.ts'
 import { useResponse } from '../state/live.ts'
 import { linkTo, linkToObject } from '../state/route.ts'
 import { texts } from '../text/texts.ts'
@@ -13,38 +14,54 @@ import { Logs } from './logs.tsx'
 import { Ports } from './ports.tsx'
 import { Summary } from './summary.tsx'
 
-const tabs = {
-  summary: Summary,
-  yaml: lazyComponent<Subject>(async () => (await import('../editor/edit.tsx')).Edit),
-  logs: Logs,
-  terminal: lazyComponent<Subject>(async () => (await import('./terminal.tsx')).PodTerminal),
-  ports: Ports,
-  history: ObjectHistory,
-}
-type TabName = keyof typeof tabs
+const hasPods = (subject: Subject) => podSelectionOf(subject) !== undefined
+const hasPodsInNamespace = (subject: Subject) => subject.kind.isNamespaced && hasPods(subject)
+const Edit = lazyComponent<Subject>(async () => (await import('../editor/edit.tsx')).Edit)
+const PodTerminal = lazyComponent<Subject>(async () => (await import('./terminal.tsx')).PodTerminal)
 
-function tabsOf(subject: Subject): TabName[] {
-  const ofPods: TabName[] = subject.kind.isNamespaced ? ['logs', 'terminal', 'ports'] : ['logs']
-  return ['summary', 'yaml', ...(podSelectionOf(subject) ? ofPods : []), 'history']
-}
+/** The first is the default. */
+const tabs: readonly (ObjectTab & { name: string })[] = [
+  { name: 'summary', title: texts.tabs.summary, Component: Summary },
+  { name: 'yaml', title: texts.tabs.yaml, Component: Edit },
+  { name: 'logs', title: texts.tabs.logs, Component: Logs, appliesTo: hasPods },
+  { name: 'terminal', title: texts.tabs.terminal, Component: PodTerminal, appliesTo: hasPodsInNamespace },
+  { name: 'ports', title: texts.tabs.ports, Component: Ports, appliesTo: hasPodsInNamespace },
+  ...featureViews.flatMap(({ name, objectTab }) => (objectTab ? [{ ...objectTab, name }] : [])),
+]
+
+const tabsOf = (subject: Subject) => tabs.filter(({ appliesTo }) => appliesTo?.(subject) ?? true)
 
 function Tabs({ tab, ...subject }: Subject & { tab?: string }) {
   const { kind, object } = subject
-  const names = tabsOf(subject)
-  const chosen = names.find((name) => name === tab) ?? 'summary'
-  const Tab = tabs[chosen]
+  const shown = tabsOf(subject)
+  const chosen = shown.find(({ name }) => name === tab) ?? shown[0]!
   return (
     <>
       <nav class="tabs" aria-label={kind.kind}>
-        {names.map((name) => (
-          <a key={name} href={linkToObject(kind.id, object.metadata, name)} aria-current={name === chosen && 'page'}>
-            {texts.tabs[name]}
+        {shown.map(({ name, title }) => (
+          <a
+            key={name}
+            href={linkToObject(kind.id, object.metadata, name)}
+            aria-current={name === chosen.name && 'page'}
+          >
+            {title}
           </a>
         ))}
       </nav>
-      <Contained key={chosen}>
-        <Tab {...subject} />
+      <Contained key={chosen.name}>
+        <chosen.Component {...subject} />
       </Contained>
+    </>
+  )
+}
+
+function MissingObject(subject: Subject) {
+  return (
+    <>
+      <p class="note quiet">{texts.object.gone}</p>
+      {tabsOf(subject).map(
+        ({ name, Component, showsMissingObject }) => showsMissingObject && <Component key={name} {...subject} />,
+      )}
     </>
   )
 }
@@ -82,10 +99,10 @@ export function ObjectView({
       {object && <Tabs {...{ kind, object, tab }} />}
       {list.isLoading && <Empty isLoading />}
       {!object && !list.error && !list.isLoading && (
-        <>
-          <p class="note quiet">{texts.object.gone}</p>
-          <ObjectHistory kind={kind} object={{ metadata: { namespace, name } }} />
-        </>
+        <MissingObject
+          kind={kind}
+          object={{ apiVersion: kind.apiVersion, kind: kind.kind, metadata: { namespace, name } }}
+        />
       )}
     </>
   )

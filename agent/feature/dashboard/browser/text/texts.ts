@@ -1,7 +1,7 @@
-/** Every word of the page; to translate it, translate this file. What the cluster says is shown as it comes. */
+/** The dashboard's texts. A feature's view keeps its own in its `texts.ts`. Messages from the cluster are shown unchanged. */
 export const texts = {
   language: 'en',
-  views: { overview: 'Overview', mesh: 'Mesh', workloads: 'Workloads', history: 'History', kinds: 'All kinds' },
+  views: { overview: 'Overview', mesh: 'Mesh', workloads: 'Workloads', kinds: 'All kinds' },
   /** By the ids of their kinds. */
   oftenUsed: {
     pods: 'Pods',
@@ -144,7 +144,7 @@ export const texts = {
     count: (count: string, isLoading: boolean) => `${count} ${isLoading ? 'so far' : 'in all'}`,
     unknown: (id: string) => `This cluster serves no ${id}.`,
   },
-  tabs: { summary: 'Summary', yaml: 'YAML', logs: 'Logs', terminal: 'Terminal', ports: 'Ports', history: 'History' },
+  tabs: { summary: 'Summary', yaml: 'YAML', logs: 'Logs', terminal: 'Terminal', ports: 'Ports' },
   object: {
     gone: 'It does not exist, or not any more.',
     essentials: 'At a glance',
@@ -230,24 +230,6 @@ export const texts = {
     stop: 'Stop',
     onPort: (port: number) => `On port ${port} of this node, for your address alone.`,
     bySsh: (port: number) => `If you came through ssh, it needs this too: -L ${port}:127.0.0.1:${port}`,
-  },
-  history: {
-    why: 'Why it is as it is',
-    none: 'No change is kept.',
-    older: 'Show older changes',
-    withLoops: 'Each step of the controllers',
-    loops: (count: number) => (count === 1 ? 'led to one more change' : `led to ${count} more changes`),
-    changes: { created: 'Created', changed: 'Changed', deleted: 'Deleted' },
-    namespace: (name: string) => `namespace ${name}`,
-    undo: 'Undo',
-    undoThis: 'Undo this change',
-    undoTitle: (what: string) => `Undo: ${what}`,
-    wholeCommand: 'With all else that the same command did',
-    restore: 'Restore',
-    restoreToHere: 'Restore to this point',
-    restoreTitle: (what: string, revision: number) => `Restore ${what} to revision ${revision}`,
-    reason: 'Why, for the history (optional)',
-    done: (what: string) => `Done: ${what}.`,
   },
   editor: {
     createTitle: 'New object',

@@ -8,6 +8,7 @@ import { texts } from '../text/texts.ts'
 import { Dialog } from '../widget/dialog.tsx'
 import { Empty } from '../widget/layout.tsx'
 import { namesOf } from './kinds.tsx'
+import { pages } from './pages.ts'
 
 const searchedKinds = [...workloadKinds, nodes, services, pods]
 const maxShown = 9
@@ -24,7 +25,7 @@ function useDestinations() {
       }),
     )
     return [
-      ...Object.entries(texts.views).map(([view, title]) => ({ title, detail: '', words: title, link: linkTo(view) })),
+      ...pages.map(({ name, title }) => ({ title, detail: '', words: title, link: linkTo(name) })),
       ...kinds.map((kind) => ({
         title: kind.kind,
         detail: kind.id,

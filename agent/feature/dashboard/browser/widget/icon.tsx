@@ -1,10 +1,9 @@
-/** Strokes on a grid of 24. */
-const strokes = {
+/** SVG paths on a 24 by 24 grid. */
+export const icons = {
   skein: 'M9 7l3-3 3 3M4.5 13.5l3-3 3 3M13.5 13.5l3-3 3 3M1 20l3-3 3 3M17 20l3-3 3 3',
   overview: 'M3 12h4l3-7 4 14 3-7h4',
   mesh: 'M10 3h4v4h-4zM3 17h4v4H3zM17 17h4v4h-4zM11 7L6 17M13 7l5 10M7 19h10',
   workloads: 'M12 3l9 5-9 5-9-5zM3 12l9 5 9-5M3 16l9 5 9-5',
-  history: 'M4 12a8 8 0 1 0 3-6L4 9M4 4v5h5M12 8v4l3 2',
   kinds: 'M4 4h6v6H4zM14 4h6v6h-6zM4 14h6v6H4zM14 14h6v6h-6z',
   search: 'M4 11a7 7 0 1 0 14 0 7 7 0 0 0-14 0M16 16l5 5',
   theme: 'M20 14A8 8 0 1 1 10 4a7 7 0 0 0 10 10',
@@ -15,10 +14,12 @@ const strokes = {
   waiting: 'M6 12h.1M12 12h.1M18 12h.1',
 }
 
-export function Icon({ name }: { name: keyof typeof strokes }) {
+export const Icon = ({ name }: { name: keyof typeof icons }) => <PathIcon path={icons[name]} />
+
+export function PathIcon({ path }: { path: string }) {
   return (
     <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">
-      <path d={strokes[name]} />
+      <path d={path} />
     </svg>
   )
 }

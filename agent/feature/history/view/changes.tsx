@@ -1,8 +1,6 @@
-import type { ObjectDiff, ObjectName } from '../../../history/index.ts'
-import { linkToObject } from '../state/route.ts'
-import { texts } from '../text/texts.ts'
-import { Diff } from '../widget/diff.tsx'
-import { Badge } from '../widget/indicators.tsx'
+import { Badge, Diff, linkToObject } from '../../dashboard/browser/view-api.ts'
+import type { ObjectDiff, ObjectName } from '../shared/kinds.ts'
+import { words } from './texts.ts'
 
 const tones = { created: 'good', changed: 'moving', deleted: 'bad' } as const
 
@@ -13,7 +11,7 @@ export function Changes({ changes }: { changes: ObjectDiff[] }) {
   return changes.map((diff) => (
     <div key={nameText(diff)} class="stack">
       <div class="row">
-        <Badge tone={tones[diff.change]}>{texts.history.changes[diff.change]}</Badge>
+        <Badge tone={tones[diff.change]}>{words.changes[diff.change]}</Badge>
         <a href={linkToObject(diff.resource, diff)}>{nameText(diff)}</a>
         <small>{diff.note}</small>
       </div>

@@ -1,18 +1,27 @@
 import { useState } from 'preact/hooks'
-import { type ExplanationStatus, historyPath, type Operation } from '../../../history/index.ts'
-import type { Kind } from '../cluster/kinds.ts'
-import { requestApi } from '../cluster/request.ts'
-import { useLive, useResponse } from '../state/live.ts'
-import { chosenNamespace } from '../state/route.ts'
-import { clockText, dayText, matcher } from '../text/format.ts'
-import { texts } from '../text/texts.ts'
-import { Button, Check, Search } from '../widget/controls.tsx'
-import { Card, Empty, Failure, Heading } from '../widget/layout.tsx'
+import {
+  Button,
+  Card,
+  Check,
+  chosenNamespace,
+  clockText,
+  dayText,
+  Empty,
+  Failure,
+  Heading,
+  matcher,
+  requestApi,
+  Search,
+  type Subject,
+  texts,
+  useLive,
+  useResponse,
+} from '../../dashboard/browser/view-api.ts'
+import { type ExplanationStatus, historyPath, type Operation } from '../shared/kinds.ts'
 import { Changes } from './changes.tsx'
 import { type HistoryScope, requestHistory, useTimeline } from './operations.ts'
 import { Reversal, type ReversalRequest } from './reversal.tsx'
-
-const words = texts.history
+import { words } from './texts.ts'
 
 interface EntryProps {
   operation: Operation['spec']
@@ -94,16 +103,14 @@ function Timeline(scope: HistoryScope) {
 export function History() {
   return (
     <>
-      <Heading title={texts.views.history} />
+      <Heading title={words.title} />
       <Timeline namespace={useLive(chosenNamespace)} />
     </>
   )
 }
 
-type Named = { metadata: { namespace?: string; name?: string; resourceVersion?: string } }
-
-/** Why an object is as it is, and what was done to it; also of one that is gone. */
-export function ObjectHistory({ kind, object: { metadata } }: { kind: Kind; object: Named }) {
+/** Explains an object's state and lists its changes. Also works for a deleted object. */
+export function ObjectHistory({ kind, object: { metadata } }: Subject) {
   const scope = { namespace: metadata.namespace, object: `${kind.id}/${metadata.name}` }
   const { value, error } = useResponse(
     () => requestHistory<ExplanationStatus>('Explanation', scope),

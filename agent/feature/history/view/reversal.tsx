@@ -1,14 +1,9 @@
 import { useState } from 'preact/hooks'
-import type { ReversalSpec, ReversalStatus } from '../../../history/index.ts'
-import { useResponse } from '../state/live.ts'
-import { texts } from '../text/texts.ts'
-import { Check } from '../widget/controls.tsx'
-import { Confirm } from '../widget/dialog.tsx'
-import { Empty, Failure } from '../widget/layout.tsx'
+import { Check, Confirm, Empty, Failure, texts, useResponse } from '../../dashboard/browser/view-api.ts'
+import type { ReversalSpec, ReversalStatus } from '../shared/kinds.ts'
 import { Changes, nameText } from './changes.tsx'
 import { requestHistory } from './operations.ts'
-
-const words = texts.history
+import { words } from './texts.ts'
 
 export interface ReversalRequest {
   title: string

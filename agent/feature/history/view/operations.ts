@@ -1,10 +1,16 @@
 import { useMemo, useState } from 'preact/hooks'
-import { historyApiVersion, historyPath, type Operation } from '../../../history/index.ts'
-import { fieldIs } from '../cluster/collection.ts'
-import { type Query, type RequestError, requestApi, withQuery } from '../cluster/request.ts'
-import { useShared } from '../cluster/shared.ts'
-import { followLines } from '../cluster/streams.ts'
-import { type Live, pause } from '../state/live.ts'
+import {
+  fieldIs,
+  followLines,
+  type Live,
+  pause,
+  type Query,
+  type RequestError,
+  requestApi,
+  useShared,
+  withQuery,
+} from '../../dashboard/browser/view-api.ts'
+import { historyApiVersion, historyPath, type Operation } from '../shared/kinds.ts'
 
 /** `object` as `deployments.apps/web`. */
 export interface HistoryScope {

@@ -1,0 +1,20 @@
+/** The texts of the history's views. */
+export const words = {
+  title: 'History',
+  why: 'Why it is as it is',
+  none: 'No change is kept.',
+  older: 'Show older changes',
+  withLoops: 'Each step of the controllers',
+  loops: (count: number) => (count === 1 ? 'led to one more change' : `led to ${count} more changes`),
+  changes: { created: 'Created', changed: 'Changed', deleted: 'Deleted' },
+  namespace: (name: string) => `namespace ${name}`,
+  undo: 'Undo',
+  undoThis: 'Undo this change',
+  undoTitle: (what: string) => `Undo: ${what}`,
+  wholeCommand: 'With all else that the same command did',
+  restore: 'Restore',
+  restoreToHere: 'Restore to this point',
+  restoreTitle: (what: string, revision: number) => `Restore ${what} to revision ${revision}`,
+  reason: 'Why, for the history (optional)',
+  done: (what: string) => `Done: ${what}.`,
+}
