@@ -54,7 +54,7 @@ export function adminHandlers(sources: AdminSources): AdminHandler[] {
   ]
 }
 
-/** The voters by name, and whether there is a link to each now: a link that is lost is known within seconds. */
+/** The voters by name, and whether this node has a link to each. A lost link is detected within seconds. */
 export async function whoAnswers({
   mesh: { links, consensus },
   cluster: { membership },
@@ -69,7 +69,7 @@ export async function whoAnswers({
   }))
 }
 
-/** Throws AdminRefusal when too few voters answer: a write would wait, and nobody could say what became of it. */
+/** Throws AdminRefusal without quorum: a write would block, and its outcome would be unknown. */
 async function assertWritable(sources: AdminSources): Promise<void> {
   const voters = await whoAnswers(sources)
   const silent = voters.filter(({ answers }) => !answers).map(({ name }) => name)
@@ -87,7 +87,7 @@ async function create(sources: AdminSources, { ttlMs, uses }: TokenOptions): Pro
   return { token: await createJoinToken(sources, { ttlMs, uses }) }
 }
 
-/** The text of a new token: a secret, stored nowhere. */
+/** Creates a join token and returns its text, which is secret and is not stored. */
 export async function createJoinToken(
   { options, keyring, mesh, cluster }: AdminSources,
   wishes: TokenOptions,

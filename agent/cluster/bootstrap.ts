@@ -10,7 +10,7 @@ import type { ClusterAddresses } from './assignment/cluster-addresses.ts'
 /** Namespaces that every cluster has (upstream: pkg/controlplane/controller/systemnamespaces). */
 const systemNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
 
-/** Makes what every cluster has from its first moment on, where it is missing. Safe to repeat, by each leader. */
+/** Creates the default objects of a cluster that are missing. Idempotent: every new leader calls it. */
 export async function bootstrapCluster(client: Client, addresses: ClusterAddresses): Promise<void> {
   for (const name of systemNamespaces) {
     await ensure<Namespace>(client, namespaces, { metadata: { name } })
@@ -46,7 +46,7 @@ export async function bootstrapCluster(client: Client, addresses: ClusterAddress
   })
 }
 
-/** Resolves once this node's state has what `bootstrapCluster` makes: its last object. Asks no other node. */
+/** Resolves once the local store has the last object that `bootstrapCluster` creates. Needs no other node. */
 export async function clusterBootstrapped(client: Client): Promise<void> {
   const ending = new AbortController()
   const watch = client.resource(services, 'kube-system').watch({ resourceVersion: '0', signal: ending.signal })

@@ -16,26 +16,26 @@ import { PeerSync } from './peer-sync.ts'
 
 export interface ClusterOptions extends MeshSources {
   mesh: Mesh
-  /** This node was taken out of the cluster, which needs it no more. */
+  /** Called when this node has been removed from the cluster and may stop. */
   removed(): void
-  /** Its state can no longer be kept on this node's disk. */
+  /** Called when the cluster state can no longer be stored on this node's disk. */
   failed(error: Error): void
 }
 
-/** This node's share in what the cluster knows. */
+/** This node's replica of the cluster state, and the membership that is read from it. */
 export interface OpenCluster {
   store: ReplicatedStore
   membership: Membership
   stop(): Promise<void>
 }
 
-/** Opens the log and the state over it, and takes part in the cluster from then on. Works without a quorum. */
+/** Opens the replicated log and the store, and starts taking part in the cluster. Works without quorum. */
 export async function openCluster(options: ClusterOptions): Promise<OpenCluster> {
   const { directory, assignment, mesh, log } = options
   const { links, consensus } = mesh
   mesh.setPeers(mesh.remembered.peers)
-  // With others a lost log comes from them: a new one would be another cluster's, of the same name.
-  // The last node of a cluster, founder or not, has nobody to wait for: it stops with advice.
+  // A node with peers fetches a lost log from them, because a new log would be a second cluster with the same name. The
+  // last node of a cluster, founder or not, has no peer to wait for, so it stops with advice.
   const wasBegun = hadLog(directory, options.keyring)
   const operations = await consensus.open(
     (assignment.isFounder || wasBegun) && mesh.remembered.peers.size === 0,
@@ -60,7 +60,8 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
     await membership.change('the cluster is made', () =>
       admitFounder(membership, links.self, assignment.nodeName, clock.nowMs()),
     )
-    // Nobody of an earlier release takes part, so nobody has to be waited for later. If it fails, the first who needs a level raises it.
+    // A new cluster has no node of an earlier release, so the level can be raised now without waiting. If this fails,
+    // the first feature that needs a higher level raises it.
     await operations.raiseFeatureLevel(knownFeatureLevel).catch((error: Error) => {
       log.info('the feature level is not raised yet', { error: error.message })
     })

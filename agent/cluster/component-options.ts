@@ -27,7 +27,7 @@ export interface ComponentSources {
   directory: DataDirectory
   addresses: ClusterAddresses
   payload?: Payload
-  /** Cluster time; the machine's own where there is no cluster. */
+  /** Cluster time. Defaults to the machine's clock, for use without a cluster. */
   clock?: Clock
   log: Logger
 }
@@ -98,7 +98,7 @@ function cniDirectoryOf(directory: DataDirectory): string {
   return join(directory.network, 'cni')
 }
 
-/** What the kernel's objects of this node are named by: two data directories on one machine never meet. */
+/** An ID for the names of this node's kernel objects, so that two data directories on one machine do not collide. */
 function instanceOf(directory: DataDirectory): string {
   return createHash('sha256').update(directory.root).digest('hex').slice(0, 8)
 }

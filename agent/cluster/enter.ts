@@ -35,23 +35,23 @@ export interface EnterOptions {
   signal: AbortSignal
 }
 
-/** A node's place in its cluster, and what its peers hold. */
+/** A node's assignment, and the keys that all members share. */
 export interface Entered {
   assignment: NodeAssignment
   keyring: Keyring
-  /** This start made the cluster. */
+  /** Set if this start created the cluster. */
   created?: CreatedCluster
 }
 
 export interface CreatedCluster {
-  /** To be shown to a person, once; undefined where a file has it, or the cluster has none. Secret. */
+  /** Secret, to be shown to the user once. Undefined if it was written to a file, or if the cluster has none. */
   recoveryKey?: string
 }
 
 /**
- * The cluster that this node is in: the one of its data directory; else the one whose token it was given, joined now; else a
- * new one. Goes on trying while no member answers. Throws when the cluster does not take it in. `plannedEntry` has
- * ruled out before that an empty directory is one whose state was lost.
+ * Resumes the cluster in the data directory. If there is none, joins with the given token, and without a token creates
+ * a new cluster. A join is retried while no member responds, and throws if the cluster refuses it. The caller must
+ * first rule out, with `plannedEntry`, that an empty directory means lost state.
  */
 export async function enterCluster(enter: EnterOptions): Promise<Entered> {
   const { options, directory } = enter
@@ -62,7 +62,7 @@ export async function enterCluster(enter: EnterOptions): Promise<Entered> {
     if (assignment.removed === 'gone') throw new NodeRemovedError()
     assertAgrees(options, assignment)
     const present = parseKeyring(directory.keyring, keyring)
-    // A token that lies about since the join does no harm; who names one now means it.
+    // A token file left over from the join is ignored. Only a token given explicitly for this start is checked.
     const token = await namedToken(named)
     if (token !== undefined) assertSameCluster(token, assignment, present)
     return { assignment, keyring: present }
@@ -81,7 +81,7 @@ export function assertSameCluster({ text, from }: FoundToken, { clusterName }: N
   )
 }
 
-/** Makes a new cluster. A keyring alone is left by a start that was cut short: it is the cluster's. */
+/** Creates a new cluster. If an interrupted first start left a keyring, that keyring is used. */
 async function found({ options, directory, log }: EnterOptions, stored: string | undefined): Promise<Entered> {
   const assignment = firstAssignment(options)
   if (stored !== undefined) {
@@ -102,7 +102,7 @@ async function found({ options, directory, log }: EnterOptions, stored: string |
       'this cluster has no recovery key, and cannot get one later: only a copy of identity/keyring.json will open its snapshots; --recovery-key-file names a file for one',
     )
   }
-  // First: without it the keyring could not be taken back.
+  // The recovery key is written first: a keyring must not exist whose recovery key was never saved.
   if (recoveryKeyFile !== undefined) await writeNewSecret(recoveryKeyFile, `${recoveryKey!.text}\n`)
   const newKeyring = await createKeyring(assignment.clusterName, nowMs)
   const keyring = recoveryKey === undefined ? newKeyring : { ...newKeyring, recoveryPublicKey: recoveryKey.publicKey }
@@ -163,7 +163,7 @@ async function join(enter: EnterOptions, { text, from }: FoundToken): Promise<En
     peers: new Map(others.map((other) => [other.member.key, other.addresses])),
     rendezvous,
   })
-  // The place first: a keyring without one would found a cluster at the next start.
+  // The assignment is written first: with only a keyring, the next start would create a new cluster.
   await writeAssignment(directory.assignment, assignment)
   await writeKeyring(directory.keyring, keyring)
   await rm(directory.joinToken, { force: true })

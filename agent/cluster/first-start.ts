@@ -11,7 +11,7 @@ import type { MemberOptions } from './flags.ts'
 import { digestOf, innerRecord, type NodeRecord, outerRecords, outerRecordsOf, recordNode } from './node-record.ts'
 import { findToken } from './token-source.ts'
 
-/** What a start does about its cluster. */
+/** Whether a start resumes its cluster, joins one or creates one. */
 export type Entry = 'resumes' | 'joins' | 'creates'
 
 type EntryOptions = Pick<MemberOptions, 'dataDirectory' | 'join' | 'configFile'>
@@ -21,7 +21,7 @@ export function isMember({ keyring, assignment }: DataDirectory): boolean {
   return existsSync(keyring) && existsSync(assignment)
 }
 
-/** The log and the state that are in the directory. */
+/** The paths of the replicated log and of the state database, as far as they exist. */
 export function storedState({ operationsLog, view }: DataDirectory): string[] {
   const hasLog = existsSync(operationsLog) && readdirSync(operationsLog).some((name) => name !== 'lost+found')
   return [...(hasLog ? [operationsLog] : []), ...(existsSync(view) ? [dirname(view)] : [])]
@@ -47,9 +47,9 @@ export async function plannedEntry(options: EntryOptions): Promise<Entry> {
     throw new Error(missingFiles(directory, missing))
   }
   const token = await tokenOf(options, directory)
-  // A join writes the place before the keyring, and is repeated if it was interrupted in between.
+  // A join writes the assignment before the keyring, and is repeated if it was interrupted in between.
   if (token === undefined && existsSync(assignment)) throw new Error(missingFiles(directory, missing))
-  // A new token is somebody's request to join. The one that the node always starts with is not.
+  // A new token means that the user wants the node to join again. The token that it always starts with does not.
   const stands = ({ tokenDigest }: NodeRecord) => !isToken(token) || tokenDigest === digestOf(token)
   const here = outerRecordsOf(root).find(([, record]) => stands(record))
   if (here !== undefined) throw new Error(missingData(root, ...here))
@@ -62,8 +62,8 @@ export async function plannedEntry(options: EntryOptions): Promise<Entry> {
 }
 
 /**
- * The directory of a node that this machine has already: `configured`, or one that was started by hand or restored elsewhere.
- * Where nobody has named a directory, that node is more likely meant than a second cluster.
+ * The data directory of an existing node on this machine: `configured`, or one that was started by hand or restored
+ * elsewhere. A user who names no directory more likely means that node than a second cluster.
  */
 export function otherNode(configured: string): string | undefined {
   const known = [configured, ...[...outerRecords().values()].map((record) => record.dataDirectory)]
@@ -83,8 +83,9 @@ export async function hasUnusedToken(options: EntryOptions): Promise<boolean> {
 }
 
 /**
- * Whether a log has been opened in this directory before. Releases without records are recognized by the API's certificate, which
- * is written after the log is open. A generation after a restore or recovery begins its log from a state, so a lost log shows there.
+ * Whether a log has ever been opened in this directory. Releases without node records are recognized by the API's
+ * certificate, which is written after the log is open. Always false after a restore or recovery: that generation starts
+ * its log from a stored state, and a lost log is detected there.
  */
 export function hadLog(directory: DataDirectory, keyring: Keyring): boolean {
   if (keyring.operations.generation > 1) return false

@@ -3,9 +3,9 @@ import type { PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
 
 /** What a node needs to find the others before it can read the state. */
 export interface KnownPeers {
-  /** Members other than this node and where they said they are. */
+  /** The other members and the addresses that they announced. */
   peers: ReadonlyMap<PeerKey, PeerAddresses>
-  /** `host:port` of rendezvous: those of the token, and those that answered. */
+  /** Rendezvous servers as `host:port`: those in the join token, and those that have responded. */
   rendezvous: string[]
 }
 
@@ -15,7 +15,7 @@ interface File {
   rendezvous: string[]
 }
 
-/** Nothing when there is no such file, or none that can be read: the peers are found in other ways then. */
+/** Returns no peers if the file is missing or cannot be parsed. Peers are then discovered in other ways. */
 export async function readKnownPeers(path: string): Promise<KnownPeers> {
   const nothing: KnownPeers = { peers: new Map(), rendezvous: [] }
   const text = await readPrivateFile(path)
@@ -33,7 +33,7 @@ export function writeKnownPeers(path: string, { peers, rendezvous }: KnownPeers)
   return writePrivateFile(path, `${JSON.stringify(file)}\n`)
 }
 
-/** Both, without doubles. */
+/** The union of both sets of addresses. */
 export function mergedAddresses(known: PeerAddresses, met: PeerAddresses | undefined): PeerAddresses {
   if (met === undefined) return known
   return {

@@ -2,7 +2,7 @@ import type { Leadership } from '../../mesh/raft/effects.ts'
 
 type Follower = (leadership: Leadership) => Promise<void>
 
-/** Tells its followers of the present leadership, and of every later one. */
+/** Notifies listeners of the current Raft leadership and of every change. */
 export class LeadershipFeed {
   #current: Leadership = { role: 'follower', term: 0, leader: null }
   readonly #followers: Follower[] = []
@@ -12,7 +12,7 @@ export class LeadershipFeed {
     for (const follower of this.#followers) void follower(leadership)
   }
 
-  /** Resolves when the follower has taken the present one in. */
+  /** Adds a listener. Resolves when it has handled the current leadership. */
   follow(follower: Follower): Promise<void> {
     this.#followers.push(follower)
     return follower(this.#current)

@@ -11,20 +11,21 @@ export class NodeRemovedError extends Error {
   }
 }
 
-/** Between two looks whether another node leads: the log's configuration can only be asked for. */
+/** The interval for polling whether this node still leads. The log has no event for this. */
 const lookMs = 200
 
 export interface Leaving {
   assignment: NodeAssignment
-  /** Where the place is kept. */
+  /** The file in which the assignment is stored. */
   file: string
   consensus: { readonly status: Pick<ConsensusStatus, 'role'> }
   signal: AbortSignal
 }
 
 /**
- * Resolves when a node that was taken out of its cluster may end for good. The leader hands its vote over first: where it is the only
- * one, nothing could be written without it. Written down, so that a restart goes on from there. False: stopped before.
+ * Resolves to true when a removed node may stop permanently, or to false if it was stopped first. A leader first hands
+ * over its vote, because nothing could be written without it if it is the only voter. Progress is stored, so a restart
+ * continues from there.
  */
 export async function leaveCluster({ assignment, file, consensus, signal }: Leaving): Promise<boolean> {
   if (consensus.status.role === 'leader') await writeAssignment(file, { ...assignment, removed: 'leaving' })

@@ -1,8 +1,8 @@
 import type { Lagging } from '../../mesh/consensus/voter-controller.ts'
 
 /**
- * Why there may be no custom objects yet, and what to do: a node of an earlier release that leads takes them for gone, and deletes
- * what they own.
+ * Explains why custom resources are not served yet, and what to do. A leader of an earlier release would treat custom
+ * objects as deleted, and garbage-collect their dependents.
  */
 export function customObjectsWait(lagging: readonly Lagging[], nameOf: (key: string) => string): string | undefined {
   if (lagging.length === 0) return undefined

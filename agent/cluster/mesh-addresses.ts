@@ -5,25 +5,25 @@ import type { ClusterSettings } from './assignment/node-assignment.ts'
 type Ranges = Pick<ClusterSettings, 'clusterCidr' | 'serviceCidr' | 'nodeCidr'>
 type KnownRoute = Pick<Route, 'destination' | 'protocol' | 'gateway'>
 
-/** So long a table of routes is believed. */
+/** How long the routing table is cached. */
 const routesAgeMs = 1000
-/** Hosts whose address was looked at; all are forgotten when there are more. */
+/** The size of the host cache. It is cleared when it is full. */
 const maxJudged = 4096
 
 /**
- * Tells addresses of the mesh itself: its nodes', its pods' and its services'. Who is reached there is reached by the links
- * between nodes, so a link must never go that way: it would carry itself.
+ * Recognizes overlay addresses: those of the cluster's nodes, pods and Services. Traffic to them travels over the links
+ * between nodes, so a link must never use such an address: it would be tunnelled through itself.
  */
 export class MeshAddresses {
   readonly #ranges: Cidr[]
   readonly #readRoutes: () => KnownRoute[]
   readonly #monotonicMs: () => number
-  /** The address where it lies in a range of the cluster. */
+  /** For each host, its parsed address if that is in one of the cluster's ranges. */
   readonly #judged = new Map<string, Address | undefined>()
   #routes: KnownRoute[] = []
   #readAtMs = Number.NEGATIVE_INFINITY
 
-  /** Throws RangeError for what is no range. */
+  /** Throws RangeError for an invalid CIDR. */
   constructor(
     { clusterCidr, serviceCidr, nodeCidr }: Ranges,
     readRoutes = hostRoutes,
@@ -34,7 +34,7 @@ export class MeshAddresses {
     this.#monotonicMs = monotonicMs
   }
 
-  /** Cheap for all other addresses: it is asked for each datagram. False for a name. */
+  /** Called for each datagram, so it is cheap for addresses outside the cluster's ranges. False for a host name. */
   readonly has = (host: string): boolean => {
     const address = this.#inRange(host)
     if (address === undefined) return false
@@ -58,14 +58,14 @@ export class MeshAddresses {
 
 const mapped = parseCidr('::ffff:0:0/96')
 
-/** The IPv4 address in an IPv6 one that stands for it. */
+/** Converts an IPv4-mapped IPv6 address to IPv4. */
 function unmapped(address: Address | undefined): Address | undefined {
   return address && contains(mapped, address) ? address.subarray(12) : address
 }
 
 /**
- * Of an address in one of the cluster's ranges. A network of the host's own may be wider than the range and have servers at
- * such addresses: they are outside as long as the route to that network is the one that leads to them.
+ * Whether an address in one of the cluster's ranges is routed into the overlay. A host network may overlap the range
+ * and have servers at such addresses. They count as outside while the best route to them is that network's.
  */
 function leadsInside(address: Address, routes: readonly KnownRoute[]): boolean {
   let best: KnownRoute | undefined
@@ -74,12 +74,12 @@ function leadsInside(address: Address, routes: readonly KnownRoute[]): boolean {
     if (isCloser && contains(route.destination, address)) best = route
   }
   if (best === undefined || best.destination.prefixLength === 0) return true
-  // One address, reached directly: a pod of this node, by its device.
+  // A host route without a gateway leads to a pod of this node.
   const isPod = best.destination.prefixLength === address.length * 8 && best.gateway === undefined
   return isPod || best.protocol === skeinRouteProtocol
 }
 
-/** None where the kernel does not tell: then the range alone decides. */
+/** Empty if the routes cannot be read. The ranges alone decide then. */
 function hostRoutes(): KnownRoute[] {
   try {
     const netlink = new RouteNetlink()

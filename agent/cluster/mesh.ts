@@ -51,23 +51,23 @@ const heartbeatPrefixes = [leases, nodes].map(resourcePrefix)
 
 type Peers = ReadonlyMap<PeerKey, PeerAddresses>
 
-/** The way to the others: open before there is a log or a state. */
+/** This node's connections to the other nodes. It is opened before the log and the store. */
 export class Mesh {
   readonly links: Links
   readonly tunnels: Tunnels
-  /** What other nodes take of this one's state, and where theirs goes. */
+  /** Sends snapshots of this node's state to other nodes, and receives theirs. */
   readonly state: LocalState
   /** Compares this node's state with that of others, each minute. */
   readonly checksums: ChecksumExchange
   readonly consensus: Consensus
   readonly leadership = new LeadershipFeed()
   readonly swarm: SwarmTransport
-  /** Who takes part, and takes joining nodes in, once the state is there. */
+  /** The members, and the service that admits joining nodes. Both are set once the store is open. */
   membership: Membership | undefined
   joins: JoinService | undefined
-  /** No peer is reached there, and nobody is told of it. */
+  /** Recognizes overlay addresses, which are never dialled or announced. */
   readonly isInside: IsOverlayAddress
-  /** As it was at start. */
+  /** The peers that were stored on disk when the node started. */
   readonly remembered: KnownPeers
   readonly #multicast: Multicast
   readonly #unwatch: () => void
@@ -123,8 +123,8 @@ export class Mesh {
   }
 
   /**
-   * Opens every transport; nobody is linked before `setPeers`. Rejects with one sentence when one cannot listen. `failed`: the
-   * log takes no further part until a restart.
+   * Opens every transport. No link is established before `setPeers`. Rejects if a transport cannot listen. `failed` is
+   * called when the log has stopped and needs a restart of the node.
    */
   static async open(sources: MeshSources, failed: (error: Error) => void): Promise<Mesh> {
     const remembered = await readKnownPeers(sources.directory.peers)
@@ -139,7 +139,7 @@ export class Mesh {
     return mesh
   }
 
-  /** Of a member, once the state is there. */
+  /** A member's name. Undefined until the store is open. */
   nameOf(key: PeerKey): string | undefined {
     return this.membership?.member(key)?.name
   }
@@ -162,7 +162,7 @@ export class Mesh {
     return () => this.#watchers.delete(changed)
   }
 
-  /** The other members, and where they said they are; those met on the local network are dialled there too. */
+  /** Sets the other members and their announced addresses. Addresses discovered by multicast are dialled too. */
   setPeers(peers: Peers): void {
     this.#peers = peers
     this.#apply()
@@ -261,7 +261,7 @@ async function openTransports(sources: MeshSources, remembered: KnownPeers, gues
   return { links, swarm, webSocket, isInside, isPublic, usesPublicDht: dht === 'public' }
 }
 
-/** Of those advertised, the one with the port listened on: others learn a DHT node's port from its packets. */
+/** The advertised public host with the listening port. Peers learn a DHT node's port from its packets. */
 function publicHost({ advertise, listen }: MeshOptions): string | undefined {
   return advertise.map((text) => parseEndpoint(text)).find(({ host, port }) => port === listen.port && isGlobal(host))
     ?.host
@@ -272,7 +272,7 @@ function publicEndpoints({ peers }: KnownPeers, isInside: IsOverlayAddress): str
   return endpoints.filter((endpoint) => isGlobal(hostOf(endpoint)))
 }
 
-/** Which log this node takes part in, and as whom. */
+/** The keys that identify the replicated log and this node in it. */
 export function logIdentity(nodeKey: NodeKey, keyring: Keyring) {
   const { seed, generation } = keyring.operations
   return {
@@ -284,7 +284,7 @@ export function logIdentity(nodeKey: NodeKey, keyring: Keyring) {
   }
 }
 
-/** A value that follows from a secret without telling it. */
+/** Derives a value from a secret without revealing the secret. */
 function digest(purpose: string, secret: string): Buffer {
   return createHash('sha256').update(purpose).update(secret).digest()
 }

@@ -21,7 +21,7 @@ export interface NodeRecord {
   hasLog?: boolean
   /** The configuration file that leads to this node. Absent when only `--data-dir` does, or after `skein uninstall`. */
   configFile?: string
-  /** Of the join token that the node was last started with. */
+  /** The digest of the join token that the node was last started with. */
   tokenDigest?: string
 }
 

@@ -5,14 +5,14 @@ import { textOf } from '../../mesh/swarm/endpoint.ts'
 import { isPodLink } from '../network/netlink/device-names.ts'
 import type { MeshOptions } from './flags.ts'
 
-/** Addresses of this machine that others may reach, as they are now: none of the mesh itself. */
+/** This machine's current addresses that other machines may reach, without overlay addresses. */
 export function hostAddresses(isInside: IsOverlayAddress = () => false): string[] {
   const infos = Object.entries(networkInterfaces()).flatMap(([name, list = []]) => (isPodLink(name) ? [] : list))
   const outer = infos.filter(({ internal, address }) => !internal && !address.startsWith('fe80') && !isInside(address))
   return outer.map(({ address }) => address)
 }
 
-/** Where this node may be reached: what it was told to say, and its own addresses. */
+/** The addresses that this node announces: those of `--advertise`, and those on which it listens. */
 export function reachableAt({ listen, advertise }: MeshOptions, addresses: readonly string[]): PeerAddresses {
   const isAny = listen.host === '0.0.0.0' || listen.host === '::'
   const hosts = isAny ? addresses.filter((host) => listen.host === '::' || !host.includes(':')) : [listen.host]

@@ -10,7 +10,7 @@ import { type KnownPeers, writeKnownPeers } from './known-peers.ts'
 import type { Mesh } from './mesh.ts'
 import { hostAddresses, reachableAt } from './own-addresses.ts'
 
-/** What of the mesh is kept as it should be. */
+/** What `PeerSync` needs of the mesh. */
 export interface SyncedMesh extends Pick<Mesh, 'remembered' | 'finding' | 'isInside' | 'setPeers' | 'onChange'> {
   links: Pick<Links, 'self'>
   consensus: Pick<Consensus, 'participants'>
@@ -24,16 +24,16 @@ export interface PeerSyncOptions {
   /** Where peers are remembered for the next start. */
   file: string
   log: Logger
-  /** This node is no member any more. Told once. */
+  /** Called once when this node is no longer a member. */
   removed(): void
 }
 
-/** Between two looks whether a removed member is still in the log's configuration, whose changes nobody tells of. */
+/** The interval for polling whether a removed member is still in the Raft configuration, which has no change event. */
 const recheckMs = 2000
 const announcePauseMs = 3000
 const maxRendezvous = 16
 
-/** Keeps the links as the membership says, the others told of this node's addresses, and both remembered on disk. */
+/** Keeps a link to every member, announces this node's addresses, and stores the peers on disk for the next start. */
 export class PeerSync {
   readonly #options: PeerSyncOptions
   readonly #stopWatching: (() => void)[]
@@ -93,7 +93,7 @@ export class PeerSync {
     return new Map(others.map(({ key }) => [key, membership.addresses(key)]))
   }
 
-  /** Removed members stay linked as long as they are in the log's configuration: they may still read that they were. */
+  /** Removed members stay linked while they are in the Raft configuration, so that they learn of their removal. */
   #withParticipants(peers: Map<PeerKey, PeerAddresses>): Map<PeerKey, PeerAddresses> {
     const { consensus, links } = this.#options.mesh
     const all = new Map(peers)
@@ -106,7 +106,7 @@ export class PeerSync {
   #remember(peers: KnownPeers['peers']): void {
     const { file, log, mesh, options } = this.#options
     const { remembered, swarm } = mesh
-    // A state that does not know any peer yet is no reason to forget those that are known.
+    // A store that has not caught up yet knows no peers. The stored peers must not be lost then.
     if (peers.size === 0 && remembered.peers.size > 0) return
     const answering = swarm.rendezvous
     const rendezvous = [...new Set([...options.rendezvous, ...answering, ...remembered.rendezvous])].slice(
@@ -116,7 +116,7 @@ export class PeerSync {
     const text = JSON.stringify([...peers, rendezvous])
     if (text === this.#written) return
     this.#written = text
-    // One after the other: they go through one temporary file.
+    // Writes are serialized because they use the same temporary file.
     this.#writing = this.#writing
       .then(() => writeKnownPeers(file, { peers, rendezvous }))
       .catch((error: Error) => log.warn('peers cannot be remembered', { error: error.message }))

@@ -1,12 +1,12 @@
 import type { PeerKey } from '../../mesh/link/links.ts'
 import { Mesh, type MeshSources } from './mesh.ts'
 
-/** By then a node that runs is linked, over the internet too. */
+/** Long enough to establish a link to a running node, even over the internet. */
 const patienceMs = 10_000
 
 /**
- * Those of these voters that answer, this node included, asked before it takes part itself: waits until they are most of them, or
- * for ten seconds.
+ * Returns the reachable voters, including this node, before this node opens its log. Waits until a quorum is reachable,
+ * for at most ten seconds.
  */
 export async function reachableVoters(sources: MeshSources, voters: readonly PeerKey[]): Promise<PeerKey[]> {
   const mesh = await Mesh.open(sources, () => {})

@@ -14,7 +14,7 @@ import { type KeyedCertificate, validCa } from '../../mesh/identity/certificate.
 import { requestedSubject, signRequest } from '../../mesh/identity/certificate-request.ts'
 import type { ClusterAuthority } from '../control/controller-runtime/cluster-authority.ts'
 
-/** What the leader's loops need the cluster's keys for. */
+/** The operations for which the leader's controllers need the cluster's keys. */
 export function clusterAuthority(
   authority: KeyedCertificate,
   { registry }: LocalApi,

@@ -7,35 +7,35 @@ import { packedToken } from '../payload/packed-token.ts'
 const largestTokenFileBytes = 64 * 1024
 
 export interface TokenSources {
-  /** Of `--join`. */
+  /** The value of `--join`. */
   flag?: string
   env: Record<string, string | undefined>
-  /** Where `skein install` leaves one. */
+  /** The file in which `skein install` stores a token. */
   installed: string
   executable: string
 }
 
 export interface FoundToken {
   text: string
-  /** For people, such as `--join` or `the executable`. */
+  /** The token's source, for messages: for example `--join` or `the executable`. */
   from: string
 }
 
-/** What `--join` names: a token, or a file that holds one, so that it does not show in the list of processes. */
+/** `--join` takes a token or a file that contains one. A file keeps the token out of the process list. */
 export async function tokenOfFlag(flag: string): Promise<string> {
   return (existsSync(flag) && (await readTokenFile(flag))) || flag
 }
 
-/** The join token that was named for this very start, by flag or environment. */
+/** The join token given explicitly for this start, by flag or environment variable. */
 export async function namedToken({ flag, env }: Pick<TokenSources, 'flag' | 'env'>): Promise<FoundToken | undefined> {
   if (flag !== undefined) return { text: await tokenOfFlag(flag), from: '--join' }
   return env.SKEIN_TOKEN ? { text: env.SKEIN_TOKEN, from: 'SKEIN_TOKEN' } : undefined
 }
 
 /**
- * The join token that this node was given, and where: the first of flag, environment, installation, file beside the
- * executable, executable. Who writes such a file chooses the cluster that commands this machine, and who reads it can
- * join: rejects where that may be another than this process's user.
+ * Finds the join token, in this order: flag, environment, `skein install`, a file beside the executable, the executable
+ * itself. Rejects a file that another user can read or write: a reader could join the cluster, and a writer could
+ * choose which cluster controls this machine.
  */
 export async function findToken(sources: TokenSources): Promise<FoundToken | undefined> {
   const { installed, executable } = sources

@@ -1,9 +1,9 @@
-/** What the parts of this process ask of the API, under the names of client-go, which asks by HTTP. */
+/** Metrics of in-process API requests, under the names that client-go uses for its HTTP requests. */
 import type { Client } from '../../api/client/client.ts'
 import { ApiError } from '../../api/object/api-error.ts'
 import { Counter, Histogram, type MetricSample, secondsSince } from '../../api/resource/metrics.ts'
 
-/** Whose work it is in Kubernetes. */
+/** The Kubernetes component that would make the request. */
 export type Component = 'apiserver' | 'kubelet' | 'scheduler' | 'controller-manager'
 
 const host = 'in-process'
@@ -30,7 +30,7 @@ class Requests {
     [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2, 4, 8, 15, 30, 60],
   )
 
-  /** Beside the caller, who gets its answer no later for it. */
+  /** Records the result without delaying the caller. */
   observe(method: string, startMs: number, answer: Promise<unknown>): void {
     const ended = (code: number) => {
       this.#counts.add({ code: `${code}`, host, method })
@@ -63,7 +63,7 @@ function componentOf(user: string): Component {
 
 export const clientMetrics = (component: Component): MetricSample[] => requests[component].metrics()
 
-/** The same client of this user, with its requests counted. */
+/** Wraps this user's client so that its requests are counted. */
 export function countedClient(client: Client, user: string): Client {
   const counted = requests[componentOf(user)]
   const get = (resource: object, name: string | symbol) => {

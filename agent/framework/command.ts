@@ -3,19 +3,19 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 
 /** What a command gets from the process. */
 export interface CommandContext {
-  /** Where the answer goes. */
+  /** Writes to standard output. */
   print(text: string): void
   /** Text for people, or JSON (`--output json`) for scripts. */
   output: 'text' | 'json'
-  /** A person reads the answer as it comes. */
+  /** Standard output is a terminal. */
   isTerminal: boolean
   /** Whether colours may be used on standard output. */
   color: boolean
   /** From `--config`. */
   configFile?: string
-  /** Goes to standard error; made at its first use. */
+  /** Writes to standard error. Created on first use. */
   readonly log: Logger
-  /** `skein` with all that its commands declare. Loads every command. */
+  /** The whole command tree of `skein`. Loads every command. */
   program(): Promise<Command>
 }
 
@@ -23,8 +23,8 @@ export interface CommandContext {
 export type Examples = Readonly<Record<`${string}skein ${string}`, string>>
 
 /**
- * A command that does one thing, such as `skein pack`.
- * `Flags` is what its flags come to, in commander's spelling (`--data-dir` is `dataDir`).
+ * A command without subcommands, such as `skein pack`. `Flags` holds the parsed flags under commander's names
+ * (`--data-dir` is `dataDir`).
  */
 export interface CommandModule<Flags = Record<string, unknown>> {
   /** Whole sentences that its help shows after the summary. */
@@ -92,7 +92,7 @@ export interface CommandEntry extends CommandName {
   load(): Promise<{ command: CommandModule<any> | CommandGroup }>
 }
 
-/** A failure whose message is all that a person needs. */
+/** An error that is shown to the user as its message only, without a stack trace. */
 export class CommandError extends Error {
   constructor(
     message: string,
@@ -103,5 +103,5 @@ export class CommandError extends Error {
   }
 }
 
-/** Exit status of a command line that makes no sense. */
+/** The exit status for an invalid command line. */
 export const usageStatus = 2

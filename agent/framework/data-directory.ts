@@ -1,44 +1,44 @@
 import { join } from 'node:path'
 
-/** Where a node keeps what, below its data directory. One place, so that backup, uninstall and tests agree. */
+/** The paths in a node's data directory, defined once so that backup, uninstall and tests agree. */
 export interface DataDirectory {
   root: string
   nodeKey: string
   keyring: string
-  /** The node's place in its cluster. */
+  /** The node's name, number and cluster settings: see NodeAssignment. */
   assignment: string
   /** A join token for the first start, left by `skein install`. */
   joinToken: string
   /** Members and where they were last reached. */
   peers: string
-  /** What `skein notify` has told whom. */
+  /** The record of which alerts were sent to which receivers. */
   notified: string
   servingCertificate: string
-  /** Where the page is served; there while it is. */
+  /** The address of the web dashboard. The file exists while the dashboard is enabled. */
   page: string
   pageCertificate: string
   operationsLog: string
   view: string
-  /** There from `skein recover` until the start that does it. */
+  /** A pending recovery request. It exists from `skein recover` until the start that performs it. */
   recoveryOrder: string
-  /** Sealed snapshots of the cluster, which stay when the node is removed. */
+  /** Encrypted snapshots of the cluster. They are kept when the node is removed. */
   snapshots: string
-  /** There from a restore or recovery until a snapshot of the new state is taken. */
+  /** A marker file. It exists from a restore or recovery until a snapshot of the new state is taken. */
   snapshotDue: string
   /** The unpacked runtime payload. */
   payload: string
   /** containerd, pods, volumes, container logs. */
   worker: string
-  /** Folders of volumes of class local-path: people's own data, which outlives the node's. */
+  /** The folders of local-path volumes. They hold user data, which outlives the node's state. */
   volumes: string
-  /** How containerd reaches registries: people's own certificates and mirrors, beside our `_default`. */
+  /** containerd's registry configuration: the user's certificates and mirrors, and Skein's `_default`. */
   registries: string
   network: string
-  /** Who asked what of this node's API. */
+  /** The audit log of this node's API server. */
   audit: string
   /** Image archives loaded at start. */
   images: string
-  /** Pods that this node runs by itself: people's own files, which stay when the node is removed. */
+  /** Static pod manifests. They belong to the user, and are kept when the node is removed. */
   manifests: string
   /** Sockets and locks; short, since a unix socket's path has at most 107 bytes. */
   run: string

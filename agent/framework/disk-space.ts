@@ -3,7 +3,7 @@ import { statfs } from 'node:fs/promises'
 /** A node's first start unpacks 100 MB, and writes its log and state beside it. */
 const neededBytes = 256 * 1024 * 1024
 
-/** Rejects when a new node would not fit: before a cluster is made or joined that could then not be used. */
+/** Rejects if the disk is too small for a new node. Call it before creating or joining a cluster. */
 export async function assertFreeSpace(directory: string): Promise<void> {
   const { bavail, bsize } = await statfs(directory)
   const free = bavail * bsize

@@ -2,9 +2,9 @@ import { linkedMembers, type PeerCall, type Peers } from './peer-rpc.ts'
 
 /** What a node learns by asking all linked members. */
 export interface Election<Response> {
-  /** Of the members that responded, this node included, by member number. That is the order in which they take over the work. */
+  /** The responses, including this node's, by member number. That is the order in which members take over the work. */
   responses: Response[]
-  /** This node is the first of them. */
+  /** This node has the lowest number of those that responded. */
   isChosen: boolean
   /** A member with a lower number is not linked to this node. It may be doing the work beyond a network partition. */
   missesEarlierMember: boolean

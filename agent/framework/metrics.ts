@@ -7,12 +7,12 @@ export function gauge(name: string, help: string, value: number, labels?: Labels
   return { name, help, type: 'gauge', labels, value }
 }
 
-/** What only grows, since the start. */
+/** A value that only increases while the process runs. */
 export function counter(name: string, help: string, value: number, labels?: Labels): MetricSample {
   return { name, help, type: 'counter', labels, value }
 }
 
-/** Durations: quantiles, their sum and their number. */
+/** Quantiles, sum and count of durations. */
 export interface Summary {
   p50Ms: number
   p99Ms: number
@@ -21,7 +21,7 @@ export interface Summary {
   count: number
 }
 
-/** The lines of a summary, in seconds. */
+/** The samples of a Prometheus summary, in seconds. */
 export function summary(name: string, help: string, of: Summary): MetricSample[] {
   const line = { name, help, type: 'summary' } as const
   const quantiles = { '0.5': of.p50Ms, '0.99': of.p99Ms, '1': of.longestMs }

@@ -3,7 +3,7 @@ import { version } from '../../package.json'
 /** What this build is. */
 export interface Release {
   version: string
-  /** Commit it was built from, with `-modified` where files differed; `source` when run from source. */
+  /** The commit it was built from, with `-modified` for a dirty tree. `source` when run from source. */
   commit: string
   /** Version of the Bun runtime inside. */
   bun: string

@@ -8,12 +8,14 @@ import { WarningCollector } from './warning-collector.ts'
 
 type Running = Started & Pick<Feature, 'readiness'>
 
-/** For a part to end its start by itself; one that waits for other nodes ends with the parts below it. */
+/**
+ * How long `stop` waits for a feature that is starting. One that waits for peers ends when the earlier features stop.
+ */
 const startPatienceMs = 3000
 
-/** The parts that have started: each says how it went, and what they say of themselves is told together. */
+/** Starts and stops a node's features, and combines their status, warnings, metrics and admin calls. */
 export class RunningFeatures implements RunningNode {
-  /** Grows with the parts. */
+  /** Each feature's handlers are added when it has started. */
   readonly admin = new AdminRegistry()
   readonly warnings = new WarningCollector(() => this.#board.parts)
   readonly #board: StatusBoard
@@ -22,7 +24,7 @@ export class RunningFeatures implements RunningNode {
   #starting: Promise<unknown> = Promise.resolve()
   #isStopped = false
 
-  /** @param signal aborted before `stop` is called: what cannot start from then on has not failed */
+  /** @param signal aborted before `stop` is called. A start that rejects after that does not count as a failure. */
   constructor(board: StatusBoard, signal: AbortSignal) {
     this.#board = board
     signal.addEventListener('abort', () => {
@@ -77,7 +79,7 @@ export class RunningFeatures implements RunningNode {
     return started.gives
   }
 
-  /** The names of those that are not ready yet. */
+  /** The names of the components that are not ready yet. */
   get starting(): string[] {
     return this.#board.parts.filter(({ state }) => state === 'starting').map(({ name }) => name)
   }
@@ -96,7 +98,7 @@ export class RunningFeatures implements RunningNode {
     return Object.assign(own, ...told, await this.warnings.status())
   }
 
-  /** A part that had started can work no more: the node is not ready from now on. */
+  /** Marks a component as failed after its start. The node is not ready from then on. */
   fail(name: ComponentName, message: string): void {
     this.#board.set(name, 'failed', message)
   }
@@ -105,7 +107,9 @@ export class RunningFeatures implements RunningNode {
     return [...this.#running.flatMap((part) => part.metrics?.() ?? []), ...this.warnings.metrics()]
   }
 
-  /** A part that starts yet ends first: it works with those before it. */
+  /**
+   * Stops the features in reverse order. First waits for one that is still starting, since it uses the earlier ones.
+   */
   async stop(): Promise<void> {
     this.#isStopped = true
     await Promise.race([this.#starting.catch(() => {}), Bun.sleep(startPatienceMs)])

@@ -8,7 +8,7 @@ import type { Acknowledgement, Warning } from './warning.ts'
 export type ComponentName = 'mesh' | 'store' | 'api' | 'runtime' | 'network' | 'control'
 export type ComponentState = 'starting' | 'ready' | 'failed' | 'stopped'
 
-/** What one part says of itself. `message` says what is wrong and what to do. */
+/** The state of one component. `message` says what is wrong and what to do. */
 export interface ComponentStatus {
   name: ComponentName
   state: ComponentState
@@ -22,25 +22,27 @@ export interface NodeStatus {
   pid: number
   version: string
   startedAt: string
-  /** Cluster time when this was asked, once it is known: the machine's clock may be wrong. */
+  /** The current cluster time, once it is known. The machine's clock may differ. */
   clusterTime?: string
   ready: boolean
   parts: ComponentStatus[]
-  /** Health checks that fail now, with the part that reports them; each is among the remarks too. Absent in older releases. */
+  /**
+   * Failing health checks, with the component that reports each. They are also in `remarks`. Absent in older releases.
+   */
   failures?: (HealthFailure & { part?: ComponentName })[]
   /** Once this node is in a cluster. */
   quorum?: QuorumStatus
-  /** `host:port` each: where the API is reached whichever server is off. */
+  /** The highly available addresses of the API, as `host:port`. */
   apiAddresses?: string[]
-  /** To each other member. */
+  /** The links to the other members. */
   links?: NamedLink[]
-  /** What this node has of the cluster's history, and keeps at most. */
+  /** How much change history this node has, and its retention limits. */
   history?: KeptHistory
   /** The lines of `warnings`, except those about components that have failed or are starting. */
   remarks?: string[]
   /** This node's active warnings. Absent in older releases. */
   warnings?: NodeWarning[]
-  /** Of the whole cluster. Absent in older releases. */
+  /** The acknowledgements of the whole cluster. Absent in older releases. */
   acknowledgements?: Acknowledgement[]
 }
 
@@ -48,7 +50,7 @@ export interface NodeWarning extends Warning {
   acknowledged: boolean
 }
 
-/** As this node sees it; nodes by their names, or the begin of their keys. */
+/** This node's view of Raft. Nodes are given by name, or by a key prefix if the name is unknown. */
 export interface QuorumStatus {
   role: 'leader' | 'follower' | 'candidate' | 'pre-candidate'
   term: number
@@ -57,7 +59,7 @@ export interface QuorumStatus {
   learners: string[]
   /** A leader is known and a majority of the voters is reachable. Absent in older releases. */
   hasQuorum?: boolean
-  /** At the leader: who does not vote although more voters are wanted, and why. */
+  /** Only on the leader: the nodes that are not promoted although more voters are wanted, and why. */
   heldBack: { node: string; reason: string }[]
 }
 
@@ -65,7 +67,7 @@ export interface NamedLink extends LinkStatus {
   node: string
 }
 
-/** The states of a node's parts, in start-up order. */
+/** The states of a node's components, in start order. */
 export class StatusBoard {
   readonly #parts = new Map<ComponentName, ComponentStatus>()
   readonly #log: Logger
@@ -85,13 +87,13 @@ export class StatusBoard {
     return [...this.#parts.values()]
   }
 
-  /** Ready means ready: every part. */
+  /** Whether every component is ready. */
   get ready(): boolean {
     return this.#parts.size > 0 && this.parts.every((part) => part.state === 'ready')
   }
 }
 
-/** Serves the node's status on a unix socket in its private directory; root of this machine needs no certificate. */
+/** Serves the node's status on a Unix socket in its private directory, so that root needs no certificate. */
 export function serveStatus(socket: string, read: () => Promise<NodeStatus>): { stop(): Promise<void> } {
   rmSync(socket, { force: true })
   const server = Bun.serve({ unix: socket, fetch: async () => Response.json(await read()) })
@@ -103,13 +105,13 @@ export function serveStatus(socket: string, read: () => Promise<NodeStatus>): { 
   }
 }
 
-/** Throws when a node runs with this socket: a second one would take its sockets away. */
+/** Throws if a node is running on this socket. A second node would replace its sockets. */
 export async function assertNoneRuns(socket: string): Promise<void> {
   const status = await readStatus(socket)
   if (status !== undefined) throw new Error(`the node ${status.node} runs there (pid ${status.pid}): stop it first`)
 }
 
-/** Asks the node that runs with this socket; undefined when none does. */
+/** Reads the status of the node on this socket. Returns undefined if no node is running. */
 export async function readStatus(socket: string): Promise<NodeStatus | undefined> {
   try {
     const response = await fetch('http://node/status', { unix: socket, signal: AbortSignal.timeout(5000) })

@@ -21,7 +21,7 @@ export type WarningSource =
 interface Entry {
   component: ComponentName | undefined
   source: WarningSource
-  /** Of a source that answers asynchronously. */
+  /** The last result of an asynchronous source. */
   last: readonly Warning[]
   isRefreshing: boolean
 }

@@ -19,7 +19,7 @@ import * as core from './components/manifests.ts'
 export interface NodeCalls {
   /** Aborted when the node shall stop, also while it starts. */
   signal: AbortSignal
-  /** The node can go on no further, and should stop: why, and what to do. */
+  /** Called when the node cannot continue and should stop. The error says why, and what to do. */
   ended(error: Error): void
 }
 

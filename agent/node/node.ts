@@ -12,11 +12,11 @@ import { DiskReserve } from './storage/disk-reserve.ts'
 /** A running node. */
 export interface Node {
   firstSecrets?: FirstSecrets
-  /** Ends the agent in reverse order of its start; pods and their network stay up. */
+  /** Stops the features in reverse start order. Pods and their network keep running. */
   stop(): Promise<void>
 }
 
-/** Resolves when every part is ready. Rejects when one cannot start, or with the signal's reason. */
+/** Resolves when every feature has started. Rejects when one cannot start, or with the signal's reason. */
 export async function startNode(options: NodeOptions, log: Logger, calls: NodeCalls): Promise<Node> {
   const running = new RunningFeatures(new StatusBoard(log), calls.signal)
   const aborted = new Promise<never>((_, reject) => {
@@ -35,7 +35,7 @@ export async function startNode(options: NodeOptions, log: Logger, calls: NodeCa
   }
 }
 
-/** The node's own directories. Rejects when another node runs on them. */
+/** Creates the node's directories. Rejects if another node is running in them. */
 async function openDirectory(asked: string, log: Logger): Promise<DataDirectory> {
   const directory = dataDirectoryAt(nameInUse(asked))
   for (const path of [

@@ -2,11 +2,11 @@ import { type Cidr, formatAddress, parseCidr } from '../../network/address/addre
 
 /** Addresses that follow from the cluster's ranges and a node's number. */
 export interface ClusterAddresses {
-  /** The API's own Service, `kubernetes.default`: the first of the service range. */
+  /** The ClusterIP of `kubernetes.default`: the first address of the Service range. */
   apiService: string
-  /** The cluster DNS: the tenth of the service range. */
+  /** The ClusterIP of the cluster DNS: the tenth address of the Service range. */
   dns: string
-  /** The node's own in the mesh: its InternalIP. */
+  /** The node's address in the mesh, which is its InternalIP. */
   node: string
   /** The range of the node's pods, a /24 of the cluster's. */
   podCidr: string
@@ -14,10 +14,10 @@ export interface ClusterAddresses {
 
 const podPrefixLength = 24
 
-/** Of the node that makes a cluster. Later ones are given theirs as they join. */
+/** The number of the node that creates a cluster. Later nodes get their numbers when they join. */
 export const firstNodeNumber = 0
 
-/** `number` counts nodes from 0; a member keeps its number for life. Throws RangeError when the ranges are used up. */
+/** `number` counts nodes from 0 and never changes for a member. Throws RangeError when the ranges are exhausted. */
 export function clusterAddresses(
   ranges: { clusterCidr: string; serviceCidr: string; nodeCidr: string },
   number: number,

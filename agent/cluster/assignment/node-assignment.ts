@@ -1,6 +1,6 @@
 import { readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
 
-/** What is the same on every node of a cluster, from its first moment on. A node that joins is told. */
+/** Settings that are the same on every node and never change. A joining node receives them from a member. */
 export interface ClusterSettings {
   clusterName: string
   clusterDomain: string
@@ -11,19 +11,22 @@ export interface ClusterSettings {
   nodeCidr: string
 }
 
-/** A node's place in its cluster. Kept in its data directory: it starts with it when no other node answers. */
+/** A node's name, number and cluster settings. Stored in its data directory, so it can start without other nodes. */
 export interface NodeAssignment extends ClusterSettings {
   format: 1
   nodeName: string
-  /** Its addresses follow from it. */
+  /** The node's address and pod range are derived from this number. */
   nodeNumber: number
-  /** It made the cluster, or restored or recovered it: it begins the log when there is none. One that joined never does. */
+  /** This node created, restored or recovered the cluster. Only such a node starts a new log if it has none. */
   isFounder: boolean
-  /** It was taken out of the cluster: it hands its vote over, or is done with that and starts no more. */
+  /**
+   * Set after removal from the cluster. `leaving`: it is still handing over leadership. `gone`: it must not start
+   * again.
+   */
   removed?: 'leaving' | 'gone'
 }
 
-/** undefined when the node is in no cluster yet. Throws when the file is damaged or of a newer build. */
+/** Returns undefined if the node is not in a cluster yet. Throws if the file is damaged or has a newer format. */
 export async function readAssignment(path: string): Promise<NodeAssignment | undefined> {
   const text = await readPrivateFile(path)
   if (text === undefined) return undefined

@@ -17,12 +17,12 @@ const flags: Record<keyof ClusterSettings | 'nodeName', string> = {
   nodeName: '--name',
 }
 
-/** How a node calls itself when nobody has named it. Throws OptionError when the host's name cannot serve. */
+/** The value of `--name`, or else the host name. Throws OptionError if the host name is not a valid node name. */
 export function requestedName(options: WithAssignment): string {
   return options.assignment.nodeName ?? nodeName(hostname().toLowerCase())
 }
 
-/** Of the first node of a new cluster. */
+/** The assignment of the first node of a new cluster. */
 export function firstAssignment(options: WithAssignment): NodeAssignment {
   return {
     format: 1,
@@ -34,7 +34,7 @@ export function firstAssignment(options: WithAssignment): NodeAssignment {
   }
 }
 
-/** Throws OptionError when a flag was given that says something else than what the node is already. */
+/** Throws OptionError if a given flag contradicts the node's stored assignment. */
 export function assertAgrees(options: WithAssignment, assignment: NodeAssignment): void {
   for (const [key, flag] of Object.entries(flags) as [keyof typeof flags, string][]) {
     const given = options.assignment[key]

@@ -13,7 +13,7 @@ export interface KubeconfigRequest {
   lifetimeMs: number
 }
 
-/** The key in the form that names its kind: Java's fabric8 (7.3) takes every other for RSA. */
+/** Converts the key to SEC1, whose PEM header names the key type. Java's fabric8 (7.3) assumes RSA for other forms. */
 function ecKeyPem(keyPem: string): string {
   return createPrivateKey(keyPem).export({ type: 'sec1', format: 'pem' }) as string
 }

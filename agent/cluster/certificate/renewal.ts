@@ -14,27 +14,29 @@ export interface RenewalOptions {
   log: Logger
   /** Default a year. */
   lifetimeMs?: number
-  /** Between two looks. Default 10 s, or less for a very short life. */
+  /** The interval between expiry checks. Default 10 s, or less for a very short lifetime. */
   lookMs?: number
 }
 
-/** Cluster time may be set right at any moment, on a machine without a battery by years, and machines sleep. */
+/** Checks are frequent because machines suspend and cluster time can jump, by years if a clock has no battery. */
 const longestLookMs = 10_000
 const looksALife = 60
-/** After a renewal, whatever came of it: a full disk, or an authority that is over, must not keep this node busy. */
+/** Intervals to wait after any renewal attempt, so that a full disk or an expired CA does not keep the node busy. */
 const pauseLooks = 6
 
-/** The serving certificate of this node, renewed at two thirds of its life. Asks no other node: each peer has the authority. */
+/**
+ * Renews this node's serving certificate after two thirds of its lifetime. Works offline: every node has the CA key.
+ */
 export class CertificateRenewal {
   readonly #options: RenewalOptions
   readonly #serve: (certificate: KeyedCertificate) => void
   #current: KeyedCertificate
-  /** Names and addresses beside those of the options. */
+  /** Names and addresses in addition to those in the options. */
   #hosts: string[] = []
   #opening: Promise<unknown> | undefined
   readonly #reconciler: Reconciler
 
-  /** `current` is served already; `serve` takes each later one. */
+  /** `current` is already being served. `serve` is called with each new certificate. */
   constructor(options: RenewalOptions, current: KeyedCertificate, serve: (certificate: KeyedCertificate) => void) {
     this.#options = options
     this.#current = current
@@ -58,7 +60,7 @@ export class CertificateRenewal {
     this.#reconciler.wakeAfter(lookMs)
   }
 
-  /** Resolves once a certificate is served that is good for these names and addresses too, as all later ones will be. */
+  /** Adds these names and addresses to all future certificates. Resolves once a certificate with them is served. */
   cover(hosts: string[]): Promise<void> {
     this.#hosts = hosts
     return this.#open()
@@ -69,7 +71,7 @@ export class CertificateRenewal {
     await this.#opening
   }
 
-  /** One after the other: they write the same file. */
+  /** Calls are serialized because they write the same file. */
   #open(): Promise<void> {
     const opened = Promise.resolve(this.#opening).then(async () => {
       const { path, authority, names, clock, lifetimeMs } = this.#options

@@ -3,7 +3,7 @@ import { issueCertificate, type KeyedCertificate, validCa } from '../../../mesh/
 import { readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
 
 const yearMs = 365 * 24 * 3600_000
-/** Cluster time may be set by a little after a certificate was made. */
+/** Cluster time may be adjusted slightly after a certificate was issued. */
 const toleranceMs = 10_000
 
 export interface ServingNames {
@@ -11,7 +11,7 @@ export interface ServingNames {
   addresses: string[]
 }
 
-/** The names under which pods and people reach the API (Kubernetes' own, and the ones given). */
+/** The subject alternative names of the API's certificate: Kubernetes' standard names and the given ones. */
 export function apiServingNames(domain: string, addresses: string[], nodeName: string): ServingNames {
   const service = 'kubernetes.default.svc'
   const dnsNames = ['kubernetes', 'kubernetes.default', service, `${service}.${domain}`, 'localhost', nodeName]
@@ -19,8 +19,8 @@ export function apiServingNames(domain: string, addresses: string[], nodeName: s
 }
 
 /**
- * The node's serving certificate in a file: the stored one while the same authority signed it, it covers all names and
- * less than two thirds of its life are over, which is no longer than wanted; else a new one.
+ * Returns the stored serving certificate if this CA signed it, it covers all names and it is not due for renewal.
+ * Otherwise issues a new certificate and stores it.
  */
 export async function openServingCertificate(
   path: string,
@@ -45,7 +45,7 @@ export async function openServingCertificate(
   return certificate
 }
 
-/** undefined for a damaged file: a certificate can be made anew. */
+/** Returns undefined for a damaged file, so that a new certificate is issued. */
 function parse(text: string): KeyedCertificate | undefined {
   try {
     const { certificatePem, keyPem } = JSON.parse(text) as Partial<KeyedCertificate>
@@ -58,8 +58,8 @@ function parse(text: string): KeyedCertificate | undefined {
 }
 
 /**
- * Whether a new one is due: when less than a third of its life is left; or more than a whole one, since shorter lives are wanted now, or
- * the clock that it was made by was ahead.
+ * Renewal is due when less than a third of the lifetime is left. It is also due when more than a whole lifetime is
+ * left, which means that the lifetime was shortened or that the issuing clock was ahead.
  */
 export function isRenewalDue({ certificatePem }: KeyedCertificate, nowMs: number, lifetimeMs = yearMs): boolean {
   const leftMs = Date.parse(new X509Certificate(certificatePem).validTo) - nowMs

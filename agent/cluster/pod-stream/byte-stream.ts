@@ -3,7 +3,7 @@ import { send } from '../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel } from '../../../mesh/tunnel/tunnels.ts'
 import type { FrameReader } from './frame.ts'
 
-/** What the reader has not read yet as a stream; cancelled, it ends the tunnel. */
+/** The reader's remaining bytes as a stream. Cancelling the stream destroys the tunnel. */
 export function readableOf(tunnel: Tunnel, reader: FrameReader): ReadableStream<Uint8Array> {
   return new ReadableStream<Uint8Array>(
     {
@@ -20,7 +20,7 @@ export function readableOf(tunnel: Tunnel, reader: FrameReader): ReadableStream<
   )
 }
 
-/** Closed, it ends this direction; aborted, it ends the tunnel. */
+/** A stream that writes to the tunnel. Closing it ends this direction, and aborting it destroys the tunnel. */
 export function writableOf(tunnel: Tunnel): WritableStream<Uint8Array> {
   return new WritableStream<Uint8Array>({
     write: (chunk) => send(tunnel, chunk),
@@ -33,7 +33,7 @@ export function writableOf(tunnel: Tunnel): WritableStream<Uint8Array> {
   })
 }
 
-/** Hands on what the source has, one chunk after the other, to its end. Ends the source when the tunnel is gone. */
+/** Passes each chunk of the source to `take`, in order. Cancels the source when the tunnel closes. */
 export async function drainFor(
   tunnel: Tunnel,
   source: ReadableStream<Uint8Array>,
@@ -53,19 +53,20 @@ export async function drainFor(
   }
 }
 
-/** Sends all that the source has, and ends this direction. Ends the source when the tunnel is gone. */
+/** Sends the whole source, then ends this direction. Cancels the source when the tunnel closes. */
 export async function copyToTunnel(source: ReadableStream<Uint8Array>, tunnel: Tunnel): Promise<void> {
   await drainFor(tunnel, source, (chunk) => send(tunnel, chunk))
   tunnel.end(null)
 }
 
 /**
- * Joins both until each direction has ended. Who resets the tunnel resets the connection, and the other way round. When
- * only the connection reads no more, what it sends still comes.
+ * Pipes a connection and a tunnel into each other until both directions have ended. A reset of either resets the other.
+ * If the connection only stops reading, its output is still forwarded.
  */
 export async function joinToTunnel(bytes: ByteStream, tunnel: Tunnel, reader: FrameReader): Promise<void> {
   const writer = bytes.writable.getWriter()
-  // Before the source is cancelled, which would look like an end. Once both have ended it does nothing.
+  // Aborts before the source is cancelled, which would look like a normal end. The abort fails, harmlessly, if the
+  // connection has already ended.
   tunnel.on('close', () => void writer.abort(new Error('the other side has left')).catch(() => {}))
   const inward = async () => {
     let isTaken = true

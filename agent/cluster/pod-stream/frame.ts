@@ -2,22 +2,22 @@ import { TunnelReader } from '../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel } from '../../../mesh/tunnel/tunnels.ts'
 
 /**
- * What travels in a tunnel with purpose `pod-stream`: frames of u32 length (of what follows, big endian), u8 kind and
- * content. The opener begins with `request`, and is told `answer` or `refusal`. After that come bare bytes (logs,
- * port-forward), or the frames of a running command.
+ * The frames in a `pod-stream` tunnel: a big-endian u32 length of the rest, a u8 kind, and the content. The client
+ * sends `request` and gets `answer` or `refusal`. Raw bytes (logs, port-forward) or the frames of a running command
+ * follow.
  */
 export const kinds = {
   /** JSON: PodStreamRequest. */
   request: 0,
-  /** JSON: for exec and attach which streams there are. */
+  /** JSON. For exec and attach it is a CommandStreams. */
   answer: 1,
   /** JSON: Refusal. */
   refusal: 2,
   stdin: 3,
   stdinEnd: 4,
-  /** u32: the number of bytes of stdin that were taken. */
+  /** u32: the number of stdin bytes that the command has consumed. */
   stdinTaken: 5,
-  /** The command reads its input no more. */
+  /** The command has closed its stdin. */
   stdinClosed: 6,
   /** u16 width, u16 height. */
   resize: 7,
@@ -25,9 +25,9 @@ export const kinds = {
   stdoutEnd: 9,
   stderr: 10,
   stderrEnd: 11,
-  /** i32: the exit code. Last of all. */
+  /** i32: the exit code. This is the last frame. */
   exit: 12,
-  /** Text: why the command could not be run to its end. Last of all. */
+  /** Text: why the command did not run to completion. This is the last frame. */
   failure: 13,
 } as const
 
@@ -38,9 +38,9 @@ export interface Frame {
   content: Buffer
 }
 
-/** A request carries a command line, of whose length the API server is the judge. */
+/** Generous, because a request contains a command line, and only the API server should limit its length. */
 const maxFrameBytes = 2 * 1024 * 1024
-/** Output is cut so that stdout and stderr take turns. */
+/** Output is split into chunks so that stdout and stderr interleave. */
 export const maxChunkBytes = 32 * 1024
 const headBytes = 5
 const endedWithinFrame = 'the stream ended within a frame'
@@ -62,7 +62,7 @@ export function encodeNumber(kind: FrameKind, value: number): Buffer {
   return encodeFrame(kind, content)
 }
 
-/** Reads a tunnel as frames, or as it comes; at most one read is asked for at a time. */
+/** Reads a tunnel as frames or as raw chunks. Only one read may be pending at a time. */
 export class FrameReader {
   readonly #reader: TunnelReader
   #rest: Buffer = Buffer.alloc(0)
@@ -71,7 +71,7 @@ export class FrameReader {
     this.#reader = new TunnelReader(tunnel)
   }
 
-  /** The next frame; undefined at the end. Rejects with the peer's reason when it reset the tunnel, and for what is no frame. */
+  /** The next frame, or undefined at the end. Rejects if the frame is malformed or the peer has reset the tunnel. */
   async next(): Promise<Frame | undefined> {
     const head = await this.#take(headBytes)
     if (head === undefined) return undefined
@@ -82,7 +82,7 @@ export class FrameReader {
     return { kind: head[4]!, content }
   }
 
-  /** What comes next, of any size; undefined at the end. */
+  /** The next raw chunk, or undefined at the end. */
   async chunk(): Promise<Buffer | undefined> {
     const rest = this.#rest
     this.#rest = Buffer.alloc(0)

@@ -6,9 +6,9 @@ import { openBeneath, pathOf } from '../../worker/volume/filesystem/open-beneath
 const notThere = (path: string) => new ApiError(404, 'NotFound', `there is no log ${JSON.stringify(path)} on this node`)
 
 /**
- * A file of the host's logs, or, of a path that ends with a slash, the names in a folder as a page of links: what Go's
- * file server gives a kubelet's clients. A link may lead to another log, and to nothing else of the host: pods that may
- * write there make links too. Throws ApiError.
+ * Returns a host log file, or an HTML directory listing if the path ends with a slash, as the kubelet's Go file server
+ * does. A symbolic link must stay within `root`, because pods that can write there can create links too. Throws
+ * ApiError.
  */
 export function readHostLog(path: string, root = '/var/log'): ReadableStream<Uint8Array> {
   let fd: number
@@ -42,7 +42,7 @@ function listing(folder: string): string {
   return `<pre>\n${links.join('')}</pre>\n`
 }
 
-/** As far as it went when it was asked for, read as fast as it is taken. */
+/** Streams the file up to its size at the time of the request, with backpressure. */
 function fileStream(fd: number): ReadableStream<Uint8Array> {
   const { size } = statSync(pathOf(fd))
   const reader = Bun.file(pathOf(fd)).slice(0, size).stream().getReader()

@@ -16,10 +16,10 @@ import { readHostLog } from './node-files.ts'
 import { RemotePodStreams } from './remote-pod-streams.ts'
 import { servePodStreams } from './serve-pod-streams.ts'
 
-/** Makes a page of this node; `ofWorker` gives what its worker has under the same path. */
+/** Produces one of this node's kubelet endpoints. `ofWorker` returns the worker's response for the same path. */
 type Page = (ofWorker: () => Promise<string>) => string | Promise<string>
 
-/** Leads to the worker of the node that runs a pod. The API serves before its own worker does, hence `connect`. */
+/** Routes pod streams to the worker of the pod's node. The API starts before the local worker, hence `connect`. */
 export class NodePodStreams implements PodStreams {
   readonly #nodeName: string
   readonly #configuration: object
@@ -28,25 +28,25 @@ export class NodePodStreams implements PodStreams {
   #pages = new Map<string, Page>()
   #others: { tunnels: Tunnels; peerOf: (nodeName: string) => PeerKey | undefined } | undefined
 
-  /** `configuration`: what a kubelet would tell of its own. */
+  /** `configuration` is served at `configz`, like a kubelet's. */
   constructor(nodeName: string, configuration: object = {}) {
     this.#nodeName = nodeName
     this.#configuration = configuration
   }
 
-  /** The worker of this node is ready. */
+  /** Called when this node's worker is ready. */
   connect(local: PodStreams): void {
     this.#local = local
   }
 
-  /** Pages of this node that are not its worker's alone, by path. */
+  /** Sets the endpoints, by path, that replace or extend the worker's. */
   offer(pages: Record<string, Page>): void {
     this.#pages = new Map(Object.entries(pages))
   }
 
   /**
-   * From here on the pods of other nodes can be reached, and theirs reach those of this node. To be called before the
-   * links know any peer. `peerOf`: the key of the member with this node name.
+   * Enables pod streams from and to other nodes. Call it before any link is established. `peerOf` returns the key of
+   * the member with this node name.
    */
   join(tunnels: Tunnels, peerOf: (nodeName: string) => PeerKey | undefined, log: Logger): void {
     this.#others = { tunnels, peerOf }
@@ -93,7 +93,7 @@ export class NodePodStreams implements PodStreams {
     return this.#peerOf(nodeName).nodeFile(nodeName, path)
   }
 
-  /** The node's own: it takes no container runtime. */
+  /** Serves `configz` and host logs, which need no container runtime. */
   #ownFile(path: string): ReadableStream<Uint8Array> {
     if (path !== 'configz') return readHostLog(path.replace(/^logs\//, ''))
     return new Blob([JSON.stringify({ kubeletconfig: this.#configuration })]).stream()

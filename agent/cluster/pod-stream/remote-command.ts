@@ -61,7 +61,7 @@ export function remoteCommand(tunnel: Tunnel, reader: FrameReader, streams: Comm
   }
 }
 
-/** Input on its way to the command, of which at most `inputWindowBytes` are not taken yet. */
+/** Sends a command's stdin, with at most `inputWindowBytes` unacknowledged. */
 class CommandInput {
   readonly writable: WritableStream<Uint8Array>
   readonly #tunnel: Tunnel
@@ -121,7 +121,7 @@ class CommandOutput {
     })
   }
 
-  /** Resolves when there is room for more: the tunnel is not read meanwhile. */
+  /** Resolves when the buffer has room again. The tunnel is not read in the meantime. */
   async push(bytes: Uint8Array): Promise<void> {
     const controller = this.#controller
     if (controller === undefined) return

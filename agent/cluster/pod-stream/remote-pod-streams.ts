@@ -22,7 +22,7 @@ const openTimeoutMs = 10_000
 /** A quarter of the tunnels that two nodes can have: other namespaces and the store need them too. */
 export const maxStreamsOfNamespace = 256
 
-/** Streams of the pods that another node runs, over a tunnel to it for each. */
+/** Streams of the pods on another node. Each stream has its own tunnel. */
 export class RemotePodStreams implements PodStreams {
   readonly #tunnels: Tunnels
   readonly #peer: PeerKey
@@ -76,7 +76,7 @@ export class RemotePodStreams implements PodStreams {
     return readableOf(tunnel, reader)
   }
 
-  /** Throws what the other node's worker threw, or 503 when it is out of reach. */
+  /** Throws the error of the other node's worker, or 503 if that node is unreachable. */
   async #ask(request: PodStreamRequest): Promise<{ tunnel: Tunnel; reader: FrameReader; answer: unknown }> {
     const { verb, pod } = request
     const owner = `${pod.nodeName}/${pod.namespace}`
@@ -92,7 +92,7 @@ export class RemotePodStreams implements PodStreams {
     try {
       tunnel = await this.#tunnels.open(this.#peer, { purpose: podStreamPurpose, metadata: { verb } }, openTimeoutMs)
       tunnel.once('close', () => this.#open.add(owner, -1))
-      // What is wrong with it is told to those who read and write it.
+      // Tunnel errors are reported by its reads and writes.
       tunnel.on('error', () => {})
       await send(tunnel, encodeJson(kinds.request, request))
       const reader = new FrameReader(tunnel)

@@ -11,11 +11,13 @@ export type PodStreamRequest =
   | { verb: 'attach'; pod: PodRef; options: AttachOptions }
   /** Older nodes do not know `byAddress`: until they are upgraded the proxies reach their pods' loopback too. */
   | { verb: 'portForward'; pod: PodRef; port: number; byAddress?: boolean }
-  /** Of the node; the pod's other names are empty. */
+  /** A request about the node. The pod's other fields are empty. */
   | { verb: 'nodePage'; pod: PodRef; options: { path: string } }
-  /** As `nodePage`, for the pages that older nodes lack: by that verb they would answer with another one. */
+  /**
+   * Like `nodePage`, for paths that older nodes lack. They would answer a `nodePage` request with the wrong content.
+   */
   | { verb: 'nodeMetrics'; pod: PodRef; options: { path: string } }
-  /** Of the node too. Older nodes do not know it. */
+  /** Also about the node. Older nodes do not know this verb. */
   | { verb: 'nodeFile'; pod: PodRef; options: { path: string } }
 
 /** Which streams a command has. */
@@ -25,7 +27,7 @@ export interface CommandStreams {
   stderr: boolean
 }
 
-/** An ApiError on its way. */
+/** A serialized ApiError. */
 export interface Refusal {
   code: number
   reason: string
@@ -33,7 +35,7 @@ export interface Refusal {
   details: StatusDetails
 }
 
-/** Input that is on its way and was not taken yet, at most: a process that does not read holds up nothing else. */
+/** The most stdin that may be unacknowledged, so that a process that does not read cannot block other frames. */
 export const inputWindowBytes = 256 * 1024
 
 export function refusalOf(error: unknown): Refusal {
@@ -50,7 +52,7 @@ export function errorOf(content: Buffer): ApiError {
   return new ApiError(code, reason, message, details)
 }
 
-/** Throws ApiError for what no node of ours sends: another release's. */
+/** Throws ApiError for a request that this release does not understand. */
 export function parseRequest(content: Buffer): PodStreamRequest {
   const request = JSON.parse(content.toString()) as Partial<Omit<PodStreamRequest, 'verb'>> & Record<string, unknown>
   const { verb, pod, options, port } = request

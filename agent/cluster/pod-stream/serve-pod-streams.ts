@@ -7,7 +7,7 @@ import { encodeJson, FrameReader, kinds } from './frame.ts'
 import { type PodStreamRequest, parseRequest, podStreamPurpose, refusalOf } from './request.ts'
 import { serveCommand } from './served-command.ts'
 
-/** Serves the other nodes logs, exec, attach and port-forward of the pods of this one. */
+/** Serves logs, exec, attach and port-forward of this node's pods to other nodes. */
 export function servePodStreams(tunnels: Tunnels, local: PodStreams, log: Logger): void {
   tunnels.accept(podStreamPurpose, (tunnel, _request, peer) => {
     tunnel.on('error', (error: Error) => log.debug('a pod stream was cut', { peer, reason: error.message }))
@@ -55,7 +55,7 @@ async function begin(request: PodStreamRequest, local: PodStreams, tunnel: Tunne
   return () => serveCommand(session, tunnel, reader)
 }
 
-/** What only comes out; undefined for the other requests. */
+/** The response of a request that has only output. Undefined for other requests. */
 async function readOnly(request: PodStreamRequest, local: PodStreams): Promise<ReadableStream<Uint8Array> | undefined> {
   const { pod } = request
   if (request.verb === 'logs') return await local.logs(pod, request.options)

@@ -13,7 +13,7 @@ import {
 } from './frame.ts'
 import { type CommandStreams, inputWindowBytes } from './request.ts'
 
-/** Carries a command of this node to the other end of the tunnel. Resolves when one of them has ended. */
+/** Connects a local command to the tunnel. Resolves when the command or the tunnel has ended. */
 export async function serveCommand(session: ExecSession, tunnel: Tunnel, reader: FrameReader): Promise<void> {
   const { stdin, stdout, stderr, exit } = session
   const streams: CommandStreams = { stdin: !!stdin, stdout: !!stdout, stderr: !!stderr }
@@ -57,7 +57,7 @@ async function copyOutput(
   await send(tunnel, encodeFrame(endKind))
 }
 
-/** Input, sizes and the end of the input, until the other end has no more to say. */
+/** Handles stdin and resize frames until the client ends its direction. */
 async function takeInput(session: ExecSession, tunnel: Tunnel, reader: FrameReader): Promise<void> {
   const writer = session.stdin?.getWriter()
   let waitingBytes = 0

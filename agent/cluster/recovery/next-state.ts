@@ -13,7 +13,7 @@ import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import { type NodeAssignment, writeAssignment } from '../assignment/node-assignment.ts'
 
-/** What a node begins a new generation of its cluster with, beside the state. */
+/** The keys and assignment with which a node starts a new generation of its cluster, after a restore or recovery. */
 export interface NextGeneration {
   keyring: Keyring
   assignment: NodeAssignment
@@ -24,22 +24,22 @@ interface LifeFile {
   format: 1
   keyring: Keyring
   place: NodeAssignment
-  /** Name of the folder that takes what is replaced. */
+  /** The name of the folder to which the replaced state is moved. */
   before: string
 }
 
-/** Of states that were replaced: older ones go. */
+/** How many replaced states are kept. */
 const keptStates = 2
 
-/** Beside the view: `next.new` while it is made, `next` once it is whole, `before` with what was replaced. */
+/** Folders beside the database: `next.new` while it is built, `next` once complete, `before` for replaced states. */
 function placesOf({ view }: DataDirectory) {
   const below = (...names: string[]) => join(dirname(view), ...names)
   return { making: below('next.new'), next: below('next'), before: below('before') }
 }
 
 /**
- * Makes the state that this node is to have from now on beside the present one, which stays as it is: `makeView` writes the view's
- * file. Once this resolves, `activateNextState` puts it in its place, now or at the next start.
+ * Builds the node's next state beside the current one, which is not changed. `makeView` writes the database file. Once
+ * this resolves, `activateNextState` switches to the new state, now or at the next start.
  */
 export async function prepareNextState(
   directory: DataDirectory,
@@ -48,7 +48,7 @@ export async function prepareNextState(
 ): Promise<void> {
   const { making, next } = placesOf(directory)
   const own = new OwnDirectory(directory.root)
-  // Left by one that was cut short.
+  // An interrupted attempt may have left it.
   await own.remove(making)
   await createPrivateDirectory(making)
   try {
@@ -69,8 +69,8 @@ export async function prepareNextState(
 }
 
 /**
- * Puts a state that `prepareNextState` finished in the place of the present one, which is kept in a folder that the log names. Goes on
- * where it was interrupted. Undefined when there is none.
+ * Switches to the state that `prepareNextState` completed, and returns undefined if there is none. The old state is
+ * kept in a folder whose path is logged. Resumes after an interruption.
  */
 export async function activateNextState(directory: DataDirectory, logger: Logger): Promise<NextGeneration | undefined> {
   const { next, before } = placesOf(directory)
@@ -80,7 +80,7 @@ export async function activateNextState(directory: DataDirectory, logger: Logger
   if (format !== 1) throw new Error(`${next} has format ${format}, this build knows 1: upgrade this node`)
   const kept = join(before, name)
   const view = join(next, basename(directory.view))
-  // With the view in its place all that was here before is out of the way.
+  // If the new database has already been moved, the old state has been set aside too.
   if (existsSync(view)) {
     await setAside(directory, kept)
     await rename(view, directory.view)
@@ -89,7 +89,7 @@ export async function activateNextState(directory: DataDirectory, logger: Logger
   await writeAssignment(directory.assignment, assignment)
   await writeKeyring(directory.keyring, keyring)
   await writePrivateFile(directory.snapshotDue, '')
-  // An order to recover, and peers, were for what is replaced.
+  // The recovery request and the known peers belong to the replaced state.
   for (const path of [directory.peers, `${directory.recoveryOrder}.image`, directory.recoveryOrder])
     await rm(path, { force: true })
   const own = new OwnDirectory(directory.root)
@@ -101,7 +101,7 @@ export async function activateNextState(directory: DataDirectory, logger: Logger
   return { keyring, assignment }
 }
 
-/** Log and view move, keys and place are copied: a node without them would begin another cluster. */
+/** Moves the log and the database. The keyring and assignment are copied, so the node never seems to be new. */
 async function setAside({ operationsLog, view, keyring, assignment }: DataDirectory, kept: string): Promise<void> {
   const old = [operationsLog, view, `${view}-wal`, `${view}-shm`].filter((path) => existsSync(path))
   if (old.length === 0) return
@@ -111,7 +111,7 @@ async function setAside({ operationsLog, view, keyring, assignment }: DataDirect
   await syncDirectory(kept)
 }
 
-/** A folder that is a link, or on a disk of its own, stays where it is: what it holds moves. */
+/** If the folder is a symbolic link or a mount point, it stays and only its contents are moved. */
 async function move(from: string, to: string): Promise<void> {
   const isLinkedFolder = (await lstat(from)).isSymbolicLink() && (await stat(from)).isDirectory()
   const code = isLinkedFolder ? 'EXDEV' : await rename(from, to).then(() => '', codeOf)

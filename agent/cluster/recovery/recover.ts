@@ -29,10 +29,10 @@ export interface RecoverySources {
   log: Logger
 }
 
-/** Kept from the request until the recovery is done, over any crash in between, or until most voters answer. */
+/** A pending recovery request. It is stored on disk until the recovery is complete or quorum returns. */
 interface RecoveryOrder {
   format: 1
-  /** The generation that begins. */
+  /** The generation that the recovery starts. */
   generation: number
 }
 
@@ -56,10 +56,10 @@ export function recoveryHandlers(sources: RecoverySources): AdminHandler[] {
   ]
 }
 
-/** Between two looks at the voters while an order waits for the next start. */
+/** The interval for checking quorum while a recovery waits for the next start. */
 const lookMs = 1000
 
-/** An order is for a cluster that has no majority: with one it would only make a second cluster, at whichever start comes next. */
+/** Cancels a pending recovery when quorum returns. Otherwise the next start would create a second cluster. */
 async function withdraw(path: string, outlook: () => Promise<RecoveryOutlook>, log: Logger): Promise<void> {
   while (existsSync(path)) {
     try {
@@ -77,10 +77,10 @@ async function withdraw(path: string, outlook: () => Promise<RecoveryOutlook>, l
 
 const isVoid = 'the order to recover from this node alone is void, and nothing was done'
 const majorityIsBack = 'most voters answer'
-/** By then the others may have gone on without this node, and be gone again. */
+/** A request expires, because the other nodes may have made progress in the meantime and be down again. */
 const maxOrderMs = 3600_000
 
-/** Throws AdminRefusal when most voters answer: two clusters of one name would be worse than none. */
+/** Throws AdminRefusal if the cluster has quorum: a recovery would then create a second cluster with the same name. */
 export function assertNoQuorum({ voters, majorityAnswers }: RecoveryOutlook): void {
   if (!majorityAnswers) return
   const answering = voters.filter(({ answers }) => answers).map(({ name }) => name)
@@ -94,14 +94,14 @@ export interface RecoveryOptions
   directory: DataDirectory
   assignment: NodeAssignment
   keyring: Keyring
-  /** Those of these voters that answer, this node included; waits a few seconds for most of them. */
+  /** Returns the reachable voters, including this node. Waits a few seconds for a quorum. */
   answering(voters: readonly string[]): Promise<readonly string[]>
 }
 
 /**
- * Does what `recover` was asked for, before anything else is opened: all that this node's disk has of the log is committed,
- * and the state begins a new generation with this node as its only voter and member. The old one is kept beside it. Gives keyring
- * and place as they are then, or undefined when nothing was asked for, or most voters answer. Goes on after a crash.
+ * Performs a pending `skein recover`, before the log is opened. Every log entry on this node's disk counts as
+ * committed, and a new generation starts with this node as its only member and voter. The old state is kept. Returns
+ * the new keyring and assignment, or undefined if no recovery is pending or it was cancelled. Resumes after a crash.
  */
 export async function recoverIfRequested(options: RecoveryOptions): Promise<NextGeneration | undefined> {
   const { directory, assignment, keyring, logger } = options
@@ -112,7 +112,7 @@ export async function recoverIfRequested(options: RecoveryOptions): Promise<Next
     await removeDurably(directory.recoveryOrder)
     return undefined
   }
-  // Of a build that removed the old state before the new one was in its place: this is all that there is.
+  // An older release removed the old state before the new one was in place. If it crashed, only this image is left.
   const saved = Bun.file(`${directory.recoveryOrder}.image`)
   const isBegun = await saved.exists()
   const reason = isBegun ? undefined : await faultOf(options)
@@ -135,7 +135,7 @@ export async function recoverIfRequested(options: RecoveryOptions): Promise<Next
   return activateNextState(directory, logger)
 }
 
-/** Why an order that was kept is not carried out any more. */
+/** Why a pending recovery must be cancelled, or undefined if it may proceed. */
 async function faultOf(options: RecoveryOptions): Promise<string | undefined> {
   const { mtimeMs } = await stat(options.directory.recoveryOrder)
   if (options.clock.nowMs() - mtimeMs > maxOrderMs)
@@ -143,13 +143,13 @@ async function faultOf(options: RecoveryOptions): Promise<string | undefined> {
   const log = await openStoredLog(logOf(options))
   await log.close()
   const known = votersOf(log.configuration)
-  // One that has not been told who votes goes by all members.
+  // A node that does not know the voters yet counts all members.
   const voters =
     known.length > 0 ? known : [options.id, ...(await readKnownPeers(options.directory.peers)).peers.keys()]
   return (await options.answering(voters)).length > voters.length / 2 ? majorityIsBack : undefined
 }
 
-/** Of all members only this one stays. */
+/** The membership keys of this node. Those of all other members are dropped. */
 function ownKeys({ id, assignment }: RecoveryOptions): Set<string> {
   const { member, name, number, addressesOf } = stateKeys
   return new Set([member(id), name(assignment.nodeName), number(assignment.nodeNumber), addressesOf(id)])
@@ -160,7 +160,7 @@ function logOf(options: RecoveryOptions) {
   return { ...options, directory: directory.operationsLog, generation: keyring.operations.generation }
 }
 
-/** Gives an image of what the log on this disk makes of the state, read over a copy of its view: the present one stays as it is. */
+/** Applies the local log to a copy of the database and passes an image of the result to `take`. */
 async function readPresent(
   options: RecoveryOptions,
   copy: string,
@@ -172,7 +172,7 @@ async function readPresent(
   for (const suffix of files) await copyFile(directory.view + suffix, copy + suffix, constants.COPYFILE_FICLONE)
   const log = await openStoredLog(logOf(options))
   try {
-    // Silent, since it would tell again and again that nothing can be written.
+    // No logger, because the store would warn repeatedly that nothing can be written.
     const store = await ReplicatedStore.open({ log, viewFile: copy, clock, logger: silentLogger })
     await take(encodeImage(store.image(false))).finally(() => store.close())
   } finally {

@@ -14,22 +14,19 @@ export interface LoggingOptions {
   color: boolean
   /** Lines go to systemd's journal, which takes their level from a prefix. */
   isJournal?: boolean
-  /** File descriptor; 2 unless told. */
+  /** The file descriptor. Default 2. */
   fd?: number
   /**
-   * The process ends soon: each line is written before the next step, since one that is being written at exit is lost.
-   * Otherwise writing never holds the main loop up.
+   * For a short-lived process: writes synchronously, because a pending write is lost at exit. Otherwise writing never
+   * blocks the event loop.
    */
   isBrief?: boolean
 }
 
-/** Lines not yet taken by a slow reader; what goes beyond is dropped rather than held in memory. */
+/** The buffer for a slow reader. Lines beyond it are dropped. */
 const bufferBytes = 4 * 1024 * 1024
 
-/**
- * The process's one real logger. What waits to be written at exit is written then.
- * The root has no component: hand each part `child('its name')`.
- */
+/** Opens the process's root logger, which flushes its buffer at exit. Give each component `child('its name')`. */
 export function openLogger(options: LoggingOptions): Logger {
   const output = destination({ dest: options.fd ?? 2, sync: options.isBrief === true, maxLength: bufferBytes })
   // A reader that is gone (closed pipe) must not end the process.
@@ -38,7 +35,7 @@ export function openLogger(options: LoggingOptions): Logger {
     try {
       output.flushSync()
     } catch {
-      // Not open yet, or the reader is gone: nobody left to tell.
+      // The output is not open yet or its reader is gone, so there is nowhere to report this.
     }
   })
   const write = (whole: string) => {
@@ -67,10 +64,10 @@ function shortLine(line: string): string {
   return `${JSON.stringify(shortenedJson(JSON.parse(line), maxValueLength, maxItems))}\n`
 }
 
-/** What each line has of its own. */
+/** The keys that every log line has. */
 const ownKeys = ['level', 'time', 'component', 'message']
 
-/** pino would write a key twice that a field shares with the line, and readers take one of them. */
+/** Renames fields that collide with the line's own keys. pino would write such a key twice. */
 function apart(fields: LogFields | undefined): LogFields | undefined {
   if (!fields || !ownKeys.some((key) => key in fields)) return fields
   return Object.fromEntries(
@@ -78,7 +75,7 @@ function apart(fields: LogFields | undefined): LogFields | undefined {
   )
 }
 
-/** `component` is the path of names that led here (`network/dns`); pino itself would write the field twice. */
+/** `component` is the path of child names, such as `network/dns`. Nested pino children would repeat the field. */
 function wrap(root: pino.Logger, component: string | undefined): Logger {
   const logger = component === undefined ? root : root.child({ component })
   return {

@@ -3,7 +3,7 @@ import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { RunningFeatures } from '../../framework/running-features.ts'
 
-/** Answers this machine's root with what the parts answer. */
+/** Serves the features' admin calls to root on this machine. */
 export async function start({
   directory,
   running,

@@ -29,14 +29,14 @@ interface Needs {
   mesh: Mesh
   podStreams: NodePodStreams
   auditFiles: AuditFiles
-  /** Where it has to answer what is sent to its service address. */
+  /** The address to which traffic for the API's ClusterIP is forwarded. */
   apiEndpoint: { host: string; port: number }
   localApi: LocalApi
   running: RunningNode
   log: Logger
 }
 
-/** The Kubernetes API over TLS, its certificate renewed while it serves. */
+/** Serves the Kubernetes API over TLS, and renews its certificate. */
 export async function start(
   node: Needs,
 ): Promise<Started<{ apiGateway: Gateway; certifyApi(hosts: string[]): Promise<void>; apiMonitoring: ApiMonitoring }>> {

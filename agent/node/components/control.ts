@@ -40,7 +40,7 @@ export async function start(node: Needs): Promise<Started> {
   const start: OnLeader['start'] = ({ client, term }) => {
     const apiServer = client.as('system:apiserver')
     const bootstrapped = bootstrapCluster(apiServer, addresses)
-    // Nothing waits for it: after an upgrade it is one write for each service.
+    // Not awaited, because after an upgrade it takes one write for each Service.
     bootstrapped
       .then(() => ensureServiceCidr(apiServer, assignment.serviceCidr, consensus.clock.nowMs()))
       .catch((error: unknown) =>

@@ -6,7 +6,7 @@ import { Reconciler } from '../../framework/reconciler.ts'
 import { diskReserveReleased } from '../status/warnings.ts'
 import { DiskReserve } from '../storage/disk-reserve.ts'
 
-/** A look reads file metadata only; it writes nothing while the reserve is whole. */
+/** A check only reads file metadata. It writes nothing while the reserve is complete. */
 const intervalMs = 10_000
 
 /** Keeps the disk reserve. It starts after the runtime is unpacked, which needs the space more; `startNode` releases it at a start. */

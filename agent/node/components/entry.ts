@@ -34,10 +34,10 @@ interface Identity {
   created?: CreatedCluster
 }
 
-/** Who this node is, and in which cluster: the one it is in, joins or makes; recovered first where that was asked for. */
+/** Establishes the node's identity: resumes, joins or creates a cluster, then performs a pending recovery. */
 export async function start({ options, directory, log, signal }: Needs): Promise<Started<Identity>> {
   const nodeKey = await openNodeKey(directory.nodeKey)
-  // Before the node looks who it is: a restore may have been cut short.
+  // An interrupted restore must be completed before the identity files are read.
   await activateNextState(directory, log)
   const entered = await enterCluster({ options, directory, log, nodeKey, signal })
   await recordEntry({ options, directory, log, assignment: entered.assignment })

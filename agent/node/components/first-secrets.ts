@@ -6,7 +6,7 @@ import type { MemberOptions } from '../../cluster/flags.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 
-/** What a person is to be shown, when this start made the cluster and someone looks on. Secrets. */
+/** The secrets that are shown when a start on a terminal has created the cluster. */
 export interface FirstSecrets extends CreatedCluster {
   joinToken: string
 }
@@ -19,10 +19,10 @@ interface Needs {
   cluster: OpenCluster
 }
 
-/** Of the token that the first node shows. */
+/** The limits of the join token that the first node shows. */
 const firstToken = { ttlMs: 24 * 3600_000, uses: 16 }
 
-/** The first token, and the recovery key, for who has just made a cluster. */
+/** Provides the first join token and the recovery key to the user who has just created a cluster. */
 export async function start(node: Needs): Promise<Started<{ firstSecrets?: FirstSecrets }>> {
   if (node.created === undefined || !node.options.showsSecrets) return { gives: {} }
   return { gives: { firstSecrets: { ...node.created, joinToken: await createJoinToken(node, firstToken) } } }

@@ -7,7 +7,7 @@ import { Reconciler } from '../../framework/reconciler.ts'
 import type { RunningFeatures } from '../../framework/running-features.ts'
 import { StoreHealth, storeCheckIntervalMs } from '../status/store-health.ts'
 
-/** Reads the store again and again, and gives the failing health checks of all parts to /metrics. */
+/** Checks the store periodically, and exports the failing health checks of all components as metrics. */
 export async function start({
   running,
   mesh: { consensus },
@@ -31,7 +31,7 @@ export async function start({
     if (store.failure === undefined) return
     if (!hasFailed) running.fail('store', 'it has stopped')
     hasFailed = true
-    // As a leader it could run no controller, and nobody would notice that it is not ready.
+    // A leader whose store has stopped can run no controller, and nothing would mark its Node as not ready.
     consensus.standDown()
   }
   const reconciler = new Reconciler({

@@ -1,7 +1,7 @@
 import type { Started } from '../../framework/feature.ts'
 import { eventLoopMetrics, LoopDelay } from '../metrics/loop-delay.ts'
 
-/** How late the process answers. */
+/** Measures the event loop's delay. */
 export async function start(): Promise<Started> {
   const loop = new LoopDelay()
   return { stop: async () => loop.stop(), metrics: () => eventLoopMetrics(loop.read()) }

@@ -6,11 +6,11 @@ import { linkWarnings, namedLinks } from '../status/link-status.ts'
 import { logMissing } from '../status/warnings.ts'
 
 interface Needs extends MeshSources {
-  /** The node can go on no further: why, and what to do. */
+  /** Stops the node. The error says why, and what to do. */
   ended(error: Error): void
 }
 
-/** The way to the others; nobody is linked before the store is there. */
+/** Opens the transports to other nodes. No link is established before the store starts. */
 export async function start(node: Needs): Promise<Started<{ mesh: Mesh }>> {
   const failed = ({ message }: Error) => node.ended(new Error(`${message}; start it again when that is mended`))
   const mesh = await Mesh.open(node, failed).catch((error) => {

@@ -3,7 +3,7 @@ import type { Started } from '../../framework/feature.ts'
 import { prepareNetwork } from '../../network/network.ts'
 import type { AgentPorts } from '../../network/ownership/agent-ports.ts'
 
-/** This node's address in the mesh, and where API and DNS listen there: before the API, which waits for nothing else of the network. */
+/** Sets up this node's overlay address and the ports of the API and DNS. The API needs no more of the network. */
 export async function start(
   node: ComponentSources,
 ): Promise<Started<{ ownPorts: AgentPorts; apiEndpoint: { host: string; port: number } }>> {

@@ -3,7 +3,7 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 import { NetworkLinks } from '../../network/inter-node/network-links.ts'
 
-/** The pod networks' conversation between nodes; there before the first node is linked. */
+/** Opens the channel over which the nodes' pod networks exchange messages. It must exist before the first link. */
 export async function start({
   mesh,
   log,

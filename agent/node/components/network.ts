@@ -24,7 +24,7 @@ interface Needs extends ComponentSources {
 
 type Gives = Pick<Network, 'podStatus' | 'policiesStand'> & { networkAccess: NetworkAccess }
 
-/** Pods' network, services and DNS; it leads what is sent to the API's service to where the API listens. */
+/** Starts the pod network, the Service proxy and DNS, and routes the API's ClusterIP to the local API server. */
 export async function start(node: Needs): Promise<Started<Gives>> {
   const { options, assignment, mesh, localApi, networkLinks } = node
   const { membership, store } = node.cluster

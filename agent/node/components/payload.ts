@@ -12,15 +12,15 @@ interface Needs {
   log: Logger
 }
 
-/** A disk that has no room for the container runtime is told before a cluster is made. */
+/** Fails before a cluster is created if the disk has no room for the container runtime. */
 export async function checkSpace({ options, directory }: Pick<Needs, 'options' | 'directory'>): Promise<Started> {
   if (options.worker.runtimeEndpoint === undefined) assertPayloadFits(directory.payload)
   return {}
 }
 
 /**
- * Begins to unpack the container runtime inside the executable, beside what does not need it. Not earlier than the cluster
- * is made: at a first start 100 MB are written, and every write of the store would wait for them.
+ * Starts unpacking the embedded container runtime in the background. It starts after the cluster is created, because a
+ * first start writes 100 MB, which would delay every write of the store.
  */
 export async function startUnpacking({
   directory,
@@ -28,12 +28,12 @@ export async function startUnpacking({
   log,
 }: Needs): Promise<Started<{ unpacked: Promise<Payload> }>> {
   const unpacked = openPayloadInThread(directory.payload, log.child('payload'), signal)
-  // Whoever waits for it is told; a start that fails before has its own reason.
+  // `start` reports this error. If an earlier feature fails first, that feature's error is reported.
   unpacked.catch(() => {})
   return { gives: { unpacked } }
 }
 
-/** The container runtime, and the libraries that the network needs too. */
+/** Waits for the unpacked container runtime, and for the libraries that the network needs. */
 export async function start(node: {
   options: CoreOptions
   unpacked: Promise<Payload>
@@ -47,7 +47,7 @@ async function opened({ options, unpacked }: { options: CoreOptions; unpacked: P
   try {
     return await unpacked
   } catch (error) {
-    // Where another runtime is used its libraries still serve the network, when they can be had.
+    // With an external runtime the payload is optional: the network uses its libraries if they are available.
     if (options.worker.runtimeEndpoint === undefined) throw error
     return undefined
   }

@@ -13,14 +13,14 @@ interface Needs {
   log: Logger
 }
 
-/** Logs, exec, attach and port-forward of pods wherever they run; those of this node once its runtime is there. */
+/** Provides logs, exec, attach and port-forward for pods on any node. Local pods need the runtime to have started. */
 export async function start({ mesh, assignment, log }: Needs): Promise<Started<{ podStreams: NodePodStreams }>> {
   const podStreams = new NodePodStreams(assignment.nodeName, kubeletConfiguration(assignment))
   podStreams.join(mesh.tunnels, (name) => mesh.membership?.named(name)?.key, log.child('streams'))
   return { gives: { podStreams } }
 }
 
-/** The fields of a kubelet's configuration that say something here, as tools read them at `configz`. */
+/** The fields of a KubeletConfiguration that apply to Skein, for tools that read `configz`. */
 function kubeletConfiguration(assignment: NodeAssignment): object {
   return {
     kind: 'KubeletConfiguration',

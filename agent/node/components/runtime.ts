@@ -22,7 +22,7 @@ interface Needs extends ComponentSources {
 
 /** The worker, which runs this node's pods. */
 export async function start(node: Needs): Promise<Started> {
-  // Their clients of the runtime take long to load, and the API is there before them.
+  // The worker's runtime clients are slow to load, so they are imported after the API has started.
   const { startWorker } = await import('../../worker/worker.ts')
   const { workerAdmin } = await import('../../worker/admin.ts')
   const { consensus } = node.mesh
@@ -30,7 +30,7 @@ export async function start(node: Needs): Promise<Started> {
     ...workerOptions({ ...node, clock: consensus.clock }),
     client: node.localApi.client(`system:node:${node.assignment.nodeName}`),
     clockSkewMs: () => consensus.status.skewMs,
-    // With a stopped store the node cannot write that it is not ready: the leader does, when it hears of it no more.
+    // A node with a stopped store cannot mark itself as not ready. It stops its heartbeat, so the leader does.
     live: () => node.cluster.store.failure === undefined && consensus.live(),
     failures: () => node.running.warnings.failures(),
     tellsPrivateApart: () => consensus.status.featureLevel >= timeSetLevel,

@@ -3,7 +3,7 @@ import type { Started } from '../../framework/feature.ts'
 import type { RunningFeatures } from '../../framework/running-features.ts'
 import { serveStatus } from '../../framework/status.ts'
 
-/** Answers `skein status`, from the first moment. */
+/** Serves `skein status` from the beginning of the node's start. */
 export async function start({
   directory,
   running,

@@ -10,11 +10,11 @@ import { clusterWarningsOf, quorumStatus } from '../status/cluster-status.ts'
 
 interface Needs extends MeshSources {
   mesh: Mesh
-  /** The node can go on no further: why, and what to do. */
+  /** Stops the node. The error says why, and what to do. */
   ended(error: Error): void
 }
 
-/** The cluster's log and state, and this node's place among its members. */
+/** Opens the replicated log, the store and the membership. */
 export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster }>> {
   const { mesh, assignment, log, ended } = node
   const cluster = await openCluster({

@@ -3,7 +3,7 @@ import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import { readUpkeep, upkeepWarnings } from '../status/upkeep.ts'
 
-/** Tells what runs out with time: room on the disk, and how long the cluster's keys are good. */
+/** Reports free disk space and the expiry of the cluster CA. */
 export async function start({ directory, keyring }: { directory: DataDirectory; keyring: Keyring }): Promise<Started> {
   return {
     status: async () => ({ upkeep: await readUpkeep(directory.root, keyring) }),

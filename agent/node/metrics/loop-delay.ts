@@ -2,10 +2,10 @@ import { monitorEventLoopDelay } from 'node:perf_hooks'
 import type { MetricSample } from '../../../api/server/metrics.ts'
 import { type Summary, summary } from '../../framework/metrics.ts'
 
-/** The loop is looked at this often: what holds it up for less may go unseen. */
+/** The sampling interval. Shorter delays may go unnoticed. */
 const resolutionMs = 50
 
-/** Measures for how long the loop of this process does not turn. */
+/** Measures how long this process's event loop is blocked. */
 export class LoopDelay {
   readonly #histogram = monitorEventLoopDelay({ resolution: resolutionMs })
   #sumMs = 0
@@ -15,7 +15,7 @@ export class LoopDelay {
     this.#histogram.enable()
   }
 
-  /** Quantiles of the time since the last read, sum and number since the start. */
+  /** The quantiles cover the time since the last read. The sum and count cover the time since the start. */
   read(): Summary {
     const { count, mean, max } = this.#histogram
     const quantile = (percent: number) => (count === 0 ? 0 : this.#histogram.percentile(percent) / 1e6)

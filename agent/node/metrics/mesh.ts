@@ -5,7 +5,7 @@ import type { Durations } from '../../../mesh/log/durations.ts'
 import type { LogDurations } from '../../../mesh/log/member-log.ts'
 import { counter, gauge, summary } from '../../framework/metrics.ts'
 
-/** What the log and the state of this node have counted, and how consensus stands. Pure. */
+/** The metrics of the log, the store and Raft. Pure. */
 export function storeMetrics(
   self: PeerKey,
   consensus: ConsensusStatus,
@@ -41,7 +41,7 @@ function consensusFigures(self: PeerKey, consensus: ConsensusStatus): MetricSamp
   return skewMs === undefined ? metrics : [...metrics, gauge('skein_clock_skew_seconds', skew, skewMs / 1000)]
 }
 
-/** Of the links to the other nodes; by the begin of their keys where they have no name yet. Pure. */
+/** The metrics of the links to other nodes. A node without a known name is labelled with a key prefix. Pure. */
 export function linkMetrics(
   links: readonly LinkStatus[],
   nameOf: (key: PeerKey) => string | undefined,

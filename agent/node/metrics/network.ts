@@ -5,7 +5,7 @@ import type { NetworkCounters } from '../../network/network.ts'
 
 const rcodeNames = ['NOERROR', 'FORMERR', 'SERVFAIL', 'NXDOMAIN', 'NOTIMP', 'REFUSED']
 
-/** What the network of this node has counted, and how it reaches each other node. Pure. */
+/** The metrics of DNS, the Service proxy, network policies and the transport to each node. Pure. */
 export function networkMetrics(counters: NetworkCounters, ways: ReadonlyMap<string, TransportMetrics>): MetricSample[] {
   const { dns, forwarder, services, policies } = counters
   const count = (name: string, help: string, value: number, labels?: Record<string, string>) =>

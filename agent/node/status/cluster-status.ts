@@ -9,7 +9,7 @@ import { clockSkew, memberRefused, noLeader, quorumLost, singlePointOfFailure, v
 
 type Members = Pick<Membership, 'member' | 'members' | 'finding'>
 
-/** Who leads, votes and learns, by their names. Pure. */
+/** The leader, voters and learners, by name. Pure. */
 export function quorumStatus(status: ConsensusStatus, members: Members, voters: readonly VoterAnswer[]): QuorumStatus {
   const { role, term, leader, configuration, heldBack } = status
   return {
@@ -52,7 +52,7 @@ export function clusterWarningsOf(
   ]
 }
 
-/** The begin of its key for who is no member any more. */
+/** The member's name, or a key prefix for a former member. */
 function nameOf(members: Members, key: string): string {
   return members.member(key)?.name ?? key.slice(0, 8)
 }

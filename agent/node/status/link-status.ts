@@ -3,10 +3,10 @@ import type { NamedLink } from '../../framework/status.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { linkUnstable, nodeIsolated } from './warnings.ts'
 
-/** Fewer changes of its way in the last minutes are a better way that was found, or a router that restarted. */
+/** Fewer recent transport changes than this are normal: a better path was found, or a router restarted. */
 const unsteadyChanges = 5
 
-/** The links with names in the place of keys, also where a key stands in a text; the begin of the key for a stranger. Pure. */
+/** Replaces keys with node names, also within texts. An unknown key is shortened instead. Pure. */
 export function namedLinks(links: readonly LinkStatus[], nameOf: (key: PeerKey) => string | undefined): NamedLink[] {
   const named = (key: PeerKey) => nameOf(key) ?? key.slice(0, 8)
   const inText = (text: string | undefined) => text?.replace(/[0-9a-f]{64}/g, named)

@@ -1,7 +1,7 @@
 import type { Warning } from '../../framework/warning.ts'
 import { storeFailing } from './warnings.ts'
 
-/** What one look at this node's store finds. */
+/** The result of one check of this node's store. */
 export interface StoreSample {
   /** Why a read failed. */
   error: string | undefined
@@ -12,10 +12,10 @@ export interface StoreSample {
 }
 
 export const storeCheckIntervalMs = 2500
-/** 40 s, longer than a slow disk takes for one write. Counted in looks, so that a process that stood still is not judged. */
+/** 40 s, longer than a slow disk needs for a write. Counted in checks, so that a paused process does not seem stuck. */
 const stuckLooks = 16
 
-/** Judges this node's store without a message to any other node. Pure. */
+/** Detects a failed or stuck store from local information only. Pure. */
 export class StoreHealth {
   warnings: Warning[] = []
   #position = ''

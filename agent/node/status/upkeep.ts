@@ -4,13 +4,13 @@ import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { diskSpaceLow } from './warnings.ts'
 
-/** What a node stands on, and what runs out with time. */
+/** Resources that can run out or expire. This is the `upkeep` field of the status. */
 export interface Upkeep {
   freeBytes: number
   totalBytes: number
-  /** ISO time: nothing in the cluster is trusted after it. */
+  /** When the cluster CA expires, in ISO 8601. No certificate of the cluster is trusted after that. */
   authorityEnds: string
-  /** Somebody was given a key that opens this cluster's snapshots. */
+  /** A recovery key was created that decrypts this cluster's snapshots. */
   hasRecoveryKey: boolean
 }
 
@@ -21,7 +21,7 @@ declare module '../../framework/status.ts' {
   }
 }
 
-/** Below it there is no room for what may come before a person looks again: a log, an image. */
+/** With less free space, a log or an image could fill the disk before an administrator reacts. */
 const scarceBytes = 1e9
 
 export async function readUpkeep(dataDirectory: string, keyring: Keyring): Promise<Upkeep> {

@@ -7,9 +7,9 @@ import { stateDirectoryOf } from '../../worker/runtime/state-directory.ts'
 const fileOf = ({ run }: DataDirectory) => join(run, 'name')
 
 /**
- * The path of a data directory under which this machine holds what its node has made: the runtime's state, devices and
- * tables are called after it. Where a link leads to the directory, it may be given by another path now. That one counts
- * once nothing is held any more: after a reboot, or `skein uninstall`.
+ * The path under which this data directory is in use. The runtime's state, devices and tables are named after that
+ * path, and a symbolic link may give the same directory another one. The given path takes effect once those resources
+ * are gone: after a reboot or `skein uninstall`.
  */
 export function nameInUse(given: string): string {
   try {
@@ -22,7 +22,7 @@ export function nameInUse(given: string): string {
   }
 }
 
-/** For the next `nameInUse`. */
+/** Stores the directory's path for `nameInUse`. */
 export async function rememberName(directory: DataDirectory): Promise<void> {
   const file = fileOf(directory)
   if ((await readPrivateFile(file)) !== directory.root) await writePrivateFile(file, directory.root)
