@@ -125,8 +125,8 @@ async function join(enter: EnterOptions, { text, from }: FoundToken): Promise<En
   const { options, directory, nodeKey, log, signal } = enter
   const token = parseToken(text)
   const name = requestedName(options)
-  const rendezvous = [...new Set([...options.mesh.rendezvous, ...token.ways.rendezvous])]
-  log.info('joining a cluster', { token: from, name, members: token.ways.members.join(' ') })
+  const rendezvous = [...new Set([...options.mesh.rendezvous, ...token.endpoints.rendezvous])]
+  log.info('joining a cluster', { token: from, name, members: token.endpoints.members.join(' ') })
   const met = new Map<PeerKey, PeerAddresses>()
   const multicast = new Multicast({
     secret: Buffer.from(token.clusterKey, 'hex'),
@@ -138,7 +138,7 @@ async function join(enter: EnterOptions, { text, from }: FoundToken): Promise<En
   })
   await multicast.start()
   const joined = await joinCluster({
-    token: { ...token, ways: { ...token.ways, rendezvous } },
+    token: { ...token, endpoints: { ...token.endpoints, rendezvous } },
     nodeKey,
     name,
     log,

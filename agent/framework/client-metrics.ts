@@ -43,7 +43,7 @@ class Requests {
   }
 
   metrics(): MetricSample[] {
-    return [...this.#counts.figures(), ...this.#durations.figures()]
+    return [...this.#counts.samples(), ...this.#durations.samples()]
   }
 }
 

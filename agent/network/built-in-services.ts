@@ -24,7 +24,7 @@ export interface BuiltInServicesOptions {
 
 const apiPort = 443
 
-/** API and DNS, which this node answers itself: where they listen, and how they are reached at their service addresses. */
+/** The API and DNS Services, which each node serves itself: their listeners and the rules for their cluster IPs. */
 export class BuiltInServices {
   readonly #options: BuiltInServicesOptions
   #rules: ServiceRules | undefined
@@ -36,7 +36,7 @@ export class BuiltInServices {
     this.#options = options
   }
 
-  /** Opens the DNS, and the way to both once the rules are applied. */
+  /** Starts the DNS server and adds the Service rules. They take effect when the rules are next applied. */
   async open(rules: ServiceRules): Promise<void> {
     const { nodeAddress, apiServiceAddress, dns, ports, log } = this.#options
     this.#rules = rules
@@ -52,8 +52,8 @@ export class BuiltInServices {
     ])
   }
 
-  /** What has to get to their sockets. */
-  passagesFrom(networks: readonly string[]): AllowRule[] {
+  /** The host firewall rules that let these networks reach the listeners. */
+  allowRulesFrom(networks: readonly string[]): AllowRule[] {
     const { api, dns, kubelet } = this.#options.ports
     const sockets = [
       { protocol: 'tcp', port: api },
@@ -65,14 +65,14 @@ export class BuiltInServices {
     return networks.flatMap((source) => sockets.map((socket) => ({ source, destination, ...socket })))
   }
 
-  /** True when this node's DNS is reached otherwise than before, or others may stand in for it. */
-  setOthers(all: readonly Node[], ways: ReadonlyMap<string, TransportMetrics>): boolean {
+  /** Updates the fallback DNS servers. Returns true if the DNS frontends changed. */
+  setOthers(all: readonly Node[], transports: ReadonlyMap<string, TransportMetrics>): boolean {
     const { nodeName, dnsAddress: serviceAddress, nodeAddress: address } = this.#options
     const others = all.flatMap((node): FallbackDns[] => {
       const peer = node.metadata?.name === nodeName ? undefined : peerOf(node)
       if (peer === undefined) return []
       const isReady = !node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status !== 'True')
-      const kind = ways.get(peer.name)?.kind
+      const kind = transports.get(peer.name)?.kind
       const isReachedByKernel = kind === 'route' || kind === 'vxlan'
       const place = { address: formatAddress(peer.nodeAddress), podCidrs: peer.podCidrs.map(formatCidr) }
       return [{ ...place, port: agentPortsOf(node)?.dns, isReady, isReachedByKernel }]
@@ -86,7 +86,7 @@ export class BuiltInServices {
     return true
   }
 
-  /** Puts the ports into this node's object, which the worker makes; one that is made anew gets them again. */
+  /** Publishes the ports as annotations on this node's Node object, and again if the worker recreates that object. */
   tell(all: readonly Node[]): void {
     const { client, nodeName, ports, log } = this.#options
     const node = all.find(({ metadata }) => metadata?.name === nodeName)

@@ -29,7 +29,7 @@ export interface NetworkAccess {
    */
   leadHere(owner: string, frontends: Frontend[]): Promise<void>
   /** Replaces what the host's firewall lets come to this host for an owner. */
-  admit(owner: string, passages: AllowRule[]): void
+  admit(owner: string, allowRules: AllowRule[]): void
 }
 
 interface NetworkParts {
@@ -53,7 +53,7 @@ export function networkAccess({ view, ownPods, sync, rules, firewall }: NetworkP
     portOwners: () => sync.ownership.owners,
     setPublishedListeners: (listeners) => sync.ownership.setPublishedListeners(listeners),
     followServices: (changed) => sync.follow(changed),
-    admit: (owner, passages) => firewall.admit(owner, passages),
+    admit: (owner, allowRules) => firewall.admit(owner, allowRules),
     async leadHere(owner, frontends) {
       if (Bun.deepEquals(frontends, led.get(owner) ?? [])) return
       led.set(owner, frontends)

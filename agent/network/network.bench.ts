@@ -44,13 +44,13 @@ const tcp = loads[0]!
 const pairs = 5
 const policedPairs = 40
 const rates: Record<TransportName, number[]> = { plain: [], route: [], vxlan: [], tunnel: [] }
-const ways = new TransportBenchmark()
+const transports = new TransportBenchmark()
 let policed = ''
 try {
-  for (const way of ['plain', 'route', 'vxlan', 'tunnel'] as const) {
-    await ways.use(way)
+  for (const transport of ['plain', 'route', 'vxlan', 'tunnel'] as const) {
+    await transports.use(transport)
     for (const load of loads) {
-      print(way, load, await ways.measure(load, seconds))
+      print(transport, load, await transports.measure(load, seconds))
     }
   }
   // Again in pairs, since what else the machine does changes from one minute to the next.
@@ -59,17 +59,19 @@ try {
     ['vxlan', 'tunnel'],
   ] as const) {
     for (let turn = 0; turn < pairs; turn++) {
-      for (const way of turn % 2 === 0 ? [one, other] : [other, one]) {
-        await ways.use(way)
-        rates[way].push((await ways.measure(tcp, seconds)).gbitPerSecond)
+      for (const transport of turn % 2 === 0 ? [one, other] : [other, one]) {
+        await transports.use(transport)
+        rates[transport].push((await transports.measure(tcp, seconds)).gbitPerSecond)
       }
     }
-    const text = [one, other].map((way) => `${way} ${rates[way].map((rate) => rate.toFixed(2)).join(' ')}`)
+    const text = [one, other].map(
+      (transport) => `${transport} ${rates[transport].map((rate) => rate.toFixed(2)).join(' ')}`,
+    )
     console.log(`in pairs, Gbit/s: ${text.join('; ')}`)
   }
   policed = await measurePoliced()
 } finally {
-  await ways.remove()
+  await transports.remove()
 }
 const link = await measureLink(seconds)
 const ratio = (one: TransportName, other: TransportName) =>
@@ -83,8 +85,8 @@ process.exit(0)
 
 /** The plain route again, with both pods held to policies and without; gives the median ratio. */
 async function measurePoliced(): Promise<string> {
-  await ways.use('route')
-  const { on, off } = await ways.measureInTurns(policedPairs, await ways.police(pods, policies))
+  await transports.use('route')
+  const { on, off } = await transports.measureInTurns(policedPairs, await transports.police(pods, policies))
   const [held, free] = [on, off].map((rates) => quantile(rates, 0.5).toFixed(2))
   console.log(`${policedPairs} pairs, Gbit/s: with ${policies} policies ${held}, without ${free} (medians)`)
   return quantile(
@@ -93,10 +95,10 @@ async function measurePoliced(): Promise<string> {
   ).toFixed(2)
 }
 
-function print(way: string, { protocol, flows, lossPercent }: Load, figures: TransportMeasurements): void {
-  const { gbitPerSecond, cpuSecondsAGbit } = figures
+function print(transport: string, { protocol, flows, lossPercent }: Load, metrics: TransportMeasurements): void {
+  const { gbitPerSecond, cpuSecondsAGbit } = metrics
   const text = `${gbitPerSecond.toFixed(2)} Gbit/s, ${cpuSecondsAGbit.toFixed(2)} CPU seconds a Gbit`
-  console.log(`${way}: ${protocol}, flows ${flows}, loss ${lossPercent} %: ${text}`)
+  console.log(`${transport}: ${protocol}, flows ${flows}, loss ${lossPercent} %: ${text}`)
 }
 
 /**
@@ -116,11 +118,11 @@ async function measureLink(seconds: number): Promise<number> {
     await transferRate(one!.pod, two!.pod, '10.42.2.2', tcp, warmUpSeconds)
     const rates: number[] = []
     for (const load of loads.filter(({ protocol }) => protocol === 'tcp')) {
-      const figures = await measureUnderLoss(two!.node, 'links', [one!.node, two!.node], load, seconds, () =>
+      const metrics = await measureUnderLoss(two!.node, 'links', [one!.node, two!.node], load, seconds, () =>
         transferRate(one!.pod, two!.pod, '10.42.2.2', load, seconds),
       )
-      print('link', load, figures)
-      rates.push(figures.gbitPerSecond)
+      print('link', load, metrics)
+      rates.push(metrics.gbitPerSecond)
     }
     return rates[0]!
   } finally {

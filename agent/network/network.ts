@@ -68,7 +68,7 @@ export interface NetworkOptions {
   isStoreStopped?: () => boolean
   host?: HostSettings
   /** For tests: one way to all nodes. */
-  forcedWay?: TransportKind
+  forcedTransport?: TransportKind
   /** The UDP port of this node's tunnel; any by default. */
   tunnelPort?: number
   /** Rendezvous hosts, as `host:port`, which tell where the tunnel's socket is seen from outside. */
@@ -89,7 +89,7 @@ export interface Network {
   access(): NetworkAccess
   probeAccess(): ProbeAccess
   /** How packets get to each other node, in words, by its name. */
-  ways(): Map<string, TransportMetrics>
+  transports(): Map<string, TransportMetrics>
   /** The UDP port of this node's tunnel, once there are peers. */
   readonly tunnelPort: number | undefined
   /** Where API and DNS are expected at the node's address. */
@@ -217,12 +217,12 @@ class NodeNetwork implements Network {
     })
     const targets = { names: this.#dns.names, ownPods: this.#ownPods, healthChecks: this.#healthChecks }
     this.#sync = new ServiceSync({ facts: this.#facts, ...targets, node: options })
-    const { instance, links, forcedWay, tunnelPort, reflectors } = options
+    const { instance, links, forcedTransport, tunnelPort, reflectors } = options
     const services = { apiServiceAddress, dnsAddress, dns: this.#dns, ports: options.ports }
     this.#ownServices = new BuiltInServices({ client, nodeName, nodeAddress, ...services, log })
-    const changed = () => this.#waysChanged()
-    const ways = { links, forcedWay, tunnelPort, reflectors, changed }
-    this.#peers = new PeerNetwork({ nodeName, nodeAddress, instance, ...ways, log })
+    const changed = () => this.#transportsChanged()
+    const transports = { links, forcedTransport, tunnelPort, reflectors, changed }
+    this.#peers = new PeerNetwork({ nodeName, nodeAddress, instance, ...transports, log })
   }
 
   async start(): Promise<void> {
@@ -252,7 +252,7 @@ class NodeNetwork implements Network {
     this.#sync.setZone(this.#zone)
     this.#sync.start(this.#view, this.#rules)
     await this.#ownServices.open(this.#rules)
-    this.#ownServices.setOthers(this.#routedNodes, this.#peers.ways())
+    this.#ownServices.setOthers(this.#routedNodes, this.#peers.transports())
     this.#setSenders()
     await this.#sync.flush()
     this.#healthChecks.start()
@@ -277,7 +277,7 @@ class NodeNetwork implements Network {
     const { clusterCidr, instance, log } = this.#options
     // Of VXLAN our own rules have let in what members send, and nothing else.
     const overlay = { protocol: 'udp', port: vxlanPort } as const
-    const input = [...this.#ownServices.passagesFrom(this.#facts.clusterCidrs), overlay]
+    const input = [...this.#ownServices.allowRulesFrom(this.#facts.clusterCidrs), overlay]
     const forward = [{ source: clusterCidr }, { destination: clusterCidr }]
     this.#firewall = new HostFirewall({ nftables, instance, forward, input, log: log.child('firewall') })
     await this.#firewall.start()
@@ -289,7 +289,11 @@ class NodeNetwork implements Network {
   }
 
   probeAccess(): ProbeAccess {
-    const seen = { ways: () => this.ways(), ownNode: () => this.#node, firewallChanges: () => this.#firewallChanges }
+    const seen = {
+      transports: () => this.transports(),
+      ownNode: () => this.#node,
+      firewallChanges: () => this.#firewallChanges,
+    }
     return probeAccess({ options: this.#options, rules: this.#rules!, dns: this.#dns, ...seen })
   }
 
@@ -334,8 +338,8 @@ class NodeNetwork implements Network {
     await removeNetwork(this.#options)
   }
 
-  ways(): Map<string, TransportMetrics> {
-    return this.#peers.ways()
+  transports(): Map<string, TransportMetrics> {
+    return this.#peers.transports()
   }
 
   get tunnelPort(): number | undefined {
@@ -349,7 +353,7 @@ class NodeNetwork implements Network {
       this.#peersTimer = undefined
       const nodes = this.#view?.nodes() ?? []
       this.#setPeers()
-      this.#waysChanged()
+      this.#transportsChanged()
       this.#ownServices.tell(nodes)
       this.#sync.setZone(this.#zone)
       this.#sync.ownership.nodesChanged()
@@ -369,10 +373,10 @@ class NodeNetwork implements Network {
     return this.#node?.metadata?.labels?.['topology.kubernetes.io/zone']
   }
 
-  #waysChanged(): void {
+  #transportsChanged(): void {
     if (!this.#isSynced) return
     this.#sync.setSilentNodes(this.#peers.silent)
-    const areOthers = this.#ownServices.setOthers(this.#routedNodes, this.#peers.ways())
+    const areOthers = this.#ownServices.setOthers(this.#routedNodes, this.#peers.transports())
     if (this.#setSenders() || areOthers) this.#sync.apply()
   }
 

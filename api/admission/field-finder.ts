@@ -11,7 +11,7 @@ export interface FoundField {
   name: string
   /** In the object, e.g. `spec.template.spec.hostUsers`. */
   path: string
-  /** What has the field. */
+  /** The object that contains the field. */
   owner: JsonObject
 }
 
@@ -22,12 +22,12 @@ interface Place {
 }
 
 /**
- * Finds these fields in objects of any kind, wherever their types lie in it. Where that is, is found out once a kind, so
- * that an object is looked at in those places alone.
+ * Finds the given fields in objects of any kind. It computes once per kind where their types occur, and visits only
+ * those paths.
  */
 export class FieldFinder {
   readonly #fields: FieldsByType
-  /** Null: neither there nor below. */
+  /** Null if neither the schema nor anything below it has such a field. */
   readonly #places = new Map<Schema, Place | null>()
 
   constructor(fields: FieldsByType) {
@@ -44,7 +44,7 @@ export class FieldFinder {
   #placeOf(schema: Schema): Place | null {
     const known = this.#places.get(schema)
     if (known !== undefined) return known
-    // A type that holds itself, as JSON schemas do, has nothing to be found below.
+    // Stops the recursion for a type that contains itself, such as a JSON schema.
     this.#places.set(schema, null)
     const type = `${schema.file}.${schema.name}`
     const own = this.#fields.get(type) ?? []

@@ -56,7 +56,7 @@ function checkProduct({ definition, name, object }: AdmissionRequest, ranges: Li
   throw forbidden(definition, name, `${product} exceeds the limit of ${maxProduct}`)
 }
 
-/** Fills in what the containers do not say. */
+/** Applies the LimitRange's defaults to containers that lack requests or limits. */
 export function applyLimitDefaults(pod: Pod, { spec }: LimitRange): void {
   const ofContainers = (spec?.limits ?? []).filter(({ type }) => type === 'Container')
   const requests = Object.assign({}, ...ofContainers.map((limit) => limit.defaultRequest)) as Record<string, string>

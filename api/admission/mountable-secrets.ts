@@ -8,7 +8,10 @@ export function limitsSecrets({ metadata }: ServiceAccount): boolean {
   return yes.has(metadata?.annotations?.[annotation] ?? '')
 }
 
-/** The first secret of a new pod that its account does not name, in words; undefined: none. Upstream: limitSecretReferences. */
+/**
+ * A message about the first Secret of a new pod that its service account does not list, if any. Upstream:
+ * limitSecretReferences.
+ */
 export function unlistedSecret({ spec }: Pod, account: ServiceAccount): string | undefined {
   const { initContainers = [], containers = [], volumes = [], imagePullSecrets = [] } = spec ?? {}
   const allowed = namesOf(account.secrets)
@@ -26,7 +29,7 @@ export function unlistedSecret({ spec }: Pod, account: ServiceAccount): string |
   return `imagePullSecrets[${i}].name="${imagePullSecrets[i]!.name}" ${why}`
 }
 
-/** Of these containers alone. Upstream: limitEphemeralContainerSecretReferences. */
+/** The same check for these containers only. Upstream: limitEphemeralContainerSecretReferences. */
 export function unlistedContainerSecret(
   what: string,
   containers: readonly (Container | EphemeralContainer)[],

@@ -5,8 +5,8 @@ import type { PersistentVolumeClaim } from '../schema/generated/types/core-v1.ts
 import { compareQuantities } from '../schema/quantity.ts'
 
 /**
- * A claim grows only where somebody makes its volume grow: else it would say more than there is.
- * Upstream: plugin/pkg/admission/storage/persistentvolume/resize.
+ * Allows a PVC to grow only if its StorageClass can expand the volume. Upstream:
+ * plugin/pkg/admission/storage/persistentvolume/resize.
  */
 export const pvcResize: AdmissionPlugin = {
   name: 'PersistentVolumeClaimResize',

@@ -83,7 +83,7 @@ test("an admin's binding to another role under a default name gets no default su
 })
 
 test('who may edit a namespace sends no traffic elsewhere, and sees all events', () => {
-  const rights = (name: string) => {
+  const permissions = (name: string) => {
     const rules = bootstrapRoles().find(({ metadata }) => metadata.name === name)!.rules as Required<PolicyRule>[]
     return new Set(
       rules.flatMap(({ verbs, apiGroups, resources }) =>
@@ -93,10 +93,10 @@ test('who may edit a namespace sends no traffic elsewhere, and sees all events',
   }
   for (const role of ['system:aggregate-to-edit', 'system:aggregate-to-admin']) {
     for (const resource of ['/endpoints', 'discovery.k8s.io/endpointslices']) {
-      expect(['create', 'update', 'patch'].filter((verb) => rights(role).has(`${verb} ${resource}`))).toEqual([])
+      expect(['create', 'update', 'patch'].filter((verb) => permissions(role).has(`${verb} ${resource}`))).toEqual([])
     }
   }
-  expect(rights('system:aggregate-to-view')).toContain('get /endpoints')
-  expect(rights('system:aggregate-to-view')).toContain('watch events.k8s.io/events')
-  expect(rights('system:aggregate-to-edit')).toContain('create events.k8s.io/events')
+  expect(permissions('system:aggregate-to-view')).toContain('get /endpoints')
+  expect(permissions('system:aggregate-to-view')).toContain('watch events.k8s.io/events')
+  expect(permissions('system:aggregate-to-edit')).toContain('create events.k8s.io/events')
 })

@@ -60,7 +60,7 @@ export type WatchEvent<T> =
   | { type: 'ADDED' | 'MODIFIED' | 'DELETED'; object: T }
   | { type: 'BOOKMARK'; resourceVersion: string }
 
-/** An object that may be put away while nobody looks at it. */
+/** An object that may be held in a compact form and parsed on each access. */
 export interface LazyObject<T> {
   readonly object: T
 }

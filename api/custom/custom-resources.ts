@@ -10,7 +10,7 @@ import { withoutSchemas } from './without-schemas.ts'
 const decoder = new TextDecoder()
 const definitionsRef = { group: 'apiextensions.k8s.io', resource: 'customresourcedefinitions' }
 
-/** A stored definition as it was last seen here. */
+/** The last seen state of a stored CRD. */
 interface Followed {
   seen: Revision
   revision: string
@@ -19,8 +19,8 @@ interface Followed {
 }
 
 /**
- * Serves what the stored CustomResourceDefinitions say, on this node, from its own cache: also while nobody else can be
- * reached. What a definition may be called, and when it is established, the leader writes into its status.
+ * Serves the custom resources of the stored CRDs from this node's cache, even when no other node is reachable. The
+ * leader decides on each CRD's accepted names and Established condition.
  */
 export class CustomResources {
   readonly #registry: Registry
@@ -52,7 +52,7 @@ export class CustomResources {
     this.#stop()
   }
 
-  /** Nodes of older releases store what cannot be served: nothing else may suffer from it. */
+  /** Older releases may have stored an invalid CRD, which must not affect other CRDs. */
   #tryFollow(item: Item, newest: (key: string) => Item | undefined): void {
     try {
       this.#follow(item, newest)
@@ -67,7 +67,7 @@ export class CustomResources {
   }
 
   #follow(item: Item, newest: (key: string) => Item | undefined): void {
-    // Long numbers, which need a look of their own, are in schemas alone.
+    // Plain JSON.parse is enough: 64-bit integers occur only in the schemas.
     const definition = JSON.parse(decoder.decode(withoutSchemas(item.value))) as CustomResourceDefinition
     const { metadata = {}, status } = definition
     const isEstablished = status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True')
@@ -77,7 +77,7 @@ export class CustomResources {
       return
     }
     const isTerminating = metadata.deletionTimestamp !== undefined
-    // A deletion counts as a change of what is wanted, and changes nothing of how the objects are served.
+    // A deletion increments the generation but does not change how the objects are served.
     const generation = (metadata.generation ?? 0) - (isTerminating ? 1 : 0)
     const names = Bun.hash(JSON.stringify(status?.acceptedNames)).toString(36)
     const revision = `${metadata.uid}-${generation}-${names}`
@@ -103,7 +103,7 @@ export class CustomResources {
     const registry = this.#registry
     for (const resource of now) {
       const present = registry.resource(resource.group, resource.version, resource.resource)
-      // What is built in is served by nobody else.
+      // A CRD cannot replace a built-in resource.
       if (!present || before.includes(present as ResourceDefinition)) registry.define(resource)
     }
     for (const resource of before) {

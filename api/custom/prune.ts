@@ -13,9 +13,9 @@ import {
 const metadataSchema = schemaOf('meta-v1', 'ObjectMeta')!
 
 /**
- * An object without what its schema does not know, and without nulls where it wants none; metadata as every object has
- * it, also inside. One pass; the input is not changed. Upstream: unstructuredSchemaCoercer of
- * k8s.io/apiextensions-apiserver/pkg/apiserver. `isSparse`: a configuration to apply, whose nulls say something.
+ * Prunes unknown fields and disallowed nulls from a custom object, and coerces its metadata, including that of embedded
+ * objects. Makes one pass and does not change the input. `isSparse` marks an apply configuration, whose nulls are kept.
+ * Upstream: unstructuredSchemaCoercer of k8s.io/apiextensions-apiserver/pkg/apiserver.
  */
 export function conformCustom(value: JsonObject, schema: JsonSchema, isSparse: boolean): Conformed {
   const walk = new Walk(isSparse)
@@ -32,7 +32,7 @@ class Walk {
 
   constructor(private readonly isSparse: boolean) {}
 
-  /** `isKept`: what the schema does not name stays, since it does in the list around. */
+  /** `isKept`: the enclosing list preserves unknown fields, so this value does too. */
   private value(value: unknown, schema: JsonSchema | undefined, isKept: boolean, path: string): unknown {
     if (typeof value !== 'object' || value === null) return value
     if (isObject(value)) return this.fields(value, schema, schema !== undefined && isEmbedded(schema), isKept, path)

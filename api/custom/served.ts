@@ -19,7 +19,7 @@ import { type CustomRules, validateCustom, validateCustomStatus } from './valida
 import { listSchema, type ReadCrd, versionSchema } from './version-schema.ts'
 import { warnOfFinalizers } from './warning.ts'
 
-/** What changes of a definition without its objects being served otherwise. */
+/** The state of a CRD that can change without affecting how its objects are served. */
 export interface CrdLifecycle {
   isTerminating: boolean
 }
@@ -43,7 +43,7 @@ interface ServedOptions {
 const verbs = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch']
 const subresourceVerbs = ['get', 'patch', 'update']
 
-/** Each version that the definition serves, as the registry takes it. */
+/** A registry definition for each version that the CRD serves. */
 export function servedVersions(
   { spec, status }: CustomResourceDefinition,
   options: ServedOptions,

@@ -4,7 +4,7 @@ import { type Field, type Schema, type StructuralShape, schemaOf } from '../sche
 import type { JsonSchema } from '../schema/validation/structural/schema.ts'
 import { conformCustom } from './prune.ts'
 
-/** The definition as it is stored now, read again at each call. */
+/** Reads the currently stored CRD on each call. */
 export type ReadCrd = () => CustomResourceDefinition
 
 /** Fields of a schema that hold texts for people, which are most of its bytes. */

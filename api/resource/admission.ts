@@ -45,7 +45,7 @@ export interface AdmissionPlugin {
   /** Looks only. */
   validate?(request: AdmissionRequest): void | Promise<void>
   /** Its lines of /metrics. */
-  figures?(): readonly MetricSample[]
+  samples?(): readonly MetricSample[]
 }
 
 export class Admission {

@@ -1,9 +1,9 @@
-/** One of several figures that are read together. */
+/** One sample of a Prometheus metric. */
 export interface MetricSample {
   name: string
   help: string
   type: 'counter' | 'gauge' | 'summary' | 'histogram'
-  /** Of a summary or histogram: which line of it; absent for a summary's quantiles. */
+  /** The series of a summary or histogram. Absent for a summary's quantiles. */
   suffix?: '_sum' | '_count' | '_bucket'
   labels?: Record<string, string>
   value: number
@@ -11,10 +11,10 @@ export interface MetricSample {
 
 type Labels = Record<string, string>
 
-/** Label sets of one name that are counted; further ones are not told apart. */
+/** The most label sets per metric. Further sets share one series without labels. */
 const maxSeries = 1000
 
-/** A value for each set of labels; once there are too many, all others have one of their own. */
+/** A value for each label set, with one overflow value once the limit is reached. */
 class Series<Value> {
   readonly #known = new Map<string, { labels: Labels; value: Value }>()
   readonly #make: () => Value
@@ -51,7 +51,7 @@ export class Counter {
     this.#series.of(labels).value.count += count
   }
 
-  figures(): MetricSample[] {
+  samples(): MetricSample[] {
     return Array.from(this.#series.values(), ({ labels, value }) => ({
       ...this.#of,
       type: 'counter' as const,
@@ -61,7 +61,7 @@ export class Counter {
   }
 }
 
-/** How long something took, by labels. */
+/** A histogram of durations, by labels. */
 export class Histogram {
   readonly #series: Series<{ buckets: number[]; sum: number; count: number }>
   readonly #of: Pick<MetricSample, 'name' | 'help'>
@@ -87,13 +87,13 @@ export class Histogram {
     }
   }
 
-  /** How often something was observed, as a counter of its own. */
+  /** The number of observations, as a separate counter. */
   counts(name: string, help: string): MetricSample[] {
     const type = 'counter'
     return Array.from(this.#series.values(), ({ labels, value }) => ({ name, help, type, labels, value: value.count }))
   }
 
-  /** For who observes often: the labels are looked up once. */
+  /** Returns an observer for a hot path, which looks up the labels only once. */
   observerOf(labels: Labels): (seconds: number) => void {
     const { value } = this.#series.of(labels)
     const bounds = this.#bounds
@@ -104,7 +104,7 @@ export class Histogram {
     }
   }
 
-  figures(): MetricSample[] {
+  samples(): MetricSample[] {
     const one = { ...this.#of, type: 'histogram' as const }
     return Array.from(this.#series.values()).flatMap(({ labels, value: { buckets, sum, count } }) => [
       ...this.#bounds.map((bound, index) => ({
@@ -123,16 +123,16 @@ export class Histogram {
 /** @param startMs of `performance.now()` */
 export const secondsSince = (startMs: number): number => (performance.now() - startMs) / 1000
 
-/** Bounds of which each is twice the one before. */
+/** Bucket bounds that start at `first` and double each time. */
 export const exponentialBuckets = (first: number, length: number): number[] =>
   Array.from({ length }, (_, index) => first * 2 ** index)
 
 export const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8'
 
-/** In Prometheus' text format, which wants those of one name together. */
-export function formatMetrics(figures: readonly MetricSample[]): string {
+/** Formats samples in the Prometheus text format, grouped by metric name. */
+export function formatMetrics(samples: readonly MetricSample[]): string {
   const lines: string[] = []
-  for (const family of Map.groupBy(figures, ({ name }) => name).values()) {
+  for (const family of Map.groupBy(samples, ({ name }) => name).values()) {
     lines.push(formatMetricHeader(family[0]!))
     for (const { name, suffix = '', labels = {}, value } of family) {
       const pairs = formatMetricLabels(labels)

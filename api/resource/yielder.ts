@@ -1,5 +1,5 @@
-/** Who looks for objects, and lets others have the thread meanwhile. */
+/** Lets a long scan over objects yield the thread to other requests. */
 export interface Yielder {
-  /** Undefined: now. */
-  goOn(costUs: number): Promise<void> | undefined
+  /** Reports the CPU time of the next step. Returns undefined if the scan may continue at once. */
+  proceed(costUs: number): Promise<void> | undefined
 }

@@ -1,4 +1,4 @@
-/** Resource metrics: kinds that no store has, made of what the nodes measure. */
+/** The resource metrics kinds. They are computed from the nodes' measurements and not stored. */
 import type { ResourceRef } from '../object/resource-ref.ts'
 import type { NodeMetrics, PodMetrics } from './generated/types/metrics-v1beta1.ts'
 

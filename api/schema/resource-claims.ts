@@ -4,24 +4,27 @@ import type { ResourceClaim } from './generated/types/resource-v1.ts'
 
 /** On claims that the scheduler has given devices, until they are taken back. */
 export const claimFinalizer = 'resource.kubernetes.io/delete-protection'
-/** On a claim that was made of a template: what its pod calls it. */
+/** On a claim that was created from a template: the name by which its pod refers to it. */
 export const podClaimAnnotation = 'resource.kubernetes.io/pod-claim-name'
 /** On the claim that stands for a pod's extended resources. */
 export const extendedClaimAnnotation = 'resource.kubernetes.io/extended-resource-claim'
-/** Before the name of any DeviceClass, it makes an extended resource. */
+/** This prefix plus the name of a DeviceClass is an extended resource name. */
 export const classResourcePrefix = 'deviceclass.resource.kubernetes.io/'
 
 export const isExtendedClaim = ({ metadata }: ResourceClaim): boolean =>
   metadata?.annotations?.[extendedClaimAnnotation] === 'true'
 
-/** Undefined: still to be made of its template. Null: none is needed. */
+/**
+ * The name of the entry's ResourceClaim. Undefined if it is not created from its template yet, and null if none is
+ * needed.
+ */
 export function podClaimName({ status }: Pod, entry: PodResourceClaim): string | null | undefined {
   if (entry.resourceClaimName) return entry.resourceClaimName
   const made = status?.resourceClaimStatuses?.find(({ name }) => name === entry.name)
   return made && (made.resourceClaimName ?? null)
 }
 
-/** All that have a name by now, each once. */
+/** The distinct names of the pod's ResourceClaims that are known so far. */
 export function podClaimNames(pod: Pod): string[] {
   const extended = pod.status?.extendedResourceClaimStatus?.resourceClaimName
   if (!pod.spec?.resourceClaims && !extended) return []

@@ -11,7 +11,7 @@ import { isPodStream, parseRequest, readRequest } from './request/request-info.t
 import { forwardedPorts } from './stream/channel-forward.ts'
 import { execOptions, streamTarget } from './stream/target.ts'
 
-/** What somebody has shown. It is judged anew at each request, as on a connection of their own. */
+/** A caller's credentials. They are verified again for each request. */
 export interface GatewayCaller {
   token?: string
   certificate?: ClientCertificate
@@ -24,8 +24,9 @@ type Admitted<Stream> = { stream: Stream; leave(): void }
 type Target = Awaited<ReturnType<typeof streamTarget>>
 
 /**
- * The API for another server of this process that has visitors of its own. They pass the same authentication, rights,
- * admission and audit as all who come by TLS. Paths have their query; refusals are thrown as ApiError.
+ * The API for another server in this process that has its own users. Their requests pass the same authentication,
+ * authorization, admission and audit as requests over TLS. Paths include their query, and failures are thrown as
+ * ApiError.
  */
 export class Gateway {
   readonly #handler: Handler
@@ -83,15 +84,15 @@ export class Gateway {
     try {
       const call = await this.#handler.admit(request, info, this.#certified(visitor), undefined, visitor.address)
       const left = serving.inFlight.enter('stream', call.user)
-      leave = info.trail?.until(left) ?? left
+      leave = info.auditContext?.until(left) ?? left
       const stream = await start(call, await streamTarget(serving, call))
-      await info.trail?.respond(101, true)
+      await info.auditContext?.respond(101, true)
       return { stream, leave }
     } catch (error) {
       leave()
       const refusal = toApiError(error)
-      info.trail?.answers(statusOf(refusal))
-      await info.trail?.respond(refusal.code)
+      info.auditContext?.logResponseObject(statusOf(refusal))
+      await info.auditContext?.respond(refusal.code)
       throw refusal
     }
   }

@@ -103,9 +103,9 @@ export class Handler {
     if (call?.place && !call.hasPlaceHeaders) {
       for (const [name, value] of call.place.headers) response.headers.set(name, value)
     }
-    if (info.trail) {
-      info.trail.mark(response)
-      await info.trail.respond(response.status, isOpen(info) && response.ok)
+    if (info.auditContext) {
+      info.auditContext.mark(response)
+      await info.auditContext.respond(response.status, isOpen(info) && response.ok)
     }
     metrics.observe(info, response.status, (clock.monotonicMs() - startMs) / 1000)
     return response
@@ -133,23 +133,23 @@ export class Handler {
     }
     const { authorizer, clock, audit, fairness } = this.serving
     const caller = await this.#callerOf(request, certificate).catch((error) => {
-      info.trail = audit?.trailOf(request, info, { user: undefined, address })
+      info.auditContext = audit?.trailOf(request, info, { user: undefined, address })
       throw error
     })
-    info.trail = audit && (await audit.begin(request, info, { user: caller, address }))
+    info.auditContext = audit && (await audit.begin(request, info, { user: caller, address }))
     const user = impersonated(caller, request.headers, authorizer)
-    if (user !== caller) info.trail?.impersonates(user)
+    if (user !== caller) info.auditContext?.logImpersonation(user)
     const call = new Call(request, info, user, clock.nowMs(), via)
     if (isCounted(info)) call.place = fairness.placeFor(user, info)
     return call
   }
 
   authorize(call: Call): void {
-    const { trail } = call.info
+    const { auditContext } = call.info
     const attributes = call.attributes()
     const { allowed, reason } = this.serving.authorizer.authorize(attributes)
-    trail?.annotate('authorization.k8s.io/decision', allowed ? 'allow' : 'forbid')
-    trail?.annotate('authorization.k8s.io/reason', reason)
+    auditContext?.annotate('authorization.k8s.io/decision', allowed ? 'allow' : 'forbid')
+    auditContext?.annotate('authorization.k8s.io/reason', reason)
     if (!allowed) throw notAllowed(attributes, reason)
   }
 
@@ -161,9 +161,9 @@ export class Handler {
 
   #refusal(call: Call | undefined, info: RequestInfo, error: unknown): Response {
     const answer = toApiError(error)
-    info.trail?.answers(statusOf(answer))
+    info.auditContext?.logResponseObject(statusOf(answer))
     if (answer.code === 500 && answer !== error) {
-      info.trail?.failed(answer.message)
+      info.auditContext?.failed(answer.message)
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
       this.serving.log.error('a request failed', { verb: info.verb, path: info.path, error: text })
     }
@@ -210,7 +210,7 @@ export class Handler {
     if (isRelayedUpload) call.seat?.leave()
     const kind = stays || isRelayedUpload ? 'stream' : writing.has(info.verb) ? 'write' : 'read'
     const left = this.serving.inFlight.enter(kind, call.user)
-    const leave = stays && info.trail ? info.trail.until(left) : left
+    const leave = stays && info.auditContext ? info.auditContext.until(left) : left
     let isHandedOver = false
     try {
       if (remote) {
@@ -231,7 +231,7 @@ export class Handler {
 
   /** Of a HEAD Bun sends all at once. */
   #announce({ request, info }: Call, response: Response): void {
-    info.trail?.mark(response)
+    info.auditContext?.mark(response)
     if (info.method !== 'HEAD') this.serving.awaitedHeads.announce(response, request.signal)
   }
 

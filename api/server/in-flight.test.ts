@@ -35,9 +35,9 @@ test('watches that ended, were cut or were refused leave no room taken', async (
   const path = '/api/v1/configmaps?watch=1'
   const controllers = Array.from({ length: 20 }, () => new AbortController())
   const responses = await Promise.all(controllers.map(({ signal }) => t.fetch(path, { signal })))
-  const figure = async () =>
+  const sample = async () =>
     Number(/apiserver_longrunning_requests (\d+)/.exec(await (await t.fetch('/metrics')).text())![1])
-  expect(await figure()).toBe(20)
+  expect(await sample()).toBe(20)
   for (const [index, controller] of controllers.entries()) {
     if (index % 2 === 0) controller.abort()
     else await responses[index]!.body!.cancel()
@@ -47,6 +47,6 @@ test('watches that ended, were cut or were refused leave no room taken', async (
   // Its client went while it waited for its turn: nobody reads the answer, or cancels it.
   const user = { name: 'root', groups: ['system:masters'] }
   await t.server.handle(new Request(`https://api${path}`, { signal: AbortSignal.abort() }), user)
-  while ((await figure()) > 0) await Bun.sleep(5)
+  while ((await sample()) > 0) await Bun.sleep(5)
   await t.stop()
 })

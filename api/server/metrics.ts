@@ -101,8 +101,8 @@ export class Metrics {
       if (!lines.includes(`# TYPE ${bare} gauge`)) lines.push(`# HELP ${bare} ${help}`, `# TYPE ${bare} gauge`)
       lines.push(`${name} ${read()}`)
     }
-    const figures = [...terminations(all), ...this.#sources.flatMap((read) => read())]
-    return [...lines, ...objectiveLines(all), formatMetrics(figures)].join('\n')
+    const samples = [...terminations(all), ...this.#sources.flatMap((read) => read())]
+    return [...lines, ...objectiveLines(all), formatMetrics(samples)].join('\n')
   }
 }
 

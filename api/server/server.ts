@@ -103,7 +103,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   const leaveWebhooks = reachWebhooks(options.api.registry, options.podStreams)
   const stop = async () => {
     leaveWebhooks()
-    for (const front of fronts) front.stop()
+    for (const terminator of fronts) terminator.stop()
     await backends.stop()
     aggregation.stop()
   }
@@ -125,17 +125,17 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     throw error
   }
   const { metrics, audit } = handler.serving
-  const connections = () => fronts.reduce((sum, front) => sum + front.connections, 0)
+  const connections = () => fronts.reduce((sum, terminator) => sum + terminator.connections, 0)
   metrics.addGauge({ name: 'skein_api_connections', help: 'Open TLS connections.', read: connections })
   const handle: ApiServer['handle'] = (request, user) => handler.handle(request, user)
   const serve: ApiServer['serve'] = (serving) => {
-    for (const front of fronts) front.serve(serving)
+    for (const terminator of fronts) terminator.serve(serving)
     monitoring.serve(serving)
   }
   const auditPolicyProblem = () => audit?.problem
   const gateway = new Gateway(handler)
   return {
-    ports: fronts.map((front) => front.port),
+    ports: fronts.map((terminator) => terminator.port),
     metrics,
     monitoring,
     auditPolicyProblem,
@@ -183,7 +183,7 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
     help: 'Long-running requests.',
     read: () => inFlight.streaming,
   })
-  metrics.addSource(() => fairness.figures())
+  metrics.addSource(() => fairness.samples())
   const used = (kind: 'stale' | 'valid'): MetricSample => {
     const name = `serviceaccount_${kind}_tokens_total`
     const help = `Cumulative ${kind} projected service account tokens used`
@@ -191,8 +191,8 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
   }
   metrics.addSource(() => [used('stale'), used('valid')])
   const audit = options.audit && new Audit(options.audit, api.registry, clock)
-  if (audit) metrics.addSource(() => audit.figures())
-  metrics.addSource(() => plugins.flatMap((plugin) => plugin.figures?.() ?? []))
+  if (audit) metrics.addSource(() => audit.samples())
+  metrics.addSource(() => plugins.flatMap((plugin) => plugin.samples?.() ?? []))
   serveResourceMetrics(api.registry, podStreams, clock)
   const aggregation = new Aggregation({ registry: api.registry, podStreams, clock, authority })
   const ping: HealthCheck = { name: 'ping', live: true, check: () => undefined }

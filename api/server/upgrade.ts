@@ -29,15 +29,15 @@ export async function upgradeConnection(
     const request = new Request('https://api/', { method: info.method, headers })
     call = await handler.admit(request, info, user, undefined, address)
     const left = handler.serving.inFlight.enter('stream', call.user)
-    leave = info.trail?.until(left) ?? left
+    leave = info.auditContext?.until(left) ?? left
     const begun = await begin(handler.serving, call, transport)
-    await info.trail?.respond(begun instanceof Response ? begun.status : 101, true)
+    await info.auditContext?.respond(begun instanceof Response ? begun.status : 101, true)
     if (begun instanceof Response) await respond(transport, begun)
     else return { receive: begun.receive, close: () => closeBoth(begun, leave) }
   } catch (error) {
     const refusal = toApiError(error)
-    info.trail?.answers(statusOf(refusal))
-    await info.trail?.respond(refusal.code)
+    info.auditContext?.logResponseObject(statusOf(refusal))
+    await info.auditContext?.respond(refusal.code)
     await respond(transport, errorResponse(call, refusal))
   }
   leave()

@@ -46,13 +46,13 @@ export async function upgradeRequest(
   try {
     call = await handler.admit(request, info, user, undefined, address)
     const left = handler.serving.inFlight.enter('stream', call.user)
-    leave = info.trail?.until(left) ?? left
+    leave = info.auditContext?.until(left) ?? left
     const { session, protocol } = await startSession(handler, call, client)
     const headers = new Headers([...named, ...(protocol ? [['sec-websocket-protocol', protocol]] : [])] as [
       string,
       string,
     ][])
-    await info.trail?.respond(101, true)
+    await info.auditContext?.respond(101, true)
     if (server.upgrade(request, { headers, data: { session, leave } })) return undefined
     session.close(false)
     throw badRequest('the WebSocket upgrade failed: a header of the handshake is missing')
@@ -60,8 +60,8 @@ export async function upgradeRequest(
     forget()
     leave()
     const answer = toApiError(error)
-    info.trail?.answers(statusOf(answer))
-    await info.trail?.respond(answer.code)
+    info.auditContext?.logResponseObject(statusOf(answer))
+    await info.auditContext?.respond(answer.code)
     if (answer.code === 500 && answer !== error) {
       handler.serving.log.error('an upgrade failed', { path: info.path, error: String(error) })
     }

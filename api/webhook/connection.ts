@@ -15,7 +15,7 @@ export interface WebhookResponse {
   isReusable: boolean
 }
 
-/** One TLS connection to a webhook, for one request after the other. */
+/** A keep-alive TLS connection to a webhook, used for one request at a time. */
 export class KeepAliveConnection {
   readonly #socket: TLSSocket
   readonly #reader: ByteReader

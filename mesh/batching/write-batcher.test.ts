@@ -2,10 +2,10 @@ import { expect, test } from 'bun:test'
 import { WriteBatcher } from './write-batcher.ts'
 
 /** Counts what each write took. */
-function gathering(): { gathering: WriteBatcher; writes: number[]; add(bytes: number): void } {
+function batcher(): { gathering: WriteBatcher; writes: number[]; add(bytes: number): void } {
   const writes: number[] = []
   let added = 0
-  const gathering = new WriteBatcher({
+  const batcher = new WriteBatcher({
     largeBytes: 100,
     write: async () => {
       writes.push(added)
@@ -14,13 +14,13 @@ function gathering(): { gathering: WriteBatcher; writes: number[]; add(bytes: nu
   })
   const add = (bytes: number) => {
     added++
-    gathering.add(bytes)
+    batcher.add(bytes)
   }
-  return { gathering, writes, add }
+  return { gathering: batcher, writes, add }
 }
 
 test('little waits for more, until somebody wants it', async () => {
-  const { gathering: some, writes, add } = gathering()
+  const { gathering: some, writes, add } = batcher()
   for (let count = 0; count < 5; count++) add(10)
   await new Promise((resolve) => setImmediate(resolve))
   expect(writes).toEqual([])
@@ -30,7 +30,7 @@ test('little waits for more, until somebody wants it', async () => {
 })
 
 test('much does not wait', async () => {
-  const { gathering: some, writes, add } = gathering()
+  const { gathering: some, writes, add } = batcher()
   add(60)
   add(60)
   await new Promise((resolve) => setImmediate(resolve))

@@ -1,26 +1,29 @@
 import { Signal } from '../concurrency/signal.ts'
 
 /**
- * What comes within this time goes along, and the disk is free for those who are waited for. Then it goes with the next that
- * comes: the disk is awake for that one anyway.
+ * The longest batching delay. It has no timer: an overdue batch is written at the next `add`, when the disk is in use
+ * anyway.
  */
-const gatherMs = 1800_000
+const maxDelayMs = 1800_000
 
-interface GatheringOptions {
-  /** This much does not wait to be written. */
+interface WriteBatcherOptions {
+  /** A batch larger than this is written at once. */
   largeBytes: number
-  /** Somebody waits for it, whatever it is. */
+  /** Whether somebody is waiting for the data, in which case it is written at once. */
   isWanted?(): boolean
   /** Writes all that was added until now. */
   write(): Promise<void>
 }
 
-/** Writes in the background what nobody waits for, gathered, since each write costs some pages of the disk. */
+/**
+ * Batches writes that nobody waits for and performs them in the background, because every write costs several disk
+ * pages.
+ */
 export class WriteBatcher {
-  readonly #options: GatheringOptions
-  /** Not written yet, what is being written included. */
+  readonly #options: WriteBatcherOptions
+  /** Bytes that are not written yet, including the write in progress. */
   waitingBytes = 0
-  /** Of an earlier write; nothing is written any more. */
+  /** The error of an earlier write. After it, nothing more is written. */
   failure: Error | undefined
   #added = 0
   #written = 0
@@ -28,7 +31,7 @@ export class WriteBatcher {
   #pause: { sinceMs: number; end: () => void } | undefined
   readonly #progress = new Signal()
 
-  constructor(options: GatheringOptions) {
+  constructor(options: WriteBatcherOptions) {
     this.#options = options
   }
 
@@ -37,19 +40,19 @@ export class WriteBatcher {
     this.#added++
     this.waitingBytes += bytes
     if (!this.#isWriting) void this.#write()
-    const isOver = performance.now() - (this.#pause?.sinceMs ?? Number.POSITIVE_INFINITY) > gatherMs
-    if (this.waitingBytes > this.#options.largeBytes || isOver) this.hurry()
+    const isOver = performance.now() - (this.#pause?.sinceMs ?? Number.POSITIVE_INFINITY) > maxDelayMs
+    if (this.waitingBytes > this.#options.largeBytes || isOver) this.writeNow()
   }
 
-  /** What waits is written now: somebody wants it to be durable, or to have it. */
-  hurry(): void {
+  /** Starts writing the pending batch now. */
+  writeNow(): void {
     this.#pause?.end()
   }
 
   /** Resolves when all that was added before is written, whatever is added meanwhile. */
   async flush(): Promise<void> {
     for (const added = this.#added; this.#written < added && this.failure === undefined; ) {
-      this.hurry()
+      this.writeNow()
       await this.#progress.next()
     }
     if (this.failure !== undefined) throw this.failure
@@ -65,17 +68,17 @@ export class WriteBatcher {
         await write()
         this.#written = added
         this.waitingBytes -= bytes
-        this.#progress.ring()
+        this.#progress.notify()
       }
     } catch (error) {
       this.failure = error as Error
-      this.#progress.ring()
+      this.#progress.notify()
     } finally {
       this.#isWriting = false
     }
   }
 
-  /** Resolves when enough has come, or it is wanted. */
+  /** Resolves when the batch is large enough or is needed. */
   #more(): Promise<void> {
     return new Promise((resolve) => {
       const end = () => {

@@ -4,9 +4,10 @@ import type { Clock } from './clock.ts'
 const jumpMs = 2000
 
 /**
- * Cluster time on one node: the machine's clock plus this node's offset, and never below the newest stamp of the log. While
- * that is ahead (a clock that was wrong has stamped it) time goes on from it at half speed, until the clock has caught up:
- * it neither goes back nor stands still. Where others take part, a machine's clock that is set does not move it: they agree first.
+ * Cluster time on one node: the machine's clock plus this node's offset, and never less than the log's newest
+ * timestamp. If a wrong clock wrote a timestamp in the future, time continues from it at half speed until the clock
+ * catches up, so it never goes back or stops. In a cluster of several nodes, setting a machine's clock does not move
+ * cluster time until the nodes agree.
  */
 export class ClusterClock implements Clock {
   readonly #machine: Clock
@@ -94,7 +95,7 @@ export class ClusterClock implements Clock {
   }
 }
 
-/** Beyond this a node's machine has a wrong clock, which people should be told (condition ClockSkew). */
+/** A machine whose clock differs from cluster time by more than this gets the ClockSkew condition. */
 export const skewWarningMs = 2000
 
 /**

@@ -1,7 +1,10 @@
-/** A timer that was a little early must not come to the same mark twice. */
+/** A timer that fires slightly early must not be scheduled for the same boundary again. */
 const earlyMs = 500
 
-/** Milliseconds until the clock comes to the next multiple of the interval: who waits for these acts at the same moments. */
+/**
+ * Milliseconds until the clock reaches the next multiple of the interval. Timers that use this fire at the same
+ * moments.
+ */
 export function msUntilNextInterval(nowMs: number, intervalMs: number): number {
   const restMs = intervalMs - (nowMs % intervalMs)
   return restMs < Math.min(earlyMs, intervalMs / 2) ? restMs + intervalMs : restMs

@@ -2,7 +2,10 @@ import { dlopen, FFIType, ptr } from 'bun:ffi'
 
 const monotonicClock = 1
 
-/** The machine's own clock that never jumps: `performance.now` begins anew in each thread, and `performance.timeOrigin` jumps. */
+/**
+ * Reads CLOCK_MONOTONIC. `performance.now` restarts in each thread, and `performance.timeOrigin` jumps with the wall
+ * clock.
+ */
 function monotonicMs(): number {
   const libc = dlopen('libc.so.6', { clock_gettime: { args: [FFIType.i32, FFIType.ptr], returns: FFIType.i32 } })
   const time = new BigInt64Array(2)
@@ -13,5 +16,5 @@ function monotonicMs(): number {
 
 const beforeThreadMs = monotonicMs() - performance.now()
 
-/** Milliseconds of one clock for all threads, also when the machine's time is set between their starts. */
+/** Monotonic milliseconds that are comparable between threads, even if the wall clock was set between their starts. */
 export const processClockMs = (): number => beforeThreadMs + performance.now()

@@ -1,9 +1,9 @@
 import { Semaphore } from './semaphore.ts'
 
-/** A semaphore of which one owner holds at most `share` slots, so that its queue never stands before another owner. */
+/** A semaphore in which each owner holds at most `share` slots, so that one owner's backlog cannot block the others. */
 export class FairSemaphore {
   readonly #all: Semaphore
-  readonly #owners = new Map<string, { room: Semaphore; tasks: number }>()
+  readonly #owners = new Map<string, { semaphore: Semaphore; tasks: number }>()
 
   constructor(
     size: number,
@@ -18,11 +18,11 @@ export class FairSemaphore {
   }
 
   async run<T>(owner: string, task: () => Promise<T>): Promise<T> {
-    const own = this.#owners.get(owner) ?? { room: new Semaphore(this.share), tasks: 0 }
+    const own = this.#owners.get(owner) ?? { semaphore: new Semaphore(this.share), tasks: 0 }
     this.#owners.set(owner, own)
     own.tasks++
     try {
-      return await own.room.run(() => this.#all.run(task))
+      return await own.semaphore.run(() => this.#all.run(task))
     } finally {
       if (--own.tasks === 0) this.#owners.delete(owner)
     }

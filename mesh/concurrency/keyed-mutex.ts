@@ -1,4 +1,4 @@
-/** Work for the same key is done one after the other. A key costs nothing while nobody works for it. */
+/** Runs the tasks for one key one at a time. An idle key takes no memory. */
 export class KeyedMutex {
   readonly #last = new Map<string, Promise<unknown>>()
 

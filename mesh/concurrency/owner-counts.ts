@@ -6,7 +6,7 @@ export class OwnerCounts {
     return this.#counts.get(owner) ?? 0
   }
 
-  /** A negative amount gives back. */
+  /** A negative amount releases. */
   add(owner: string, amount: number): void {
     const count = this.of(owner) + amount
     if (count === 0) this.#counts.delete(owner)

@@ -1,51 +1,54 @@
 /**
- * Room for a number of things at a time, or for their bytes. Who finds none waits its turn, the first come first; one
- * alone always has room.
+ * A weighted FIFO semaphore, for a number of tasks or of bytes. A request larger than the capacity runs when nothing
+ * else does.
  */
 export class Semaphore {
   readonly #size: number
   #taken = 0
-  #waiting: { size: number; enter: () => void }[] = []
+  #waiting: { size: number; acquire: () => void }[] = []
 
   constructor(size: number) {
     this.#size = size
   }
 
-  /** Undefined when there is room now. Rejects when the signal aborts before. What has entered has to `leave`. */
-  enter(size = 1, signal?: AbortSignal): Promise<void> | undefined {
+  /**
+   * Returns undefined if the capacity is available at once. Rejects if the signal aborts first. The caller must
+   * `release`.
+   */
+  acquire(size = 1, signal?: AbortSignal): Promise<void> | undefined {
     signal?.throwIfAborted()
-    if (this.#waiting.length > 0 || !this.#fits(size)) return this.#turn(size, signal)
+    if (this.#waiting.length > 0 || !this.#fits(size)) return this.#wait(size, signal)
     this.#taken += size
     return undefined
   }
 
-  leave(size = 1): void {
+  release(size = 1): void {
     this.#taken -= size
     this.#admit()
   }
 
-  /** Enters, does the task and leaves. */
+  /** Runs the task while holding one unit. */
   async run<T>(task: () => Promise<T>): Promise<T> {
-    await this.enter()
+    await this.acquire()
     try {
       return await task()
     } finally {
-      this.leave()
+      this.release()
     }
   }
 
-  #turn(size: number, signal: AbortSignal | undefined): Promise<void> {
+  #wait(size: number, signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
       const aborted = () => {
         this.#waiting = this.#waiting.filter((one) => one !== waiting)
         reject(signal!.reason)
         this.#admit()
       }
-      const enter = () => {
+      const acquire = () => {
         signal?.removeEventListener('abort', aborted)
         resolve()
       }
-      const waiting = { size, enter }
+      const waiting = { size, acquire }
       this.#waiting.push(waiting)
       signal?.addEventListener('abort', aborted, { once: true })
     })
@@ -55,7 +58,7 @@ export class Semaphore {
     for (let next = this.#waiting[0]; next !== undefined && this.#fits(next.size); next = this.#waiting[0]) {
       this.#taken += next.size
       this.#waiting.shift()
-      next.enter()
+      next.acquire()
     }
   }
 

@@ -17,12 +17,12 @@ test('when all slots are taken, a newcomer gets one from the owner with the most
 })
 
 test("one owner's queue does not stand before another owner", async () => {
-  const room = new FairSemaphore(2, 1)
+  const semaphore = new FairSemaphore(2, 1)
   const { promise, resolve } = Promise.withResolvers<void>()
-  const blocked = Array.from({ length: 10 }, () => room.run('a', () => promise))
-  expect(await room.run('b', async () => 'served')).toBe('served')
-  expect(room.tasksOf('a')).toBe(10)
+  const blocked = Array.from({ length: 10 }, () => semaphore.run('a', () => promise))
+  expect(await semaphore.run('b', async () => 'served')).toBe('served')
+  expect(semaphore.tasksOf('a')).toBe(10)
   resolve()
   await Promise.all(blocked)
-  expect(room.tasksOf('a')).toBe(0)
+  expect(semaphore.tasksOf('a')).toBe(0)
 })

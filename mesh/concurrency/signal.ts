@@ -1,8 +1,8 @@
-/** Rings when something has changed, for those who wait to look again. */
+/** A condition variable: wakes everyone who is waiting, so that they check their condition again. */
 export class Signal {
   readonly #waiting = new Set<() => void>()
 
-  /** Resolves when it rings the next time, or when this time is over. */
+  /** Resolves at the next notification, or after the timeout. */
   next(timeoutMs?: number): Promise<void> {
     return new Promise((resolve) => {
       const wake = () => {
@@ -15,7 +15,7 @@ export class Signal {
     })
   }
 
-  ring(): void {
+  notify(): void {
     for (const wake of this.#waiting) wake()
   }
 }

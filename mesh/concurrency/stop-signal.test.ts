@@ -8,7 +8,7 @@ test('a wait ends with its promise, or with the end: also one that begins after 
   expect(await ending.race(Promise.resolve())).toBe(true)
   expect(await ending.race(Promise.reject('broken')).catch(String)).toBe('broken')
   const waiting = ending.race(never)
-  ending.come()
+  ending.trigger()
   expect([await waiting, await ending.race(never), await ending.race(Promise.reject('late'))]).toEqual([
     false,
     false,
@@ -25,5 +25,5 @@ test('nothing is kept of waits that are over', async () => {
   const [before, waits] = [objects(), 50_000]
   for (let count = 0; count < waits; count++) await ending.race(Promise.resolve())
   expect(objects() - before).toBeLessThan(waits / 2)
-  ending.come()
+  ending.trigger()
 })

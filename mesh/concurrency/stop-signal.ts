@@ -1,18 +1,24 @@
-/** An end that many waits give way to, one after the other. A promise in `Promise.race` would keep something of each until it comes. */
+/**
+ * A one-time stop event that many waits can race against. `Promise.race` with a long-lived promise would leak memory
+ * for every wait.
+ */
 export class StopSignal {
   readonly #waiting = new Set<() => void>()
-  #hasCome = false
+  #isTriggered = false
 
-  come(): void {
-    this.#hasCome = true
+  trigger(): void {
+    this.#isTriggered = true
     for (const wake of this.#waiting) wake()
   }
 
-  /** True when the promise has resolved, false when the end came first. What the promise was doing is not stopped. */
+  /**
+   * Resolves to true if the promise resolves first, and to false if the stop comes first. The promise's work is not
+   * cancelled.
+   */
   race(promise: Promise<unknown>): Promise<boolean> {
     return new Promise((resolve, reject) => {
       const wake = () => resolve(false)
-      if (this.#hasCome) wake()
+      if (this.#isTriggered) wake()
       else this.#waiting.add(wake)
       promise.then(() => resolve(true), reject).then(() => this.#waiting.delete(wake))
     })

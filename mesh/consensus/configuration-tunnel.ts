@@ -32,7 +32,7 @@ export function serveConfiguration(
   })
 }
 
-/** What the first voter that is linked says. */
+/** Requests the configuration from the first linked voter. */
 export async function requestConfiguration(
   links: Links,
   tunnels: Tunnels,

@@ -95,7 +95,7 @@ export class Consensus {
   readonly #stopping = new AbortController()
   readonly #timers: ReturnType<typeof setInterval>[] = []
   #log: MemberLog | undefined
-  #keeper: VoterController | undefined
+  #voterController: VoterController | undefined
   #unfollow: (() => void) | undefined
   #leadership: Leadership = { role: 'follower', term: 0, leader: null }
   #electionTimeoutMs = 0
@@ -115,7 +115,7 @@ export class Consensus {
       clock: this.clock,
       describe: () => this.#describe(),
       voters: () => this.#log?.status.configuration.voters.length ?? 0,
-      changed: () => this.#keeper?.check(),
+      changed: () => this.#voterController?.check(),
     })
     serveOperations(tunnels, options, () => this.#log?.replicate(true))
     serveConfiguration(tunnels, options, links.self, () => this.#log?.status)
@@ -169,7 +169,7 @@ export class Consensus {
     this.#log = log
     this.clock.follow(() => log.timeMs)
     this.clock.hasOthers = () => membersOf(log.status.configuration).length > 1
-    this.#timers.push(setInterval(() => this.#keeper?.check(), checkTicks * tickMs))
+    this.#timers.push(setInterval(() => this.#voterController?.check(), checkTicks * tickMs))
     this.#timers.push(setInterval(() => this.#report(), reportTicks * tickMs))
     logger.info('the log is open', { operations: log.length })
     return log
@@ -179,7 +179,7 @@ export class Consensus {
   keepVoters(source: MemberSource): void {
     const { links, logger, rules, knownFeatureLevel } = this.#options
     if (this.#log === undefined) throw new Error('the log is not open')
-    const keeper = new VoterController({
+    const voterController = new VoterController({
       self: links.self,
       log: this.#log,
       source,
@@ -190,9 +190,9 @@ export class Consensus {
       rules,
       knownFeatureLevel,
     })
-    this.#keeper = keeper
-    this.#unfollow = source.onChange(() => keeper.check())
-    keeper.check()
+    this.#voterController = voterController
+    this.#unfollow = source.onChange(() => voterController.check())
+    voterController.check()
   }
 
   /** This node has no log, and cannot open one before a quorum of the other voters has a leader. */
@@ -218,10 +218,10 @@ export class Consensus {
     const { role, configuration, progress } = this.#openLog.status
     if (role !== 'leader') return
     const heardMs = (id: string) => this.#channel.heardMs(id) ?? 0
-    const [heir] = progress
+    const [successor] = progress
       .filter(({ id }) => id !== this.#options.links.self && configuration.voters.includes(id))
       .sort((one, other) => other.match - one.match || heardMs(other.id) - heardMs(one.id))
-    if (heir !== undefined) this.#openLog.transferLeadership(heir.id)
+    if (successor !== undefined) this.#openLog.transferLeadership(successor.id)
   }
 
   /** At the leader: when each node's `live` was last heard of (`clock.monotonicMs()`), since it leads. */
@@ -233,10 +233,10 @@ export class Consensus {
     ])
   }
 
-  /** At the leader: see `VoterKeeper.requireLevel`. */
+  /** At the leader: see `VoterController.requireLevel`. */
   async requireLevel(level: number): Promise<Lagging[]> {
-    if (this.#keeper === undefined) throw new StoreError('NoQuorum', 'who the members are is not known yet')
-    return await this.#keeper.requireLevel(level)
+    if (this.#voterController === undefined) throw new StoreError('NoQuorum', 'who the members are is not known yet')
+    return await this.#voterController.requireLevel(level)
   }
 
   /** At the leader: cluster time becomes what the machines' clocks agree on, though later was stamped. Gives both times. */
@@ -244,7 +244,7 @@ export class Consensus {
     const fromMs = this.#openLog.timeMs
     const toMs = this.clock.agreedMs()
     if (fromMs - toMs < skewWarningMs) throw new StoreError('Invalid', 'cluster time is not ahead of the clocks')
-    if ((this.#keeper?.commonLevel ?? 0) < timeSetLevel) {
+    if ((this.#voterController?.commonLevel ?? 0) < timeSetLevel) {
       throw new StoreError(
         'Invalid',
         'not every node has said that it can do this: upgrade them all, start those that are stopped',
@@ -268,7 +268,7 @@ export class Consensus {
       term,
       leader,
       configuration,
-      heldBack: listed(this.#keeper?.heldBack),
+      heldBack: listed(this.#voterController?.heldBack),
       refused: listed(this.#channel.refusals),
       skewMs: this.#reports.isCompared ? this.clock.skewMs : undefined,
       featureLevel: this.#openLog.featureLevel,
@@ -287,7 +287,7 @@ export class Consensus {
   async close(): Promise<void> {
     this.#stopping.abort(new Error('consensus is closed'))
     this.#unfollow?.()
-    await this.#keeper?.leave()
+    await this.#voterController?.leave()
     for (const timer of this.#timers) clearInterval(timer)
     this.#reports.close()
     await this.#log?.close()
@@ -315,7 +315,7 @@ export class Consensus {
     this.#reports.follow(leadership.leader)
     this.#options.leadershipChanged?.(leadership)
     // Not within Raft's own turn: the check may change members.
-    setImmediate(() => this.#keeper?.check())
+    setImmediate(() => this.#voterController?.check())
   }
 
   #report(): void {

@@ -1,17 +1,17 @@
-/** Which log a node takes part in. */
+/** Identifies the log that a node takes part in. */
 export interface LogIdentity {
-  /** Of the cluster; no secret. */
+  /** The cluster's id. It is not secret. */
   cluster: string
-  /** Of the operations core: `recover` and `restore` begin the next. */
+  /** The generation of the operations core. `recover` and `restore` increment it. */
   generation: number
 }
 
 export interface Handshake extends LogIdentity {
-  /** It takes several datagrams in one message, see bundle.ts; the first release did not. */
+  /** Whether the node accepts several datagrams in one message (see bundle.ts). The first release did not. */
   takesBundles: boolean
 }
 
-/** First byte of a greeting; JSON follows. Fields only get added. */
+/** The first byte of a handshake. JSON follows, and fields may only be added. */
 const format = 1
 
 export function encodeHandshake({ cluster, generation }: LogIdentity): Uint8Array {
@@ -22,7 +22,7 @@ export function encodeHandshake({ cluster, generation }: LogIdentity): Uint8Arra
   return bytes
 }
 
-/** Undefined when no release of ours wrote it. */
+/** Returns undefined for a malformed handshake. */
 export function decodeHandshake(bytes: Uint8Array): Handshake | undefined {
   if (bytes[0] === undefined || bytes[0] < format) return undefined
   try {
@@ -35,7 +35,7 @@ export function decodeHandshake(bytes: Uint8Array): Handshake | undefined {
   }
 }
 
-/** Why two nodes must not exchange anything of their logs; undefined when they may. */
+/** The reason why two nodes must not exchange log data, or undefined if they may. */
 export function mismatch(own: LogIdentity, theirs: LogIdentity | undefined): string | undefined {
   if (theirs === undefined) return 'it did not greet as a node of ours does'
   if (theirs.cluster !== own.cluster)

@@ -11,9 +11,11 @@ export interface VoterFacts {
 }
 
 export interface LeaderRules {
-  /** Leadership moves no sooner after an election. */
+  /** The minimum time between an election and a leadership transfer. */
   settledMs: number
-  /** The other must be this much nearer to the rest, and this part of the way: else measuring alone would move it. */
+  /**
+   * The least improvement in round-trip time, absolute and as a fraction, so that measurement noise causes no transfer.
+   */
   gainMs: number
   gainFraction: number
   presentMs: number
@@ -28,7 +30,7 @@ export const leaderRules: LeaderRules = {
   slowWriteMs: 100,
 }
 
-/** The voter that should lead instead, being nearer to the rest; undefined when it is well as it is. */
+/** The voter that should lead because it is closer to the other nodes, or undefined if the leader should stay. */
 export function chooseLeader(
   self: NodeId,
   ledForMs: number,

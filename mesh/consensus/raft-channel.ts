@@ -121,13 +121,13 @@ export class RaftChannel implements Transport {
     const peer: Peer = { channel, ...bundling, isAgreed: false, heardMs: undefined, dropped: 0 }
     this.#peers.set(channel.peer, peer)
     channel.send(encodeHandshake(this.#options.identity))
-    let isGreeted = false
+    let hasHandshake = false
     return {
       received: (message) => {
         // Heard is reached, whatever was said of the link last.
         this.#connected.add(channel.peer)
-        if (!isGreeted) {
-          isGreeted = true
+        if (!hasHandshake) {
+          hasHandshake = true
           this.#greeted(peer, message)
         } else if (peer.isAgreed) {
           peer.heardMs = this.#options.clock.monotonicMs()
@@ -151,10 +151,10 @@ export class RaftChannel implements Transport {
   #greeted(peer: Peer, message: Uint8Array): void {
     const { identity, logger } = this.#options
     const { peer: from } = peer.channel
-    const greeting = decodeHandshake(message)
-    const reason = mismatch(identity, greeting)
+    const handshake = decodeHandshake(message)
+    const reason = mismatch(identity, handshake)
     if (reason === undefined) {
-      peer.takesBundles = greeting!.takesBundles
+      peer.takesBundles = handshake!.takesBundles
       peer.isAgreed = true
       this.#refusals.delete(from)
       return

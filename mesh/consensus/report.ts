@@ -22,7 +22,7 @@ export interface Report {
   links: ReportedLink[]
 }
 
-/** What the leader answers, at once: by it a node knows what time it is. */
+/** The leader's immediate response to a report, from which the node learns the cluster time. */
 export interface ReportResponse {
   /** The leader's machine's clock, and cluster time as the leader has it. */
   machineMs: number

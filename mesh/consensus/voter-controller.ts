@@ -15,38 +15,43 @@ export interface VoterControllerOptions {
   self: NodeId
   log: MemberLog
   source: MemberSource
-  /** `clock.monotonicMs()` when a node's log was last heard. */
+  /** The value of `clock.monotonicMs()` at the node's last Raft message. */
   heardMs(id: NodeId): number | undefined
-  /** What each of the others has reported since this node leads, and this node's own. */
+  /** This node's own report, and the latest from each other node since this node became leader. */
   reports(): ReadonlyMap<NodeId, Report>
   clock: Clock
   logger: Logger
   rules?: Partial<VoterRules & LeaderRules>
-  /** What this build knows; another one in tests. */
+  /** Overrides this build's feature level in tests. */
   knownFeatureLevel?: number
 }
 
-/** Further behind than this a node has not caught up. */
+/** A node that lags by more entries than this has not caught up. */
 const maxLag = 1024
-/** At an orderly end: how long another member has to show that it is there, and then to take the vote. */
-const [heirAnswerMs, leaveTimeoutMs] = [1500, 4000]
+/** Timeouts during a graceful stop: for a successor to respond, and for it to take over the vote. */
+const [successorResponseMs, leaveTimeoutMs] = [1500, 4000]
 const pollMs = 10
-/** How long the state has to be without a member until that counts as removed: a new leader's may be a little behind. */
+/**
+ * A member counts as removed after it has been missing from the state for this long. A new leader's state may lag
+ * slightly.
+ */
 const removedAfterMs = 2000
 
-/** A member that keeps the cluster from a feature level. */
+/** A member that prevents the cluster from reaching a feature level. */
 export interface Lagging {
   id: NodeId
-  /** Its build does not know the level; else it has not said yet what it knows. */
+  /** True if its build does not know the level, false if it has not reported its level yet. */
   isOlder: boolean
 }
 
-/** The leader's care for who votes and learns, where leadership is, and the feature level. Others do nothing. */
+/**
+ * Runs on the leader and manages voters and learners, leadership transfers and the feature level. Idle on other nodes.
+ */
 export class VoterController {
   readonly #options: VoterControllerOptions
   readonly #rules: VoterRules & LeaderRules
   /** The term in which this node leads, and since when. */
-  #reign: { term: number; sinceMs: number } | undefined
+  #leadership: { term: number; sinceMs: number } | undefined
   readonly #heardMs = new Map<NodeId, number>()
   readonly #missingSinceMs = new Map<NodeId, number>()
   readonly #presentSinceMs = new Map<NodeId, number>()
@@ -58,12 +63,12 @@ export class VoterController {
     this.#rules = { ...voterRules, ...leaderRules, ...options.rules }
   }
 
-  /** At the leader: members that do not vote although they could be wanted to, and why. */
+  /** On the leader: the members that do not vote although more voters are wanted, with the reason for each. */
   get heldBack(): ReadonlyMap<NodeId, string> {
     return this.#heldBack
   }
 
-  /** At the leader: what all members have said they know; 0 while one has not been heard. */
+  /** On the leader: the highest feature level that all members have reported. 0 while a report is missing. */
   get commonLevel(): number {
     const { self, source } = this.#options
     const reports = this.#options.reports()
@@ -72,9 +77,9 @@ export class VoterController {
   }
 
   /**
-   * At the leader: from now on only builds that know this level take part. Gives the members that this would shut out; while there
-   * are any, nothing changes. Who was not heard for as long as a voter may be is not waited for: its build says that it has to be
-   * upgraded when it comes back.
+   * On the leader: raises the feature level, after which only builds that know it can take part. If that would exclude
+   * members, it changes nothing and returns them. A member that has been silent for `replaceAfterMs` is ignored: it
+   * asks to be upgraded when it returns.
    */
   async requireLevel(level: number): Promise<Lagging[]> {
     const { log } = this.#options
@@ -87,8 +92,8 @@ export class VoterController {
 
   #laggingBehind(level: number): Lagging[] {
     const { self, source, clock, heardMs } = this.#options
-    if (this.#reign === undefined) throw new StoreError('NoQuorum', 'this node does not lead')
-    const { sinceMs } = this.#reign
+    if (this.#leadership === undefined) throw new StoreError('NoQuorum', 'this node does not lead')
+    const { sinceMs } = this.#leadership
     const reports = this.#options.reports()
     return source.members().flatMap(({ id }) => {
       const known = reports.get(id)?.featureLevel
@@ -98,17 +103,17 @@ export class VoterController {
     })
   }
 
-  /** Does what is due. To be called about once a second, and when members, reports or leadership have changed. */
+  /** Reconciles. Call it about once a second, and whenever members, reports or leadership change. */
   check(): void {
     const { log, clock } = this.#options
     const { role, term } = log.leadership
     if (role !== 'leader') {
-      this.#reign = undefined
+      this.#leadership = undefined
       this.#heldBack = new Map()
       return
     }
-    if (this.#reign?.term !== term) {
-      this.#reign = { term, sinceMs: clock.monotonicMs() }
+    if (this.#leadership?.term !== term) {
+      this.#leadership = { term, sinceMs: clock.monotonicMs() }
       this.#heardMs.clear()
       this.#missingSinceMs.clear()
       this.#presentSinceMs.clear()
@@ -122,13 +127,13 @@ export class VoterController {
   }
 
   /**
-   * At an orderly end, before the log closes: where this node alone votes, another member gets the vote and leads, so that
-   * writes go on. Resolves when it does, or when nobody can.
+   * Call this during a graceful stop, before the log closes. If this node is the only voter, it hands the vote and
+   * leadership to another member so that writes continue. Resolves when that is done or is not possible.
    */
   async leave(): Promise<void> {
     const { self, log, clock, logger, heardMs } = this.#options
     this.check()
-    if (this.#reign === undefined || log.status.configuration.voters.length !== 1) return
+    if (this.#leadership === undefined || log.status.configuration.voters.length !== 1) return
     const beganMs = clock.monotonicMs()
     const until = async (isSo: () => boolean, timeoutMs: number) => {
       while (!isSo() && clock.monotonicMs() - beganMs < timeoutMs) await new Promise((done) => setTimeout(done, pollMs))
@@ -138,21 +143,21 @@ export class VoterController {
       ({ id, silentForMs }) => id === self || silentForMs > this.#rules.presentMs,
     )
     if (isAlone) return
-    const heirThere = () => {
+    const respondingSuccessor = () => {
       if (log.status.isChangingConfiguration) return undefined
-      const heir = chooseSuccessor(self, this.#facts(log.status), this.#rules)
-      // It has to answer now: once the change has begun neither can go on without the other.
-      return heir !== undefined && (heardMs(heir) ?? 0) > beganMs ? heir : undefined
+      const successor = chooseSuccessor(self, this.#facts(log.status), this.#rules)
+      // The successor must be responding now: once the change has begun, neither node can proceed without the other.
+      return successor !== undefined && (heardMs(successor) ?? 0) > beganMs ? successor : undefined
     }
-    const isLeading = () => this.#reign !== undefined && log.leadership.role === 'leader'
-    await until(() => !isLeading() || heirThere() !== undefined, heirAnswerMs)
-    const heir = isLeading() ? heirThere() : undefined
-    if (heir === undefined) return
+    const isLeading = () => this.#leadership !== undefined && log.leadership.role === 'leader'
+    await until(() => !isLeading() || respondingSuccessor() !== undefined, successorResponseMs)
+    const successor = isLeading() ? respondingSuccessor() : undefined
+    if (successor === undefined) return
     const { voters, learners } = log.status.configuration
-    const others = [...voters, ...learners].filter((id) => id !== heir)
-    if (log.changeMembers({ voters: [heir], learners: others.toSorted() }) !== undefined) return
-    const hasMoved = await until(() => log.leadership.leader === heir, leaveTimeoutMs)
-    logger.info(hasMoved ? 'the vote was handed over' : 'the vote was not taken in time', { to: heir })
+    const others = [...voters, ...learners].filter((id) => id !== successor)
+    if (log.changeMembers({ voters: [successor], learners: others.toSorted() }) !== undefined) return
+    const hasMoved = await until(() => log.leadership.leader === successor, leaveTimeoutMs)
+    logger.info(hasMoved ? 'the vote was handed over' : 'the vote was not taken in time', { to: successor })
   }
 
   #changesMembers(status: RaftStatus, members: MemberFacts[]): boolean {
@@ -174,12 +179,12 @@ export class VoterController {
     const voters = members
       .filter(({ id }) => configuration.voters.includes(id))
       .map((member) => ({ ...member, medianRttMs: medianRttMs(reports.get(member.id)) }))
-    const move = chooseLeader(self, clock.monotonicMs() - this.#reign!.sinceMs, voters, this.#rules)
+    const move = chooseLeader(self, clock.monotonicMs() - this.#leadership!.sinceMs, voters, this.#rules)
     if (move === undefined || log.transferLeadership(move.to) !== undefined) return
     logger.info('leadership moves', move)
   }
 
-  /** Once every member, heard or not, has announced it. */
+  /** Raises the feature level once every member, including silent ones, has reported that it knows the level. */
   #raiseLevel(members: MemberFacts[]): void {
     const { self, log, logger } = this.#options
     const reports = this.#options.reports()
@@ -212,8 +217,9 @@ export class VoterController {
       if (heard > 0) this.#heardMs.set(id, heard)
       const progress = status.progress.find((one) => one.id === id)
       const report = reports.get(id)
-      // A voter has the whole time to be heard in; of any other it has to be known.
-      const never = voters.includes(id) ? nowMs - this.#reign!.sinceMs : Number.POSITIVE_INFINITY
+      // A voter that was never heard from is timed from the start of this leadership. Any other such member counts as
+      // absent.
+      const never = voters.includes(id) ? nowMs - this.#leadership!.sinceMs : Number.POSITIVE_INFINITY
       const silentForMs = id === self ? 0 : heard > 0 ? nowMs - heard : never
       if (silentForMs > this.#rules.presentMs) this.#presentSinceMs.delete(id)
       else if (!this.#presentSinceMs.has(id)) this.#presentSinceMs.set(id, nowMs)

@@ -119,6 +119,6 @@ test.each([
   ['the faster of several', 'a, b: slow, c', 'c'],
   ['nobody that is silent, behind or unknown', 'a, b: silent, c: behind, d: untold', undefined],
   ['nobody where there is none', 'a', undefined],
-])('who votes when the only voter stops: %s', (_, text, heir) => {
-  expect(chooseSuccessor('a', members(text))).toBe(heir)
+])('who votes when the only voter stops: %s', (_, text, successor) => {
+  expect(chooseSuccessor('a', members(text))).toBe(successor)
 })

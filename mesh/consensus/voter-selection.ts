@@ -6,49 +6,52 @@ import type { WantedVoters } from './members.ts'
 export interface MemberFacts {
   id: NodeId
   joinedForMs: number
-  /** Since its log was last heard here; 0 of the leader itself. */
+  /** Time since the member's last Raft message. 0 for the leader itself. */
   silentForMs: number
-  /** Heard without a pause since then, as far as this leader knows. */
+  /** How long the member has been responding without interruption, as far as this leader knows. */
   presentForMs: number
-  /** It has the log, but for what is on its way. */
+  /** Whether the member has the whole log except for entries in flight. */
   isCaughtUp: boolean
-  /** Of its log's writes; undefined: not known. */
+  /** The 99th percentile of its log writes, if known. */
   writeP99Ms?: number
-  /** Whom it is connected with, and whether without a relay; undefined: it has not reported yet. */
+  /** The member's links and whether each is direct (not relayed). Undefined until the member has reported. */
   links?: ReadonlyMap<NodeId, { isDirect: boolean }>
 }
 
 export interface VoterRules {
-  /** As many as an operator asked for, as soon as the cluster has them. */
+  /** The number of voters that the operator asked for. */
   wantedVoters: WantedVoters
-  /** A member becomes voter no sooner than this after it joined; the elder of two, after it was off. */
-  newcomerMs: number
-  /** A voter that was not heard for this long is replaced. */
+  /**
+   * How long a member must have been in the cluster before it can vote. In a cluster of two, it is also how long the
+   * older member must be back before it takes the vote again.
+   */
+  probationMs: number
+  /** A voter that is silent for this long is replaced. */
   replaceAfterMs: number
-  /** Nobody becomes voter that was not heard for this long. */
+  /** A member that is silent for this long cannot become a voter. */
   presentMs: number
-  /** Disks whose writes take longer come last. */
+  /** Members whose disk writes take longer than this are chosen last. */
   slowWriteMs: number
 }
 
 export const voterRules: VoterRules = {
   wantedVoters: 3,
-  newcomerMs: 120_000,
+  probationMs: 120_000,
   replaceAfterMs: 600_000,
   presentMs: 3000,
   slowWriteMs: 100,
 }
 
 export interface VoterSelection {
-  /** What to change to; undefined when all is as it should be. */
+  /** The new configuration, or undefined if no change is needed. */
   target?: ConfigurationTarget & { reason: string }
   /** Members that do not vote although more voters are wanted, and why. */
   heldBack: ReadonlyMap<NodeId, string>
 }
 
 /**
- * Who should vote and who learn. An odd number of voters: one while there are fewer than three that can be; all other members
- * learn. `self` leads, and is a voter that is heard.
+ * Selects the voters and makes all other members learners. The number of voters is odd, so there is one voter until
+ * three members are eligible. `self` is the leader.
  */
 export function chooseVoters(
   self: NodeId,
@@ -62,8 +65,8 @@ export function chooseVoters(
   const kept = staying.filter((member) => !lost.includes(member))
   const heldBack = new Map<NodeId, string>()
   const candidates = members.filter(({ id }) => !current.voters.includes(id))
-  // The wait keeps a short-lived node from the place of a proven one. A lone voter has nobody proven beside it, and until it has
-  // company all is on one disk; and an even number of voters survives no more deaths than one fewer.
+  // The wait keeps a short-lived node from replacing a proven voter. It is skipped with a single voter, whose disk is
+  // the only durable copy, and with an even number of voters, which tolerates no more failures than one voter fewer.
   const waits = staying.length >= 3 && staying.length % 2 === 1
   const eligible = candidates.filter((member) => {
     const reason = ineligible(member, waits, rules)
@@ -71,9 +74,9 @@ export function chooseVoters(
     return reason === undefined
   })
   const ranked = rank(self, kept, eligible, heldBack, rules)
-  const elder = elderOfTwo(ranked, rules)
+  const older = olderOfTwo(ranked, rules)
   const voters =
-    elder === undefined ? pick([...ranked.kept, ...ranked.chosen, ...lost], rules.wantedVoters, rules) : [elder]
+    older === undefined ? pick([...ranked.kept, ...ranked.chosen, ...lost], rules.wantedVoters, rules) : [older]
   const learners = members.map(({ id }) => id).filter((id) => !voters.includes(id))
   if (voters.length === 0) return { heldBack }
   if (voters.length >= rules.wantedVoters) heldBack.clear()
@@ -82,7 +85,7 @@ export function chooseVoters(
   return { target: { voters: voters.toSorted(), learners: learners.toSorted(), reason }, heldBack }
 }
 
-/** Who votes in the place of `self`, which alone does and is about to stop; undefined when nobody can. */
+/** The member that takes over the vote when `self`, the only voter, is about to stop. Undefined if no member can. */
 export function chooseSuccessor(
   self: NodeId,
   members: readonly MemberFacts[],
@@ -92,13 +95,16 @@ export function chooseSuccessor(
   return rank(self, [], eligible, new Map(), rules).chosen[0]?.id
 }
 
-/** Of two the one that joined first votes: the other did while that one was off, and may be somebody's laptop. */
-function elderOfTwo({ kept, chosen }: Ranked, rules: VoterRules): NodeId | undefined {
+/**
+ * In a cluster of two, the member that joined first votes. The other one votes only while the first is down, and may be
+ * a laptop.
+ */
+function olderOfTwo({ kept, chosen }: Ranked, rules: VoterRules): NodeId | undefined {
   const [voter, other] = [kept[0], chosen[0]]
   if (voter === undefined || other === undefined || kept.length + chosen.length > 2) return undefined
   const isSlower = (other.writeP99Ms ?? 0) >= rules.slowWriteMs && (voter.writeP99Ms ?? 0) < rules.slowWriteMs
-  // One that has just started is busy: writes would wait for it.
-  const isSettled = other.presentForMs >= rules.newcomerMs
+  // A node that has just started is busy and would slow down writes.
+  const isSettled = other.presentForMs >= rules.probationMs
   return other.joinedForMs > voter.joinedForMs && isSettled && !isSlower ? other.id : undefined
 }
 
@@ -106,7 +112,7 @@ function ineligible(member: MemberFacts, waits: boolean, rules: VoterRules): str
   if (member.silentForMs > rules.presentMs) return 'it does not answer'
   if (!member.isCaughtUp) return 'it has not caught up'
   if (member.links === undefined) return 'it has not reported to the leader'
-  if (waits && member.joinedForMs < rules.newcomerMs) return 'it joined a short while ago'
+  if (waits && member.joinedForMs < rules.probationMs) return 'it joined a short while ago'
   return undefined
 }
 
@@ -115,7 +121,10 @@ interface Ranked {
   chosen: MemberFacts[]
 }
 
-/** Those that vote already, the leader first; then the best of the others, each connected with all before it. */
+/**
+ * Orders the current voters, leader first, and then the best candidates. Each candidate must be linked to all before
+ * it.
+ */
 function rank(
   self: NodeId,
   kept: readonly MemberFacts[],
@@ -149,7 +158,7 @@ function rank(
   return { kept: sorted, chosen }
 }
 
-/** As many of the first as are wanted and make an odd number, if a majority of them is heard. */
+/** Takes the largest odd number of members up to `wanted`, provided that a quorum of them is responding. */
 function pick(ranked: readonly MemberFacts[], wanted: number, rules: VoterRules): NodeId[] {
   const most = Math.min(wanted, ranked.length)
   const picked = ranked.slice(0, most % 2 === 1 ? most : most - 1)
@@ -161,13 +170,13 @@ function directLinks({ links }: MemberFacts): number {
   return [...(links?.values() ?? [])].filter(({ isDirect }) => isDirect).length
 }
 
-/** Either end may have said so: one that has just been connected has not told yet. */
+/** A report from either end counts, because a newly connected node has not reported yet. */
 function linkBetween(a: MemberFacts, b: MemberFacts, only: 'direct' | 'any'): boolean {
   const links = [a.links?.get(b.id), b.links?.get(a.id)].filter((link) => link !== undefined)
   return only === 'any' ? links.length > 0 : links.some(({ isDirect }) => isDirect)
 }
 
-/** In words; empty when nothing changes. */
+/** Describes the change for the log. Empty if nothing changes. */
 function difference(
   current: Configuration,
   voters: readonly NodeId[],

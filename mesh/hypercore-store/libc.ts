@@ -69,8 +69,8 @@ export function tryLock(fd: number, path: string): boolean {
 const SCHED_FIFO = 1
 
 /**
- * Lets this thread run as soon as it can, as Bun's own pool for file calls does: on a busy machine it would otherwise wait
- * for its turn after every sync. For threads that mostly sleep. Without the right to do so nothing changes.
+ * Raises this thread's priority, as Bun does for its file I/O pool. On a busy machine the thread would otherwise wait
+ * for a CPU after every sync. Use it only for threads that mostly sleep. Does nothing without the permission.
  */
 export function raiseThreadPriority(): void {
   libc.sched_setscheduler(0, SCHED_FIFO, ptr(new Int32Array([1])))

@@ -166,7 +166,7 @@ export function decodeRecord(bytes: Buffer, record: FoundRecord, pages: Pages): 
   return operations
 }
 
-/** A value: where its put's key begins (its u32 length) in the segment, or the value itself where the log has a patch. */
+/** The segment offset of a put's key (its u32 length), or the value itself if the log holds only a patch. */
 export type ValueLocation = number | Uint8Array
 
 /** Like decodeRecord, without a copy of what is in the log already. */

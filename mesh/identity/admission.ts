@@ -86,7 +86,7 @@ export function admitFounder(membership: Membership, key: PeerKey, name: string,
   return { changes, preconditions: seen(membership, changes), value: undefined }
 }
 
-/** Takes a member out: its key is worth nothing from then on, its name and number are free. */
+/** Removes a member. Its key is no longer accepted, and its name and number become free. */
 export function removeMember(membership: Membership, name: string): Attempt<Member | undefined> {
   const member = membership.members.find((each) => each.name === name)
   if (member === undefined) return { value: undefined }

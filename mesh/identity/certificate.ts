@@ -54,7 +54,7 @@ function renewalDueMs({ certificatePem }: Pick<KeyedCertificate, 'certificatePem
   return madeMs + ((new Date(validTo).getTime() - madeMs) * 2) / 3
 }
 
-/** A self-signed P-256 authority. */
+/** Creates a self-signed P-256 CA. */
 export async function createCa(commonName: string, nowMs: number, lifetimeMs: number): Promise<KeyedCertificate> {
   const keys = await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify'])
   return await authorityOf(keys, commonName, nowMs, lifetimeMs)
@@ -71,8 +71,8 @@ async function authorityOf(
 }
 
 /**
- * Another authority, valid as long as this one, of a key that follows from this one's and from the name: whoever has the
- * first has the second without being told, and what the first signs says nothing to who trusts the second.
+ * Derives a second CA with the same validity from this CA's key and a name. Every holder of the first CA can compute
+ * the second, but certificates of one are not trusted by clients of the other.
  */
 export async function deriveCa(authority: KeyedCertificate, commonName: string): Promise<KeyedCertificate> {
   const secret = Buffer.from(hkdfSync('sha256', derOf(authority.keyPem), '', `skein authority ${commonName}`, 48))
@@ -93,9 +93,9 @@ export async function deriveCa(authority: KeyedCertificate, commonName: string):
 }
 
 /**
- * The authority with a certificate that is valid at this time and for long: its own, or, when two thirds of its life are over or it was
- * made by a clock that was ahead, a new one of the same key and name. So what either of them signed is trusted by both, as long as
- * each is valid.
+ * Returns the CA with a certificate that is valid now and for a long time. After two thirds of its lifetime, or if it
+ * was created by a clock that was ahead, the certificate is reissued with the same key and name, so certificates signed
+ * under either one verify against both.
  */
 export async function validCa(authority: KeyedCertificate, nowMs: number): Promise<KeyedCertificate> {
   // At each start: the library that can also make certificates takes much longer to read one.
@@ -124,7 +124,7 @@ async function signItself(keys: CryptoKeyPair, name: Name, nowMs: number, lifeti
   return certificate.toString('pem')
 }
 
-/** A certificate with a fresh P-256 key, signed by the authority. It signs what it is given and knows no policy. */
+/** Issues a certificate with a new P-256 key, signed by the CA. It applies no policy. */
 export async function issueCertificate(
   authority: KeyedCertificate,
   request: CertificateRequest,

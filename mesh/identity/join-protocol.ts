@@ -5,12 +5,13 @@ import type { Keyring } from './keyring.ts'
 import type { Member } from './member.ts'
 
 /**
- * What a member and a joining node say to each other over a Noise connection, one JSON message each, in this order. The
- * connection is made with the token's key pair, so the member knows the token by the handshake.
+ * The first message of the join protocol. A member and a joining node exchange these JSON messages in the order of
+ * their declarations, over a Noise connection. The joining node dials with the token's key pair, so the handshake
+ * identifies the token.
  */
 export interface MemberProof {
   format: 1
-  /** Hex: the cluster's signature of this connection. Before it the joining node tells nothing. */
+  /** The cluster's signature of this connection, in hex. The joining node sends nothing until it has verified it. */
   proof: string
 }
 
@@ -25,23 +26,23 @@ export interface JoinRequest {
 
 export type JoinResponse =
   | { format: 1; joined: Joined }
-  /** For the person who started the node. */
+  /** A permanent refusal, with a message for the operator. */
   | { format: 1; refused: string }
-  /** It may be otherwise soon, or at another member. */
+  /** A temporary refusal: retry later or at another member. */
   | { format: 1; later: string }
 
 export interface Joined {
   member: Member
   keyring: Keyring
   members: { member: Member; addresses: PeerAddresses }[]
-  /** What whoever serves joins wants a new node to know; opaque here. */
+  /** Settings for the new node. They are opaque to the mesh. */
   settings: unknown
 }
 
 const maxMessageBytes = 4 * 1024 * 1024
 const waitMs = 15_000
 
-/** A signature of one connection: worth nothing on another. */
+/** Signs one connection's handshake hash, so the signature cannot be replayed on another connection. */
 export function signConnection(role: 'cluster' | 'node', handshakeHash: Buffer, secretKey: Buffer): string {
   return sign(signed(role, handshakeHash), secretKey).toString('hex')
 }
@@ -61,7 +62,7 @@ function signed(role: string, handshakeHash: Buffer): Buffer {
   return Buffer.concat([Buffer.from(`skein join ${role} `), handshakeHash])
 }
 
-/** One conversation: messages are awaited one by one. */
+/** The messages of one join connection, read one at a time. */
 export class JoinMessages {
   readonly #stream: NoiseSecretStream
   readonly #messages: unknown[] = []
@@ -75,12 +76,12 @@ export class JoinMessages {
     stream.on('close', () => this.#ended(new Error('the other end closed the connection')))
   }
 
-  say(message: MemberProof | JoinRequest | JoinResponse): void {
+  send(message: MemberProof | JoinRequest | JoinResponse): void {
     this.#stream.write(Buffer.from(JSON.stringify(message)))
   }
 
   /** The next message. Throws when none comes in time (15 s), or it is no JSON object of format 1. */
-  async hear<T extends { format: 1 }>(withinMs = waitMs): Promise<Partial<T>> {
+  async receive<T extends { format: 1 }>(withinMs = waitMs): Promise<Partial<T>> {
     if (this.#messages.length === 0 && this.#end === undefined) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve
@@ -96,14 +97,14 @@ export class JoinMessages {
     return message
   }
 
-  /** Ends the conversation after what was said. */
+  /** Closes the connection after the pending messages are sent. */
   close(): void {
     this.#stream.end(null)
     setTimeout(() => this.#stream.destroy(), 1000).unref?.()
   }
 
   #received(data: Buffer): void {
-    // Nobody says more than one message ahead.
+    // A correct peer never sends a second message before the first was read.
     if (data.byteLength > maxMessageBytes || this.#messages.length > 0) {
       this.#stream.destroy()
       return

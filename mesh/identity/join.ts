@@ -14,7 +14,7 @@ import {
 import type { NodeKey } from './node-key.ts'
 import { type JoinToken, tokenKeyPair } from './token.ts'
 
-/** One kind of way to a member that takes nodes in. */
+/** One transport for reaching a member that accepts joins. */
 export interface JoinDialler {
   /**
    * Connects to any member with the token's key pair. Rejects with one sentence when none is reached; TokenNotKnown when
@@ -91,10 +91,10 @@ async function joinOnce(options: JoinOptions): Promise<Joined> {
 }
 
 async function converse(stream: NoiseSecretStream, { token, nodeKey, name, replace }: JoinOptions): Promise<Joined> {
-  const words = new JoinMessages(stream)
+  const messages = new JoinMessages(stream)
   try {
     const { handshakeHash } = stream
-    const { proof = '' } = await words.hear<MemberProof>().catch(() => {
+    const { proof = '' } = await messages.receive<MemberProof>().catch(() => {
       throw new TokenNotKnown(
         'a member answered and does not know the token (made up, or over for more than a week): make a new one by skein token create on a member',
       )
@@ -104,12 +104,12 @@ async function converse(stream: NoiseSecretStream, { token, nodeKey, name, repla
     }
     const own = keyPair(Buffer.from(nodeKey.seed, 'hex'))
     const signature = signConnection('node', handshakeHash, own.secretKey)
-    words.say({ format: 1, nodeKey: own.publicKey.toString('hex'), signature, name, replace })
-    const answer = (await words.hear<JoinResponse>()) as JoinResponse
+    messages.send({ format: 1, nodeKey: own.publicKey.toString('hex'), signature, name, replace })
+    const answer = (await messages.receive<JoinResponse>()) as JoinResponse
     if ('refused' in answer) throw new JoinRefused(answer.refused)
     if ('later' in answer) throw new Error(answer.later)
     return answer.joined
   } finally {
-    words.close()
+    messages.close()
   }
 }

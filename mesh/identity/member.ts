@@ -28,7 +28,7 @@ export interface TokenRecord {
   isRevoked?: true
 }
 
-/** How long a token that is over is remembered. */
+/** How long the record of an expired token is kept. */
 export const expiredTokenRetentionMs = 7 * 24 * 3600_000
 
 /** Where a member said it may be reached. */
@@ -38,7 +38,7 @@ export interface MemberAddresses extends PeerAddresses {
   finding?: MemberDiscovery
 }
 
-/** What a member says of how others find it, beside its addresses. */
+/** How a member can be discovered, in addition to its addresses. */
 export type MemberDiscovery = Omit<DiscoveryInfo, 'name' | 'key'>
 
 /** Prefixes and keys in the store. Names and numbers have keys of their own, so that no two members get the same. */
@@ -57,7 +57,7 @@ export const stateKeys = {
   goneOf: (key: PeerKey) => `mesh/gone/${key}`,
 }
 
-/** How many nodes an operator wants to vote. */
+/** The number of voters that the operator has asked for. */
 export interface DesiredVoters {
   format: 1
   wanted: number
@@ -79,7 +79,7 @@ export function decodeRecord<T extends { format: 1 }>(value: Uint8Array): T | un
   return record.format === 1 ? record : undefined
 }
 
-/** What is wrong with a token at this time; undefined when it lets a node in. */
+/** The reason why a token is not valid at this time, or undefined if it is valid. */
 export function tokenError(token: TokenRecord | undefined, nowMs: number): string | undefined {
   if (token === undefined) return 'this cluster does not know the token: make one by skein token create on a member'
   if (token.isRevoked) return 'the token was revoked: make a new one by skein token create on a member'

@@ -180,12 +180,12 @@ export class Membership {
     }
     this.#revision = revision
     if (events.length > 0) this.#changed()
-    this.#progress.ring()
+    this.#progress.notify()
   }
 
   #changed(): void {
     for (const watcher of this.#watchers) watcher()
-    this.#progress.ring()
+    this.#progress.notify()
   }
 
   #record<T extends { format: 1 }>(key: string): T | undefined {

@@ -50,7 +50,7 @@ export async function writePrivateFile(path: string, text: string): Promise<void
   await syncDirectory(directory)
 }
 
-/** Removes a file, if it is there, so that it does not come back by a power cut. */
+/** Removes a file, if it exists, so that it stays removed after a power cut. */
 export async function removeDurably(path: string): Promise<void> {
   await rm(path, { force: true })
   await syncDirectory(dirname(path))
@@ -62,7 +62,10 @@ export async function syncDirectory(path: string): Promise<void> {
   await directory.sync().finally(() => directory.close())
 }
 
-/** Makes a directory that only its owner enters; refuses one that belongs to another user, or that all may write. */
+/**
+ * Creates a directory with access for its owner only. Rejects an existing one that belongs to another user or is
+ * world-writable.
+ */
 export async function createPrivateDirectory(path: string): Promise<void> {
   await mkdir(path, { recursive: true, mode: 0o700 })
   const { uid, mode } = await stat(path)

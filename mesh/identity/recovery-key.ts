@@ -51,7 +51,7 @@ export function parseRecoveryKey(text: string): RecoveryKey {
   return { text: text.trim(), publicKey: bytesOf(createPublicKey(privateKeyOf(secret))).toString('hex') }
 }
 
-/** What only the recovery key opens again. */
+/** Encrypts content so that only the recovery key can decrypt it. */
 export function encryptFor(publicKey: string, content: Uint8Array): Uint8Array {
   const receiver = Buffer.from(publicKey, 'hex')
   const ephemeral = generateKeyPairSync('x25519')
@@ -63,7 +63,7 @@ export function encryptFor(publicKey: string, content: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.from([format]), sender, sealed, cipher.getAuthTag()])
 }
 
-/** Throws when it was sealed for another recovery key, was changed, or by a newer release. */
+/** Throws if the content was encrypted for another recovery key, was modified, or was written by a newer release. */
 export function decryptWith(recoveryKey: RecoveryKey, sealed: Uint8Array): Uint8Array {
   if (sealed[0] !== format)
     throw new Error(`sealed in format ${sealed[0]}, this build knows ${format}: use a newer skein`)

@@ -55,23 +55,23 @@ export class JoinService {
       return
     }
     this.#conversations++
-    const words = new JoinMessages(stream)
+    const messages = new JoinMessages(stream)
     stream.once('close', () => this.#conversations--)
-    this.#converse(stream, words)
+    this.#converse(stream, messages)
       .catch((error: Error) => this.#options.log.warn('a node did not get to join', { error: error.message }))
-      .finally(() => words.close())
+      .finally(() => messages.close())
   }
 
-  async #converse(stream: NoiseSecretStream, words: JoinMessages): Promise<void> {
+  async #converse(stream: NoiseSecretStream, messages: JoinMessages): Promise<void> {
     const { keyring, log } = this.#options
     const { handshakeHash } = stream
-    words.say({ format: 1, proof: signConnection('cluster', handshakeHash, clusterKeyPair(keyring).secretKey) })
-    const request = await words.hear<JoinRequest>(firstWordMs)
+    messages.send({ format: 1, proof: signConnection('cluster', handshakeHash, clusterKeyPair(keyring).secretKey) })
+    const request = await messages.receive<JoinRequest>(firstWordMs)
     const { nodeKey = '', signature = '', name = '', replace = false } = request
     if (!isSignedConnection('node', handshakeHash, signature, nodeKey)) throw new Error('it did not prove its key')
     const token = stream.remotePublicKey.toString('hex')
     const answer = await this.#answer({ key: nodeKey, name, token, replace })
-    words.say(answer)
+    messages.send(answer)
     if ('joined' in answer) log.info('a node joined', { name, key: nodeKey.slice(0, 8) })
     else log.warn('a node was refused', { name, reason: 'refused' in answer ? answer.refused : answer.later })
   }

@@ -11,11 +11,11 @@ export interface TokenOptions {
 export async function createToken(
   membership: Membership,
   clusterKey: string,
-  ways: TokenEndpoints,
+  endpoints: TokenEndpoints,
   { ttlMs, uses }: TokenOptions,
   nowMs: number,
 ): Promise<{ text: string; record: TokenRecord }> {
-  const token = newToken(clusterKey, ways)
+  const token = newToken(clusterKey, endpoints)
   const key = tokenKeyPair(token).publicKey.toString('hex')
   const record: TokenRecord = { format: 1, key, createdMs: nowMs, expiresMs: nowMs + ttlMs, maxUses: uses, uses: 0 }
   const change = { key: stateKeys.token(key), value: encodeRecord(record), ttlMs: ttlMs + expiredTokenRetentionMs }

@@ -2,10 +2,10 @@ import { expect, test } from 'bun:test'
 import { formatToken, type JoinToken, newToken, parseToken, tokenKeyPair } from './token.ts'
 
 const clusterKey = 'ab'.repeat(32)
-const ways = { members: ['51.10.0.1:6444', '[2001:db8::1]:6444'], rendezvous: ['rendezvous.example.com:49737'] }
+const endpoints = { members: ['51.10.0.1:6444', '[2001:db8::1]:6444'], rendezvous: ['rendezvous.example.com:49737'] }
 
 test('a token is read as it was written, and short enough to paste', () => {
-  const token = newToken(clusterKey, ways)
+  const token = newToken(clusterKey, endpoints)
   const text = formatToken(token)
   expect(parseToken(` ${text}\n`)).toEqual(token)
   expect(text.length).toBeLessThan(200)
@@ -13,7 +13,7 @@ test('a token is read as it was written, and short enough to paste', () => {
 })
 
 test('every cut and every changed character is found', () => {
-  const text = formatToken(newToken(clusterKey, ways))
+  const text = formatToken(newToken(clusterKey, endpoints))
   for (let length = 0; length < text.length; length++) expect(() => parseToken(text.slice(0, length))).toThrow()
   // The last character holds bits that no byte uses.
   for (let at = 7; at < text.length - 1; at++) {
@@ -25,8 +25,8 @@ test('every cut and every changed character is found', () => {
 
 test('each token has a key pair of its own, the same at each reading', () => {
   const keyOf = (token: JoinToken) => tokenKeyPair(token).publicKey.toString('hex')
-  const token = newToken(clusterKey, ways)
+  const token = newToken(clusterKey, endpoints)
   expect(keyOf(parseToken(formatToken(token)))).toBe(keyOf(token))
-  expect(keyOf(newToken(clusterKey, ways))).not.toBe(keyOf(token))
+  expect(keyOf(newToken(clusterKey, endpoints))).not.toBe(keyOf(token))
   expect(keyOf({ ...token, clusterKey: 'cd'.repeat(32) })).not.toBe(keyOf(token))
 })

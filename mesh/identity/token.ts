@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { keyPair } from 'hypercore-crypto'
 
-/** Where a joining node may ask, `host:port` each (IPv6 in brackets). */
+/** The endpoints that a joining node contacts, each as `host:port` with IPv6 addresses in brackets. */
 export interface TokenEndpoints {
   /** Members that listen for WebSockets. */
   members: string[]
@@ -18,7 +18,7 @@ export interface JoinToken {
   clusterKey: string
   /** Hex, 16 bytes. */
   secret: string
-  ways: TokenEndpoints
+  endpoints: TokenEndpoints
 }
 
 /** A text that is no token; the message says what is wrong and what to do. */
@@ -31,18 +31,21 @@ const secretBytes = 16
 const keyBytes = 32
 const checksumBytes = 4
 /** More would make it too long to paste. */
-const maxWays = 6
+const maxEndpoints = 6
 const kinds = ['members', 'rendezvous'] as const
 
-export function newToken(clusterKey: string, ways: TokenEndpoints): JoinToken {
-  return { clusterKey, secret: randomBytes(secretBytes).toString('hex'), ways }
+export function newToken(clusterKey: string, endpoints: TokenEndpoints): JoinToken {
+  return { clusterKey, secret: randomBytes(secretBytes).toString('hex'), endpoints }
 }
 
-/** About 150 characters with three ways: prefix, then base64url of key, secret, ways, and four bytes of a digest of them. */
-export function formatToken({ clusterKey, secret, ways }: JoinToken): string {
+/**
+ * About 150 characters with three endpoints: a prefix, then the base64url of the key, secret, endpoints and a four-byte
+ * digest.
+ */
+export function formatToken({ clusterKey, secret, endpoints }: JoinToken): string {
   const parts = [Buffer.from(clusterKey, 'hex'), Buffer.from(secret, 'hex')]
   for (const [kind, name] of kinds.entries()) {
-    for (const way of ways[name].slice(0, maxWays)) {
+    for (const way of endpoints[name].slice(0, maxEndpoints)) {
       const text = Buffer.from(way)
       parts.push(Buffer.from([kind, text.byteLength]), text)
     }
@@ -63,16 +66,16 @@ export function parseToken(text: string): JoinToken {
   const body = bytes.subarray(0, -checksumBytes)
   const isWhole = body.byteLength >= keyBytes + secretBytes && checksum(body).equals(bytes.subarray(-checksumBytes))
   if (!isWhole) throw new TokenError('the join token is cut or was changed on its way: copy it again, whole')
-  const ways: TokenEndpoints = { members: [], rendezvous: [] }
+  const endpoints: TokenEndpoints = { members: [], rendezvous: [] }
   for (let at = keyBytes + secretBytes; at < body.byteLength; ) {
     const name = kinds[body[at]!]
     const length = body[at + 1]!
     // A kind that this build does not know is passed over.
-    if (name !== undefined) ways[name].push(body.toString('utf8', at + 2, at + 2 + length))
+    if (name !== undefined) endpoints[name].push(body.toString('utf8', at + 2, at + 2 + length))
     at += 2 + length
   }
   const secretEnd = keyBytes + secretBytes
-  return { clusterKey: body.toString('hex', 0, keyBytes), secret: body.toString('hex', keyBytes, secretEnd), ways }
+  return { clusterKey: body.toString('hex', 0, keyBytes), secret: body.toString('hex', keyBytes, secretEnd), endpoints }
 }
 
 /** The key pair that a joining node dials with. */

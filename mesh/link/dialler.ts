@@ -8,7 +8,7 @@ const better = { firstMs: 5_000, limitMs: 60_000 }
 /** A connection that was lost sooner is no reason to dial at once. */
 const lastingMs = 1000
 
-/** How a dial ends that was overtaken: no error to be told. */
+/** The abort reason of a dial that another dial has made unnecessary. It is not reported as an error. */
 export class DialSuperseded extends Error {}
 
 interface DiallerOptions {
@@ -67,8 +67,8 @@ export class Dialler {
     this.#dial()
   }
 
-  /** What kept it from being reached may be over: no back-off, and no dial that was begun before. */
-  hurry(): void {
+  /** The peer may be reachable again: resets the back-off, and restarts a dial that has been pending for a while. */
+  retrySoon(): void {
     if (this.#need !== 'urgent') return
     if (this.#options.monotonicMs() - this.#dialledAtMs > lastingMs) this.dialNow()
     else this.#urgent.reset()

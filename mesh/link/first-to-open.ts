@@ -54,7 +54,7 @@ export function firstToOpen<T>({ dials, streamOf, none, signal }: FirstToOpen<T>
   return promise
 }
 
-/** Closes a stream that nobody else listens to: without any listener its error would end the process. */
+/** Closes a stream and ignores its errors, which would otherwise be unhandled and end the process. */
 export function closeQuietly(stream: NoiseSecretStream): void {
   stream.on('error', () => {})
   stream.destroy()

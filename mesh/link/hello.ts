@@ -6,13 +6,13 @@ export const linkFormat = 1
 const maxProtocols = 256
 const maxNameLength = 64
 
-/** One end's half of a session's name: which process, and which of its sessions with this peer, counted up. */
+/** One end's part of a session id: its process, and that process's session counter for this peer. */
 export interface SessionEndId {
   process: string
   session: number
 }
 
-/** The first frame on each way, from both ends at once. Fields only get added. */
+/** The first frame that both ends send on each connection. Fields may only be added. */
 export interface Hello {
   format: number
   /** This end's half. */

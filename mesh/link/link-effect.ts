@@ -2,9 +2,9 @@ import type { Acknowledgement, Frame } from './frame.ts'
 
 /** What a link asks its shell to do, in this order. */
 export type LinkEffect =
-  | { kind: 'write'; way: number; frame: Frame; acknowledgement: Acknowledgement }
+  | { kind: 'write'; path: number; frame: Frame; acknowledgement: Acknowledgement }
   /** The connection is of no more use. */
-  | { kind: 'close'; way: number; reason: string }
+  | { kind: 'close'; path: number; reason: string }
   /** A session has begun; `closed` comes once for each. */
   | { kind: 'opened' }
   | { kind: 'closed'; reason: string }

@@ -51,17 +51,17 @@ class Pair {
 
   #do(name: 'a' | 'b', effect: LinkEffect): void {
     const other = this[name === 'a' ? 'b' : 'a']
-    if (effect.kind === 'write' && !this.silent.has(effect.way)) {
+    if (effect.kind === 'write' && !this.silent.has(effect.path)) {
       const bytes = encodeFrame(effect.frame, effect.acknowledgement)
-      const arrive = () => other.receive(effect.way, bytes, this.nowMs)
+      const arrive = () => other.receive(effect.path, bytes, this.nowMs)
       const isUse = effect.frame.kind === 'use'
-      if (isUse && effect.way === this.slow) this.#late.push(arrive)
+      if (isUse && effect.path === this.slow) this.#late.push(arrive)
       else arrive()
-      if (isUse && effect.way !== this.slow) for (const late of this.#late.splice(0)) late()
+      if (isUse && effect.path !== this.slow) for (const late of this.#late.splice(0)) late()
     }
     if (effect.kind === 'close') {
-      this.effects[name].push(`close ${effect.way}: ${effect.reason}`)
-      if (!this.silent.has(effect.way)) other.lost(effect.way, 'closed there', this.nowMs)
+      this.effects[name].push(`close ${effect.path}: ${effect.reason}`)
+      if (!this.silent.has(effect.path)) other.lost(effect.path, 'closed there', this.nowMs)
     }
     if (effect.kind === 'opened') this.effects[name].push('opened')
     if (effect.kind === 'closed') this.effects[name].push(`closed: ${effect.reason}`)
@@ -81,7 +81,7 @@ test('of two connections at once the end with the smaller key keeps one, and bot
   pair.a.open(2, 'udp', pair.nowMs)
   pair.settle()
   // Its peer's hello on the second came first.
-  expect([pair.a.activeWay, pair.b.activeWay]).toEqual([2, 2])
+  expect([pair.a.activePath, pair.b.activePath]).toEqual([2, 2])
   expect(pair.effects.a).toEqual(['opened', 'close 1: another connection is used'])
   expect(pair.effects.b).toEqual(['opened'])
 })
@@ -95,14 +95,14 @@ test.each<[PathKind, PathKind, number]>([
   ['udp', 'relayed', 1],
 ])('%s, then %s: connection %d is used', (first, second, used) => {
   const pair = new Pair().connect(1, first).connect(2, second).pass(5000)
-  expect([pair.a.activeWay, pair.b.activeWay]).toEqual([used, used])
+  expect([pair.a.activePath, pair.b.activePath]).toEqual([used, used])
 })
 
 test('an earlier choice that comes later, on a slower way, changes nothing', () => {
   const pair = new Pair()
   pair.slow = 1
   pair.connect(1, 'relayed').connect(2, 'udp').pass(5000)
-  expect([pair.a.activeWay, pair.b.activeWay]).toEqual([2, 2])
+  expect([pair.a.activePath, pair.b.activePath]).toEqual([2, 2])
   expect(pair.effects.b).toEqual(['opened'])
 })
 
@@ -125,9 +125,9 @@ test('a way that dies without a word is closed by both ends within 6 s, and the 
   const pair = new Pair().connect(1).pass(60_000)
   pair.silent.add(1)
   pair.pass(6500)
-  expect([pair.a.activeWay, pair.b.activeWay]).toEqual([undefined, undefined])
+  expect([pair.a.activePath, pair.b.activePath]).toEqual([undefined, undefined])
   pair.connect(2)
-  expect([pair.a.activeWay, pair.b.activeWay]).toEqual([2, 2])
+  expect([pair.a.activePath, pair.b.activePath]).toEqual([2, 2])
   const noticed = 'close 1: the peer stopped answering'
   expect(pair.effects).toEqual({ a: ['opened', noticed], b: ['opened', noticed] })
 })
@@ -138,7 +138,7 @@ test('with something on its way that is noticed within 2.5 s', () => {
   pair.a.send({ protocol: 0, queuedBytes: 0 }, Buffer.from('hello?'))
   pair.a.take({ bytes: 0, isAll: true }, pair.nowMs)
   pair.pass(2500)
-  expect(pair.a.activeWay).toBeUndefined()
+  expect(pair.a.activePath).toBeUndefined()
 })
 
 test('a timer that is late by a stall of this host kills no way', () => {
@@ -147,12 +147,12 @@ test('a timer that is late by a stall of this host kills no way', () => {
   const [ping] = pair.a.takeEffects()
   pair.nowMs += 10_000
   pair.a.advance(pair.nowMs)
-  expect(pair.a.activeWay).toBe(1)
+  expect(pair.a.activePath).toBe(1)
   // What had come meanwhile is read in the same turn.
   if (ping?.kind !== 'write') throw new Error('no ping')
   pair.b.receive(1, encodeFrame(ping.frame, ping.acknowledgement), pair.nowMs)
   pair.settle().pass(1000)
-  expect(pair.a.activeWay).toBe(1)
+  expect(pair.a.activePath).toBe(1)
 })
 
 test('a new connection from a peer that lost the old one takes over once the old one is known to be dead', () => {
@@ -160,7 +160,7 @@ test('a new connection from a peer that lost the old one takes over once the old
   pair.silent.add(1)
   pair.b.lost(1, 'unplugged', pair.nowMs)
   pair.connect(2).pass(1600)
-  expect([pair.a.activeWay, pair.b.activeWay]).toEqual([2, 2])
+  expect([pair.a.activePath, pair.b.activePath]).toEqual([2, 2])
   expect(pair.effects.b).toEqual(['opened'])
 })
 
@@ -181,6 +181,6 @@ test('connections beyond eight close the oldest that is not used', () => {
   const pair = new Pair().connect(1)
   for (let id = 2; id < 20; id++) pair.a.open(id, 'udp', pair.nowMs)
   pair.settle()
-  expect(pair.a.activeWay).toBe(1)
+  expect(pair.a.activePath).toBe(1)
   expect(pair.effects.a.filter((effect) => effect.includes('newer'))).toHaveLength(11)
 })

@@ -32,7 +32,7 @@ interface LinkOptions {
 export class Link {
   readonly #options: LinkOptions
   readonly #isChooser: boolean
-  readonly #ways = new Map<number, OpenPath>()
+  readonly #paths = new Map<number, OpenPath>()
   #effects: LinkEffect[] = []
   #self: SessionEndId
   #session: Session | undefined
@@ -40,7 +40,7 @@ export class Link {
   #active: OpenPath | undefined
   /** Ways chosen in this session so far. */
   #choice = 0
-  #wayLostAtMs: number | undefined
+  #pathLostAtMs: number | undefined
   wayChanges = 0
   lastError: string | undefined
 
@@ -51,7 +51,7 @@ export class Link {
   }
 
   /** The connection that is used. */
-  get activeWay(): number | undefined {
+  get activePath(): number | undefined {
     return this.#active?.id
   }
 
@@ -84,10 +84,17 @@ export class Link {
   }
 
   /** A connection with the peer is there. */
-  open(id: number, way: PathKind, nowMs: number): void {
+  open(id: number, path: PathKind, nowMs: number): void {
     this.#makeRoom()
     const keepAlive = new KeepAlive(this.#isChooser, nowMs)
-    this.#ways.set(id, { id, way, openedAtMs: nowMs, isAttached: false, challengeToken: undefined, keepAlive })
+    this.#paths.set(id, {
+      id,
+      pathKind: path,
+      openedAtMs: nowMs,
+      isAttached: false,
+      challengeToken: undefined,
+      keepAlive,
+    })
     const hello: Hello = {
       format: linkFormat,
       self: this.#self,
@@ -97,7 +104,7 @@ export class Link {
     }
     this.#effects.push({
       kind: 'write',
-      way: id,
+      path: id,
       frame: { kind: 'hello', text: encodeHello(hello) },
       acknowledgement: [0, 0],
     })
@@ -105,16 +112,16 @@ export class Link {
 
   /** A connection has ended. */
   lost(id: number, reason: string, nowMs: number): void {
-    const way = this.#ways.get(id)
-    if (way === undefined) return
-    this.#ways.delete(id)
+    const path = this.#paths.get(id)
+    if (path === undefined) return
+    this.#paths.delete(id)
     this.lastError = reason
-    if (way === this.#active) this.#activeLost(nowMs)
+    if (path === this.#active) this.#activeLost(nowMs)
   }
 
   /** True once the peer's hello has come on it. */
   isAttached(id: number): boolean {
-    return this.#ways.get(id)?.isAttached ?? false
+    return this.#paths.get(id)?.isAttached ?? false
   }
 
   /** The way in use may be dead: asks now. */
@@ -123,10 +130,10 @@ export class Link {
   }
 
   /** A connection travels another way than it did. */
-  wayChanged(id: number, way: PathKind, nowMs: number): void {
-    const open = this.#ways.get(id)
+  pathChanged(id: number, path: PathKind, nowMs: number): void {
+    const open = this.#paths.get(id)
     if (open === undefined) return
-    open.way = way
+    open.pathKind = path
     this.#choose(nowMs)
     this.#effects.push({ kind: 'changed' })
   }
@@ -139,25 +146,25 @@ export class Link {
   }
 
   receive(id: number, bytes: Buffer, nowMs: number): void {
-    const way = this.#ways.get(id)
-    if (way === undefined) return
+    const path = this.#paths.get(id)
+    if (path === undefined) return
     try {
       const decoded = decodeFrame(bytes)
-      way.keepAlive.heard(nowMs)
+      path.keepAlive.heard(nowMs)
       if (decoded === undefined) {
-        if (way.isAttached) return
+        if (path.isAttached) return
         throw new LinkViolation('something before hello')
       }
-      if (decoded.frame.kind === 'hello') this.#hello(way, decoded.frame.text, nowMs)
-      else if (decoded.frame.kind === 'bye') this.#bye(way, decoded.frame.reason)
-      else if (!way.isAttached) throw new LinkViolation(`${decoded.frame.kind} before hello`)
-      else this.#receive(way, decoded.frame, decoded.acknowledgement, nowMs)
+      if (decoded.frame.kind === 'hello') this.#hello(path, decoded.frame.text, nowMs)
+      else if (decoded.frame.kind === 'bye') this.#bye(path, decoded.frame.reason)
+      else if (!path.isAttached) throw new LinkViolation(`${decoded.frame.kind} before hello`)
+      else this.#receive(path, decoded.frame, decoded.acknowledgement, nowMs)
     } catch (error) {
       if (!(error instanceof LinkViolation)) throw error
       this.lastError = error.message
       // What the ends believe of each other does not fit: nothing short of a new session helps.
-      if (way.isAttached) this.end(error.message)
-      else this.#close(way, error.message)
+      if (path.isAttached) this.end(error.message)
+      else this.#close(path, error.message)
     }
   }
 
@@ -173,26 +180,26 @@ export class Link {
 
   /** Says by itself what found no data frame to go with, and does what is due. After `take`. */
   advance(nowMs: number): void {
-    for (const way of this.#ways.values()) {
-      if (way === this.#active) this.#keepAlive(way, nowMs)
-      else if (way.isAttached) this.#keepInReserve(way, nowMs)
-      else if (nowMs >= way.openedAtMs + helloTimeoutMs) this.#close(way, 'the peer said no hello')
+    for (const path of this.#paths.values()) {
+      if (path === this.#active) this.#keepAlive(path, nowMs)
+      else if (path.isAttached) this.#keepInReserve(path, nowMs)
+      else if (nowMs >= path.openedAtMs + helloTimeoutMs) this.#close(path, 'the peer said no hello')
     }
     if (this.#active !== undefined && this.#session!.isAcknowledgementDue(nowMs)) {
       this.#session!.acknowledgementSent()
       this.#write(this.#active, { kind: 'acknowledgement' })
     }
-    if (this.#wayLostAtMs !== undefined && nowMs >= this.#wayLostAtMs + this.#options.giveUpMs) {
+    if (this.#pathLostAtMs !== undefined && nowMs >= this.#pathLostAtMs + this.#options.giveUpMs) {
       this.end(`no way was found for ${this.#options.giveUpMs / 1000} s`)
     }
   }
 
   /** When `advance` has something to do. */
   deadlineMs(): number {
-    let atMs = this.#wayLostAtMs === undefined ? Number.POSITIVE_INFINITY : this.#wayLostAtMs + this.#options.giveUpMs
-    for (const way of this.#ways.values()) {
-      if (way === this.#active) continue
-      const wayMs = way.isAttached ? way.keepAlive.reserveDeadlineMs() : way.openedAtMs + helloTimeoutMs
+    let atMs = this.#pathLostAtMs === undefined ? Number.POSITIVE_INFINITY : this.#pathLostAtMs + this.#options.giveUpMs
+    for (const path of this.#paths.values()) {
+      if (path === this.#active) continue
+      const wayMs = path.isAttached ? path.keepAlive.reserveDeadlineMs() : path.openedAtMs + helloTimeoutMs
       atMs = Math.min(atMs, wayMs)
     }
     if (this.#active === undefined) return atMs
@@ -202,26 +209,26 @@ export class Link {
 
   /** Ends the session and all connections; those that come later begin a new one. */
   end(reason: string): void {
-    for (const way of this.#ways.values()) {
+    for (const path of this.#paths.values()) {
       // Also where its hello has not come: ours may have.
-      this.#write(way, { kind: 'bye', reason })
-      this.#close(way, reason)
+      this.#write(path, { kind: 'bye', reason })
+      this.#close(path, reason)
     }
     this.#endSession(reason)
     this.#self = { process: this.#self.process, session: this.#self.session + 1 }
   }
 
-  #hello(way: OpenPath, text: string, nowMs: number): void {
-    if (way.isAttached) throw new LinkViolation('a second hello')
+  #hello(path: OpenPath, text: string, nowMs: number): void {
+    if (path.isAttached) throw new LinkViolation('a second hello')
     const hello = parseHello(text)
     const known = this.#session?.peer
     if (known !== undefined && !isSameEnd(known, hello.self)) {
       const isOld = known.process === hello.self.process && hello.self.session < known.session
       if (isOld) {
-        this.#close(way, 'the connection is of a session that is over')
+        this.#close(path, 'the connection is of a session that is over')
         return
       }
-      for (const other of this.#ways.values()) {
+      for (const other of this.#paths.values()) {
         if (other.isAttached) this.#close(other, 'the peer has begun a new session')
       }
       this.#endSession('the peer has begun a new session')
@@ -231,15 +238,15 @@ export class Link {
       this.end('the two ends disagree on what was sent')
       return
     }
-    way.isAttached = true
+    path.isAttached = true
     this.#choose(nowMs)
-    if (this.#isChooser && this.#active !== undefined && way !== this.#active) {
+    if (this.#isChooser && this.#active !== undefined && path !== this.#active) {
       // It may be here because the peer knows that the way in use is dead.
-      way.challengeToken = this.#ping(this.#active, nowMs)
+      path.challengeToken = this.#ping(this.#active, nowMs)
     }
   }
 
-  #receive(way: OpenPath, frame: Frame, acknowledgement: Acknowledgement | undefined, nowMs: number): void {
+  #receive(path: OpenPath, frame: Frame, acknowledgement: Acknowledgement | undefined, nowMs: number): void {
     const session = this.#session!
     if (acknowledgement !== undefined) session.acknowledged(acknowledgement, nowMs)
     switch (frame.kind) {
@@ -252,40 +259,40 @@ export class Link {
         return
       }
       case 'ping':
-        if (!this.#isChooser && frame.rttUs > 0) way.keepAlive.rttMs = frame.rttUs / 1000
-        this.#write(way, { kind: 'pong', token: frame.token })
+        if (!this.#isChooser && frame.rttUs > 0) path.keepAlive.rttMs = frame.rttUs / 1000
+        this.#write(path, { kind: 'pong', token: frame.token })
         return
       case 'pong':
-        if (way.keepAlive.answered(frame.token, nowMs) && way === this.#active) this.#closeChallengers(frame.token)
+        if (path.keepAlive.answered(frame.token, nowMs) && path === this.#active) this.#closeChallengers(frame.token)
         return
       case 'use':
-        this.#chosen(way, frame.choice)
+        this.#chosen(path, frame.choice)
     }
   }
 
-  #chosen(way: OpenPath, choice: number): void {
+  #chosen(path: OpenPath, choice: number): void {
     if (this.#isChooser) {
-      if (way === this.#active && choice === this.#choice) this.#closeOthers()
+      if (path === this.#active && choice === this.#choice) this.#closeOthers()
       return
     }
     if (choice <= this.#choice) return
     this.#choice = choice
-    this.#use(way)
-    this.#write(way, { kind: 'use', choice })
+    this.#use(path)
+    this.#write(path, { kind: 'use', choice })
   }
 
-  #bye(way: OpenPath, reason: string): void {
+  #bye(path: OpenPath, reason: string): void {
     this.lastError = `the peer ended the session: ${reason.slice(0, 200)}`
-    if (way.isAttached) this.end(this.lastError)
-    else this.#close(way, this.lastError)
+    if (path.isAttached) this.end(this.lastError)
+    else this.#close(path, this.lastError)
   }
 
   /** At the end that chooses: takes the best way, unless the one in use is as good. */
   #choose(nowMs: number): void {
     if (!this.#isChooser) return
     let best = this.#active
-    for (const way of this.#ways.values()) {
-      if (way.isAttached && (best === undefined || isBetter(way.way, best.way))) best = way
+    for (const path of this.#paths.values()) {
+      if (path.isAttached && (best === undefined || isBetter(path.pathKind, best.pathKind))) best = path
     }
     if (best === undefined || best === this.#active) return
     this.#use(best)
@@ -293,13 +300,13 @@ export class Link {
     this.#ping(best, nowMs)
   }
 
-  #use(way: OpenPath): void {
-    if (way === this.#active) return
+  #use(path: OpenPath): void {
+    if (path === this.#active) return
     if (this.#isOpen) this.wayChanges++
-    this.#active = way
-    way.challengeToken = undefined
-    way.keepAlive.begin()
-    this.#wayLostAtMs = undefined
+    this.#active = path
+    path.challengeToken = undefined
+    path.keepAlive.begin()
+    this.#pathLostAtMs = undefined
     this.#session!.rewind()
     if (!this.#isOpen) {
       this.#isOpen = true
@@ -308,71 +315,71 @@ export class Link {
     this.#effects.push({ kind: 'changed' })
   }
 
-  #keepAlive(way: OpenPath, nowMs: number): void {
-    const due = way.keepAlive.due(nowMs, this.#session!.isOutstanding)
-    if (due === 'ping') this.#ping(way, nowMs)
+  #keepAlive(path: OpenPath, nowMs: number): void {
+    const due = path.keepAlive.due(nowMs, this.#session!.isOutstanding)
+    if (due === 'ping') this.#ping(path, nowMs)
     if (due !== 'dead') return
     const reason = 'the peer stopped answering'
     this.lastError = reason
-    this.#close(way, reason)
+    this.#close(path, reason)
     this.#activeLost(nowMs)
   }
 
-  #keepInReserve(way: OpenPath, nowMs: number): void {
-    const due = way.keepAlive.dueInReserve(nowMs)
-    if (due === 'ping') this.#ping(way, nowMs)
-    else if (due === 'dead') this.#close(way, 'the peer stopped answering')
+  #keepInReserve(path: OpenPath, nowMs: number): void {
+    const due = path.keepAlive.dueInReserve(nowMs)
+    if (due === 'ping') this.#ping(path, nowMs)
+    else if (due === 'dead') this.#close(path, 'the peer stopped answering')
   }
 
   #activeLost(nowMs: number): void {
     this.#active = undefined
-    this.#wayLostAtMs = nowMs
+    this.#pathLostAtMs = nowMs
     this.#effects.push({ kind: 'changed' })
     this.#choose(nowMs)
   }
 
-  #ping(way: OpenPath, nowMs: number): number {
-    const token = way.keepAlive.ping(nowMs)
-    this.#write(way, { kind: 'ping', token, rttUs: Math.round((way.keepAlive.rttMs ?? 0) * 1000) })
+  #ping(path: OpenPath, nowMs: number): number {
+    const token = path.keepAlive.ping(nowMs)
+    this.#write(path, { kind: 'ping', token, rttUs: Math.round((path.keepAlive.rttMs ?? 0) * 1000) })
     return token
   }
 
   /** The way in use answered a ping that was sent after they had come. */
   #closeChallengers(token: number): void {
-    for (const way of this.#ways.values()) {
-      if (way.challengeToken !== undefined && way.challengeToken <= token) this.#closeUnlessBetterLater(way)
+    for (const path of this.#paths.values()) {
+      if (path.challengeToken !== undefined && path.challengeToken <= token) this.#closeUnlessBetterLater(path)
     }
   }
 
   #closeOthers(): void {
-    for (const way of this.#ways.values()) {
-      if (way.isAttached && way !== this.#active) this.#closeUnlessBetterLater(way)
+    for (const path of this.#paths.values()) {
+      if (path.isAttached && path !== this.#active) this.#closeUnlessBetterLater(path)
     }
   }
 
   /** A relayed connection is kept beside a WebSocket: it may become direct. */
-  #closeUnlessBetterLater(way: OpenPath): void {
-    way.challengeToken = undefined
-    if (way.way === 'relayed' && this.#active!.way === 'websocket') return
-    this.#close(way, 'another connection is used')
+  #closeUnlessBetterLater(path: OpenPath): void {
+    path.challengeToken = undefined
+    if (path.pathKind === 'relayed' && this.#active!.pathKind === 'websocket') return
+    this.#close(path, 'another connection is used')
   }
 
   #makeRoom(): void {
-    if (this.#ways.size < maxWays) return
-    for (const way of this.#ways.values()) {
-      if (way === this.#active) continue
-      this.#close(way, 'there are newer connections')
+    if (this.#paths.size < maxWays) return
+    for (const path of this.#paths.values()) {
+      if (path === this.#active) continue
+      this.#close(path, 'there are newer connections')
       return
     }
   }
 
-  #write(way: OpenPath, frame: Frame): void {
-    this.#effects.push({ kind: 'write', way: way.id, frame, acknowledgement: this.acknowledgement })
+  #write(path: OpenPath, frame: Frame): void {
+    this.#effects.push({ kind: 'write', path: path.id, frame, acknowledgement: this.acknowledgement })
   }
 
-  #close(way: OpenPath, reason: string): void {
-    this.#ways.delete(way.id)
-    this.#effects.push({ kind: 'close', way: way.id, reason })
+  #close(path: OpenPath, reason: string): void {
+    this.#paths.delete(path.id)
+    this.#effects.push({ kind: 'close', path: path.id, reason })
   }
 
   #endSession(reason: string): void {
@@ -381,7 +388,7 @@ export class Link {
     this.#choice = 0
     this.#isOpen = false
     this.#active = undefined
-    this.#wayLostAtMs = undefined
+    this.#pathLostAtMs = undefined
     this.wayChanges = 0
     if (wasOpen) this.#effects.push({ kind: 'closed', reason }, { kind: 'changed' })
   }

@@ -43,7 +43,7 @@ export interface PeerAddresses {
   webSocket: string[]
 }
 
-/** How a link's bytes travel, from best to worst. */
+/** The kinds of path that can carry a link, from best to worst. */
 export type PathKind = 'udp' | 'websocket' | 'relayed'
 
 /** For `skein status`, metrics and tests. */
@@ -73,8 +73,9 @@ export interface LinkStatus {
 }
 
 /**
- * The links of this node: one resumable session with each known peer, dialled by every way there is and kept on the best. A
- * session outlives its connections; when the peer restarts a new one begins (`closed`, then `opened` again).
+ * This node's links: one resumable session with each known peer, dialled over every transport and kept on the best
+ * path. A session outlives its connections. When the peer restarts, a new session begins (`closed`, then `opened`
+ * again).
  */
 export interface Links {
   readonly self: PeerKey

@@ -59,9 +59,9 @@ class TransportLinks implements Links {
       await transport.start({
         isAllowed: (peer) => this.#isAllowed(peer),
         accept: (connection) => this.#accept(connection, transport),
-        wayChanged: (connection) => this.#peers.get(connection.peer)?.wayChanged(connection),
+        pathChanged: (connection) => this.#peers.get(connection.peer)?.pathChanged(connection),
         mayFindPeers: () => {
-          for (const peer of this.#peers.values()) peer.hurry()
+          for (const peer of this.#peers.values()) peer.retrySoon()
         },
       })
     }

@@ -4,11 +4,11 @@ import type { PathKind } from './links.ts'
 /** A connection as a link sees it. */
 export interface OpenPath {
   id: number
-  way: PathKind
+  pathKind: PathKind
   openedAtMs: number
   /** True once the peer's hello has come. */
   isAttached: boolean
-  /** The ping that tells whether the way it competes with is alive. */
+  /** The token of the ping that tests whether the competing path is still alive. */
   challengeToken: number | undefined
   keepAlive: KeepAlive
 }

@@ -91,8 +91,8 @@ test('a relayed connection that becomes direct is preferred to the WebSocket', a
   for (const node of [a, b]) {
     expect(node.links.status()[0]!.way).toBe('websocket')
     const [connection] = node.hand.connections
-    connection!.way = 'udp'
-    node.hand.owner.wayChanged(connection!)
+    connection!.pathKind = 'udp'
+    node.hand.owner.pathChanged(connection!)
   }
   await Promise.all([linkIs(a, { way: 'udp' }), linkIs(b, { way: 'udp' })])
 })

@@ -42,7 +42,7 @@ export class Peer {
   #sinceMs: number
   #dialError: string | undefined
   /** The connection used last, and when others took the place of one. */
-  #lastWay: number | undefined
+  #lastPath: number | undefined
   #changedAtMs: number[] = []
   #timer: ReturnType<typeof setTimeout> | undefined
   #timerAtMs = Number.POSITIVE_INFINITY
@@ -79,7 +79,7 @@ export class Peer {
     return {
       peer: this.#options.peer,
       state: active === undefined ? 'connecting' : 'connected',
-      way: active?.connection.way,
+      way: active?.connection.pathKind,
       via: active?.connection.via,
       host: active?.connection.host,
       rttMs: link.rttMs,
@@ -113,7 +113,7 @@ export class Peer {
         this.#planPump()
       },
       drained: () => {
-        if (id === this.#link.activeWay) this.#pump()
+        if (id === this.#link.activePath) this.#pump()
       },
       lost: (reason) => {
         this.#connections.delete(id)
@@ -122,20 +122,20 @@ export class Peer {
       },
     })
     this.#connections.set(id, { open, transport })
-    this.#link.open(id, connection.way, this.#nowMs())
+    this.#link.open(id, connection.pathKind, this.#nowMs())
     this.#pump()
   }
 
-  wayChanged(connection: Connection): void {
+  pathChanged(connection: Connection): void {
     for (const [id, { open }] of this.#connections) {
-      if (open.connection === connection) this.#link.wayChanged(id, connection.way, this.#nowMs())
+      if (open.connection === connection) this.#link.pathChanged(id, connection.pathKind, this.#nowMs())
     }
     this.#pump()
   }
 
   /** It may be found now: no more waiting where there is no connection. */
-  hurry(): void {
-    for (const dialler of this.#diallers) dialler.hurry()
+  retrySoon(): void {
+    for (const dialler of this.#diallers) dialler.retrySoon()
   }
 
   networkChanged(): void {
@@ -160,8 +160,8 @@ export class Peer {
   }
 
   #active(): OpenConnection | undefined {
-    const way = this.#link.activeWay
-    return way === undefined ? undefined : this.#connections.get(way)?.open
+    const path = this.#link.activePath
+    return path === undefined ? undefined : this.#connections.get(path)?.open
   }
 
   #isPending(transport: LinkTransport): boolean {
@@ -219,13 +219,13 @@ export class Peer {
   #do(effect: LinkEffect): void {
     switch (effect.kind) {
       case 'write': {
-        const connection = this.#connections.get(effect.way)?.open
+        const connection = this.#connections.get(effect.path)?.open
         this.#sentBytes += connection?.write(effect.frame, effect.acknowledgement) ?? 0
         return
       }
       case 'close':
-        this.#connections.get(effect.way)?.open.end()
-        this.#connections.delete(effect.way)
+        this.#connections.get(effect.path)?.open.end()
+        this.#connections.delete(effect.path)
         return
       case 'opened':
         this.#opened()
@@ -285,10 +285,10 @@ export class Peer {
 
   #changed(): void {
     const active = this.#active()
-    const way = this.#link.activeWay
-    if (way !== undefined && way !== this.#lastWay) {
-      if (this.#lastWay !== undefined) this.#changedAtMs = [...this.#recentChanges(), this.#nowMs()].slice(-maxRecent)
-      this.#lastWay = way
+    const path = this.#link.activePath
+    if (path !== undefined && path !== this.#lastPath) {
+      if (this.#lastPath !== undefined) this.#changedAtMs = [...this.#recentChanges(), this.#nowMs()].slice(-maxRecent)
+      this.#lastPath = path
     }
     const { peer, log, clock } = this.#options
     if (this.#isConnected !== (active !== undefined)) {
@@ -296,17 +296,17 @@ export class Peer {
       this.#sinceMs = clock.nowMs()
     }
     if (active === undefined) log.debug('a link has no way', { peer, reason: this.#link.lastError })
-    else log.debug('a link has a way', { peer, way: active.connection.way, via: active.connection.via })
+    else log.debug('a link has a way', { peer, way: active.connection.pathKind, via: active.connection.via })
     this.#planDials()
     this.#options.changed()
   }
 
   #planDials(): void {
     if (this.#isClosed) return
-    const way = this.#link.activeWay
-    const active = way === undefined ? undefined : this.#connections.get(way)
+    const path = this.#link.activePath
+    const active = path === undefined ? undefined : this.#connections.get(path)
     for (const [index, transport] of this.#options.transports.entries()) {
-      const isEnough = active?.open.connection.way === 'udp' || active?.transport === transport
+      const isEnough = active?.open.connection.pathKind === 'udp' || active?.transport === transport
       this.#diallers[index]!.want(active === undefined ? 'urgent' : isEnough ? undefined : 'better')
     }
   }

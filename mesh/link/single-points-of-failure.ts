@@ -1,13 +1,13 @@
 import type { PeerKey } from './links.ts'
 
-/** What one node says of how it may be found; `skein status` gathers it from all. */
+/** How a node can be discovered, as it reports itself. `skein status` collects this from all nodes. */
 export interface DiscoveryInfo {
   /** Name or key, as it is to be shown. */
   name: string
   key: PeerKey
-  /** `host:port` of rendezvous that answer it now; public members' own addresses among them. */
+  /** `host:port` of each rendezvous that currently responds to the node, including public members. */
   rendezvous: readonly string[]
-  /** Its own, when it is a rendezvous itself: a public member. */
+  /** The node's own address if it is a public member, and therefore a rendezvous. */
   publicAddress?: string
   /** The others dial it by WebSocket. */
   listens: boolean
@@ -17,7 +17,7 @@ export interface DiscoveryInfo {
   usesPublicDht?: boolean
 }
 
-/** One whose end would cut others apart. */
+/** A member or rendezvous whose failure would partition the other nodes. */
 interface SinglePoint {
   /** A member's name, or the address of a rendezvous that is no member. */
   name: string
@@ -29,12 +29,12 @@ interface SinglePoint {
 interface Place {
   name: string
   isMember: boolean
-  /** Gone with it: the member of that key, and the rendezvous of that address. */
+  /** What fails with it: the member with this key and the rendezvous at this address. */
   key?: PeerKey
   address?: string
 }
 
-/** The sentence for people. */
+/** The warning text for a single point of failure. */
 export function describeSinglePoint({ name, groups }: SinglePoint): string {
   const [largest = [], ...others] = groups
   const named = (group: string[]) =>
@@ -45,17 +45,17 @@ export function describeSinglePoint({ name, groups }: SinglePoint): string {
 }
 
 /**
- * The single points of rendezvous: members and rendezvous without which some of the others, once they have lost sight of
- * each other (all restarted at once, or with new addresses), could not find each other again. Two find each other when one
- * of them is public or listens, when they share a rendezvous, the public DHT or a local network, or through others: who is
- * linked with both tells the one of the other, and relays.
+ * Finds the members and rendezvous hosts without which some nodes could not rediscover each other after losing contact,
+ * for example after a simultaneous restart or an address change. Two nodes can discover each other if one is public or
+ * listens for WebSockets, if they share a rendezvous, the public DHT or a local network, or through a third node that
+ * is linked with both.
  */
 export function singlePointsOfFailure(nodes: readonly DiscoveryInfo[]): SinglePoint[] {
   const whole = groupsWithout(nodes, undefined)
   const points: SinglePoint[] = []
   for (const place of placesOf(nodes)) {
     const groups = groupsWithout(nodes, place)
-    // What is apart already is not the fault of this one.
+    // Partitions that exist already are not caused by this failure.
     const wereTogether = whole.filter((group) => group.some(({ key }) => key !== place.key))
     if (groups.length <= wereTogether.length) continue
     const parts = groups.filter((group) => isPartOf(group, whole, groups))
@@ -65,7 +65,7 @@ export function singlePointsOfFailure(nodes: readonly DiscoveryInfo[]): SinglePo
   return points
 }
 
-/** Whether the group was one with another of the groups before. */
+/** Whether this group was connected to another of the groups before the failure. */
 function isPartOf(group: DiscoveryInfo[], whole: DiscoveryInfo[][], groups: DiscoveryInfo[][]): boolean {
   const before = whole.find((one) => one.includes(group[0]!))!
   return groups.some((other) => other !== group && before.includes(other[0]!))
@@ -83,7 +83,7 @@ function placesOf(nodes: readonly DiscoveryInfo[]): Place[] {
   return [...members, ...[...foreign].map((address) => ({ name: address, isMember: false, address }))]
 }
 
-/** The nodes that find each other, directly or through others, when one place is gone. */
+/** The groups of nodes that can discover each other, directly or indirectly, after `gone` has failed. */
 function groupsWithout(nodes: readonly DiscoveryInfo[], gone: Place | undefined): DiscoveryInfo[][] {
   const left = nodes.filter(({ key }) => key !== gone?.key)
   const groups: DiscoveryInfo[][] = []

@@ -13,8 +13,8 @@ export interface Connection {
    */
   readonly stream: NoiseSecretStream
   readonly peer: PeerKey
-  /** May get better while it runs (a relayed stream that becomes direct): `LinkTransportOwner.wayChanged`. */
-  way: PathKind
+  /** May get better while it runs (a relayed stream that becomes direct): `LinkTransportOwner.pathChanged`. */
+  pathKind: PathKind
   /** Remote `host:port` of a UDP connection, or the URL that was dialled, or `host:port` of who dialled a WebSocket. */
   via: string
   /** The peer's address, where this node dialled it or datagrams go to it directly; undefined behind a name or a relay. */
@@ -32,7 +32,7 @@ export interface LinkTransportOwner {
   /** A connection that `dial` did not ask for: a peer dialled, or discovery did by itself. Ownership goes with it. */
   accept(connection: Connection): void
   /** `way` or `via` of a connection are different from what they were. */
-  wayChanged(connection: Connection): void
+  pathChanged(connection: Connection): void
   /** What kept peers from being found may be over: those that are not linked are dialled at once. */
   mayFindPeers?(): void
 }

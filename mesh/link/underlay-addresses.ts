@@ -1,12 +1,12 @@
 import type { PeerAddresses } from './links.ts'
 
 /**
- * Whether an address is one of the mesh itself, to which packets are carried over links: no way to a peer, since the link
- * would carry itself. Asked for each datagram.
+ * Whether an address belongs to the overlay network. A link cannot use such an address, because overlay packets travel
+ * over links. Called for each datagram.
  */
 export type IsOverlayAddress = (host: string) => boolean
 
-/** The addresses without those inside the mesh, whoever told them. */
+/** Removes overlay addresses from a peer's addresses. */
 export function underlayOnly({ udp, webSocket }: PeerAddresses, isInside: IsOverlayAddress): PeerAddresses {
   return {
     udp: udp.filter((endpoint) => !isInside(hostIn(`udp://${endpoint}`))),
@@ -14,7 +14,7 @@ export function underlayOnly({ udp, webSocket }: PeerAddresses, isInside: IsOver
   }
 }
 
-/** An IPv6 address without its brackets; '' of what is no URL. */
+/** The URL's host, without the brackets of an IPv6 address. Empty if the text is not a URL. */
 function hostIn(url: string): string {
   return URL.parse(url)?.hostname.replace(/^\[|\]$/g, '') ?? ''
 }

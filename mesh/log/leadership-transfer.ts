@@ -2,7 +2,7 @@ import type { Leadership } from '../raft/effects.ts'
 import type { RaftStatus } from '../raft/raft.ts'
 import type { Refusal } from '../raft/refusal.ts'
 
-/** The voter that can lead soonest: answering, and with most of the log. Undefined when there is no other. */
+/** The responding voter with the longest log, or undefined if there is no other voter. */
 function bestSuccessor({ configuration, progress }: RaftStatus): string | undefined {
   const others = progress.filter(({ id, isActive }) => isActive && configuration.voters.includes(id))
   return others.toSorted((a, b) => b.match - a.match || (a.id < b.id ? -1 : 1))[0]?.id
@@ -18,8 +18,8 @@ interface LedLog {
 }
 
 /**
- * Gives leadership to another voter, if this node has it, and resolves when that one leads: its vote may be needed until then.
- * Gives up when nobody takes it within an election timeout.
+ * If this node leads, transfers leadership to another voter. Resolves when that voter leads, because this node's vote
+ * may be needed until then. Gives up after an election timeout.
  */
 export async function handOverLeadership(log: LedLog, isOver: () => boolean): Promise<void> {
   if (log.leadership.role !== 'leader') return

@@ -103,7 +103,7 @@ export class MemberLog implements CommittedLog {
   readonly #operations: Operations
   readonly #raftLog: RaftLog
   readonly #proposer: Proposer
-  readonly #stamps: Timestamps
+  readonly #timestamps: Timestamps
   readonly #held: DeferredProposals
   readonly #forwarded: ForwardedProposals
   #driver!: RaftDriver
@@ -119,14 +119,14 @@ export class MemberLog implements CommittedLog {
     this.#fsync = disk.fsync
     this.#operations = operations
     this.#raftLog = raftLog
-    this.#stamps = new Timestamps({
+    this.#timestamps = new Timestamps({
       clock: options.clock,
       newest: () => operations,
       agreedOnTime: options.agreedOnTime,
       propose: (command) => this.#driver.propose(command),
     })
     this.#held = new DeferredProposals({
-      propose: (payload) => this.#stamps.propose(payload),
+      propose: (payload) => this.#timestamps.propose(payload),
       mayWait: (payload) => options.mayWait?.(payload) ?? false,
     })
     this.#forwarded = new ForwardedProposals({
@@ -279,14 +279,14 @@ export class MemberLog implements CommittedLog {
 
   /** At the leader: from here on entries may need this level. Only once every member knows it. */
   async raiseFeatureLevel(level: number): Promise<void> {
-    const fate = await this.#stamps.propose(new Uint8Array(), level)
+    const fate = await this.#timestamps.propose(new Uint8Array(), level)
     const outcome = outcomeOf(fate)
     if (outcome !== 'committed') throw new StoreError('NoQuorum', `the feature level is not raised: ${outcome}`)
   }
 
   /** At the leader: from here on cluster time is this. Only once every member knows `timeSetLevel`. */
   async setTimeBack(toMs: number): Promise<void> {
-    const outcome = outcomeOf(await this.#stamps.setBack(toMs))
+    const outcome = outcomeOf(await this.#timestamps.setBack(toMs))
     if (outcome !== 'committed') throw new StoreError('NoQuorum', `cluster time is not set: ${outcome}`)
   }
 
@@ -336,7 +336,7 @@ export class MemberLog implements CommittedLog {
         transport.send(message.to, encodeDatagram({ kind: 'raft', message: encodeMessage(message) })),
       durable: () => {
         // Asked when the log is to be shortened.
-        this.#operations.hurry()
+        this.#operations.writeNow()
         return this.#operations.durableLength
       },
       apply: (entries) => this.#delivery.apply(entries),

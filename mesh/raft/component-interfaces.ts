@@ -2,7 +2,7 @@ import type { Entry, EntryKind, NodeId, Term } from './entry.ts'
 import type { Progress } from './progress.ts'
 import type { State } from './state.ts'
 
-/** What the concerns of a node ask of each other; each is a class of its own over the same state. */
+/** What the components of a Raft node call on each other. Each component is a class that works on the shared state. */
 export interface ComponentInterfaces {
   readonly state: State
   readonly election: {

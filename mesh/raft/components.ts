@@ -9,7 +9,10 @@ import { Snapshots } from './snapshots.ts'
 import type { State } from './state.ts'
 import { Transfer } from './transfer.ts'
 
-/** The concerns as `Raft` has them: whole, where they see of each other what `Parts` names. */
+/**
+ * The components of a node with their full types, as `Raft` uses them. They see each other through
+ * `ComponentInterfaces`.
+ */
 export interface Components extends ComponentInterfaces {
   readonly election: Election
   readonly replication: Replication
@@ -22,14 +25,14 @@ export interface Components extends ComponentInterfaces {
 }
 
 export function createComponents(state: State): Components {
-  const parts = { state } as { -readonly [part in keyof Components]: Components[part] }
-  parts.election = new Election(parts)
-  parts.replication = new Replication(parts)
-  parts.follower = new Follower(parts)
-  parts.reads = new Reads(parts)
-  parts.changes = new ConfigurationChanges(parts)
-  parts.snapshots = new Snapshots(parts)
-  parts.transfer = new Transfer(parts)
-  parts.feed = new Feed(parts)
-  return parts
+  const components = { state } as { -readonly [part in keyof Components]: Components[part] }
+  components.election = new Election(components)
+  components.replication = new Replication(components)
+  components.follower = new Follower(components)
+  components.reads = new Reads(components)
+  components.changes = new ConfigurationChanges(components)
+  components.snapshots = new Snapshots(components)
+  components.transfer = new Transfer(components)
+  components.feed = new Feed(components)
+  return components
 }

@@ -13,20 +13,20 @@ import { Refusal } from './refusal.ts'
 
 /** Changes of who takes part, one at a time, voters by way of a joint configuration (section 6). */
 export class ConfigurationChanges {
-  readonly #parts: ComponentInterfaces
+  readonly #components: ComponentInterfaces
 
-  constructor(parts: ComponentInterfaces) {
-    this.#parts = parts
+  constructor(components: ComponentInterfaces) {
+    this.#components = components
   }
 
   /** A change is on its way: its entry is not committed, or the joint configuration is not left. */
   get isPending(): boolean {
-    const { membership, commit } = this.#parts.state
+    const { membership, commit } = this.#components.state
     return membership.index > commit || isJoint(membership.current)
   }
 
   propose(target: ConfigurationTarget): Entry | Refusal {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (this.isPending) return new Refusal('ChangePending', 'another change of the configuration is not finished')
     if (state.log.term(state.commit) !== state.term) {
       return new Refusal('NotReady', 'this leader has not committed an entry of its own term yet')
@@ -40,7 +40,7 @@ export class ConfigurationChanges {
 
   /** Called by a leader at commits. */
   onCommit(): void {
-    const { state, election, transfer } = this.#parts
+    const { state, election, transfer } = this.#components
     const { current, index } = state.membership
     if (index > state.commit) return
     if (isJoint(current)) {
@@ -53,7 +53,7 @@ export class ConfigurationChanges {
   }
 
   #append(configuration: Configuration): Entry {
-    const { state, election, replication } = this.#parts
+    const { state, election, replication } = this.#components
     const entry = replication.append('configuration', encodeConfiguration(configuration))
     state.membership.append([entry])
     election.syncProgress()

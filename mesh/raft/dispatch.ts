@@ -1,7 +1,9 @@
 import type { Components } from './components.ts'
 import type { Message } from './message.ts'
 
-type Handlers = { [type in Message['type']]: (parts: Components, message: Extract<Message, { type: type }>) => void }
+type Handlers = {
+  [type in Message['type']]: (components: Components, message: Extract<Message, { type: type }>) => void
+}
 
 /** Which concern each message belongs to. */
 const handlers: Handlers = {
@@ -24,7 +26,7 @@ const handlers: Handlers = {
   'stale-term': () => {},
 }
 
-export function dispatch(parts: Components, message: Message): void {
-  const handle = handlers[message.type] as (parts: Components, message: Message) => void
-  handle(parts, message)
+export function dispatch(components: Components, message: Message): void {
+  const handle = handlers[message.type] as (components: Components, message: Message) => void
+  handle(components, message)
 }

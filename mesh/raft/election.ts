@@ -6,17 +6,17 @@ import { Inflight, Progress } from './progress.ts'
 
 /** Who leads: pre-votes, votes, the quorum check, and the changes of role (sections 5.2 and 5.4.1, thesis 9.6, 6.2). */
 export class Election {
-  readonly #parts: ComponentInterfaces
+  readonly #components: ComponentInterfaces
   /** Answers to the present campaign. */
   readonly #votes = new Map<NodeId, boolean>()
 
-  constructor(parts: ComponentInterfaces) {
-    this.#parts = parts
+  constructor(components: ComponentInterfaces) {
+    this.#components = components
   }
 
   /** A tick of a node that does not lead. See `Raft.tick` for `isLate`. */
   tick(isLate: boolean): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     state.elapsedTicks++
     if (isLate) state.elapsedTicks = Math.min(state.elapsedTicks, state.timeoutTicks)
     // The tick that makes an election due does not start it: what is in the inbox is read before the next. A sole voter
@@ -29,7 +29,7 @@ export class Election {
 
   /** Asks whether an election could be won, so that a node that was cut off disturbs nobody. */
   preCampaign(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     state.role = 'pre-candidate'
     state.leader = null
     this.#beginCampaign()
@@ -41,7 +41,7 @@ export class Election {
 
   /** A new term, this node's vote for itself, which counts once it is durable, and the question to the others. */
   campaign(isTransfer: boolean): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     state.term++
     state.votedFor = state.id
     state.role = 'candidate'
@@ -54,21 +54,21 @@ export class Election {
 
   /** The node's own vote in this term is durable. */
   ownVoteIsDurable(term: Term): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (state.role !== 'candidate' || state.term !== term) return
     this.#votes.set(state.id, true)
     this.#tally()
   }
 
   onPreVote(message: PreVote): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const { from, nextTerm } = message
     const granted = !this.hearsLeader() && nextTerm > state.term && state.log.isUpToDate(message.last)
     state.free({ type: 'pre-vote-response', to: from, nextTerm, granted })
   }
 
   onPreVoteResponse({ from, nextTerm, granted }: PreVoteResponse): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (state.role !== 'pre-candidate' || nextTerm !== state.term + 1) return
     this.#votes.set(from, granted)
     this.#tally()
@@ -76,7 +76,7 @@ export class Election {
 
   /** In the message's own term: `Raft.step` has taken a newer term over, or dropped the message. */
   onRequestVote(message: RequestVote): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const granted = message.term === state.term && this.mayVoteFor(message.from) && state.log.isUpToDate(message.last)
     if (granted) {
       state.votedFor = message.from
@@ -86,31 +86,31 @@ export class Election {
   }
 
   onVote({ from, granted }: Vote): void {
-    if (this.#parts.state.role !== 'candidate') return
+    if (this.#components.state.role !== 'candidate') return
     this.#votes.set(from, granted)
     this.#tally()
   }
 
   /** One vote a term, first come, first served. */
   mayVoteFor(candidate: NodeId): boolean {
-    const { votedFor } = this.#parts.state
+    const { votedFor } = this.#components.state
     return votedFor === null || votedFor === candidate
   }
 
   /** A leader was heard within the shortest election timeout: no election is wanted (thesis 4.2.3). */
   hearsLeader(): boolean {
-    const { state } = this.#parts
+    const { state } = this.#components
     return state.leader !== null && state.elapsedTicks < state.limits.electionTicks
   }
 
   disconnected(node: NodeId): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (state.role !== 'follower' || state.leader !== node) return
     state.elapsedTicks = Math.max(state.elapsedTicks, state.limits.electionTicks)
   }
 
   becomeFollower(term: Term, leader: NodeId | null): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (term > state.term) {
       state.term = term
       state.votedFor = null
@@ -120,8 +120,8 @@ export class Election {
     if (state.role === 'leader') {
       state.elapsedTicks = 0
       state.drawTimeout()
-      this.#parts.reads.stopLeading()
-      this.#parts.transfer.abort()
+      this.#components.reads.stopLeading()
+      this.#components.transfer.abort()
       state.progress.clear()
       state.supplied.clear()
     }
@@ -132,7 +132,7 @@ export class Election {
 
   /** Run by a leader once every election timeout: without a majority it must not go on (thesis 6.2). */
   checkQuorum(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const { current } = state.membership
     const isAlive = hasMajority(current, (id) => id === state.id || state.progress.get(id)?.isActive === true)
     for (const progress of state.progress.values()) progress.isActive = false
@@ -141,7 +141,7 @@ export class Election {
 
   /** Makes the leader's knowledge of others follow the configuration. */
   syncProgress(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const { maxInflightAppends, maxInflightBytes } = state.limits
     const peers = new Set(state.peers)
     for (const id of state.progress.keys()) {
@@ -151,7 +151,7 @@ export class Election {
     }
     for (const id of peers) {
       const known = state.progress.get(id)
-      if (known?.state === 'fed' && isVoter(state.membership.current, id)) this.#parts.feed.recall(id, known)
+      if (known?.state === 'fed' && isVoter(state.membership.current, id)) this.#components.feed.recall(id, known)
       if (known !== undefined) continue
       const progress = new Progress(state.log.lastIndex, new Inflight(maxInflightAppends, maxInflightBytes))
       state.progress.set(id, progress)
@@ -164,29 +164,29 @@ export class Election {
    * only one with the entry (thesis 4.2.2).
    */
   mayBeNeeded(): boolean {
-    const { state } = this.#parts
+    const { state } = this.#components
     return state.membership.from(state.commit).some((configuration) => isVoter(configuration, state.id))
   }
 
   #isSoleVoter(): boolean {
-    const voters = votersOf(this.#parts.state.membership.current)
-    return voters.length === 1 && voters[0] === this.#parts.state.id
+    const voters = votersOf(this.#components.state.membership.current)
+    return voters.length === 1 && voters[0] === this.#components.state.id
   }
 
   #beginCampaign(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     state.elapsedTicks = 0
     state.drawTimeout()
     this.#votes.clear()
   }
 
   #otherVoters(): NodeId[] {
-    const { state } = this.#parts
+    const { state } = this.#components
     return votersOf(state.membership.current).filter((id) => id !== state.id)
   }
 
   #tally(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const { current } = state.membership
     if (hasMajority(current, (id) => this.#votes.get(id) === true)) {
       if (state.role === 'pre-candidate') this.campaign(false)
@@ -197,7 +197,7 @@ export class Election {
   }
 
   #lead(): void {
-    const { state, replication, reads } = this.#parts
+    const { state, replication, reads } = this.#components
     state.role = 'leader'
     state.leader = state.id
     state.elapsedTicks = 0

@@ -14,15 +14,15 @@ const offerTimeouts = 10
  * may be had from anybody who knows that it is, and nothing that a learner has counts for anything.
  */
 export class Feed {
-  readonly #parts: ComponentInterfaces
+  readonly #components: ComponentInterfaces
 
-  constructor(parts: ComponentInterfaces) {
-    this.#parts = parts
+  constructor(components: ComponentInterfaces) {
+    this.#components = components
   }
 
   /** Leader, with each heartbeat: the offer, to learners that know that they are. */
   offer(id: NodeId, progress: Progress): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const { current, index } = state.membership
     if (isVoter(current, id) || index > state.commit || progress.match < index) return
     if (--progress.offerTicks > 0) return
@@ -32,7 +32,7 @@ export class Feed {
 
   /** Leader: where this learner is to get entries, what is committed, and who takes part if it does not know. */
   tell(id: NodeId, progress: Progress, elsewhere = true): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const { current: configuration, index } = state.membership
     const isNews = progress.state === 'fed' && progress.configurationIndex < index && index <= state.commit
     state.free({
@@ -53,11 +53,11 @@ export class Feed {
   /** Leader: the one way out of `fed`. */
   supply(id: NodeId, progress: Progress): void {
     progress.probe(progress.fed + 1)
-    this.#parts.state.supplied.set(id, progress)
+    this.#components.state.supplied.set(id, progress)
   }
 
   onFed({ from, isFed, match, configurationIndex }: Fed): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const progress = state.progress.get(from)
     if (progress === undefined) return
     progress.isActive = true
@@ -72,7 +72,7 @@ export class Feed {
   }
 
   onFeed({ from, elsewhere, commit, configuration }: FeedMessage): void {
-    const { state, follower, election } = this.#parts
+    const { state, follower, election } = this.#components
     follower.hears(from)
     state.announced = Math.max(state.announced, commit)
     if (!elsewhere) {
@@ -88,20 +88,20 @@ export class Feed {
 
   /** The leader's entries are not taken, nor what it says with them: their place would be wrong by the time they are written. */
   refuse(leader: NodeId): void {
-    this.#parts.follower.hears(leader)
+    this.#components.follower.hears(leader)
     this.answer(leader)
   }
 
   /** To the leader. */
   answer(to: NodeId): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const { isFed, delivered: match } = state
     state.free({ type: 'fed', to, isFed, match, configurationIndex: this.#configurationIndex })
   }
 
   /** From now on no entry is taken from the leader or handed out to be applied. False: this node may have a vote, or gets a snapshot. */
   begin(): boolean {
-    const { state, election } = this.#parts
+    const { state, election } = this.#components
     const isInstalling = state.log.stable < state.log.base.index && !state.isBaseUnsaved
     if (election.mayBeNeeded() || state.role !== 'follower' || isInstalling) return false
     state.isFed = true
@@ -111,7 +111,7 @@ export class Feed {
 
   /** The driver finds no peer: the leader has to send entries again. */
   decline(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (!state.isFed) return
     this.#end()
     if (state.leader !== null) this.answer(state.leader)
@@ -119,7 +119,7 @@ export class Feed {
 
   /** All up to there is committed, applied and durable here. What the log has beyond is dropped if it is something else. */
   took(position: LogPosition): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (!state.isFed || position.index <= state.delivered) return
     if (position.index > state.log.lastIndex || !state.log.matches(position)) {
       state.log.restore(position)
@@ -133,7 +133,7 @@ export class Feed {
   }
 
   #end(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (!state.isFed) return
     state.isFed = false
     state.feed = 'leader'
@@ -141,7 +141,7 @@ export class Feed {
 
   /** 0 for a node that has not been told who takes part. */
   get #configurationIndex(): number {
-    const { current, index } = this.#parts.state.membership
+    const { current, index } = this.#components.state.membership
     return current.voters.length === 0 ? 0 : index
   }
 }

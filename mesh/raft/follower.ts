@@ -4,22 +4,22 @@ import type { Append, Heartbeat } from './message.ts'
 
 /** How a node takes what its term's leader sends (AppendEntries, receiver, in figure 2). */
 export class Follower {
-  readonly #parts: ComponentInterfaces
+  readonly #components: ComponentInterfaces
 
-  constructor(parts: ComponentInterfaces) {
-    this.#parts = parts
+  constructor(components: ComponentInterfaces) {
+    this.#components = components
   }
 
   /** A message that only the leader of this term sends. */
   hears(leader: NodeId): void {
-    const { state, election } = this.#parts
+    const { state, election } = this.#components
     if (state.role === 'leader') throw new Error(`${leader} and ${state.id} both lead term ${state.term}`)
     if (state.role !== 'follower' || state.leader !== leader) election.becomeFollower(state.term, leader)
     state.elapsedTicks = 0
   }
 
   onAppend(message: Append): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const { from, previous, entries } = message
     this.hears(from)
     if (previous.index < state.log.base.index) {
@@ -42,7 +42,7 @@ export class Follower {
   }
 
   onHeartbeat({ from, commit, round }: Heartbeat): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     this.hears(from)
     this.advanceCommit(Math.min(commit, state.log.lastIndex))
     state.free({ type: 'heartbeat-response', to: from, round })
@@ -50,7 +50,7 @@ export class Follower {
 
   /** Appends what is missing; cuts the log only where it really differs, since messages may be old. */
   accept(entries: readonly Entry[]): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const conflict = state.log.firstConflict(entries)
     if (conflict === undefined) return
     if (conflict.index <= state.commit) {
@@ -66,7 +66,7 @@ export class Follower {
   }
 
   advanceCommit(commit: number): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (commit > state.commit) state.commit = commit
   }
 }

@@ -19,7 +19,7 @@ interface Round {
  * waits for the next.
  */
 export class Reads {
-  readonly #parts: ComponentInterfaces
+  readonly #components: ComponentInterfaces
   readonly #incarnation: number
   /** The newest ticket given out, and the newest answered. */
   #requested = 0
@@ -33,9 +33,9 @@ export class Reads {
   #round: Round | undefined
   #forwarded = new Map<NodeId, ReadIndex>()
 
-  constructor(parts: ComponentInterfaces) {
-    this.#parts = parts
-    this.#incarnation = Math.floor(parts.state.random() * 2 ** 52)
+  constructor(components: ComponentInterfaces) {
+    this.#components = components
+    this.#incarnation = Math.floor(components.state.random() * 2 ** 52)
   }
 
   /** The number of the round under way, 0 when none is. */
@@ -65,12 +65,12 @@ export class Reads {
   }
 
   tick(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (this.#asked !== undefined && ++this.#asked.ticks > 2 * state.limits.heartbeatTicks + 1) this.#asked = undefined
   }
 
   flush(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (state.role === 'leader') this.#beginRound()
     else this.#ask()
   }
@@ -82,7 +82,7 @@ export class Reads {
   }
 
   onReadIndex(message: ReadIndex): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (state.role !== 'leader') return
     if (this.#forwarded.size >= state.limits.maxForwardingNodes && !this.#forwarded.has(message.from)) return
     this.#forwarded.set(message.from, message)
@@ -100,7 +100,7 @@ export class Reads {
   }
 
   #beginRound(): void {
-    const { state, replication } = this.#parts
+    const { state, replication } = this.#components
     if (!this.#isReady || this.#round !== undefined) return
     if (this.#requested === this.#answered && this.#forwarded.size === 0) return
     this.#round = {
@@ -115,7 +115,7 @@ export class Reads {
   }
 
   #finishRound(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const round = this.#round
     if (round === undefined || !this.isConfirmed(round.number)) return
     this.#round = undefined
@@ -129,13 +129,13 @@ export class Reads {
 
   /** Whether a majority has answered this round or a later one. */
   isConfirmed(round: number): boolean {
-    const { state } = this.#parts
+    const { state } = this.#components
     const hasAnswered = (id: NodeId) => id === state.id || (state.progress.get(id)?.round ?? 0) >= round
     return hasMajority(state.membership.current, hasAnswered)
   }
 
   #ask(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (state.leader === null || this.#requested === this.#answered) return
     if (this.#asked !== undefined && this.#asked.leader === state.leader) return
     this.#asked = { leader: state.leader, ticket: this.#requested, ticks: 0 }

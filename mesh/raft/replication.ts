@@ -8,12 +8,12 @@ const noData = new Uint8Array()
 
 /** How a leader spreads its log and decides what is committed (sections 5.3 and 5.4.2). */
 export class Replication {
-  readonly #parts: ComponentInterfaces
+  readonly #components: ComponentInterfaces
   #heartbeatTicks = 0
   #uncommittedBytes = 0
 
-  constructor(parts: ComponentInterfaces) {
-    this.#parts = parts
+  constructor(components: ComponentInterfaces) {
+    this.#components = components
   }
 
   /** The first act of a new leader. */
@@ -24,7 +24,7 @@ export class Replication {
   }
 
   append(kind: EntryKind, data: Uint8Array): Entry {
-    const { state } = this.#parts
+    const { state } = this.#components
     const entry: Entry = { index: state.log.lastIndex + 1, term: state.term, kind, data }
     state.log.append([entry])
     this.#uncommittedBytes += sizeBytesOf(entry)
@@ -32,21 +32,21 @@ export class Replication {
   }
 
   get isFull(): boolean {
-    const { log, commit, limits } = this.#parts.state
+    const { log, commit, limits } = this.#components.state
     return (
       log.lastIndex - commit >= limits.maxUncommittedEntries || this.#uncommittedBytes >= limits.maxUncommittedBytes
     )
   }
 
   tick(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     if (++this.#heartbeatTicks < state.limits.heartbeatTicks) return
     this.heartbeat()
   }
 
   heartbeat(): void {
     this.#heartbeatTicks = 0
-    const { state, feed } = this.#parts
+    const { state, feed } = this.#components
     for (const [id, progress] of state.progress) {
       if (progress.state !== 'fed') feed.offer(id, progress)
       this.#heartbeatTo(id, progress)
@@ -55,14 +55,14 @@ export class Replication {
 
   /** A read round's: only those with a vote are asked. */
   heartbeatVoters(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const { current } = state.membership
     for (const [id, progress] of state.supplied) if (isVoter(current, id)) this.#heartbeatTo(id, progress)
   }
 
   /** Sends what waits. Called once for many steps, so that many proposals travel in one message. */
   flush(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     for (const [id, progress] of state.supplied) {
       while (this.#appendTo(id, progress)) {}
       if (Math.min(progress.match, state.commit) > progress.toldCommit) this.#heartbeatTo(id, progress)
@@ -70,7 +70,7 @@ export class Replication {
   }
 
   onAccepted({ from, match }: AppendAccepted): void {
-    const { state, transfer } = this.#parts
+    const { state, transfer } = this.#components
     const progress = state.progress.get(from)
     if (progress === undefined) return
     progress.isActive = true
@@ -89,7 +89,7 @@ export class Replication {
   }
 
   onRejected({ from, rejected, hint }: AppendRejected): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     const progress = state.progress.get(from)
     if (progress === undefined) return
     progress.isActive = true
@@ -100,7 +100,7 @@ export class Replication {
   }
 
   onHeartbeatResponse({ from, round }: HeartbeatResponse): void {
-    const { state, reads, feed } = this.#parts
+    const { state, reads, feed } = this.#components
     const progress = state.progress.get(from)
     if (progress === undefined) return
     progress.isActive = true
@@ -113,7 +113,7 @@ export class Replication {
 
   /** Counts who has what, this node only as far as its own disk has it. */
   advanceCommit(): void {
-    const { state, changes, reads } = this.#parts
+    const { state, changes, reads } = this.#components
     const matchOf = (id: NodeId) => (id === state.id ? state.log.stable : (state.progress.get(id)?.match ?? 0))
     const index = majorityIndex(state.membership.current, matchOf)
     if (index <= state.commit || !this.mayCommit(index)) return
@@ -127,13 +127,13 @@ export class Replication {
 
   /** Only entries of the leader's own term are committed by counting; older ones with them (figure 8). */
   mayCommit(index: Index): boolean {
-    const { log, term } = this.#parts.state
+    const { log, term } = this.#components.state
     return log.term(index) === term
   }
 
   /** Sends one append when there is something to send and room for it. Returns whether another may follow. */
   #appendTo(id: NodeId, progress: Progress): boolean {
-    const { state, snapshots } = this.#parts
+    const { state, snapshots } = this.#components
     if (progress.state === 'snapshot' || progress.isPaused) return false
     const { log } = state
     const previousTerm = log.term(progress.next - 1)
@@ -163,7 +163,7 @@ export class Replication {
   }
 
   #heartbeatTo(id: NodeId, progress: Progress): void {
-    const { state, reads, feed } = this.#parts
+    const { state, reads, feed } = this.#components
     if (progress.state === 'fed') {
       feed.tell(id, progress)
       return

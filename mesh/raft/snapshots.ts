@@ -8,23 +8,23 @@ import type { Progress } from './progress.ts'
  * peer before the log begins anew behind it.
  */
 export class Snapshots {
-  readonly #parts: ComponentInterfaces
+  readonly #components: ComponentInterfaces
 
-  constructor(parts: ComponentInterfaces) {
-    this.#parts = parts
+  constructor(components: ComponentInterfaces) {
+    this.#components = components
   }
 
   /** Leader: this node needs entries that the log no longer has. */
   start(to: NodeId, progress: Progress): void {
     progress.state = 'snapshot'
     progress.inflight.clear()
-    const { state } = this.#parts
+    const { state } = this.#components
     this.#send(to, progress, state.snapshotAt(state.applied)!)
   }
 
   /** Leader: what is not answered for an election timeout is said again; to get a large state takes longer. */
   tick(): void {
-    const { state } = this.#parts
+    const { state } = this.#components
     for (const [id, progress] of state.supplied) {
       const { snapshot } = progress
       if (snapshot === undefined || ++progress.silentTicks < state.limits.electionTicks) continue
@@ -33,7 +33,7 @@ export class Snapshots {
   }
 
   onInstall({ from, snapshot }: InstallSnapshot): void {
-    const { state, follower } = this.#parts
+    const { state, follower } = this.#components
     follower.hears(from)
     if (snapshot.index <= state.commit || state.log.matches(snapshot)) follower.advanceCommit(snapshot.index)
     else state.install(snapshot)
@@ -43,6 +43,6 @@ export class Snapshots {
   #send(to: NodeId, progress: Progress, snapshot: SnapshotMetadata): void {
     progress.snapshot = snapshot
     progress.silentTicks = 0
-    this.#parts.state.free({ type: 'install-snapshot', to, snapshot })
+    this.#components.state.free({ type: 'install-snapshot', to, snapshot })
   }
 }

@@ -76,8 +76,8 @@ export class Checkpoints {
 }
 
 /**
- * What the checksums of one checkpoint say of this node, by peer: most of those known are right, and of two equal halves
- * the leader's. `differs` only when others agree against this node.
+ * Compares this node's checksum for one checkpoint with its peers'. The majority of the known checksums is right, and
+ * the leader's side wins a tie. Returns `differs` only if other nodes agree against this node.
  */
 export function compareChecksums(
   own: { id: string; checksum: number },

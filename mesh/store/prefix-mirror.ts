@@ -3,32 +3,32 @@ import { StoreError } from './store.ts'
 
 const pauseMs = 100
 
-interface FollowerOptions {
+interface PrefixMirrorOptions {
   store: Pick<Store, 'watch'>
   prefix: string
-  /** Lists what there is and says of which revision: at first, and when changes were missed. */
+  /** Loads the current contents and returns their revision. Called at the start and after changes were missed. */
   load(): Promise<Revision>
-  /** Takes in what has changed since. */
+  /** Applies the changes since the last call. */
   apply(events: StoreEvent[], revision: Revision): void
   /** A watch or a load has failed; everything is loaded again. */
   failed(error: Error): void
-  /** The store is closed, and nothing comes any more. */
+  /** The store has closed, and no more changes will arrive. */
   closed?(): void
 }
 
-/** Keeps a copy of what lies below a prefix as it changes. */
+/** Keeps a copy of the keys under a prefix up to date by listing and then watching. */
 export class PrefixMirror {
-  readonly #options: FollowerOptions
+  readonly #options: PrefixMirrorOptions
   #watch: { close(): void } | undefined
   #isStopped = false
   #running: Promise<void> = Promise.resolve()
 
-  private constructor(options: FollowerOptions) {
+  private constructor(options: PrefixMirrorOptions) {
     this.#options = options
   }
 
   /** Resolves once everything was loaded; rejects when it cannot be. */
-  static async start(options: FollowerOptions): Promise<PrefixMirror> {
+  static async start(options: PrefixMirrorOptions): Promise<PrefixMirror> {
     const follower = new PrefixMirror(options)
     follower.#running = follower.#run(await options.load())
     return follower

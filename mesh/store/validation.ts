@@ -1,8 +1,8 @@
 import { maxTransactionBytes, maxValueBytes, StoreError, type Transaction } from './store.ts'
 
 /**
- * Throws Invalid for what no node could decide on, TooLarge with which key and how large. Before a transaction is proposed: what
- * is in the log is applied by every node alike, whatever it is.
+ * Throws Invalid for a malformed transaction, and TooLarge with the key and size. Call it before proposing, because
+ * every node must apply whatever is in the log.
  */
 export function assertValid(transaction: Transaction): void {
   const fault = malformed(transaction)

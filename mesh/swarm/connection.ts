@@ -19,18 +19,18 @@ export async function connectionOf(
   const connection: Connection = {
     stream,
     peer: stream.remotePublicKey.toString('hex'),
-    ...wayOf(raw, node),
+    ...pathOf(raw, node),
     isInitiator: stream.isInitiator,
   }
   raw.on('remote-changed' as 'open', () => {
-    Object.assign(connection, wayOf(raw, node))
+    Object.assign(connection, pathOf(raw, node))
     changed(connection)
   })
   return connection
 }
 
-function wayOf(raw: UDXStream, node: DhtNode): Pick<Connection, 'way' | 'via' | 'host'> {
+function pathOf(raw: UDXStream, node: DhtNode): Pick<Connection, 'pathKind' | 'via' | 'host'> {
   const isRelayed = node.isRelayed(raw)
   const host = isRelayed ? undefined : (raw.remoteHost ?? undefined)
-  return { way: isRelayed ? 'relayed' : 'udp', via: `${raw.remoteHost}:${raw.remotePort}`, host }
+  return { pathKind: isRelayed ? 'relayed' : 'udp', via: `${raw.remoteHost}:${raw.remotePort}`, host }
 }

@@ -16,7 +16,7 @@ const putCommands = [6, 8]
 export class DhtNode extends HyperDHT {
   /** Where a relay stands, which saves the search in the DHT. */
   relayAddress: (publicKey: Buffer) => Address | undefined = () => undefined
-  readonly #gate = new HandshakeLimiter()
+  readonly #limiter = new HandshakeLimiter()
   readonly #relayEnds = new Map<string, number>()
 
   override connect(publicKey: Buffer, options?: ConnectOptions): NoiseSecretStream {
@@ -32,7 +32,7 @@ export class DhtNode extends HyperDHT {
     if (putCommands.includes(command)) return false
     if (command === peerHandshake && target !== null && this.#isServer(target)) {
       // As lost: who means it asks again.
-      if (!this.#gate.mayEnter(from.host, performance.now())) return true
+      if (!this.#limiter.tryAcquire(from.host, performance.now())) return true
     }
     return super.onrequest(request)
   }

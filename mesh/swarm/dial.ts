@@ -27,7 +27,7 @@ interface Dial {
   /** A relayed connection is there already: only a direct one helps. */
   isRelayed: boolean
   signal: AbortSignal
-  wayChanged(connection: Connection): void
+  pathChanged(connection: Connection): void
 }
 
 interface Dialled {
@@ -60,7 +60,7 @@ export async function dialPeer(dial: Dial): Promise<Dialled> {
   const relayed = mayRelay ? openRelayed(dial, relayAddresses, direct, relayEnd.signal) : direct
   try {
     const connection = await Promise.any([direct, relayed])
-    if (connection.way !== 'relayed') {
+    if (connection.pathKind !== 'relayed') {
       relayEnd.abort(new Error('a direct connection was quicker'))
       // It may have opened in the same turn.
       relayed.then(
@@ -96,7 +96,7 @@ async function openRelayed(
 }
 
 async function open(dial: Dial, how: ConnectOptions, signal: AbortSignal): Promise<Connection> {
-  const { node, keyPair, peer, wayChanged } = dial
+  const { node, keyPair, peer, pathChanged } = dial
   const stream = node.connect(Buffer.from(peer, 'hex'), { keyPair, ...how })
   const abort = () => stream.destroy(signal.reason as Error)
   signal.addEventListener('abort', abort, { once: true })
@@ -105,7 +105,7 @@ async function open(dial: Dial, how: ConnectOptions, signal: AbortSignal): Promi
     failure ??= error
   })
   try {
-    const connection = await connectionOf(stream, node, wayChanged)
+    const connection = await connectionOf(stream, node, pathChanged)
     if (connection !== undefined) return connection
     signal.throwIfAborted()
     throw explained(failure)

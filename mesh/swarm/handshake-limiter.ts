@@ -1,17 +1,17 @@
-/** HyperDHT 6.34 keeps what it knows of a handshake, refused or not, for 10 s and bounds their number by nothing. */
+/** HyperDHT 6.34 keeps the state of every handshake for 10 s, even a refused one, and does not limit their number. */
 const windowMs = 10_000
 const maxHandshakes = 2048
-/** Through one rendezvous come the handshakes of all that are behind NATs. */
+/** The handshakes of all peers behind NATs can arrive through one rendezvous. */
 const maxHandshakesPerAddress = 512
 
-/** Bounds the handshakes that are looked at in ten seconds, in all and from one address; pure, time comes in. */
+/** Limits the handshakes per ten seconds, in total and per source address. Pure: the caller passes the time. */
 export class HandshakeLimiter {
   readonly #perAddress = new Map<string, number>()
   #count = 0
   #beganAtMs = Number.NEGATIVE_INFINITY
 
-  /** Whether there is room for one more; counts it. */
-  mayEnter(host: string, nowMs: number): boolean {
+  /** Whether one more handshake is allowed. If so, it is counted. */
+  tryAcquire(host: string, nowMs: number): boolean {
     if (nowMs - this.#beganAtMs >= windowMs) {
       this.#perAddress.clear()
       this.#count = 0

@@ -11,7 +11,9 @@ const maxBytes = 1200
 /** One of the two messages of a handshake. */
 export interface Ipv6Datagram {
   kind: (typeof kinds)[number]
-  /** Drawn by who asks, said back in the answer: who does not see the way between cannot answer instead. */
+  /**
+   * Chosen at random by the initiator and echoed in the response, so that an off-path attacker cannot forge a response.
+   */
   token: Buffer
   noise: Buffer
 }
@@ -24,7 +26,7 @@ export function encodeIpv6Datagram({ kind, token, noise }: Ipv6Datagram): Buffer
   return Buffer.concat([magic, Buffer.of(kinds.indexOf(kind)), token, noise])
 }
 
-/** Undefined for what is none. */
+/** Returns undefined if the datagram is not a handshake message. */
 export function decodeIpv6Datagram(datagram: Buffer): Ipv6Datagram | undefined {
   if (datagram.length <= headBytes || datagram.length > maxBytes) return undefined
   if (!datagram.subarray(0, magic.length).equals(magic)) return undefined
@@ -33,7 +35,7 @@ export function decodeIpv6Datagram(datagram: Buffer): Ipv6Datagram | undefined {
   return { kind, token: datagram.subarray(magic.length + 1, headBytes), noise: datagram.subarray(headBytes) }
 }
 
-/** What is said with the keys: at which stream id the sender listens. */
+/** Builds the Noise handshake message, whose payload is the sender's UDX stream id. */
 export function encodeStreamId(noise: NoiseWrap, id: number): Buffer {
   return noise.send({ error: 0, firewall: 0, udx: { reusableSocket: false, id, seq: 0 }, secretStream: {} })
 }

@@ -111,7 +111,7 @@ test.skipIf(!hasSix)('a port that is taken: one sentence', async () => {
   const { endpoint } = await node()
   const port = Number(endpoint.split(':').at(-1))
   const other = new Ipv6Transport({ keyPair: NoiseSecretStream.keyPair(), host: '::1', port, log: silentLogger })
-  const failure = other.start({ isAllowed: () => false, accept() {}, wayChanged() {} })
+  const failure = other.start({ isAllowed: () => false, accept() {}, pathChanged() {} })
   expect(await failure.catch((error: Error) => error.message)).toBe(
     `UDP port ${port} of ::1 is taken: choose another one`,
   )

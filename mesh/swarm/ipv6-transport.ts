@@ -21,10 +21,10 @@ import {
 const askEveryMs = 250
 const dialTimeoutMs = 10_000
 const maxAddresses = 8
-/** How long an answer is kept, to be given again: it may have been lost. */
+/** How long a response is cached for retransmission. */
 const answerKeptMs = 10_000
 
-interface SixOptions {
+interface Ipv6Options {
   keyPair: NoiseKeyPair
   /** IPv6 address to bind to; default all. */
   host?: string
@@ -34,17 +34,17 @@ interface SixOptions {
 }
 
 /**
- * Links over UDP between IPv6 addresses that are known: no NAT stands there, and the DHT cannot speak of them. One datagram
- * each way is HyperDHT's Noise handshake, then a UDX stream. Both ends dial from the port that they listen on, so that
- * firewalls which let answers in let both in.
+ * Links over UDP between known IPv6 addresses, where there is no NAT and which the DHT cannot represent. One datagram
+ * in each direction carries HyperDHT's Noise handshake, and a UDX stream follows. Both ends dial from their listening
+ * port, which opens stateful firewalls on both sides.
  */
 export class Ipv6Transport implements LinkTransport {
   readonly name = 'UDP over IPv6'
-  readonly #options: SixOptions
+  readonly #options: Ipv6Options
   readonly #udx = new UDX()
-  readonly #gate = new HandshakeLimiter()
+  readonly #limiter = new HandshakeLimiter()
   readonly #streams = new Set<NoiseSecretStream>()
-  /** What was answered, by the question. */
+  /** Cached responses, by request. */
   readonly #answers = new Map<string, Buffer>()
   /** Who waits for an answer, by token. */
   readonly #asking = new Map<string, (answer: Ipv6Datagram) => void>()
@@ -52,7 +52,7 @@ export class Ipv6Transport implements LinkTransport {
   #owner: LinkTransportOwner | undefined
   #nextStreamId = crypto.getRandomValues(new Uint32Array(1))[0]!
 
-  constructor(options: SixOptions) {
+  constructor(options: Ipv6Options) {
     this.#options = options
   }
 
@@ -61,7 +61,7 @@ export class Ipv6Transport implements LinkTransport {
     return this.#socket?.address()?.port ?? 0
   }
 
-  /** A host without IPv6 does without. Rejects when the port is taken. */
+  /** Does nothing on a host without IPv6. Rejects if the port is taken. */
   async start(owner: LinkTransportOwner): Promise<void> {
     const { host = '::', port = 0, log } = this.#options
     this.#owner = owner
@@ -82,7 +82,7 @@ export class Ipv6Transport implements LinkTransport {
 
   dial(peer: PeerKey, { udp }: PeerAddresses, signal: AbortSignal): Promise<Connection> | undefined {
     const socket = this.#socket
-    if (socket === undefined || !udp.some(mayBeSix)) return undefined
+    if (socket === undefined || !udp.some(mayBeIpv6)) return undefined
     const until = AbortSignal.any([signal, AbortSignal.timeout(dialTimeoutMs)])
     return firstToOpen({
       dials: this.#dials(socket, peer, udp),
@@ -102,7 +102,7 @@ export class Ipv6Transport implements LinkTransport {
   }
 
   async *#dials(socket: UDXSocket, peer: PeerKey, udp: string[]): AsyncGenerator<Dial<Connection>> {
-    const addresses = await resolveIpv6(udp.filter(mayBeSix))
+    const addresses = await resolveIpv6(udp.filter(mayBeIpv6))
     for (const address of addresses.slice(0, maxAddresses)) yield (signal) => this.#ask(socket, peer, address, signal)
   }
 
@@ -139,7 +139,7 @@ export class Ipv6Transport implements LinkTransport {
     else this.#asked(message, from)
   }
 
-  /** Nothing is said to who is not known here, and nothing is kept of it. */
+  /** An unknown peer gets no response, and no state is kept for it. */
   #asked({ token, noise }: Ipv6Datagram, from: Endpoint): void {
     const question = noise.toString('hex')
     const known = this.#answers.get(question)
@@ -147,7 +147,7 @@ export class Ipv6Transport implements LinkTransport {
       this.#socket!.trySend(known, from.port, from.host)
       return
     }
-    if (!this.#gate.mayEnter(from.host, performance.now())) return
+    if (!this.#limiter.tryAcquire(from.host, performance.now())) return
     const wrap = new NoiseWrap(this.#options.keyPair)
     const remoteId = decodeStreamId(wrap, noise)
     if (remoteId === undefined || !this.#owner!.isAllowed(wrap.remotePublicKey!.toString('hex'))) return
@@ -174,7 +174,7 @@ export class Ipv6Transport implements LinkTransport {
     return {
       stream,
       peer: stream.remotePublicKey.toString('hex'),
-      way: 'udp',
+      pathKind: 'udp',
       via: textOf(to),
       host: to.host,
       isInitiator,
@@ -182,7 +182,7 @@ export class Ipv6Transport implements LinkTransport {
   }
 }
 
-/** A name may have any address; what is IPv4 by its looks has none. */
-function mayBeSix(endpoint: string): boolean {
+/** False for an IPv4 literal. A host name may resolve to IPv6. */
+function mayBeIpv6(endpoint: string): boolean {
   return !/^[\d.]+:\d+$/.test(endpoint)
 }

@@ -45,7 +45,7 @@ beforeEach(async () => {
     },
     log: silentLogger,
   })
-  await member.start({ isAllowed: () => false, accept: () => peers++, wayChanged() {} })
+  await member.start({ isAllowed: () => false, accept: () => peers++, pathChanged() {} })
   closing.push(() => member.close())
 })
 afterEach(async () => {
@@ -54,7 +54,7 @@ afterEach(async () => {
 
 async function dialler(keyPair = HyperDHT.keyPair()): Promise<SwarmTransport> {
   const transport = new SwarmTransport({ keyPair, bootstrap: [], dht: 'none', host, isBrief: true, log: silentLogger })
-  await transport.start({ isAllowed: () => false, accept: ({ stream }) => stream.destroy(), wayChanged() {} })
+  await transport.start({ isAllowed: () => false, accept: ({ stream }) => stream.destroy(), pathChanged() {} })
   closing.push(() => transport.close())
   return transport
 }

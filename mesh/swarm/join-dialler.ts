@@ -33,7 +33,7 @@ export class SwarmJoinDialler implements JoinDialler {
 
   async dial(token: JoinToken, keys: ReturnType<typeof tokenKeyPair>, signal: AbortSignal): Promise<NoiseSecretStream> {
     const { dht, host, log, more } = this.#options
-    const { rendezvous } = token.ways
+    const { rendezvous } = token.endpoints
     const transport = new SwarmTransport({
       keyPair: keys,
       bootstrap: rendezvous,
@@ -46,7 +46,7 @@ export class SwarmJoinDialler implements JoinDialler {
       await transport.start({
         isAllowed: () => false,
         accept: ({ stream }) => stream.destroy(),
-        wayChanged() {},
+        pathChanged() {},
       })
       const dials = [...(more?.() ?? [])].map(([peer, addresses]): Dial<NoiseSecretStream> => {
         return (given) => transport.dial(peer, addresses, given)?.then(({ stream }) => stream)

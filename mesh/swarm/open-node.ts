@@ -54,7 +54,7 @@ const rendezvousPorts = 3
 export async function openNode(options: OpenNodeOptions): Promise<OpenNode> {
   if (options.publicHost !== undefined) return openPublic(options, options.publicHost, options.port)
   const { host, port, bootstrap, keyPair } = options
-  const udx = new UDX({ isBarred: options.isInside })
+  const udx = new UDX({ isBlocked: options.isInside })
   // A port given as a number would be one of six, and 0 HyperDHT's own.
   const range: [number, number] = [port, port === 0 ? 0 : port + 1]
   const node = new DhtNode({ host, port: range, anyPort: port === 0, bootstrap, keyPair, udx })
@@ -76,7 +76,7 @@ export async function openNode(options: OpenNodeOptions): Promise<OpenNode> {
 async function openPublic(options: OpenNodeOptions, publicHost: string, port: number): Promise<OpenNode> {
   const { host, bootstrap, keyPair, isAllowed, isInside, log } = options
   if (port === 0) throw new Error('a node with a public address needs a fixed UDP port')
-  const udx = new UDX({ isBarred: isInside })
+  const udx = new UDX({ isBlocked: isInside })
   const node = DhtNode.bootstrapper(port, publicHost, { host, bootstrap, keyPair, udx })
   await bind(node, host, port)
   options.bound?.(port)

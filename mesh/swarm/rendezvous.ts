@@ -79,7 +79,7 @@ export class Rendezvous {
 
   async #openNode(port: number): Promise<void> {
     const { host, address, bootstrap, isInside } = this.#options
-    const udx = new UDX({ isBarred: isInside })
+    const udx = new UDX({ isBlocked: isInside })
     const node = DhtNode.bootstrapper(port, address, { host, bootstrap, udx })
     try {
       await node.bind()

@@ -106,7 +106,7 @@ test('an unknown key is refused before it becomes a connection', async () => {
       return false
     },
     accept: ({ peer }) => accepted.push(peer),
-    wayChanged() {},
+    pathChanged() {},
   })
   closing.push(() => member.close())
   const stranger = await node([])
@@ -158,7 +158,7 @@ test('a port that is taken: one sentence', async () => {
   const keyPair = HyperDHT.keyPair()
   const { port } = a.transport
   const other = new SwarmTransport({ keyPair, bootstrap: [], dht: 'none', host: '127.0.0.1', port, log: silentLogger })
-  const failure = other.start({ isAllowed: () => false, accept() {}, wayChanged() {} })
+  const failure = other.start({ isAllowed: () => false, accept() {}, pathChanged() {} })
   expect(await failure.catch((error: Error) => error.message)).toMatch(`UDP port ${port} of 127.0.0.1 is taken`)
   await other.close()
 })

@@ -108,7 +108,7 @@ export class SwarmTransport implements LinkTransport {
   async #dial(peer: PeerKey, endpoints: string[], hints: Address[], outer: AbortSignal): Promise<Connection> {
     const late = AbortSignal.timeout(dialTimeoutMs)
     const signal = AbortSignal.any([outer, late])
-    await this.#dials.enter(1, signal)
+    await this.#dials.acquire(1, signal)
     try {
       const { node, relays } = await this.#node.opened
       if (node.firewalled && relays.choose() === null) {
@@ -117,9 +117,9 @@ export class SwarmTransport implements LinkTransport {
       const resolved = await resolveEndpoints(endpoints)
       const addresses = resolved.filter((address) => !isOwnSocket(address, this.port))
       const { keyPair } = this.#options
-      const wayChanged = (connection: Connection) => this.#wayChanged(connection)
-      const isRelayed = [...this.#connections].some((one) => one.peer === peer && one.way === 'relayed')
-      const dial = { node, relays, keyPair, peer, addresses, hints, isRelayed, signal, wayChanged }
+      const pathChanged = (connection: Connection) => this.#pathChanged(connection)
+      const isRelayed = [...this.#connections].some((one) => one.peer === peer && one.pathKind === 'relayed')
+      const dial = { node, relays, keyPair, peer, addresses, hints, isRelayed, signal, pathChanged }
       const { connection, direct } = await dialPeer(dial)
       this.#track(connection)
       if (direct !== undefined) {
@@ -134,7 +134,7 @@ export class SwarmTransport implements LinkTransport {
     } catch (error) {
       throw late.aborted ? new Error(`not reached in ${dialTimeoutMs / 1000} s`) : error
     } finally {
-      this.#dials.leave()
+      this.#dials.release()
     }
   }
 
@@ -142,7 +142,7 @@ export class SwarmTransport implements LinkTransport {
     this.#pendingHandshakes++
     const timer = setTimeout(() => stream.destroy(), handshakeTimeoutMs)
     try {
-      const connection = await connectionOf(stream, node, (changed) => this.#wayChanged(changed))
+      const connection = await connectionOf(stream, node, (changed) => this.#pathChanged(changed))
       if (connection === undefined) return
       this.#track(connection)
       const { guests } = this.#options
@@ -170,8 +170,8 @@ export class SwarmTransport implements LinkTransport {
     this.#node.noteSource(hostOf(connection.via))
   }
 
-  #wayChanged(connection: Connection): void {
+  #pathChanged(connection: Connection): void {
     this.#node.noteSource(hostOf(connection.via))
-    this.#owner!.wayChanged(connection)
+    this.#owner!.pathChanged(connection)
   }
 }

@@ -38,7 +38,7 @@ export class AnnouncedTopics {
 
   /** Announces the topics anew, again and again until nodes of the DHT have answered. */
   refresh(): Promise<void> {
-    this.#wanted.ring()
+    this.#wanted.notify()
     this.#announcing ??= this.#announce().finally(() => {
       this.#announcing = undefined
     })

@@ -24,7 +24,7 @@ export async function upgrade(
     }
     const pauseMs = pausesMs[Math.min(count, pausesMs.length - 1)]! * (0.8 + 0.4 * Math.random())
     await Promise.race([closed, pause(pauseMs)])
-    if (relayed.stream.destroying || relayed.way !== 'relayed') return
+    if (relayed.stream.destroying || relayed.pathKind !== 'relayed') return
     attempt = tryAgain()
   }
 }

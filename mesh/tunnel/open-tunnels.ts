@@ -63,7 +63,7 @@ class LinkTunnels implements Tunnels {
       opening: (stream, request) => void this.#opening(stream, request, peer),
     })
     this.#sessions.set(peer, session)
-    this.#sessionOpened.ring()
+    this.#sessionOpened.notify()
     return {
       received: (message) => session.receive(message),
       drained: () => session.drained(),

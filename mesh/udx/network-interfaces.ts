@@ -11,13 +11,13 @@ export interface NetworkInterface {
 
 const pollMs = 5000
 
-/** Without the addresses that `isBarred` tells. */
-export function listInterfaces(isBarred: (host: string) => boolean = () => false): NetworkInterface[] {
+/** Without the addresses that `isBlocked` matches. */
+export function listInterfaces(isBlocked: (host: string) => boolean = () => false): NetworkInterface[] {
   const found: NetworkInterface[] = []
   for (const [name, addresses] of Object.entries(networkInterfaces())) {
     for (const { address, family, internal } of addresses ?? []) {
       const host = address.split('%')[0]!
-      if (!isBarred(host)) found.push({ name, host, family: family === 'IPv4' ? 4 : 6, internal })
+      if (!isBlocked(host)) found.push({ name, host, family: family === 'IPv4' ? 4 : 6, internal })
     }
   }
   return found
@@ -26,15 +26,15 @@ export function listInterfaces(isBarred: (host: string) => boolean = () => false
 /** Emits `change` with the new list when addresses come or go; `close` after `destroy`. Iterates over the present list. */
 export class NetworkInterfaces extends EventEmitter {
   interfaces: NetworkInterface[]
-  readonly #isBarred: ((host: string) => boolean) | undefined
+  readonly #isBlocked: ((host: string) => boolean) | undefined
   #timer: ReturnType<typeof setInterval> | undefined
   #changes: NetworkChanges | undefined
   #destroying: Promise<void> | undefined
 
-  constructor(isBarred?: (host: string) => boolean) {
+  constructor(isBlocked?: (host: string) => boolean) {
     super()
-    this.#isBarred = isBarred
-    this.interfaces = listInterfaces(isBarred)
+    this.#isBlocked = isBlocked
+    this.interfaces = listInterfaces(isBlocked)
   }
 
   watch(): this {
@@ -69,7 +69,7 @@ export class NetworkInterfaces extends EventEmitter {
   }
 
   #look(): void {
-    const next = listInterfaces(this.#isBarred)
+    const next = listInterfaces(this.#isBlocked)
     if (signature(next) === signature(this.interfaces)) return
     this.interfaces = next
     this.emit('change', next)

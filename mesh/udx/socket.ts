@@ -12,7 +12,7 @@ export interface UDXSocketOptions {
 export interface SocketOwner {
   readonly counters: Counters
   /** Nothing is sent to that host, and nothing taken from it. */
-  isBarred(host: string): boolean
+  isBlocked(host: string): boolean
   /** Hands a datagram to the stream it is for; false when it is nobody's. */
   dispatch(socket: UDXSocket, datagram: Uint8Array, port: number, host: string, family: 4 | 6): boolean
 }
@@ -127,7 +127,7 @@ export class UDXSocket extends EventEmitter {
 
   /** For streams: the address was checked before, and a closing socket still carries what its streams have to say. */
   transmit(datagram: Uint8Array, port: number, host: string, ttl = 0): void {
-    if (this.udx.isBarred(host)) return
+    if (this.udx.isBlocked(host)) return
     this.counters.sent(datagram.length)
     this.udx.counters.sent(datagram.length)
     this.#socket?.send(datagram, port, host, ttl)
@@ -135,7 +135,7 @@ export class UDXSocket extends EventEmitter {
 
   /** The same for several. */
   transmitAll(datagrams: readonly Uint8Array[], port: number, host: string): void {
-    if (this.udx.isBarred(host)) return
+    if (this.udx.isBlocked(host)) return
     for (const { length } of datagrams) {
       this.counters.sent(length)
       this.udx.counters.sent(length)
@@ -194,7 +194,7 @@ export class UDXSocket extends EventEmitter {
       { ipv6Only, reuseAddress },
       {
         datagram: (bytes, fromPort, fromHost, family) => {
-          if (this.udx.isBarred(fromHost)) return
+          if (this.udx.isBlocked(fromHost)) return
           this.counters.received(bytes.length)
           this.udx.counters.received(bytes.length)
           if (this.udx.dispatch(this, bytes, fromPort, fromHost, family)) return

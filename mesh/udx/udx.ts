@@ -13,7 +13,7 @@ export interface UDXOptions {
    * Hosts that nothing is sent to and nothing is taken from, however they are learnt, and addresses of this machine that
    * are not told. Asked for each datagram.
    */
-  isBarred?(host: string): boolean
+  isBlocked?(host: string): boolean
 }
 
 /** Streams that are over and still answer; more than this and the oldest are forgotten. */
@@ -27,13 +27,13 @@ export class UDX implements StreamOwner {
 
   readonly counters = new Counters()
   readonly packetsDroppedByKernel = -1
-  readonly isBarred: (host: string) => boolean
+  readonly isBlocked: (host: string) => boolean
   readonly #streams = new Map<number, UDXStream>()
   /** The final acknowledgements of streams that are done, by id. */
   readonly #timeWait = new Map<number, Uint8Array>()
 
-  constructor({ isBarred = () => false }: UDXOptions = {}) {
-    this.isBarred = isBarred
+  constructor({ isBlocked = () => false }: UDXOptions = {}) {
+    this.isBlocked = isBlocked
   }
 
   get bytesTransmitted(): number {
@@ -63,11 +63,11 @@ export class UDX implements StreamOwner {
   }
 
   networkInterfaces(): NetworkInterface[] {
-    return listInterfaces(this.isBarred)
+    return listInterfaces(this.isBlocked)
   }
 
   watchNetworkInterfaces(onchange?: (interfaces: NetworkInterface[]) => void): NetworkInterfaces {
-    const watcher = new NetworkInterfaces(this.isBarred)
+    const watcher = new NetworkInterfaces(this.isBlocked)
     if (onchange !== undefined) watcher.on('change', onchange)
     return watcher.watch()
   }

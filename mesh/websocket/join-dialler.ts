@@ -17,7 +17,7 @@ export class WebSocketJoinDialler implements JoinDialler {
 
   dial(token: JoinToken, keys: ReturnType<typeof tokenKeyPair>, signal: AbortSignal): Promise<NoiseSecretStream> {
     const clusterKey = Buffer.from(token.clusterKey, 'hex')
-    const endpoints = new Set([...token.ways.members, ...this.#more()])
+    const endpoints = new Set([...token.endpoints.members, ...this.#more()])
     const dials = [...endpoints].map((endpoint): Dial<NoiseSecretStream> => {
       return (given) => dialWebSocket(`ws://${endpoint}${joinPath}`, keys, clusterKey, dialTimeoutMs, given)
     })

@@ -190,7 +190,7 @@ describe('who does not get in is told why, and changes nothing', () => {
 
   test('nobody answers: it goes on trying, and says so once', async () => {
     const token = parseToken(await member.token())
-    const nowhere = formatToken({ ...token, ways: { members: ['127.0.0.1:1'], rendezvous: [] } })
+    const nowhere = formatToken({ ...token, endpoints: { members: ['127.0.0.1:1'], rendezvous: [] } })
     const said: string[] = []
     const log = { ...silentLogger, warn: (message: string) => said.push(message) }
     const enough = new AbortController()

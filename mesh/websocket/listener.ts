@@ -48,7 +48,7 @@ const maxHandshakeBytes = 4096
 interface SocketData {
   /** The address it came from. */
   from: string
-  door: PathHandler
+  handler: PathHandler
   stream?: WebSocketStream
   /** What came before the handshake was done. */
   handshakeBytes: number
@@ -76,7 +76,7 @@ export class WebSocketListener {
       tls: options.tls && { cert: options.tls.certificatePem, key: options.tls.keyPem },
       fetch: (request, server) => this.#upgrade(request, server),
       websocket: {
-        data: { door: options, from: '', handshakeBytes: 0 },
+        data: { handler: options, from: '', handshakeBytes: 0 },
         maxPayloadLength: maxMessageBytes,
         backpressureLimit: maxUnsentBytes,
         idleTimeout: 120,
@@ -98,16 +98,16 @@ export class WebSocketListener {
 
   #upgrade(request: Request, server: Server<SocketData>): Response | undefined {
     const { pathname } = new URL(request.url)
-    const door = { [peerPath]: this.#options, [joinPath]: this.#options.guests }[pathname]
-    if (door === undefined) return refusal(404, 'not found')
+    const handler = { [peerPath]: this.#options, [joinPath]: this.#options.guests }[pathname]
+    if (handler === undefined) return refusal(404, 'not found')
     const from = server.requestIP(request)?.address ?? ''
-    if (door === this.#options && this.#options.isInside?.(from)) {
+    if (handler === this.#options && this.#options.isInside?.(from)) {
       return refusal(403, 'links are not carried over the mesh itself')
     }
     if (!this.#handshakes.makeRoom(from, (evicted) => evicted.destroy())) {
       return refusal(503, 'too many connections are being opened')
     }
-    if (server.upgrade(request, { data: { door, from, handshakeBytes: 0 } })) return undefined
+    if (server.upgrade(request, { data: { handler, from, handshakeBytes: 0 } })) return undefined
     return refusal(426, 'a WebSocket is expected here')
   }
 
@@ -121,16 +121,16 @@ export class WebSocketListener {
       close: () => socket.close(1000),
     })
     socket.data.stream = stream
-    const { door, from } = socket.data
+    const { handler, from } = socket.data
     this.#handshakes.add(from, stream)
-    const noise = new NoiseSecretStream(false, stream, { pattern: 'IK', keyPair: door.keyPair })
+    const noise = new NoiseSecretStream(false, stream, { pattern: 'IK', keyPair: handler.keyPair })
     const timer = setTimeout(() => noise.destroy(), this.#options.handshakeTimeoutMs ?? 5000)
     // Whoever knocks with garbage is nobody's error; a link's own listener comes with accept().
     noise.on('error', () => {})
     noise.opened.then((opened) => {
       clearTimeout(timer)
       this.#handshakes.delete(stream)
-      if (opened) this.#admit(noise, door, from)
+      if (opened) this.#admit(noise, handler, from)
     })
   }
 
@@ -147,9 +147,9 @@ export class WebSocketListener {
     stream.received(message)
   }
 
-  #admit(noise: NoiseSecretStream, door: PathHandler, from: string): void {
-    if (door.isAllowed(noise.remotePublicKey)) {
-      door.accept(noise, from)
+  #admit(noise: NoiseSecretStream, handler: PathHandler, from: string): void {
+    if (handler.isAllowed(noise.remotePublicKey)) {
+      handler.accept(noise, from)
       return
     }
     this.#options.log.debug('a WebSocket with an unknown key was refused', {

@@ -100,7 +100,7 @@ export class WebSocketTransport implements LinkTransport {
     // Until the links have listeners of their own.
     stream.on('error', () => {})
     const { isInitiator, remotePublicKey } = stream
-    return { stream, peer: remotePublicKey.toString('hex'), way: 'websocket', via, host, isInitiator }
+    return { stream, peer: remotePublicKey.toString('hex'), pathKind: 'websocket', via, host, isInitiator }
   }
 }
 

@@ -45,15 +45,18 @@ describe('a cluster behind NATs', () => {
       return tokens.some(({ fault }) => fault.includes('expired'))
     })
     const cut = 'the join token is cut or was changed on its way: copy it again, whole'
-    const { clusterKey, secret, ways } = parseToken(good)
+    const { clusterKey, secret, endpoints: ways } = parseToken(good)
     const cases: [string, string][] = [
       ['hello', 'that is no join token (they begin with skein1.): make one by skein token create on a member'],
       ['skein1.hello', cut],
       [good.slice(0, -3), cut],
       [revoked, 'the token was revoked: make a new one by skein token create'],
       [expired, 'make a new one by skein token create'],
-      [formatToken({ clusterKey, secret: '00'.repeat(16), ways }), 'a member answered and does not know the token'],
-      [formatToken({ clusterKey: otherKey, secret, ways }), 'is not of the cluster that gave the token'],
+      [
+        formatToken({ clusterKey, secret: '00'.repeat(16), endpoints: ways }),
+        'a member answered and does not know the token',
+      ],
+      [formatToken({ clusterKey: otherKey, secret, endpoints: ways }), 'is not of the cluster that gave the token'],
     ]
     for (const [token, message] of cases) expect(await refusal(second, 's2', token)).toContain(message)
     expect(await first.nodeNames()).toEqual(['s1'])
@@ -148,8 +151,8 @@ describe('a cluster behind NATs', () => {
 
   test("a member that is told another cluster's token goes into no other cluster", async () => {
     await third.end('SIGTERM')
-    const { secret, ways } = parseToken(await second.token())
-    const args = ['--join', formatToken({ clusterKey: otherKey, secret, ways })]
+    const { secret, endpoints: ways } = parseToken(await second.token())
+    const args = ['--join', formatToken({ clusterKey: otherKey, secret, endpoints: ways })]
     const begun = await third.skein(['start', '--data-dir', third.dataDirectory, ...args], { timeoutMs: 30_000 })
     expect(begun.stderr.trim().split('\n').at(-1)).toContain(
       "this node is in cluster skein already, and the token of --join is another cluster's",

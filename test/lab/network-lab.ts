@@ -87,11 +87,11 @@ export class NetworkLab {
   }
 
   /** Starts the network of every node; resolves when all are up. */
-  async start(forcedWay?: TransportKind): Promise<void> {
-    await Promise.all(this.nodes.map((one) => this.startNode(one.number, forcedWay)))
+  async start(forcedTransport?: TransportKind): Promise<void> {
+    await Promise.all(this.nodes.map((one) => this.startNode(one.number, forcedTransport)))
   }
 
-  async startNode(number: number, forcedWay?: TransportKind): Promise<void> {
+  async startNode(number: number, forcedTransport?: TransportKind): Promise<void> {
     const { node } = this.nodes[number - 1]!
     const linkAddresses = Object.fromEntries(this.nodes.map((one) => [one.number, `10.99.0.${one.number}`]))
     const ownAddresses = Object.fromEntries(
@@ -102,7 +102,7 @@ export class NetworkLab {
     )
     const directory = joinPath(this.#directory, `n${number}`)
     const reflectors = this.#rendezvous === undefined ? [] : [this.#rendezvousAddress]
-    const options: NetworkNodeOptions = { number, linkAddresses, ownAddresses, forcedWay, directory, reflectors }
+    const options: NetworkNodeOptions = { number, linkAddresses, ownAddresses, forcedTransport, directory, reflectors }
     const script = new URL('network-node.ts', import.meta.url).pathname
     const command = ['nsenter', `--net=/run/netns/${node.name}`, process.execPath, script, JSON.stringify(options)]
     const stderr = process.env.SHOW_LOGS ? ('inherit' as const) : ('ignore' as const)

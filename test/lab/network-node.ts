@@ -32,7 +32,7 @@ export interface NetworkNodeOptions {
   linkAddresses: Record<number, string>
   /** Of those nodes that see an address of their own on the wire: as their Node objects say. */
   ownAddresses: Record<number, string>
-  forcedWay?: TransportKind
+  forcedTransport?: TransportKind
   directory: string
   reflectors: string[]
 }
@@ -95,7 +95,7 @@ async function isolate(): Promise<void> {
 }
 
 const options = JSON.parse(process.argv[2]!) as NetworkNodeOptions
-const { number, linkAddresses, ownAddresses, forcedWay, directory, reflectors } = options
+const { number, linkAddresses, ownAddresses, forcedTransport, directory, reflectors } = options
 const numbers = Object.keys(linkAddresses).map(Number)
 const listen = { host: linkAddresses[number]!, port }
 const transport = new WebSocketTransport({ keyPair: keyPairOf(number), listen, log })
@@ -131,13 +131,13 @@ const network = await startNetwork({
   clock: systemClock,
   log,
   links: networkLinks,
-  forcedWay,
+  forcedTransport,
   reflectors,
 })
 say('ready')
 for await (const line of createInterface({ input: process.stdin })) {
   if (line === 'isolate') await isolate()
-  say(JSON.stringify([...network.ways()]))
+  say(JSON.stringify([...network.transports()]))
 }
 await network.stop()
 await links.close()

@@ -30,7 +30,7 @@ const consensus = new Consensus({
   clock: systemClock,
   logger: silentLogger,
   leadershipChanged: ({ leader, term }) => say({ leader, term }),
-  rules: { newcomerMs: 0 },
+  rules: { probationMs: 0 },
 })
 links.connect()
 const log = await consensus.open(number === 0)

@@ -31,7 +31,7 @@ export function queueMetrics(): MetricSample[] {
     ...ofAll('workqueue_adds_total', 'Keys that were queued.', 'counter', 'adds'),
     ...ofAll('workqueue_retries_total', 'Keys whose work failed.', 'counter', 'retries'),
     ...ofAll('workqueue_depth', 'Keys that wait for their turn.', 'gauge', 'depth'),
-    ...waits.figures(),
-    ...works.figures(),
+    ...waits.samples(),
+    ...works.samples(),
   ]
 }

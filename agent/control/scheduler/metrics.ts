@@ -46,6 +46,6 @@ export function recordAttempt(pod: Pod, result: 'scheduled' | 'unschedulable' | 
 }
 
 export const schedulerMetrics = (): MetricSample[] => [
-  ...[algorithm, attempts, pods].flatMap((one) => one.figures()),
+  ...[algorithm, attempts, pods].flatMap((one) => one.samples()),
   ...attempts.counts('scheduler_schedule_attempts_total', 'Attempts to schedule a pod, by their result.'),
 ]

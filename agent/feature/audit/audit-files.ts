@@ -91,7 +91,7 @@ export class AuditFiles implements AuditLog {
         (error: Error) => this.#failed(error, lines.length),
       )
       for (const { told } of lines) told(isWritten)
-      this.#grown.ring()
+      this.#grown.notify()
     }
     // At once: who is told of a written line may have the next.
     this.#writing = undefined

@@ -2,21 +2,24 @@ import type { Namespace, Node, Pod } from '../../../api/schema/generated/types/c
 import { grantsOf } from '../../../api/schema/service/port-grants.ts'
 import { type Cidr, contains, formatAddress, parseAddress, parseCidr } from './address.ts'
 
-/** This host in every spelling, link-local (where clouds keep their machines' credentials), multicast and above. */
+/**
+ * Loopback and unspecified addresses, link-local addresses (cloud metadata services), multicast and reserved ranges.
+ */
 const special = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3', '::/8', 'fe80::/10', 'ff00::/8'].map(
   parseCidr,
 )
 
 export interface EgressFacts {
-  /** Absent where a connection to a Service does no harm. */
+  /** Absent if connections to Services are allowed. */
   serviceCidr?: string
   /** Every address of this host. */
   hostAddresses: readonly string[]
 }
 
 /**
- * Where a node may connect to on behalf of a namespace: for the proxy, published ports, probes and hooks. These connections
- * start in the node's own network, past the host's firewall, and an EndpointSlice or a probe can name any address.
+ * Decides which addresses a node may connect to on behalf of a namespace: for the proxy, published ports, probes and
+ * hooks. These connections start in the host's network namespace and bypass its firewall, and an EndpointSlice or a
+ * probe can name any address.
  */
 export class EgressFilter {
   readonly #pods: readonly Pod[]
@@ -43,7 +46,9 @@ export class EgressFilter {
     }
   }
 
-  /** A node's address is for a namespace that was granted it, or has a pod in that node's network and so is there already. */
+  /**
+   * A namespace may use a node's address only if it was granted that address or already runs a hostNetwork pod there.
+   */
   allows(namespace: string, text: string): boolean {
     const address = parseAddress(text)
     if (!address || formatAddress(address) !== text) return false

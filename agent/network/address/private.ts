@@ -13,10 +13,10 @@ const privateNetworks = [
   '::1/128',
 ].map(parseCidr)
 
-/** Whether the address means something inside one private network only, so that nobody on the internet sends from it. */
+/** Whether the address is private, so that it cannot be the source of a packet from the internet. */
 export const isPrivate = (address: Address): boolean => privateNetworks.some((network) => contains(network, address))
 
 const notForHosts = ['0.0.0.0/8', '127.0.0.0/8', '224.0.0.0/3', '::/8', 'fe80::/10', 'ff00::/8'].map(parseCidr)
 
-/** Whether a host can be given the address for others to reach it there. */
+/** Whether the address can be assigned to a host and reached by others. */
 export const isAssignable = (address: Address): boolean => !notForHosts.some((network) => contains(network, address))

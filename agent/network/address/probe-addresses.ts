@@ -7,8 +7,8 @@ export const probePort = 28460
 export const clientByte = 255
 
 /**
- * Where a node's probes stand. The first and the last address of its /24 are never given to a pod, and work like any other
- * because every pod is routed as a single address. The gateway is the host's end of every pod's device.
+ * The addresses of a node's probes. The first and last address of its /24 are never assigned to a pod, and are usable
+ * because each pod has a host route. The gateway is the host side of every pod's veth pair.
  */
 export function probeAddresses(podCidr: string): { target: string; gateway: string; client: string } {
   const { address } = parseCidr(podCidr)

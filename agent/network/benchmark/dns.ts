@@ -18,7 +18,7 @@ export interface DnsMeasurements {
   queriesPerCpuSecond: number
 }
 
-/** dnsperf asks for services as fast as it is answered by a server that has one core for itself. */
+/** Runs dnsperf at full speed against a server that has one core to itself. */
 export async function measureDns(seconds: number): Promise<DnsMeasurements> {
   const directory = mkdtempSync(join(tmpdir(), 'skein-bench-dns-'))
   const port = 20_000 + (process.pid % 10_000)

@@ -58,7 +58,7 @@ export async function measurePolicies(pods: number, policies: number, changes: n
   const namespace = new Namespace('bench')
   const node = await PolicyBenchmarkNode.open(namespace, 0)
   try {
-    const figures: PolicyMeasurements = { wholeMs: 0, podChangesMs: [], policyChangesMs: [] }
+    const metrics: PolicyMeasurements = { wholeMs: 0, podChangesMs: [], policyChangesMs: [] }
     const { table } = node.rules
     const timed = async (change: () => void) => {
       const start = performance.now()
@@ -66,22 +66,22 @@ export async function measurePolicies(pods: number, policies: number, changes: n
       await node.rules.apply()
       return performance.now() - start
     }
-    figures.wholeMs = await timed(() => node.fill(pods, policies))
+    metrics.wholeMs = await timed(() => node.fill(pods, policies))
     for (let turn = 1; turn <= changes; turn++) {
       const index = podsANode + ((turn * 7919) % (pods - podsANode))
-      figures.podChangesMs.push(await timed(() => table.setPod(`${index}`, pod(index, 0, turn))))
+      metrics.podChangesMs.push(await timed(() => table.setPod(`${index}`, pod(index, 0, turn))))
       const changed = (turn * 7919) % policies
       const change = () => table.setPolicy(`${changed}`, readPolicy(policy(changed, turn)))
-      figures.policyChangesMs.push(await timed(change))
+      metrics.policyChangesMs.push(await timed(change))
     }
-    return figures
+    return metrics
   } finally {
     await node.close()
     namespace.remove()
   }
 }
 
-/** A node whose pods are held to policies. */
+/** A node whose pods have network policies. */
 export class PolicyBenchmarkNode {
   readonly rules: PolicyRules
   readonly #nftables: Nftables

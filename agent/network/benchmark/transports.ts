@@ -8,7 +8,7 @@ import { join, Namespace } from '../test/namespace.ts'
 import { Tunnel } from '../tunnel/tunnel.ts'
 import { PolicyBenchmarkNode } from './policies.ts'
 
-/** `plain`: a route made by hand, as a measure for the one that Skein makes. */
+/** `plain` is a route added with `ip route`, the baseline for the route that Skein adds. */
 export type TransportName = 'plain' | 'route' | 'vxlan' | 'tunnel'
 
 export interface Load {
@@ -20,7 +20,7 @@ export interface Load {
 
 export interface TransportMeasurements {
   gbitPerSecond: number
-  /** CPU seconds of the whole machine for each Gbit: truthful only where nothing else runs. */
+  /** CPU seconds of the whole machine per Gbit. Accurate only on an otherwise idle machine. */
   cpuSecondsAGbit: number
 }
 
@@ -32,16 +32,16 @@ interface Host {
 
 const log = { ...silentLogger, error: console.error }
 const basePort = 7100
-/** How long it takes until what the threads run is compiled. */
+/** Time for the JIT to compile the threads' code. */
 export const warmUpSeconds = 3
 
-/** Of which most is measured. */
+/** Length of one on or off period. The first 80% of it are measured. */
 const turnMs = 500
 
-/** By a node's wire to the other. */
+/** Bytes that a node has received from the other node. */
 const receivedBytes = (node: Namespace): number => Number(/eth0: *(\d+)/.exec(node.sh('cat /proc/net/dev'))![1])
 
-/** Two hosts with a wire between them, and a pod on each; packets go one way at a time. */
+/** Two connected hosts with one pod each. Measures one transport at a time. */
 export class TransportBenchmark {
   readonly #hosts: Host[]
   readonly #policed: PolicyBenchmarkNode[] = []
@@ -62,11 +62,11 @@ export class TransportBenchmark {
     join([one.node, 'eth0', '192.168.1.1/24'], [two.node, 'eth0', '192.168.1.2/24'])
   }
 
-  async use(way: TransportName): Promise<void> {
+  async use(transport: TransportName): Promise<void> {
     await this.#end()
     const secret = crypto.getRandomValues(new Uint8Array(32))
     const parts = this.#hosts.map((host) =>
-      way === 'plain' ? plainRoute(host) : host.node.enter(() => connect(host.number, way, secret)),
+      transport === 'plain' ? plainRoute(host) : host.node.enter(() => connect(host.number, transport, secret)),
     )
     this.#end = async () => {
       for (const stop of parts) await stop()
@@ -74,7 +74,7 @@ export class TransportBenchmark {
     await this.#run({ protocol: 'tcp', flows: 1, lossPercent: 0 }, warmUpSeconds)
   }
 
-  /** Holds both pods to so many policies; gives what turns them off and on. */
+  /** Applies this many network policies to both pods. Returns a function that turns the policies off and on. */
   async police(pods: number, policies: number): Promise<(areActing: boolean) => Promise<void>> {
     for (const { number, node } of this.#hosts) {
       const policed = await PolicyBenchmarkNode.open(node, number)
@@ -87,8 +87,8 @@ export class TransportBenchmark {
   }
 
   /**
-   * Gbit/s of one TCP flow while something is turned on and off, in pairs that begin with either: what a machine does
-   * beside changes from one second to the next.
+   * Gbit/s of one TCP flow while something is turned on and off. The order within pairs alternates, because the
+   * machine's background load changes from second to second.
    */
   async measureInTurns(
     pairs: number,
@@ -131,7 +131,7 @@ export class TransportBenchmark {
   }
 }
 
-/** Gbit/s of a run while packets that come to a node by a device are lost as the load says. */
+/** Measures Gbit/s while the device drops `lossPercent` of the packets that it receives. */
 export async function measureUnderLoss(
   node: Namespace,
   device: string,
@@ -145,7 +145,7 @@ export async function measureUnderLoss(
     node.sh('nft add chain ip loss c { type filter hook prerouting priority -300 \\; }')
     node.sh(`nft add rule ip loss c iifname ${device} numgen random mod 1000 \\< ${lossPercent * 10} drop`)
   }
-  // On a wire each datagram is lost alone; here the kernel would pass on dozens of them as one.
+  // Turn off segmentation offload, so that single datagrams are lost as on a real network and not dozens at once.
   for (const one of nodes) one.sh(`ip link set ${device} gso_max_segs ${lossPercent > 0 ? 1 : 65_535}`)
   const before = machineCpuSeconds()
   const gbitPerSecond = await run()
@@ -154,7 +154,9 @@ export async function measureUnderLoss(
   return { gbitPerSecond, cpuSecondsAGbit: cpuSeconds / (gbitPerSecond * seconds) }
 }
 
-/** Gbit/s from one pod to another, by iperf3: again where its start was lost, since it sends that but once over UDP. */
+/**
+ * Gbit/s from one pod to another, measured with iperf3. Retries, because iperf3 sends its UDP start message only once.
+ */
 export async function transferRate(
   from: Namespace,
   to: Namespace,
@@ -198,16 +200,18 @@ function plainRoute({ number, node }: Host): () => Promise<void> {
   return async () => void node.sh(`ip route del 10.42.${other}.0/24`)
 }
 
-/** Connects a host, in whose namespace this runs, to the other by one way; returns what ends it. */
-function connect(number: number, way: Exclude<TransportName, 'plain'>, secret: Uint8Array): () => Promise<void> {
+/**
+ * Connects the current namespace's host to the other host over one transport. Returns a function that disconnects it.
+ */
+function connect(number: number, transport: Exclude<TransportName, 'plain'>, secret: Uint8Array): () => Promise<void> {
   const other = 3 - number
   const cidrs = [`10.42.${other}.0/24`, `10.44.0.${other}/32`]
-  if (way !== 'tunnel') {
+  if (transport !== 'tunnel') {
     const routes = new PeerRoutes({ nodeAddress: addressOf(`10.44.0.${number}`), instance: 'bench', log })
     const outerAddresses = [addressOf(`192.168.1.${other}`)]
     const podCidrs = [parseCidr(cidrs[0]!)]
     const peer = { name: 'other', nodeAddress: addressOf(`10.44.0.${other}`), podCidrs, outerAddresses }
-    routes.set([peer], new Map([['other', chooseUnprobedTransport(peer, routes.networks(), way)!]]))
+    routes.set([peer], new Map([['other', chooseUnprobedTransport(peer, routes.networks(), transport)!]]))
     return async () => {
       routes.set([], new Map())
       routes.close()
@@ -225,7 +229,7 @@ function connect(number: number, way: Exclude<TransportName, 'plain'>, secret: U
   return () => tunnel.stop()
 }
 
-/** Busy seconds of all processors since the start. */
+/** Busy seconds of all CPUs since boot. */
 function machineCpuSeconds(): number {
   const [, user, nice, system, , , irq, softIrq] = readFileSync('/proc/stat', 'utf8')
     .split('\n')[0]!

@@ -2,27 +2,27 @@ import type { Pod, PodStatus, Service } from '../../../api/schema/generated/type
 import type { Endpoint, EndpointSlice } from '../../../api/schema/generated/types/discovery-v1.ts'
 import { familyOf, parseAddress } from '../address/address.ts'
 
-/** What the worker of this node says of one pod; undefined once it has forgotten it. */
+/** Receives a pod's status from this node's worker, and undefined once the worker has forgotten the pod. */
 export type PodStatusListener = (pod: Pod, status: PodStatus | undefined) => void
 
 /**
- * This node's pods as its own worker knows them: without a majority nobody can write what became of them, and their
- * services have to follow them all the same.
+ * The status of this node's pods as the local worker reports it. Without a quorum the status cannot be written to the
+ * API, but Services must still follow the pods.
  */
 export class LocalPods {
   /** By uid. */
   readonly #statuses = new Map<string, PodStatus>()
-  /** Uids by the addresses that pods have now: after a reboot these are others than the cluster knows. */
+  /** Pod uids by current address. After a reboot these addresses differ from those in the API. */
   readonly #holders = new Map<string, string>()
 
-  /** Uids and addresses of pods whose services have to look again. */
+  /** Records a status. Returns the pod uids and addresses whose Services must be recomputed. */
   tell(pod: Pod, status: PodStatus | undefined): string[] {
     const uid = pod.metadata!.uid!
     const before = this.#statuses.get(uid)
     if (essenceOf(before) === essenceOf(status)) return []
     const [left, held] = [before, status].map((one) => (one === undefined || isOver(one) ? [] : addressesOf(one)))
     for (const address of left!) if (this.#holders.get(address) === uid) this.#holders.delete(address)
-    // Pods of the host's network have its address.
+    // A hostNetwork pod has the host's address.
     if (!pod.spec?.hostNetwork) for (const address of held!) this.#holders.set(address, uid)
     if (status === undefined) this.#statuses.delete(uid)
     else this.#statuses.set(uid, status)
@@ -76,6 +76,6 @@ const addressesOf = ({ podIP, podIPs }: PodStatus): string[] =>
 const isReady = ({ conditions }: PodStatus): boolean =>
   conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false
 
-/** What services depend on. */
+/** The parts of a status that Services depend on. */
 const essenceOf = (status: PodStatus | undefined): string =>
   status === undefined ? '' : `${status.phase} ${isReady(status)} ${addressesOf(status)}`

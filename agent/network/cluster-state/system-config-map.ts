@@ -5,7 +5,7 @@ import { configmaps } from '../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 
-/** Tells each state of one ConfigMap of kube-system; undefined when it is deleted. */
+/** Reports every state of one ConfigMap in kube-system, and undefined when it is deleted. */
 export function watchSystemConfigMap(
   { client, log }: { client: Client; log: Logger },
   name: string,

@@ -7,11 +7,11 @@ import { findProgram, output } from './program.ts'
 export interface FoundChain {
   hook: Hook
   chain: HostChain
-  /** Those that packets may come to from it, by name. */
+  /** The chains that packets can jump to from this chain, by name. */
   others: Map<string, HostChain>
 }
 
-/** What a `list` command of nft says, as JSON. */
+/** Runs an nft `list` command and returns its JSON output. */
 export type List = (command: string) => Promise<string>
 
 export const legacyName = 'iptables-legacy'
@@ -27,8 +27,8 @@ export interface NftablesChain extends FoundChain {
 const firewalldTransient = 'firewalld_policy_drop'
 
 /**
- * The chains of others in nftables, iptables' among them. `mark` is the comment of one's own rules. A table that cannot be
- * read does not hide the others: `unread` has a sentence for each.
+ * Finds other programs' filter chains in nftables, including those of iptables-nft. `mark` is the comment on Skein's
+ * own rules. A table that cannot be read is reported in `unread` and does not hide the other tables.
  */
 export async function nftablesChains(list: List, mark: string): Promise<{ chains: NftablesChain[]; unread: string[] }> {
   const listing = await list('list chains')
@@ -58,7 +58,7 @@ export async function nftablesChains(list: List, mark: string): Promise<{ chains
 export const firewalldTable = (chains: NftablesChain[]): Map<string, HostChain> | undefined =>
   chains.find(({ owner }) => owner === 'firewalld')?.others
 
-/** Whether somebody uses the older iptables in this network. */
+/** Whether iptables-legacy is in use in this network namespace. */
 export function hasLegacyRules(): boolean {
   try {
     return readFileSync('/proc/thread-self/net/ip_tables_names', 'utf8').split('\n').includes('filter')
@@ -67,7 +67,7 @@ export function hasLegacyRules(): boolean {
   }
 }
 
-/** `iptables` itself is the older one on some hosts. Throws when there is none. */
+/** Finds iptables-legacy, which some hosts install as `iptables`. Throws if there is none. */
 export async function legacyProgram(): Promise<string> {
   const legacy = findProgram(legacyName)
   if (legacy !== null) return legacy

@@ -1,11 +1,11 @@
 import { contains, parseCidr } from '../address/address.ts'
 
-/** Where packets are asked for: on their way through this host, and to it. */
+/** The netfilter hooks for forwarded packets and for packets to this host. */
 export type Hook = 'forward' | 'input'
 
 export const hooks: readonly Hook[] = ['forward', 'input']
 
-/** What the host's firewall must let through: packets for which all of these hold. */
+/** Traffic that the host's firewall must accept: packets that match all of these fields. */
 export interface AllowRule {
   /** Networks or addresses. */
   source?: string
@@ -18,27 +18,27 @@ export interface AllowRule {
 export interface HostRule {
   /** By which it is named in commands. */
   id: string
-  /** Of rules without a condition: what becomes of every packet that comes to it. */
+  /** For a rule without conditions: its verdict on every packet. */
   always?: 'refused' | 'passed' | { jump: string } | { goto: string }
   /** Some packets go back from here to where the chain was jumped to. */
   mayReturn?: boolean
-  /** Of rules that accept, with no other conditions than those of a passage. */
+  /** For an accept rule whose conditions fit an `AllowRule`. */
   accepts?: AllowRule
-  /** Of rules that jump, with no other conditions than those of a passage. */
-  jumps?: { passage: AllowRule; to: string }
-  /** Of rules that Skein made: what they let through, as `textOf` says it. */
+  /** For a jump rule whose conditions fit an `AllowRule`. */
+  jumps?: { allowRule: AllowRule; to: string }
+  /** For a rule that Skein added: the traffic that it accepts, as `textOf` formats it. */
   own?: string
 }
 
 export interface HostChain {
   /** As people name it, and as rules that jump to it do. */
   name: string
-  /** What its policy does with packets that come to its end. */
+  /** Whether the chain's policy drops the packets that reach its end. */
   refusesRest: boolean
   rules: HostRule[]
 }
 
-/** The same text for the same passage. */
+/** A canonical text for an allow rule. */
 export const textOf = ({ source, destination, protocol, port }: AllowRule): string =>
   [source && `from ${source}`, destination && `to ${destination}`, protocol, port]
     .filter((part) => part !== undefined && part !== '')
@@ -53,13 +53,13 @@ export interface Placement {
 }
 
 /**
- * How passages get through a chain: an accept in another table cannot undo a drop, so that they stand in the chain that
- * drops, as its last exceptions, behind whatever else the host's own rules refuse. A chain that refuses nothing needs none.
+ * Plans where to put the allow rules in a chain. An accept in another table cannot undo a drop, so the rules go into
+ * the chain that drops, after the host's own specific refusals. A chain that refuses nothing needs no rules.
  */
 export function placementIn(chain: HostChain, others: ReadonlyMap<string, HostChain>, wanted: AllowRule[]): Placement {
   const end = chain.rules.findIndex((rule) => refuses(rule, others))
   const needed =
-    end >= 0 || chain.refusesRest ? new Map(wanted.map((passage) => [textOf(passage), passage])) : new Map()
+    end >= 0 || chain.refusesRest ? new Map(wanted.map((allowRule) => [textOf(allowRule), allowRule])) : new Map()
   const remove: string[] = []
   for (const [index, { id, own }] of chain.rules.entries()) {
     if (own === undefined) continue
@@ -69,7 +69,7 @@ export function placementIn(chain: HostChain, others: ReadonlyMap<string, HostCh
   return { remove, add: [...needed.values()], before: end < 0 ? undefined : chain.rules[end]!.id }
 }
 
-/** Those of the passages that a chain refuses as it stands: for chains that Skein cannot change. */
+/** The allow rules whose traffic this chain currently refuses. Used for chains that Skein cannot change. */
 export function refusedBy(chain: HostChain, others: ReadonlyMap<string, HostChain>, wanted: AllowRule[]): AllowRule[] {
   const end = chain.rules.findIndex((rule) => refuses(rule, others))
   if (end < 0 && !chain.refusesRest) return []
@@ -89,13 +89,14 @@ export function refusedBy(chain: HostChain, others: ReadonlyMap<string, HostChai
     }
   }
   visit(end < 0 ? chain.rules : chain.rules.slice(0, end + 1))
-  return wanted.filter((passage) => !accepted.some((wider) => covers(wider, passage)))
+  return wanted.filter((allowRule) => !accepted.some((wider) => covers(wider, allowRule)))
 }
 
-/** Whether all packets of the passage are among those of the wider one. */
-export function covers(wider: AllowRule, passage: AllowRule): boolean {
-  const isSocket = wider.protocol === undefined || (wider.protocol === passage.protocol && wider.port === passage.port)
-  return isSocket && includes(wider.source, passage.source) && includes(wider.destination, passage.destination)
+/** Whether the wider rule matches every packet that the other rule matches. */
+export function covers(wider: AllowRule, allowRule: AllowRule): boolean {
+  const isSocket =
+    wider.protocol === undefined || (wider.protocol === allowRule.protocol && wider.port === allowRule.port)
+  return isSocket && includes(wider.source, allowRule.source) && includes(wider.destination, allowRule.destination)
 }
 
 function includes(wider: string | undefined, network: string | undefined): boolean {

@@ -1,4 +1,4 @@
-/** Skein's passages in the terms of firewalld: see firewalld.policy(5) and firewalld.richlanguage(5). Pure. */
+/** Skein's allow rules in firewalld's terms: see firewalld.policy(5) and firewalld.richlanguage(5). Pure. */
 
 import { type AllowRule, covers, type Hook, type HostChain } from './chain.ts'
 
@@ -30,7 +30,7 @@ export const zoneFile = (podRange: string): string => `<?xml version="1.0" encod
 export function isLoaded(chains: ReadonlyMap<string, HostChain>, mark: string, podRange: string): boolean {
   const policy = `${shapes.forward.chainPrefix}_policy_${zoneName(mark)}`
   const rules = chains.get('filter_FORWARD_POLICIES')?.rules ?? []
-  return rules.some(({ jumps }) => jumps?.to.startsWith(policy) && covers(jumps.passage, { source: podRange }))
+  return rules.some(({ jumps }) => jumps?.to.startsWith(policy) && covers(jumps.allowRule, { source: podRange }))
 }
 
 /** What the policy lets through now, read from the chains of firewalld's table. */
@@ -51,14 +51,14 @@ function elementsOf({ source, destination, protocol, port }: AllowRule): [string
 const familyOf = ({ source, destination }: AllowRule): string => (source || destination ? ' family="ipv4"' : '')
 
 /** As `firewall-cmd --add-rich-rule` takes it. */
-export const richRule = (passage: AllowRule): string =>
-  [`rule${familyOf(passage)}`, ...elementsOf(passage).flat(), 'accept'].join(' ')
+export const richRule = (allowRule: AllowRule): string =>
+  [`rule${familyOf(allowRule)}`, ...elementsOf(allowRule).flat(), 'accept'].join(' ')
 
-/** The policy's permanent configuration. The same passages in another order give the same text. */
-export function policyFile(hook: Hook, passages: AllowRule[]): string {
-  const rules = passages.map((passage) => {
-    const elements = elementsOf(passage).map(([name, attributes]) => `<${name} ${attributes}/>`)
-    return `  <rule${familyOf(passage)}>${elements.join('')}<accept/></rule>`
+/** The policy's permanent configuration. The text does not depend on the order of the rules. */
+export function policyFile(hook: Hook, allowRules: AllowRule[]): string {
+  const rules = allowRules.map((allowRule) => {
+    const elements = elementsOf(allowRule).map(([name, attributes]) => `<${name} ${attributes}/>`)
+    return `  <rule${familyOf(allowRule)}>${elements.join('')}<accept/></rule>`
   })
   return [
     '<?xml version="1.0" encoding="utf-8"?>',

@@ -90,9 +90,9 @@ export class Firewalld {
     await firewallCommand(`--zone=${zoneName(this.#mark)}`, ...sources)
   }
 
-  async #change(hook: Hook, verb: 'add' | 'remove', passages: AllowRule[]): Promise<void> {
-    if (passages.length === 0) return
-    const rules = passages.map((passage) => `--${verb}-rich-rule=${richRule(passage)}`)
+  async #change(hook: Hook, verb: 'add' | 'remove', allowRules: AllowRule[]): Promise<void> {
+    if (allowRules.length === 0) return
+    const rules = allowRules.map((allowRule) => `--${verb}-rich-rule=${richRule(allowRule)}`)
     await firewallCommand(`--policy=${policyName(this.#mark, hook)}`, ...new Set(rules))
   }
 
@@ -137,7 +137,7 @@ function firewallCommand(...args: string[]): Promise<string> {
   return program === null ? Promise.reject(new Error('firewall-cmd is not installed')) : output([program, ...args])
 }
 
-export function without(passages: AllowRule[], others: AllowRule[]): AllowRule[] {
+export function without(allowRules: AllowRule[], others: AllowRule[]): AllowRule[] {
   const texts = new Set(others.map(textOf))
-  return passages.filter((passage) => !texts.has(textOf(passage)))
+  return allowRules.filter((allowRule) => !texts.has(textOf(allowRule)))
 }

@@ -19,7 +19,7 @@ let firewall: HostFirewall
 const servers: Echo[] = []
 const warnings: string[] = []
 const log = { ...silentLogger, warn: (message: string) => void warnings.push(message), child: () => log }
-const passages = {
+const allowRules = {
   forward: [{ source: '10.42.1.0/24' }, { destination: '10.42.1.0/24' }],
   input: [
     { source: '10.42.1.0/24', destination: '192.168.9.1', protocol: 'udp', port: 53 },
@@ -50,7 +50,7 @@ beforeAll(async () => {
   rules = await node.enter(() => ServiceRules.open({ facts, instance: 'test', nft, othersChanged, log }))
   // The pod's packets are guarded, too: they come from a device of this node.
   await rules.apply()
-  firewall = new HostFirewall({ nftables: rules.nftables, instance: 'test', ...passages, log })
+  firewall = new HostFirewall({ nftables: rules.nftables, instance: 'test', ...allowRules, log })
 })
 
 afterAll(async () => {

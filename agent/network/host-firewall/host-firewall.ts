@@ -54,12 +54,12 @@ const retryMs = 60_000
 /** For so long after a start, firewalld keeps what the run before admitted: its owners have not all asked again yet. */
 const startingMs = 60_000
 
-type Passages = Record<Hook, AllowRule[]>
+type AllowRules = Record<Hook, AllowRule[]>
 
 /** What to do about a chain in a table that another program owns. */
-export const ownedTableRemedy = (passages: AllowRule[]): string =>
+export const ownedTableRemedy = (allowRules: AllowRule[]): string =>
   'add these rules to that chain in the configuration of the program that owns the table, before the rule that refuses: ' +
-  passages.map((passage) => `${conditionOf(passage)} accept`).join('; ')
+  allowRules.map((allowRule) => `${conditionOf(allowRule)} accept`).join('; ')
 
 /**
  * Keeps the host's own firewall from refusing what pods send: Docker, ufw and many a server's rules drop all that is
@@ -106,9 +106,9 @@ export class HostFirewall {
     }, legacyIntervalMs)
   }
 
-  admit(owner: string, passages: AllowRule[]): void {
-    if (Bun.deepEquals(passages, this.#admitted.get(owner) ?? [])) return
-    this.#admitted.set(owner, passages)
+  admit(owner: string, allowRules: AllowRule[]): void {
+    if (Bun.deepEquals(allowRules, this.#admitted.get(owner) ?? [])) return
+    this.#admitted.set(owner, allowRules)
     this.changed()
   }
 
@@ -143,7 +143,7 @@ export class HostFirewall {
     return this.#warnings.length > 0 ? retryMs : undefined
   }
 
-  async #admitAll(wanted: Passages): Promise<void> {
+  async #admitAll(wanted: AllowRules): Promise<void> {
     const found: Warning[] = []
     const chains = await this.#read(found)
     await this.#placeAll(chains, wanted, found)
@@ -173,7 +173,7 @@ export class HostFirewall {
   }
 
   /** In the chains that anybody may change. One that cannot be changed does not keep the others from it. */
-  async #placeAll(chains: NftablesChain[], wanted: Passages, found: Warning[]): Promise<void> {
+  async #placeAll(chains: NftablesChain[], wanted: AllowRules, found: Warning[]): Promise<void> {
     const place = async (name: string, hook: Hook, placement: Placement, apply: () => Promise<unknown>) => {
       try {
         await apply()
@@ -205,14 +205,14 @@ export class HostFirewall {
   }
 
   /** What Skein's policies in firewalld's table let through. */
-  #inPolicies(table: ReadonlyMap<string, HostChain>): Passages {
+  #inPolicies(table: ReadonlyMap<string, HostChain>): AllowRules {
     return {
       forward: activeAllowRules(table, this.#mark, 'forward'),
       input: activeAllowRules(table, this.#mark, 'input'),
     }
   }
 
-  async #placeInFirewalld(chains: NftablesChain[], asked: Passages, found: Warning[]): Promise<void> {
+  async #placeInFirewalld(chains: NftablesChain[], asked: AllowRules, found: Warning[]): Promise<void> {
     const podRange = asked.forward.find(({ source }) => source !== undefined)?.source
     const table = firewalldTable(chains)
     if (table === undefined || podRange === undefined) return

@@ -46,9 +46,9 @@ export function placementCalls(chain: string, { remove, add, before }: Placement
   const removals = [...remove].sort((one, other) => Number(other) - Number(one)).map((id) => ['-D', chain, id])
   // What goes away before it moves the place.
   const place = before === undefined ? 0 : Number(before) - remove.filter((id) => Number(id) < Number(before)).length
-  const additions = add.map((passage) => [
+  const additions = add.map((allowRule) => [
     ...(place === 0 ? ['-A', chain] : ['-I', chain, `${place}`]),
-    ...conditionsOf(passage),
+    ...conditionsOf(allowRule),
     '-m',
     'comment',
     '--comment',

@@ -52,10 +52,10 @@ export function readTable(json: string, mark: string): HostTable {
 function readRule({ handle, comment, expr }: NonNullable<Listed['rule']>, mark: string): HostRule {
   // iptables-restore makes another kind of comment of it, whose text is not told.
   const isMarked = comment === mark || (comment === undefined && expr.some(isForeignComment))
-  const passage = passageOf(expr)
-  const accepts = expr.some((one) => 'accept' in one) ? passage : undefined
+  const allowRule = allowRuleOf(expr)
+  const accepts = expr.some((one) => 'accept' in one) ? allowRule : undefined
   const to = (expr.at(-1)?.jump as { target: string } | undefined)?.target
-  const jumps = passage && to !== undefined ? { passage, to } : undefined
+  const jumps = allowRule && to !== undefined ? { allowRule, to } : undefined
   const own = isMarked && accepts ? textOf(accepts) : comment === mark ? 'unknown' : undefined
   return {
     id: `${handle}`,
@@ -84,8 +84,8 @@ function alwaysOf(statements: Statement[]): HostRule['always'] {
 }
 
 /** The conditions of a rule that has no others than those of a passage. */
-function passageOf(statements: Statement[]): AllowRule | undefined {
-  const passage: AllowRule = {}
+function allowRuleOf(statements: Statement[]): AllowRule | undefined {
+  const allowRule: AllowRule = {}
   let hasProtocol = false
   for (const statement of statements) {
     if (isIdle(statement) || 'accept' in statement || 'jump' in statement) continue
@@ -97,16 +97,16 @@ function passageOf(statements: Statement[]): AllowRule | undefined {
     const { prefix } = match.right as { prefix?: { addr: string; len: number } }
     const value = prefix ? `${prefix.addr}/${prefix.len}` : String(match.right)
     const isAddress = isIPv4(prefix?.addr ?? value)
-    if (field === 'saddr' && isAddress) passage.source = value
-    else if (field === 'daddr' && isAddress) passage.destination = value
+    if (field === 'saddr' && isAddress) allowRule.source = value
+    else if (field === 'daddr' && isAddress) allowRule.destination = value
     else if (field === 'dport' && (protocol === 'tcp' || protocol === 'udp')) {
-      passage.protocol = protocol
-      passage.port = Number(value)
+      allowRule.protocol = protocol
+      allowRule.port = Number(value)
     } else if (field === 'protocol') hasProtocol = true
     else return undefined
   }
-  if (hasProtocol && passage.protocol === undefined) return undefined
-  return passage
+  if (hasProtocol && allowRule.protocol === undefined) return undefined
+  return allowRule
 }
 
 /** nft commands: such that iptables can read the rules, too. Undefined when nothing is to be done. */
@@ -120,7 +120,7 @@ export function placementScript(
   const position = before === undefined ? '' : ` position ${before}`
   const lines = [
     ...add.map(
-      (passage) => `${verb} rule ${chain}${position} ${conditionOf(passage)} counter accept comment "${mark}"`,
+      (allowRule) => `${verb} rule ${chain}${position} ${conditionOf(allowRule)} counter accept comment "${mark}"`,
     ),
     ...remove.map((id) => `delete rule ${chain} handle ${id}`),
   ]

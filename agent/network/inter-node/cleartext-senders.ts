@@ -3,24 +3,30 @@ import { isPrivate } from '../address/private.ts'
 import type { CleartextSenders } from '../services/guard.ts'
 import type { LocalNetwork, Peer } from './peer.ts'
 
-/** Where a member is from here: addresses from which it sends, and devices by which its plain routes lead here. */
+/** The addresses that a member sends from, and the local devices on which its directly routed packets arrive. */
 export interface SenderLocation {
   addresses: Address[]
   links: number[]
 }
 
-/** The place of a member at these addresses: one that shares no network with this node sends VXLAN only. */
+/**
+ * Locates a member by its addresses. A member that shares no network with this node has no devices and can only send
+ * VXLAN.
+ */
 export function senderLocationOf(addresses: Address[], networks: LocalNetwork[]): SenderLocation {
   const shared = networks.filter(({ cidr }) => addresses.some((address) => contains(cidr, address)))
   return { addresses, links: shared.map(({ link }) => link) }
 }
 
-/** What the guard lets in, of members at these places. The order says nothing, so that equal ones are the same text. */
+/**
+ * The senders whose unencrypted packets the guard rules accept. Lists are sorted, so that equal results serialize
+ * equally.
+ */
 export function cleartextSenders(places: Map<Peer, SenderLocation>): CleartextSenders {
   const known = [...places].map(([peer, { addresses, links }]) => {
     const outer = addresses.filter(({ length }) => length === 4).map(formatAddress)
     const own = [formatAddress(peer.nodeAddress), ...peer.podCidrs.map(formatCidr)]
-    // What a node forwards for others has the node's own address on the network.
+    // Packets that a node forwards for other clients have that node's host address as their source.
     return { overlays: outer, links, sources: links.length === 0 ? [] : [...own, ...outer] }
   })
   const all = <T>(list: T[]): T[] => [...new Set(list)].sort()

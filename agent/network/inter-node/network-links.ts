@@ -31,7 +31,7 @@ export interface NetworkLinkEvents {
   packet(name: string, packet: Uint8Array): void
 }
 
-/** This node's end of the tunnel, as it is told to all. */
+/** This node's end of the tunnel, as it is announced to all peers. */
 export interface LocalTunnelEnd {
   endpoints: Endpoint[]
   observed: Endpoint[]
@@ -51,7 +51,9 @@ interface Known extends SessionSecret {
   message: NetworkMessage
 }
 
-/** The pod network's conversation with the other nodes, and its packets where no other way is left. */
+/**
+ * Exchanges the pod network's control messages with other nodes, and carries its packets when no other transport works.
+ */
 export class NetworkLinks {
   readonly #links: Links
   readonly #nameOf: (peer: PeerKey) => string | undefined
@@ -118,7 +120,7 @@ export class NetworkLinks {
     for (const key of this.#sessions.keys()) this.#say(key)
   }
 
-  /** Tells one node which ways to it work. */
+  /** Offers one node the transports that work towards it. */
   offer(name: string, offered: readonly TransportKind[]): void {
     const key = this.#keys.get(name)
     if (key === undefined) return

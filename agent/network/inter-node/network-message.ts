@@ -3,7 +3,7 @@ import type { Endpoint } from '../tunnel/shared.ts'
 import type { TransportKind } from './peer.ts'
 import { transportKinds } from './transport-selection.ts'
 
-/** What nodes tell each other of their ends of the pod network: all of it each time, as JSON. */
+/** What a node announces about its end of the pod network, as JSON. Each message holds the complete state. */
 export interface NetworkMessage {
   /** X25519 public key of this session, base64url: with it both work out the tunnel's secret. */
   key: string
@@ -11,7 +11,7 @@ export interface NetworkMessage {
   endpoints: Endpoint[]
   /** The tunnel's socket as others see it. */
   observed: Endpoint[]
-  /** Ways that the sender can take to the receiver. */
+  /** The transports that the sender can use towards the receiver. */
   offered: TransportKind[]
   /** The address that answers probes of the pod network. Absent while the sender starts or stops, and in older releases. */
   probeTarget?: string
@@ -28,7 +28,7 @@ export function encodeMessage({ key, endpoints, observed, offered, probeTarget }
   )
 }
 
-/** Undefined for what is no such message. Ways that this release does not know are left out. */
+/** Returns undefined for a malformed message. Transports that this release does not know are dropped. */
 export function decodeMessage(bytes: Uint8Array): NetworkMessage | undefined {
   if (bytes.byteLength > maxMessageBytes) return undefined
   let value: unknown

@@ -26,32 +26,32 @@ export interface PeerNetworkOptions {
   nodeName: string
   nodeAddress: string
   instance: string
-  /** The other nodes; without them ways are chosen by Node objects alone, unprobed. */
+  /** The links to other nodes. Without them, transports are chosen from Node objects alone and are not probed. */
   links?: NetworkLinks
-  /** For tests: one way for all. */
-  forcedWay?: TransportKind
+  /** For tests: use this transport for all peers. */
+  forcedTransport?: TransportKind
   /** The tunnel's UDP port; any by default. */
   tunnelPort?: number
   /** Rendezvous hosts, as `host:port`, which tell where the tunnel's socket is seen from outside. */
   reflectors?: readonly string[]
-  /** Packets to or from some node take another way than before. */
+  /** Called when the transport to or from some node has changed. */
   changed?: () => void
   log: Logger
 }
 
-/** How often ways are looked at: at least, and for each peer. */
+/** The interval for reevaluating transports: the minimum, and the time per peer. */
 const [minLookMs, lookMsAPeer] = [100, 2]
 /** How often this node's networks are read and its routes compared, while the kernel tells of changes. */
 const refreshMs = 2000
 
 interface Wanted {
   peers: Peer[]
-  ways: Map<string, PodTransport>
+  transports: Map<string, PodTransport>
 }
 
-/** Keeps this node connected to the others: each by the best way that there is at the moment. */
+/** Keeps this node connected to every other node over the best transport that currently works. */
 export class PeerNetwork {
-  /** Names of the nodes that have ceased to answer pings, by whichever way. */
+  /** Names of the nodes that no longer reply to pings on any transport. */
   readonly silent = new Set<string>()
   readonly #options: PeerNetworkOptions
   readonly #routes: PeerRoutes
@@ -91,19 +91,19 @@ export class PeerNetwork {
   }
 
   /** By name of the node. */
-  ways(): Map<string, TransportMetrics> {
+  transports(): Map<string, TransportMetrics> {
     const linked = new Map((this.#options.links?.peers() ?? []).map((peer) => [peer.name, peer]))
     return new Map(
       this.#peers.map(({ name }) => {
         const choice = this.#choices.get(name)
-        const way = choice === undefined ? this.#routes.ways.get(name) : choice.way
-        const figures = this.#tunnel?.figures(name)
-        return [name, this.#meter.figures(name, way, choice?.isWorking, figures, linked.get(name)?.status)]
+        const transport = choice === undefined ? this.#routes.transports.get(name) : choice.transport
+        const metrics = this.#tunnel?.metricsOf(name)
+        return [name, this.#meter.metricsOf(name, transport, choice?.isWorking, metrics, linked.get(name)?.status)]
       }),
     )
   }
 
-  /** Whose packets may come to pods in the clear. */
+  /** The senders whose unencrypted packets may reach this node's pods. */
   get senders(): CleartextSenders {
     return this.#senders
   }
@@ -144,9 +144,9 @@ export class PeerNetwork {
         this.#networks = this.#routes.networks()
         this.#addresses6 = this.#routes.outerAddresses6()
       }
-      const ways = links === undefined ? this.#unprobedWays() : this.#probedWays(links, nowMs)
+      const transports = links === undefined ? this.#unprobedTransports() : this.#probedTransports(links, nowMs)
       this.#admit()
-      this.#route({ peers: this.#peers, ways }, isRefresh)
+      this.#route({ peers: this.#peers, transports }, isRefresh)
     } catch (error) {
       this.#routed = ''
       this.#isStale = true
@@ -164,39 +164,41 @@ export class PeerNetwork {
     this.#options.changed?.()
   }
 
-  /** Of a member that this run has not met: where it was when the run before ended, by whichever addresses. */
+  /**
+   * For a member that this process has not seen yet, uses the location that the previous process left in the routes.
+   */
   #placeOf(peer: Peer): SenderLocation {
     const place = this.#places.get(peer.name)
     if (place !== undefined) return place
     if (this.#options.links === undefined)
       return senderLocationOf(peer.outerAddresses.filter(isPrivate), this.#networks)
-    const left = this.#routes.leftWay(peer)
+    const left = this.#routes.leftoverTransport(peer)
     if (left?.kind === 'route') return { addresses: [left.gateway, ...peer.outerAddresses], links: [left.link] }
     return { addresses: left === undefined ? [] : peer.outerAddresses, links: [] }
   }
 
   #route(wanted: Wanted, isRefresh: boolean): void {
-    const ways = [...wanted.ways].map(([name, way]) => {
-      return `${name} ${describe(way)} ${'link' in way && way.link} ${'mtu' in way && way.mtu}`
+    const transports = [...wanted.transports].map(([name, transport]) => {
+      return `${name} ${describe(transport)} ${'link' in transport && transport.link} ${'mtu' in transport && transport.mtu}`
     })
-    const text = ways.join()
+    const text = transports.join()
     if (text === this.#routed && !isRefresh) return
-    this.#routes.set(wanted.peers, wanted.ways)
+    this.#routes.set(wanted.peers, wanted.transports)
     if (text === this.#routed) return
     this.#routed = text
     this.#options.changed?.()
   }
 
-  #unprobedWays(): Map<string, PodTransport> {
+  #unprobedTransports(): Map<string, PodTransport> {
     return new Map(
       this.#peers.flatMap((peer) => {
-        const way = chooseUnprobedTransport(peer, this.#networks, this.#options.forcedWay)
-        return way === undefined ? [] : [[peer.name, way] as const]
+        const transport = chooseUnprobedTransport(peer, this.#networks, this.#options.forcedTransport)
+        return transport === undefined ? [] : [[peer.name, transport] as const]
       }),
     )
   }
 
-  #probedWays(links: NetworkLinks, nowMs: number): Map<string, PodTransport> {
+  #probedTransports(links: NetworkLinks, nowMs: number): Map<string, PodTransport> {
     const linked = links.peers()
     const tunnel = this.#tunnel ?? (links.hasPeers ? this.#openTunnel(links) : undefined)
     if (tunnel === undefined) return new Map()
@@ -206,8 +208,10 @@ export class PeerNetwork {
     for (const name of this.#choices.keys()) if (!names.has(name)) this.#choices.delete(name)
     this.#setTunnelPeers(tunnel, linked)
     this.#meter.note(nowMs, this.#peers, tunnel)
-    const ways = [...this.#choices].flatMap(([name, { way }]) => (way === undefined ? [] : [[name, way] as const]))
-    return new Map(ways)
+    const transports = [...this.#choices].flatMap(([name, { transport }]) =>
+      transport === undefined ? [] : [[name, transport] as const],
+    )
+    return new Map(transports)
   }
 
   #openTunnel(links: NetworkLinks): Tunnel {
@@ -223,7 +227,7 @@ export class PeerNetwork {
     const { port } = tunnel
     const own = [...this.#networks.map(({ address }) => address).slice(0, maxEndpoints - 1), ...this.#addresses6]
     const endpoints = own.slice(0, maxEndpoints).map((address) => ({ address: formatAddress(address), port }))
-    const seen = linked.flatMap(({ name }) => tunnel.figures(name)?.paths ?? [])
+    const seen = linked.flatMap(({ name }) => tunnel.metricsOf(name)?.paths ?? [])
     const byPeers = seen.flatMap((path) => (path.isAlive ? (path.observed ?? []) : []))
     const observed = distinct([...tunnel.reflected, ...byPeers])
     const foreign = observed.filter(({ address }) => !endpoints.some((endpoint) => endpoint.address === address))
@@ -237,18 +241,18 @@ export class PeerNetwork {
   #choose(peer: LinkedPeer, tunnel: Tunnel, links: NetworkLinks, nowMs: number): void {
     const { name, endpoints, isLinked, offered } = peer
     const addresses: Address[] = endpoints.map(({ address }) => addressOf(address))
-    const figures = tunnel.figures(name)
+    const metrics = tunnel.metricsOf(name)
     const { link: tunnelLink } = tunnel
-    const tunnelMtu = mtuBelow(maxTunnelMtu, figures?.current?.mtu)
-    const view = { addresses, paths: figures?.paths ?? [], isLinked, tunnelLink, tunnelMtu }
+    const tunnelMtu = mtuBelow(maxTunnelMtu, metrics?.current?.mtu)
+    const view = { addresses, paths: metrics?.paths ?? [], isLinked, tunnelLink, tunnelMtu }
     const choice = this.#choices.get(name) ?? new TransportSelector(nowMs)
     this.#choices.set(name, choice)
     if (view.paths.some(({ isAlive }) => isAlive))
       this.#places.set(name, senderLocationOf(directAddresses(view, this.#networks), this.#networks))
-    const working = workingTransports(view, this.#networks, this.#options.forcedWay)
-    choice.update(working, offered, figures?.inner?.isAlive ?? false, nowMs)
+    const working = workingTransports(view, this.#networks, this.#options.forcedTransport)
+    choice.update(working, offered, metrics?.inner?.isAlive ?? false, nowMs)
     links.offer(name, choice.offered)
-    const isSilent = figures?.inner?.isAlive === false
+    const isSilent = metrics?.inner?.isAlive === false
     if (isSilent === this.silent.has(name)) return
     if (isSilent) this.silent.add(name)
     else this.silent.delete(name)
@@ -259,7 +263,7 @@ export class PeerNetwork {
     const known = new Map(this.#peers.map((peer) => [peer.name, peer]))
     const peers = linked.map((peer): TunnelEndpoint => {
       const { name, secret, isInitiator } = peer
-      const isByLink = this.#choices.get(name)?.way?.kind === 'link'
+      const isByLink = this.#choices.get(name)?.transport?.kind === 'link'
       const node = known.get(name)
       const [own] = peer.endpoints
       const inner = node && own && { address: formatAddress(node.nodeAddress), port: own.port }

@@ -107,8 +107,8 @@ async function expectMatrix(): Promise<void> {
 describe('between nodes', () => {
   test('routes on one network, VXLAN across a router, chosen by themselves', async () => {
     connectAll()
-    expect(nodes[0]!.routes.ways.get('n2')).toMatchObject({ kind: 'route' })
-    expect(nodes[0]!.routes.ways.get('n3')).toMatchObject({ kind: 'vxlan' })
+    expect(nodes[0]!.routes.transports.get('n2')).toMatchObject({ kind: 'route' })
+    expect(nodes[0]!.routes.transports.get('n3')).toMatchObject({ kind: 'vxlan' })
     expect(nodes[0]!.node.sh('ip route show 10.42.2.0/24')).toContain('via 192.168.1.2 dev eth0 proto 83 src 10.44.0.1')
     await expectMatrix()
   })

@@ -20,7 +20,7 @@ const vxlanIdentifier = 83
 
 const linkLocal = parseCidr('fe80::/10')
 
-/** Routes to the other nodes and their pods, by the best way to each, kept at what `set` was given last. */
+/** Keeps the kernel's routes to other nodes and their pods in line with the last call of `set`. */
 export class PeerRoutes {
   readonly #options: PeerRoutesOptions
   readonly #netlink = new RouteNetlink()
@@ -28,7 +28,7 @@ export class PeerRoutes {
   readonly #neighbours = new Map<string, VxlanNeighbour>()
   /** Routes as they were when this run began, by destination. */
   readonly #left: ReadonlyMap<string, Route>
-  #ways = new Map<string, PodTransport>()
+  #transports = new Map<string, PodTransport>()
   /** The overlay's device sends from whichever address leads to the peer. */
   #isOverlayFree = false
 
@@ -37,9 +37,9 @@ export class PeerRoutes {
     this.#left = new Map(routesToPeers(this.#netlink).map((route) => [formatCidr(route.destination), route]))
   }
 
-  /** The way to each peer, by name. */
-  get ways(): ReadonlyMap<string, PodTransport> {
-    return this.#ways
+  /** The transport to each peer, by name. */
+  get transports(): ReadonlyMap<string, PodTransport> {
+    return this.#transports
   }
 
   /** This node's networks; that of the default route first. */
@@ -64,40 +64,43 @@ export class PeerRoutes {
   }
 
   /**
-   * Brings routes up to date. Those to a peer without a way stay as they are. Throws NetlinkError when the kernel refuses
-   * one; call again later.
+   * Updates the routes. Routes to a peer without a transport stay as they are. Throws NetlinkError if the kernel
+   * rejects a route, and the caller should then retry later.
    */
-  set(peers: Peer[], ways: ReadonlyMap<string, PodTransport>): void {
+  set(peers: Peer[], transports: ReadonlyMap<string, PodTransport>): void {
     const { log, instance } = this.#options
     const links = this.#netlink.links()
     const networks = this.networks()
-    for (const [name, way] of ways)
-      if (describe(way) !== describe(this.#ways.get(name))) log.info('way to node', { node: name, way: describe(way) })
+    for (const [name, transport] of transports)
+      if (describe(transport) !== describe(this.#transports.get(name)))
+        log.info('way to node', { node: name, way: describe(transport) })
     const present = routesToPeers(this.#netlink)
     const kept = new Set(
       peers
-        .filter(({ name }) => !ways.has(name))
+        .filter(({ name }) => !transports.has(name))
         .flatMap(destinationsOf)
         .map(formatCidr),
     )
     const vxlan = links.find(({ name }) => name === vxlanName(instance))?.index
     const isKept = ({ destination }: Route) => kept.has(formatCidr(destination))
     const needsOverlay =
-      [...ways.values()].some(({ kind }) => kind === 'vxlan') ||
+      [...transports.values()].some(({ kind }) => kind === 'vxlan') ||
       present.some((route) => isKept(route) && route.link === vxlan)
     const overlay = needsOverlay ? this.#overlay(links, networks) : undefined
-    const wanted = peers.flatMap((peer) => this.#routesTo(peer, ways.get(peer.name), overlay))
+    const wanted = peers.flatMap((peer) => this.#routesTo(peer, transports.get(peer.name), overlay))
     this.#replaceRoutes(present, [...wanted, ...present.filter(isKept)])
     if (overlay === undefined) this.#vxlan.removeLink(vxlanName(instance))
-    else this.#setNeighbours(overlay, peers, ways)
-    this.#ways = new Map(ways)
+    else this.#setNeighbours(overlay, peers, transports)
+    this.#transports = new Map(transports)
   }
 
   /**
-   * How routes of an earlier run lead to a peer, which may go on to send that way until both have found another. The
-   * remote address of an overlay is not known.
+   * The transport that an earlier process's routes use for a peer. The peer may keep using it until both sides have
+   * selected another. The remote address of a VXLAN route is not known.
    */
-  leftWay({ nodeAddress }: Peer): { kind: 'route'; gateway: Address; link: number } | { kind: 'vxlan' } | undefined {
+  leftoverTransport({
+    nodeAddress,
+  }: Peer): { kind: 'route'; gateway: Address; link: number } | { kind: 'vxlan' } | undefined {
     const name = formatAddress(nodeAddress)
     const route = this.#left.get(`${name}/${nodeAddress.length * 8}`)
     if (route?.gateway === undefined || route.link === undefined) return undefined
@@ -110,12 +113,13 @@ export class PeerRoutes {
     this.#vxlan.close()
   }
 
-  #routesTo(peer: Peer, way: PodTransport | undefined, overlay: number | undefined): Route[] {
+  #routesTo(peer: Peer, transport: PodTransport | undefined, overlay: number | undefined): Route[] {
     const { nodeAddress: source } = this.#options
-    if (way === undefined) return []
-    const gateway = way.kind === 'route' ? way.gateway : way.kind === 'vxlan' ? peer.nodeAddress : undefined
-    const link = way.kind === 'vxlan' ? overlay : way.link
-    const mtu = way.kind === 'tunnel' ? way.mtu : undefined
+    if (transport === undefined) return []
+    const gateway =
+      transport.kind === 'route' ? transport.gateway : transport.kind === 'vxlan' ? peer.nodeAddress : undefined
+    const link = transport.kind === 'vxlan' ? overlay : transport.link
+    const mtu = transport.kind === 'tunnel' ? transport.mtu : undefined
     return destinationsOf(peer).map((destination) => ({
       destination,
       gateway,
@@ -162,16 +166,16 @@ export class PeerRoutes {
     return link.index
   }
 
-  #setNeighbours(link: number, peers: Peer[], ways: ReadonlyMap<string, PodTransport>): void {
+  #setNeighbours(link: number, peers: Peer[], transports: ReadonlyMap<string, PodTransport>): void {
     const wanted = new Map<string, VxlanNeighbour>()
     for (const { name, nodeAddress } of peers) {
-      const way = ways.get(name)
-      if (way?.kind !== 'vxlan') continue
+      const transport = transports.get(name)
+      if (transport?.kind !== 'vxlan') continue
       const hardwareAddress = overlayHardwareAddress(nodeAddress)
-      wanted.set(`${formatAddress(nodeAddress)} ${formatAddress(way.remote)}`, {
+      wanted.set(`${formatAddress(nodeAddress)} ${formatAddress(transport.remote)}`, {
         address: nodeAddress,
         hardwareAddress,
-        remote: way.remote,
+        remote: transport.remote,
       })
     }
     for (const [key, neighbour] of this.#neighbours) {
@@ -246,16 +250,16 @@ function outsideNetwork(netlink: RouteNetlink, networks: LocalNetwork[]): LocalN
 const routeKey = ({ destination, gateway, link, mtu }: Route): string =>
   `${formatCidr(destination)} ${gateway && formatAddress(gateway)} ${link} ${mtu}`
 
-/** For people: `route via 192.168.1.7`. */
-export function describe(way: PodTransport | undefined): string {
-  switch (way?.kind) {
+/** Describes a transport for display, for example `route via 192.168.1.7`. */
+export function describe(transport: PodTransport | undefined): string {
+  switch (transport?.kind) {
     case 'route':
-      return `route via ${formatAddress(way.gateway)}`
+      return `route via ${formatAddress(transport.gateway)}`
     case 'vxlan':
-      return `VXLAN to ${formatAddress(way.remote)}`
+      return `VXLAN to ${formatAddress(transport.remote)}`
     case 'tunnel':
     case 'link':
-      return way.kind
+      return transport.kind
     default:
       return 'none'
   }

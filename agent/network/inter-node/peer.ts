@@ -8,7 +8,7 @@ export type PodTransport =
   | { kind: 'route'; gateway: Address; link: number }
   /** In UDP by the kernel (VXLAN), over whatever network is between. */
   | { kind: 'vxlan'; remote: Address }
-  /** Sealed in UDP by the tunnel: its device, and the largest packet where that is less than the device's. */
+  /** Encrypted in UDP by the tunnel. `link` is its device, and `mtu` is set if it is lower than the device's. */
   | { kind: 'tunnel'; link: number; mtu?: number }
   /** Through the tunnel's device over the link between the nodes. */
   | { kind: 'link'; link: number }
@@ -45,8 +45,8 @@ export function peerOf(node: Node): Peer | undefined {
 }
 
 /**
- * The way to a peer that is not linked, by its Node object alone: a route where both are on one network, else VXLAN.
- * Undefined where no private address is known, or the forced way is not possible.
+ * Chooses the transport to an unlinked peer from its Node object: a route if both nodes share a network, otherwise
+ * VXLAN. Undefined if no private address is known or the forced transport is not possible.
  */
 export function chooseUnprobedTransport(
   peer: Peer,

@@ -68,7 +68,7 @@ describe('the choice', () => {
     tunnel: { kind: 'tunnel', link: 9 },
     link: { kind: 'link', link: 9 },
   }
-  const ways = (...kinds: TransportKind[]) => new Map(kinds.map((kind) => [kind, all[kind]]))
+  const transports = (...kinds: TransportKind[]) => new Map(kinds.map((kind) => [kind, all[kind]]))
 
   const update = (
     choice: TransportSelector,
@@ -79,28 +79,28 @@ describe('the choice', () => {
 
   test('the best that both offer, at once in the beginning', () => {
     const choice = new TransportSelector(0)
-    update(choice, ways('route', 'tunnel', 'link'), [], 0)
-    expect(choice.way).toBeUndefined()
+    update(choice, transports('route', 'tunnel', 'link'), [], 0)
+    expect(choice.transport).toBeUndefined()
     expect(choice.offered).toEqual(['route', 'tunnel', 'link'])
-    update(choice, ways('route', 'tunnel', 'link'), ['link'], 100)
-    expect(choice.way?.kind).toBe('link')
-    update(choice, ways('route', 'tunnel', 'link'), ['tunnel', 'link'], 200)
-    expect(choice.way?.kind).toBe('tunnel')
-    update(choice, ways('route', 'tunnel', 'link'), ['route', 'tunnel', 'link'], 300)
-    expect(choice.way?.kind).toBe('route')
+    update(choice, transports('route', 'tunnel', 'link'), ['link'], 100)
+    expect(choice.transport?.kind).toBe('link')
+    update(choice, transports('route', 'tunnel', 'link'), ['tunnel', 'link'], 200)
+    expect(choice.transport?.kind).toBe('tunnel')
+    update(choice, transports('route', 'tunnel', 'link'), ['route', 'tunnel', 'link'], 300)
+    expect(choice.transport?.kind).toBe('route')
   })
 
   test('one that fails is left at once, and taken again when it has worked for a while', () => {
     const peer: TransportKind[] = ['tunnel', 'link']
     const choice = new TransportSelector(0)
-    update(choice, ways('tunnel', 'link'), peer, 0)
-    update(choice, ways('link'), peer, 10_000)
-    expect(choice.way?.kind).toBe('link')
-    update(choice, ways('tunnel', 'link'), peer, 11_000)
-    update(choice, ways('tunnel', 'link'), peer, 13_900)
-    expect(choice.way?.kind).toBe('link')
-    update(choice, ways('tunnel', 'link'), peer, 14_000)
-    expect(choice.way?.kind).toBe('tunnel')
+    update(choice, transports('tunnel', 'link'), peer, 0)
+    update(choice, transports('link'), peer, 10_000)
+    expect(choice.transport?.kind).toBe('link')
+    update(choice, transports('tunnel', 'link'), peer, 11_000)
+    update(choice, transports('tunnel', 'link'), peer, 13_900)
+    expect(choice.transport?.kind).toBe('link')
+    update(choice, transports('tunnel', 'link'), peer, 14_000)
+    expect(choice.transport?.kind).toBe('tunnel')
   })
 
   test('one that fails again and again has to work for longer, until it has been good', () => {
@@ -108,15 +108,15 @@ describe('the choice', () => {
     const choice = new TransportSelector(0)
     let nowMs = 10_000
     const msUntilTaken = () => {
-      update(choice, ways('link'), peer, nowMs)
+      update(choice, transports('link'), peer, nowMs)
       const from = nowMs
-      while (choice.way?.kind !== 'tunnel') {
+      while (choice.transport?.kind !== 'tunnel') {
         nowMs += 100
-        update(choice, ways('tunnel', 'link'), peer, nowMs)
+        update(choice, transports('tunnel', 'link'), peer, nowMs)
       }
       return nowMs - from - 100
     }
-    update(choice, ways('tunnel', 'link'), peer, 0)
+    update(choice, transports('tunnel', 'link'), peer, 0)
     expect([msUntilTaken(), msUntilTaken(), msUntilTaken()]).toEqual([3000, 6000, 12_000])
     nowMs += 60_000
     expect(msUntilTaken()).toBe(3000)
@@ -124,16 +124,16 @@ describe('the choice', () => {
 
   test('where nothing else works what has just begun to is taken', () => {
     const choice = new TransportSelector(0)
-    update(choice, ways('tunnel'), ['tunnel', 'link'], 0)
-    update(choice, ways(), ['tunnel', 'link'], 10_000)
-    expect([choice.way?.kind, choice.isWorking, choice.offered.length]).toEqual(['tunnel', false, 0])
-    update(choice, ways('link'), ['tunnel', 'link'], 10_100)
-    expect([choice.way?.kind, choice.isWorking]).toEqual(['link', true])
+    update(choice, transports('tunnel'), ['tunnel', 'link'], 0)
+    update(choice, transports(), ['tunnel', 'link'], 10_000)
+    expect([choice.transport?.kind, choice.isWorking, choice.offered.length]).toEqual(['tunnel', false, 0])
+    update(choice, transports('link'), ['tunnel', 'link'], 10_100)
+    expect([choice.transport?.kind, choice.isWorking]).toEqual(['link', true])
   })
 
   describe('a way that looks well and carries nothing', () => {
     const peer: TransportKind[] = ['vxlan', 'tunnel', 'link']
-    const seen = ways('vxlan', 'tunnel', 'link')
+    const seen = transports('vxlan', 'tunnel', 'link')
     /** The kinds that are taken, one a second. */
     const kinds = (
       choice: TransportSelector,
@@ -143,8 +143,8 @@ describe('the choice', () => {
     ) => {
       const taken: (TransportKind | undefined)[] = []
       for (let nowMs = fromMs; nowMs < toMs; nowMs += 100) {
-        choice.update(seen, peer, carries.includes(choice.way?.kind), nowMs)
-        if (nowMs % 1000 === 0) taken.push(choice.way?.kind)
+        choice.update(seen, peer, carries.includes(choice.transport?.kind), nowMs)
+        if (nowMs % 1000 === 0) taken.push(choice.transport?.kind)
       }
       return taken
     }
@@ -180,15 +180,15 @@ describe('the choice', () => {
       update(one, oneSees, other.offered, nowMs)
       update(other, otherSees, one.offered, nowMs)
       update(one, oneSees, other.offered, nowMs)
-      expect(one.way).toEqual(other.way)
+      expect(one.transport).toEqual(other.transport)
     }
-    both(ways('route', 'tunnel'), ways('route', 'tunnel'), 0)
-    expect(one.way?.kind).toBe('route')
-    both(ways('route', 'tunnel'), ways('tunnel'), 9000)
-    expect(one.way?.kind).toBe('tunnel')
-    both(ways('route', 'tunnel'), ways('route', 'tunnel'), 10_000)
-    expect(one.way?.kind).toBe('tunnel')
-    both(ways('route', 'tunnel'), ways('route', 'tunnel'), 13_000)
-    expect(one.way?.kind).toBe('route')
+    both(transports('route', 'tunnel'), transports('route', 'tunnel'), 0)
+    expect(one.transport?.kind).toBe('route')
+    both(transports('route', 'tunnel'), transports('tunnel'), 9000)
+    expect(one.transport?.kind).toBe('tunnel')
+    both(transports('route', 'tunnel'), transports('route', 'tunnel'), 10_000)
+    expect(one.transport?.kind).toBe('tunnel')
+    both(transports('route', 'tunnel'), transports('route', 'tunnel'), 13_000)
+    expect(one.transport?.kind).toBe('route')
   })
 })

@@ -9,21 +9,21 @@ export const transportKinds: readonly TransportKind[] = ['route', 'vxlan', 'tunn
 
 /** What is known of a peer at one moment. */
 export interface PeerView {
-  /** Of its own networks, as it says. */
+  /** The addresses that the peer reports for its own networks. */
   addresses: Address[]
-  /** As the tunnel's pings tell. */
+  /** Results of the tunnel's pings. */
   paths: PathMetrics[]
   /** The link to it is up. */
   isLinked: boolean
   /** The tunnel's device. */
   tunnelLink: number
-  /** The largest packet that it carries to this peer, where that is less than for others. */
+  /** The tunnel's MTU towards this peer, if it is lower than the device's. */
   tunnelMtu?: number
 }
 
 /**
- * Where a peer answers from its own address and sees this node at its own, so that no NAT stands between; and both
- * are private. Over the internet packets go sealed only.
+ * The peer's private addresses that are reached without NAT: the peer replies from that address and sees this node at
+ * one of its own private addresses. Traffic over the internet is always encrypted, so public addresses do not count.
  */
 export function directAddresses({ addresses, paths }: PeerView, networks: LocalNetwork[]): Address[] {
   const own = new Set(networks.flatMap(({ address }) => (isPrivate(address) ? [formatAddress(address)] : [])))
@@ -34,39 +34,46 @@ export function directAddresses({ addresses, paths }: PeerView, networks: LocalN
   })
 }
 
-/** The ways that work towards a peer now: a route where it is on a network of this node's, VXLAN where it is direct. */
+/** The transports that work towards a peer now. A route needs a shared network, and VXLAN needs a path without NAT. */
 export function workingTransports(
   view: PeerView,
   networks: LocalNetwork[],
   forced?: TransportKind,
 ): Map<TransportKind, PodTransport> {
   const { paths, isLinked, tunnelLink, tunnelMtu } = view
-  const ways = new Map<TransportKind, PodTransport>()
+  const transports = new Map<TransportKind, PodTransport>()
   for (const gateway of directAddresses(view, networks)) {
     const text = formatAddress(gateway)
     const network = networks.find(({ cidr, address }) => contains(cidr, gateway) && formatAddress(address) !== text)
-    if (network !== undefined && !ways.has('route')) ways.set('route', { kind: 'route', gateway, link: network.link })
-    if (!ways.has('vxlan')) ways.set('vxlan', { kind: 'vxlan', remote: gateway })
+    if (network !== undefined && !transports.has('route'))
+      transports.set('route', { kind: 'route', gateway, link: network.link })
+    if (!transports.has('vxlan')) transports.set('vxlan', { kind: 'vxlan', remote: gateway })
   }
-  if (paths.some(({ isAlive }) => isAlive)) ways.set('tunnel', { kind: 'tunnel', link: tunnelLink, mtu: tunnelMtu })
-  if (isLinked) ways.set('link', { kind: 'link', link: tunnelLink })
-  for (const kind of ways.keys()) if (forced !== undefined && kind !== forced) ways.delete(kind)
-  return ways
+  if (paths.some(({ isAlive }) => isAlive))
+    transports.set('tunnel', { kind: 'tunnel', link: tunnelLink, mtu: tunnelMtu })
+  if (isLinked) transports.set('link', { kind: 'link', link: tunnelLink })
+  for (const kind of transports.keys()) if (forced !== undefined && kind !== forced) transports.delete(kind)
+  return transports
 }
 
-/** A way has to work for this long before packets that go well elsewhere are moved to it; longer each time it fails. */
+/**
+ * A transport must work for this long before traffic is moved to it from a working one. The time doubles with each
+ * failure.
+ */
 const [settleMs, maxSettleMs] = [3000, 5 * 60_000]
-/** In the beginning nothing has proved itself. */
+/** During this time after the start, every working transport is offered at once. */
 const beginningMs = 3000
-/** A way that was taken for this long is trusted again. */
+/** After a transport has been in use for this long, its earlier failures are forgotten. */
 const trustedMs = 60_000
-/** How long a way that was just taken has to carry its first probe; how long one that did may be silent. */
+/**
+ * The time that a newly selected transport has to carry its first probe, and the silence that is tolerated afterwards.
+ */
 const [firstProbeMs, silenceMs] = [1500, 500]
 const barredBackoff = { firstMs: 10_000, maxMs: 320_000 }
 
 /**
- * Chooses the way to one peer: the best that both sides offer. What works is offered once it has done so for a while,
- * or at once where nothing else does. Pure: time is given.
+ * Selects the transport to one peer: the best one that both sides offer. A transport is offered after it has worked for
+ * a while, or at once if no other works. Pure: the caller passes the time.
  */
 export class TransportSelector {
   readonly #beginMs: number
@@ -77,35 +84,35 @@ export class TransportSelector {
   #kind: TransportKind | undefined
   #kindSince = 0
   #carriedMs = 0
-  readonly #barredUntil = new Map<TransportKind, number>()
-  /** Probes of the way that is taken are answered on none: they say nothing. */
+  readonly #blockedUntil = new Map<TransportKind, number>()
+  /** Set when probes get no reply on any transport, so that their loss says nothing about the selected one. */
   #ignoresProbes = false
-  /** The way as it was while it last worked. */
-  #way: PodTransport | undefined
+  /** The selected transport, as it was when it last worked. */
+  #transport: PodTransport | undefined
 
   constructor(nowMs: number) {
     this.#beginMs = nowMs
   }
 
-  /** What to tell the peer: ways that this side can take. */
+  /** The transports that this side offers to the peer. */
   get offered(): readonly TransportKind[] {
     return this.#offered
   }
 
-  /** The way that is taken; stays when no way works, since nothing else is better. */
-  get way(): PodTransport | undefined {
-    return this.#way
+  /** The selected transport. It stays selected while no transport works. */
+  get transport(): PodTransport | undefined {
+    return this.#transport
   }
 
-  /** Whether the way that is taken works. */
+  /** Whether the selected transport works. */
   get isWorking(): boolean {
     return this.#kind !== undefined && this.#working.has(this.#kind)
   }
 
   /**
-   * Takes what works now, what the peer offers, and whether probes are answered that take the way that packets take: a
-   * route may be there and yet carry no packets of pods (a cloud that knows only the nodes' addresses), or VXLAN be kept
-   * out.
+   * Updates the selection from the working transports, the peer's offers, and whether probes over the selected
+   * transport get replies. Probes matter because a route can exist and still drop pod packets (some clouds accept only
+   * node addresses), and a firewall can block VXLAN.
    */
   update(
     seen: ReadonlyMap<TransportKind, PodTransport>,
@@ -114,7 +121,7 @@ export class TransportSelector {
     nowMs: number,
   ): void {
     this.#judge(seen, isCarrying, nowMs)
-    const working = new Map([...seen].filter(([kind]) => nowMs >= (this.#barredUntil.get(kind) ?? 0)))
+    const working = new Map([...seen].filter(([kind]) => nowMs >= (this.#blockedUntil.get(kind) ?? 0)))
     this.#note(working, nowMs)
     const isSettled = (kind: TransportKind) => nowMs - this.#workingSince.get(kind)! >= this.#settleMsOf(kind)
     const isBeginning = nowMs - this.#beginMs < beginningMs
@@ -127,11 +134,11 @@ export class TransportSelector {
       this.#kind = best
       this.#kindSince = nowMs
     }
-    const way = this.#kind && working.get(this.#kind)
-    if (way !== undefined) this.#way = way
+    const transport = this.#kind && working.get(this.#kind)
+    if (transport !== undefined) this.#transport = transport
   }
 
-  /** Bars a way that looks well but carries nothing, for as long as one that failed has to prove itself. */
+  /** Temporarily blocks a transport that looks healthy but carries no probes. The time doubles with each failure. */
   #judge(seen: ReadonlyMap<TransportKind, PodTransport>, isCarrying: boolean, nowMs: number): void {
     if (isCarrying) {
       this.#carriedMs = nowMs
@@ -141,11 +148,11 @@ export class TransportSelector {
     if (kind === undefined || isCarrying || this.#ignoresProbes || !seen.has(kind)) return
     if (nowMs - Math.max(this.#kindSince + firstProbeMs, this.#carriedMs) <= silenceMs) return
     if (kind === 'route' || kind === 'vxlan') {
-      this.#barredUntil.set(kind, nowMs + backoffMs(barredBackoff, (this.#failures.get(kind) ?? 0) + 1))
+      this.#blockedUntil.set(kind, nowMs + backoffMs(barredBackoff, (this.#failures.get(kind) ?? 0) + 1))
       return
     }
     this.#ignoresProbes = true
-    this.#barredUntil.clear()
+    this.#blockedUntil.clear()
   }
 
   #note(working: ReadonlyMap<TransportKind, PodTransport>, nowMs: number): void {

@@ -1,13 +1,13 @@
 /** An instance's devices. The kernel takes names of at most 15 characters. */
 const deviceName = (prefix: string, instance: string): string => `${prefix}-${instance.slice(0, 10)}`
 
-/** Where packets go that the tunnel seals. */
+/** The TUN device of the encrypted tunnel. */
 export const tunnelName = (instance: string): string => deviceName('skt', instance)
 
 /** Where packets go that the kernel wraps in VXLAN. */
 export const vxlanName = (instance: string): string => deviceName('skx', instance)
 
-/** Whether a device is of Skein's own making, of whichever instance: nobody outside the mesh is reached by it. */
+/** Whether any Skein instance created this device. Such a device leads only into the overlay network. */
 export const isSkeinDevice = (name: string): boolean =>
   [tunnelName(''), vxlanName('')].some((one) => name.startsWith(one))
 

@@ -1,32 +1,36 @@
 import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
 
 /**
- * Ports at a node's own address where it answers what is sent to the service addresses of API and DNS: the ports of the
- * services themselves are free for any program of the host.
+ * The ports on a node's overlay address to which the API and DNS Services are forwarded. This leaves ports 443 and 53
+ * free for other programs on the host.
  */
 export interface AgentPorts {
   api: number
   dns: number
-  /** Answers what is sent to `kubeletPort` of the node's own address. Absent: another program listens there. */
+  /** Receives what is sent to `kubeletPort` at the node's overlay address. Absent if another program listens there. */
   kubelet?: number
 }
 
-/** Where monitoring looks for a kubelet. Nothing of ours listens there, so that another Kubernetes on the machine can. */
+/**
+ * The port on which monitoring tools expect a kubelet. Skein does not bind it, so another Kubernetes on the host can.
+ */
 export const kubeletPort = 10250
 const preferredKubeletPort = 28450
 
-/** Below those that the kernel gives to clients and those of NodePorts, and no known program's. */
+/** These ports lie below the ephemeral and NodePort ranges, and no well-known program uses them. */
 export const preferredPorts: AgentPorts = { api: 28443, dns: 28453 }
 
 const annotations = { api: 'skein.local/api-port', dns: 'skein.local/dns-port' }
 
-/** What a Node object tells others of these ports. */
+/** The Node annotations that publish these ports. */
 export const portAnnotations = ({ api, dns }: AgentPorts): Record<string, string> => ({
   [annotations.api]: `${api}`,
   [annotations.dns]: `${dns}`,
 })
 
-/** A node's ports; undefined for one of an earlier release, which answers DNS at port 53 and the API nowhere else. */
+/**
+ * A node's ports. Undefined for a node of an earlier release, which serves DNS on port 53 and has no separate API port.
+ */
 export function agentPortsOf({ metadata }: Node): AgentPorts | undefined {
   const port = (name: keyof typeof annotations) => Number(metadata?.annotations?.[annotations[name]])
   const ports = { api: port('api'), dns: port('dns') }
@@ -34,7 +38,7 @@ export function agentPortsOf({ metadata }: Node): AgentPorts | undefined {
   return isPort(ports.api) && isPort(ports.dns) ? ports : undefined
 }
 
-/** Rejects where another node of this machine has the same place. */
+/** Chooses free ports. Rejects if another node on this machine uses the same overlay address. */
 export const findAgentPorts = async (address: string): Promise<AgentPorts> => ({
   api: await freePort(address, preferredPorts.api),
   dns: await freePort(address, preferredPorts.dns),
@@ -42,8 +46,8 @@ export const findAgentPorts = async (address: string): Promise<AgentPorts> => ({
 })
 
 /**
- * The preferred port, or any other where a program of the host listens at every address. Throws where somebody has this
- * very address: another node has the same place.
+ * Returns the preferred port, or a random one if a host program listens on it at all addresses. Throws if the port is
+ * taken at this address only, which means that another node on this machine has the same address.
  */
 async function freePort(address: string, preferred: number): Promise<number> {
   if (await isFree(address, preferred)) return preferred

@@ -38,7 +38,7 @@ export interface NodeReport {
   hostPorts: HostPortClaim[]
 }
 
-/** What ownership depends on, of all that changes in a Node. */
+/** The fields of a Node that port ownership depends on. */
 export const ownershipFieldsOf = ({ metadata, spec, status }: Node): unknown => [
   [metadata?.name, metadata?.deletionTimestamp, metadata?.labels, spec?.podCIDRs, status?.addresses],
   [reportAnnotation, stateAnnotation].map((name) => metadata?.annotations?.[name]),

@@ -7,15 +7,16 @@ import { formatAddress, parseAddress } from '../address/address.ts'
 import { tryLockFile } from '../netlink/libc.ts'
 import { RouteNetlink } from '../netlink/route.ts'
 
-/** A pod has the route to its address moments after the address itself. */
+/** Far longer than the time between a pod getting its address and getting its route. */
 const intervalMs = 60_000
 /** The network's name in the CNI configuration: the plugin `host-local` has a folder of that name. */
 const folderName = 'skein'
 
 /**
- * Gives back addresses that no pod has, while the runtime goes on. The plugin remembers each in a file until it is told that
- * the pod is gone; of one that was being made when the runtime was killed nobody tells. What has no route at two looks is
- * nobody's. After a reboot the worker does it at once, by the runtime's list (`reclaim-addresses.ts`).
+ * Releases leaked pod addresses while the runtime is running. The host-local plugin keeps a file for each address until
+ * the pod is deleted, which never happens if the runtime was killed while creating the pod. An address that has no
+ * route in two consecutive scans is released. After a reboot the worker releases addresses at once
+ * (`reclaim-addresses.ts`).
  */
 export class AddressGarbageCollector {
   readonly #directory: string
@@ -28,7 +29,7 @@ export class AddressGarbageCollector {
     failed: ({ message }) => this.#log.warn('addresses of pods that are gone are not given back', { error: message }),
     retry: intervalMs,
   })
-  /** What the last look found without a route: files' contents by address. */
+  /** The addresses that had no route in the last scan, with the contents of their files. */
   #suspects = new Map<string, string>()
 
   constructor(stateDirectory: string, log: Logger) {
@@ -50,7 +51,7 @@ export class AddressGarbageCollector {
     const stale = [...unused].filter(([address, owner]) => this.#suspects.get(address) === owner)
     this.#suspects = unused
     if (stale.length === 0) return
-    // As the plugin does while it looks for an address.
+    // The plugin takes the same lock while it allocates an address.
     const lock = openSync(join(this.#directory, 'lock'), 'r')
     try {
       if (!tryLockFile(lock)) return

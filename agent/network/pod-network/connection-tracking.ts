@@ -4,8 +4,8 @@ import { readSysctl, setSysctl } from './sysctl.ts'
 const folder = 'net/netfilter/nf_conntrack'
 
 /**
- * What the kernel must remember of connections, at least: all of pods pass through its table, and one that it forgets is
- * reset. Source of the numbers: kube-proxy's defaults (pkg/proxy/apis/config/v1alpha1/defaults.go).
+ * The minimum conntrack settings. All pod connections are tracked, and a connection that drops out of the table is
+ * reset. The numbers are kube-proxy's defaults (pkg/proxy/apis/config/v1alpha1/defaults.go).
  */
 export const minConntrackSettings = (processors: number) =>
   ({
@@ -15,7 +15,7 @@ export const minConntrackSettings = (processors: number) =>
     tcp_timeout_close_wait: 3600,
   }) as const
 
-/** Raises what is lower; gives a sentence for each that cannot be changed, as in a container. */
+/** Raises the settings that are too low. Returns a message for each one that cannot be changed, as in a container. */
 export function raiseConntrackLimits(): string[] {
   return Object.entries(minConntrackSettings(availableParallelism())).flatMap(([name, value]) => {
     try {

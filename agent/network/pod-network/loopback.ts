@@ -3,12 +3,12 @@ import { join } from 'node:path'
 import { readSysctl, setSysctl } from './sysctl.ts'
 
 const setting = 'net/ipv4/conf/all/route_localnet'
-/** There while the setting was off before. */
+/** This file exists if the setting was off before Skein turned it on. */
 const noteName = 'loopback-was-kept-in'
 
 /**
- * Lets the host's own packets get from 127.0.0.1 to pods, so that NodePorts and hostPorts answer there. Others are kept
- * from 127.0.0.1 by the rules alone then. Gives a sentence where the setting cannot be changed.
+ * Turns on `route_localnet`, so that NodePorts and hostPorts can be reached at 127.0.0.1. From then on only the guard
+ * rules keep other hosts from reaching loopback addresses. Returns a message if the setting cannot be changed.
  */
 export function enableLoopbackRouting(stateDirectory: string): string[] {
   try {
@@ -21,7 +21,7 @@ export function enableLoopbackRouting(stateDirectory: string): string[] {
   }
 }
 
-/** As it was: without the rules nothing would keep others out. */
+/** Restores `route_localnet`, which is unsafe without the guard rules. */
 export function disableLoopbackRouting(stateDirectory: string): void {
   const note = join(stateDirectory, noteName)
   if (!existsSync(note)) return

@@ -5,7 +5,7 @@ export interface NamedSet {
   type: string
 }
 
-/** Of a set or a map; sets have no value. */
+/** An element of a set or a map. Set elements have no value. */
 export interface Element {
   set: string
   key: string
@@ -17,7 +17,7 @@ export interface Chain {
   rules: string[]
 }
 
-/** What brings the kernel's table from one state to the next, in the order in which it must be done. */
+/** The steps from one state of the kernel's table to the next. They must be applied in the order of these fields. */
 export interface Change {
   addSets: NamedSet[]
   /** Each refers only to earlier ones. */
@@ -32,19 +32,22 @@ export type Contents = Pick<Change, 'addSets' | 'addChains' | 'addElements'>
 
 interface Held {
   value?: string
-  /** How many need it: two pods may have had the same address for a moment. */
+  /** Reference count: two pods can briefly have the same address. */
   uses: number
 }
 
 interface KnownSet extends NamedSet {
   elements: Map<string, Held>
-  /** What the kernel has, of keys that were touched since the last change was taken: null where it has none. */
+  /**
+   * The kernel's values for the keys that were modified since the last `takeChange`. Null if the kernel has no such
+   * key.
+   */
   before: Map<string, string | undefined | null>
 }
 
 /**
- * What the table must hold, and what of that the kernel does not have yet. Whatever is put in and taken out between two
- * changes costs nothing. Names are used once.
+ * The desired contents of the nftables table, and their difference from the kernel's. Something that is added and
+ * removed between two calls of `takeChange` costs nothing. Names must not be reused.
  */
 export class DesiredRules {
   readonly #sets = new Map<string, KnownSet>()
@@ -76,7 +79,7 @@ export class DesiredRules {
     if (!this.#newChains.delete(name)) this.#oldChains.push(name)
   }
 
-  /** One more needs the element; of a map it has one value for all. */
+  /** Adds a reference to an element. In a map, all references share one value. */
   add(set: string, key: string, value?: string): void {
     const { elements } = this.#touch(set, key)
     elements.set(key, { value, uses: (elements.get(key)?.uses ?? 0) + 1 })
@@ -88,7 +91,7 @@ export class DesiredRules {
     if (--held.uses === 0) elements.delete(key)
   }
 
-  /** What is to be done since the last call. After a failure to apply it, make the table from `contents` instead. */
+  /** Returns the changes since the last call. If applying them fails, rebuild the table from `contents`. */
   takeChange(): Change {
     const deleteElements: Element[] = []
     const addElements: Element[] = []

@@ -1,11 +1,13 @@
 /** A check fails once this many attempts in a row have failed, over at least this time. */
 const [leastAttempts, leastMs] = [3, 12_000]
-/** Between the attempts that confirm a failure, and between those that wait for its end. */
+/** Intervals between attempts while a failure is being confirmed, and while waiting for recovery. */
 const [confirmMs, recoverMs] = [1000, 5000]
 /** A failure that lasts costs traffic too: after this time it is tested less often. */
 const [lastingMs, lastingRecoverMs] = [120_000, 40_000]
 
-/** What the attempts of one check add up to, and when the next one is due. Pure: monotonic time is given. */
+/**
+ * Derives the state of one check from its attempts and schedules the next attempt. Pure: the caller passes the time.
+ */
 export class CheckState {
   #state: 'untested' | 'ok' | 'failing' = 'untested'
   #failed: { attempts: number; sinceMs: number; lastMs: number } | undefined
@@ -32,7 +34,7 @@ export class CheckState {
     return passed.lastMs >= failed.sinceMs && failed.lastMs >= passed.sinceMs
   }
 
-  /** `intervalMs` holds while nothing is wrong; Infinity for a path that is left alone then. */
+  /** `intervalMs` applies while the check passes. Pass Infinity for a path that is not retested while it works. */
   dueMs(intervalMs: number): number {
     if (this.#endedMs === Number.NEGATIVE_INFINITY) return this.#endedMs
     if (this.#failed === undefined) return this.#endedMs + intervalMs

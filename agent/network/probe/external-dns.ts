@@ -11,26 +11,26 @@ export interface NameServer {
 export interface ExternalDnsProbeOptions {
   /** The servers that this node is configured to forward to. */
   servers(): Promise<NameServer[]>
-  /** Asks the cluster DNS as a pod does; gives the response code. */
+  /** Queries the cluster DNS as a pod does and returns the response code. */
   askAsPod(name: string, type: number): Promise<number | undefined>
   /** Remembers over a restart which servers have worked. Written only when they change. */
   file: string
 }
 
-/** The root's SOA: every recursive server has it in its cache, and the question tells nobody anything about this site. */
+/** The root's SOA record: every recursive server has it cached, and the query reveals nothing about this site. */
 const [rootName, soaType] = ['', 6]
 const directTimeoutMs = 1500
-/** Servers that have never answered are asked this rarely. */
+/** The interval for querying servers that have never responded. */
 const airGapPauseMs = 300_000
 
 const isAnswer = (rcode: number | undefined): boolean => rcode === rcodes.NOERROR || rcode === rcodes.NXDOMAIN
 
 /**
- * Tests whether pods resolve names outside the cluster. A site without working DNS is not broken, so it is a failure only
- * where the name servers have worked before, or answer the host itself.
+ * Tests whether pods can resolve names outside the cluster. An air-gapped site is not broken, so the test fails only if
+ * the name servers have worked before or respond to the host itself.
  */
 export class ExternalDnsProbe {
-  /** The servers of the last attempt, for people. */
+  /** The servers of the last attempt, formatted for messages. */
   servers = ''
   /** In the last attempt that failed, the servers did answer the host itself. */
   answersHost = false
@@ -66,7 +66,7 @@ export class ExternalDnsProbe {
   }
 }
 
-/** By a new socket, past the cluster's forwarder. */
+/** Queries the server from a new socket, bypassing the cluster's forwarder. */
 async function answersHost({ address, port }: NameServer): Promise<boolean> {
   const query = dnsQuery(rootName, soaType)
   const { promise, resolve } = Promise.withResolvers<boolean>()

@@ -6,7 +6,6 @@ import { probeAddresses, probePort } from '../address/probe-addresses.ts'
 import { rcodes, types } from '../dns/wire.ts'
 import { RouteNetlink } from '../netlink/route.ts'
 import { families, NetlinkSocket } from '../netlink/socket.ts'
-import type { NetworkOptions } from '../network.ts'
 import type { AgentPorts } from '../ownership/agent-ports.ts'
 import { HostRepair } from '../pod-network/host-repair.ts'
 import { tableName } from '../services/layout.ts'
@@ -18,12 +17,17 @@ import type { ProbeAccess } from './probe-access.ts'
 import { ProbePods } from './probe-pods.ts'
 import * as failures from './warnings.ts'
 
-export interface PathProbesOptions
-  extends Pick<
-      NetworkOptions,
-      'nodeAddress' | 'podCidr' | 'clusterCidr' | 'serviceCidr' | 'instance' | 'stateDirectory'
-    >,
-    Pick<NetworkOptions, 'dnsAddress' | 'apiServiceAddress' | 'clusterDomain'> {
+export interface PathProbesOptions {
+  nodeAddress: string
+  podCidr: string
+  clusterCidr: string
+  serviceCidr: string
+  dnsAddress: string
+  apiServiceAddress: string
+  clusterDomain: string
+  /** Names the node's nftables table and devices. */
+  instance: string
+  stateDirectory: string
   ports: AgentPorts
   access: ProbeAccess
   log: Logger

@@ -30,12 +30,12 @@ interface NetworkParts {
   options: { links?: NetworkLinks; resolvConf?: string; dnsAddress: string }
   rules: ServiceRules
   dns: ClusterDns
-  ways(): Map<string, TransportMetrics>
+  transports(): Map<string, TransportMetrics>
   ownNode(): Node | undefined
   firewallChanges(): number
 }
 
-export function probeAccess({ options, rules, dns, ways, ownNode, firewallChanges }: NetworkParts): ProbeAccess {
+export function probeAccess({ options, rules, dns, transports, ownNode, firewallChanges }: NetworkParts): ProbeAccess {
   const { links, resolvConf = '/etc/resolv.conf', dnsAddress } = options
   let isOffered = false
   return {
@@ -53,11 +53,18 @@ export function probeAccess({ options, rules, dns, ways, ownNode, firewallChange
     },
     peers() {
       if (!isOffered || links === undefined) return []
-      const known = ways()
+      const known = transports()
       return links.peers().flatMap(({ name, probeTarget: target, isLinked, status }) => {
         if (target === undefined || !isLinked) return []
         const { way = 'none', kind } = known.get(name) ?? {}
-        return { name, target, way, isNear: kind === 'route', linkedSinceMs: status.sinceMs, roundTripMs: status.rttMs }
+        return {
+          name,
+          target,
+          way,
+          isNear: kind === 'route',
+          linkedSinceMs: status.sinceMs,
+          roundTripMs: status.rttMs,
+        }
       })
     },
     async nameServers() {

@@ -1,18 +1,21 @@
 import type { Frontend } from './frontend.ts'
 
-/** So many other nodes are asked at most: of each only some of the questions. */
-const maxStandIns = 3
+/** The most nodes that share this node's DNS queries while its DNS is down. */
+const maxFallbacks = 3
 const dnsPort = 53
 
-/** Another node whose DNS might be asked. */
+/** Another node whose DNS can serve as a fallback. */
 export interface FallbackDns {
-  /** Its address in the mesh. */
+  /** The node's overlay address. */
   address: string
-  /** Where it answers there; absent: at port 53, as earlier releases do, whose pods ask this node at that port too. */
+  /**
+   * The node's DNS port. Absent for earlier releases, which listen on port 53 and whose pods query this node on port
+   * 53.
+   */
   port?: number
   podCidrs: string[]
   isReady: boolean
-  /** Packets get there also while this node's agent is down. */
+  /** Whether packets reach the node even while this node's agent is down. */
   isReachedByKernel: boolean
 }
 
@@ -21,23 +24,22 @@ export interface LocalDns {
   serviceAddress: string
   /** Where this node's DNS listens. */
   own: { address: string; port: number }
-  /** Whether the kernel can tell that it does. */
+  /** Whether nftables can test for a listening socket (nft_socket). */
   canSeeListeners: boolean
 }
 
 /**
- * Frontends by which this node's DNS is reached, and by which its pods get answers from other nodes while it is down.
- * Without such nodes questions are left unanswered, so that clients ask again soon, and not refused, which they take for
- * an answer. Pure.
+ * The frontends for this node's DNS, including the fallback to other nodes while it is down. If there is no fallback,
+ * queries are dropped and not refused: clients retry a dropped query, but treat a refusal as final. Pure.
  */
 export function dnsFrontends({ serviceAddress, own, canSeeListeners }: LocalDns, others: FallbackDns[]): Frontend[] {
   const usable = others.filter(({ isReady, isReachedByKernel }) => isReady && isReachedByKernel)
-  const standIns = usable
+  const fallbacks = usable
     .map(({ address, port = dnsPort }) => ({ address, port, isLocal: false }))
     .sort((one, other) => (one.address < other.address ? -1 : 1))
-    .slice(0, maxStandIns)
+    .slice(0, maxFallbacks)
   const itself = { ...own, isLocal: false }
-  const reached = canSeeListeners ? { own, endpoints: standIns } : { endpoints: [itself] }
+  const reached = canSeeListeners ? { own, endpoints: fallbacks } : { endpoints: [itself] }
   const onlyFrom = others
     .filter(({ port }) => port === undefined)
     .flatMap(({ podCidrs }) => podCidrs)

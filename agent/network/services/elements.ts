@@ -113,8 +113,8 @@ function chainsFor(frontend: Frontend, kind: Kind, localCount: number): Chain[] 
   const pick = (count: number, offset: number, masquerades: boolean) =>
     pickChain(kind, { count, offset, masquerades, affinitySeconds })
   if (frontend.own !== undefined) {
-    const standIns = endpoints.length === 0 ? [] : [pick(endpoints.length, 0, false)]
-    return [...standIns, ownChain(frontend, frontend.own, standIns[0]?.name)]
+    const fallbacks = endpoints.length === 0 ? [] : [pick(endpoints.length, 0, false)]
+    return [...fallbacks, ownChain(frontend, frontend.own, fallbacks[0]?.name)]
   }
   if (scope !== 'external-local') return [pick(endpoints.length, 0, scope === 'external')]
   const chains: Chain[] = []
@@ -145,19 +145,19 @@ const onlyFromChain = (networks: string[], chain: string): Chain => ({
  * To this node's own process, if it listens. The kernel looks for the socket by the packet's own header, so that this is
  * sent on for a moment; a rule ends where nobody listens, hence the mark.
  */
-function ownChain(frontend: Frontend, own: { address: string; port: number }, standIns: string | undefined): Chain {
+function ownChain(frontend: Frontend, own: { address: string; port: number }, fallbacks: string | undefined): Chain {
   const { protocol, port } = frontend
   const toOwn = `meta l4proto ${protocol} dnat ip to ${own.address}:${own.port}`
   const isThere = `meta mark set ${choiceMark}`
   return {
-    name: ['own', protocol, port, own.port, standIns].filter((part) => part !== undefined).join('-'),
+    name: ['own', protocol, port, own.port, fallbacks].filter((part) => part !== undefined).join('-'),
     rules: [
       // Of what leaves this node by itself the sender's socket would be found.
       `fib saddr type local ${toOwn}`,
       `ip daddr set ${own.address} ${protocol} dport set ${own.port} socket wildcard 0 ${isThere}`,
       `ip daddr set ${frontend.address} ${protocol} dport set ${port}`,
       `meta mark ${choiceMark} ${toOwn}`,
-      standIns === undefined ? 'drop' : `goto ${standIns}`,
+      fallbacks === undefined ? 'drop' : `goto ${fallbacks}`,
     ],
   }
 }

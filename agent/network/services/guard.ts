@@ -1,7 +1,7 @@
 import { tunnelName, vxlanName } from '../netlink/device-names.ts'
 import type { NodeFacts } from './frontend.ts'
 
-/** Who may send packets to this node's pods in the clear: members alone. */
+/** The members that may send unencrypted packets to this node's pods. */
 export interface CleartextSenders {
   /** Indexes of the devices by which plain routes of members lead here. */
   links: readonly number[]

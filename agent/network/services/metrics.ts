@@ -1,4 +1,4 @@
-/** How soon the rules of services are in force. Upstream: pkg/proxy/metrics. */
+/** Metrics for how quickly Service rules take effect. Upstream: pkg/proxy/metrics. */
 import { exponentialBuckets, Histogram, type MetricSample } from '../../../api/resource/metrics.ts'
 import type { EndpointSlice } from '../../../api/schema/generated/types/discovery-v1.ts'
 
@@ -18,17 +18,17 @@ const programming = new Histogram(
 
 export const timedSync = <Result>(apply: () => Promise<Result>): Promise<Result> => syncs.time(labels, apply)
 
-export const proxyMetrics = (): MetricSample[] => [...syncs.figures(), ...programming.figures()]
+export const proxyMetrics = (): MetricSample[] => [...syncs.samples(), ...programming.samples()]
 
-/** Changes of endpoints on their way into the kernel. */
+/** Measures the time from an endpoint change until the kernel's rules reflect it. */
 export class ProgrammingTimes {
-  /** What changed earlier did not wait for this process. */
+  /** Changes from before this process started are not measured. */
   readonly #startMs = Date.now()
   /** The newest change of each service that was counted. */
   readonly #countedMs = new Map<string, number>()
   readonly #pendingMs: number[] = []
 
-  /** The rules of a service are made from these; none when it is gone. */
+  /** Records the slices that a Service's rules are built from. The list is empty for a deleted Service. */
   saw(service: string, slices: readonly EndpointSlice[]): void {
     if (slices.length === 0) this.#countedMs.delete(service)
     for (const { metadata } of slices) {
@@ -39,7 +39,7 @@ export class ProgrammingTimes {
     }
   }
 
-  /** All that was seen so far is in force once this resolves. */
+  /** Waits for `applied`, then records the latency of all changes seen before the call. */
   async until(applied: Promise<void> | undefined): Promise<void> {
     const changesMs = this.#pendingMs.splice(0)
     await applied

@@ -61,12 +61,12 @@ describe('ClusterIP', () => {
 
 describe("a service that is this node's own process", () => {
   const own = { address: '10.99.0.1', port: 28453 }
-  const frontends = (standIns: Endpoint[]): Frontend[] =>
+  const frontends = (fallbacks: Endpoint[]): Frontend[] =>
     (['tcp', 'udp'] as const).map((protocol) => ({
       address: vip,
       protocol,
       port: 53,
-      endpoints: standIns,
+      endpoints: fallbacks,
       scope: 'cluster',
       own,
     }))

@@ -3,10 +3,10 @@ import { type Flow, ipProtocols } from '../netlink/conntrack.ts'
 import type { Frontend } from './frontend.ts'
 
 /**
- * For UDP a flow lives on as long as its client sends, translated as its first packet was: to an endpoint that is gone,
- * or not at all where the service had none then. Such flows must be forgotten. Gives back a test for them.
+ * Returns a test for the UDP flows that must be removed from connection tracking. A flow lasts as long as its client
+ * sends and keeps the translation of its first packet, even if that endpoint is gone or the Service had none then.
  *
- * `frontends` are those that changed, and `ownAddresses` this node's, at which port frontends are reached.
+ * `frontends` are those that changed. A frontend without an address is reached at all of `ownAddresses`.
  */
 export function staleUdpFlows(frontends: Iterable<Frontend>, ownAddresses: Set<string>): (flow: Flow) => boolean {
   const endpointsOf = new Map<string, Set<string>>()

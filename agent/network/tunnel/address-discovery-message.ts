@@ -1,9 +1,9 @@
 import type { Endpoint } from './shared.ts'
 
 /**
- * Asks a node of a DHT (dht-rpc's ping) where a socket's datagrams seem to come from: any rendezvous answers, and needs to
- * know nothing. Request: version and type 1, flags 1 (internal command), id 2, the asked node's address 6, command 1. The
- * answer has the asker's address in the same place. Numbers are little-endian.
+ * Asks a DHT node for the public endpoint of a socket, like a STUN binding request. It uses dht-rpc's ping, which any
+ * rendezvous answers. Request layout in bytes: version and type 1, flags 1 (internal command), id 2, the recipient's
+ * address 6, command 1. The response has the sender's address at the same offset. Numbers are little-endian.
  */
 const requestType = 0x03
 /** First byte of an answer; datagrams of the tunnel begin with another. */
@@ -23,7 +23,7 @@ export function encodeAddressRequest(id: number, to: Endpoint): Buffer {
   return request
 }
 
-/** Undefined for what is no answer. */
+/** Returns undefined if the bytes are not a response. */
 export function decodeAddressResponse(bytes: Uint8Array): { id: number; observed: Endpoint } | undefined {
   if (bytes.length < answerBytes || bytes[0] !== answerType) return undefined
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)

@@ -6,7 +6,7 @@ import { decodeAddressResponse, encodeAddressRequest } from './address-discovery
 import { socketAddress, type UdpSocket } from './device.ts'
 import type { Endpoint } from './shared.ts'
 
-/** Between two questions, which also keep the place in a NAT; and how long an answer is believed. */
+/** The interval between requests, which also keep the NAT mapping open, and how long a response stays valid. */
 const [askMs, believedMs] = [5000, 16_000]
 const lookupMs = 5 * 60_000
 const maxReflectors = 4
@@ -21,20 +21,25 @@ interface Reflector {
   answeredMs: number
 }
 
-/** Looks a name up again from time to time, and soon where nobody answers: its host may be elsewhere by now. */
+/**
+ * Whether to resolve a rendezvous name again: periodically, and sooner if the host does not respond, since it may have
+ * moved.
+ */
 export function isLookupDue({ lookedUpMs, answeredMs }: Pick<Reflector, 'lookedUpMs' | 'answeredMs'>, nowMs: number) {
   const isSilent = nowMs - answeredMs >= believedMs
   return nowMs - lookedUpMs > (isSilent ? believedMs : lookupMs)
 }
 
-/** Knows where this node's tunnel socket is seen from outside, when no other node can tell: asks rendezvous hosts. */
+/**
+ * Learns the public endpoint of this node's tunnel socket from rendezvous hosts, for when no other node can report it.
+ */
 export class AddressDiscovery {
   readonly #sender: UdpSender
   readonly #isForBoth: boolean
   readonly #list: Reflector[]
   readonly #timer: ReturnType<typeof setInterval>
 
-  /** `reflectors` as `host:port`; the answers come to the socket's reader. */
+  /** `reflectors` are rendezvous hosts as `host:port`. The socket's reader must pass their responses to `take`. */
   constructor({ fd, isForBoth }: UdpSocket, reflectors: readonly string[]) {
     this.#sender = new UdpSender(fd)
     this.#isForBoth = isForBoth
@@ -50,7 +55,7 @@ export class AddressDiscovery {
     this.#askAll()
   }
 
-  /** Where the socket is seen, as the latest answers say. */
+  /** The socket's public endpoints according to recent responses. */
   get observed(): Endpoint[] {
     const now = performance.now()
     return this.#list.flatMap(({ observed, answeredMs }) =>
@@ -89,7 +94,7 @@ export class AddressDiscovery {
   }
 }
 
-/** A name that is not found now may be later; until then its host is asked where it was. */
+/** Resolves the host name. If that fails, the previous address stays in use. */
 async function lookUp(reflector: Reflector): Promise<void> {
   const at = reflector.text.lastIndexOf(':')
   try {
@@ -97,6 +102,6 @@ async function lookUp(reflector: Reflector): Promise<void> {
     reflector.endpoint = { address, port: Number(reflector.text.slice(at + 1)) }
     reflector.lookedUpMs = performance.now()
   } catch {
-    // Asked again with the next question.
+    // The lookup is retried with the next request.
   }
 }

@@ -15,11 +15,11 @@ const tagBytes = 16
 export const encryptionOverheadBytes = headerBytes + tagBytes
 const dataType = 2
 
-/** What two nodes agreed on in their handshake: new for every session, or nonces would repeat. */
+/** The secret that two nodes agreed on in their handshake. It must be new for every session, or nonces would repeat. */
 export interface SessionSecret {
   /** 32 bytes. */
   secret: Uint8Array
-  /** One of the two is, by the handshake. */
+  /** True on exactly one of the two nodes, as decided by the handshake. */
   isInitiator: boolean
 }
 
@@ -43,7 +43,7 @@ export const receivingSession = (agreed: SessionSecret): number => directionOf(a
 const nextChainKey = (chainKey: Uint8Array): Uint8Array => derive(chainKey, 'next', 32)
 const epochKey = (chainKey: Uint8Array): KeyObject => createSecretKey(derive(chainKey, 'key', 32))
 
-/** Seals datagrams of one lane to one peer. */
+/** Encrypts the datagrams that one thread (lane) sends to one peer. */
 export class Encryptor {
   readonly #session: number
   readonly #lane: number
@@ -66,7 +66,7 @@ export class Encryptor {
     return this.#counter
   }
 
-  /** Goes on to a later epoch; an earlier one is ignored. */
+  /** Advances to a later epoch. An earlier epoch is ignored. */
   advance(epoch: number): void {
     while (this.#epoch < epoch) {
       this.#chainKey = nextChainKey(this.#chainKey)
@@ -77,7 +77,7 @@ export class Encryptor {
   }
 
   /** Writes a datagram to `target` from `at` on and returns its size. */
-  seal(plain: Uint8Array, target: Buffer, at = 0): number {
+  encrypt(plain: Uint8Array, target: Buffer, at = 0): number {
     const size = plain.length + encryptionOverheadBytes
     target[at] = dataType
     target[at + 1] = this.#epoch & 255
@@ -97,7 +97,10 @@ export class Encryptor {
   }
 }
 
-/** The lane and the counter of the header at this place; session and epoch have a key of their own. */
+/**
+ * Builds the nonce from the header's lane and counter. Each session and epoch has its own key, so they are not part of
+ * it.
+ */
 function writeNonce(nonce: Buffer, bytes: Buffer, header: number): void {
   nonce[0] = bytes[header + 2]!
   for (let index = 0; index < 6; index++) nonce[6 + index] = bytes[header + 8 + index]!
@@ -112,17 +115,17 @@ interface ReceivingEpoch {
 }
 
 const maxLanes = 16
-/** Epochs in which nothing arrived, at most: with one an hour, a path may be dead for more than a day. */
+/** The most epochs that can be skipped. With one epoch per hour, a path can be down for more than a day. */
 const maxEpochsAhead = 32
 
-/** Opens datagrams of one peer. The epoch before the newest is still read, since datagrams overtake each other. */
+/** Decrypts the datagrams from one peer. It still accepts the previous epoch, because datagrams can be reordered. */
 export class Decryptor {
   readonly #nonce = Buffer.alloc(12)
   readonly #tag = Buffer.alloc(tagBytes)
   readonly #session: number
   #newest: ReceivingEpoch
   #previous: ReceivingEpoch | undefined
-  /** Worked out for a datagram that claims a later epoch, authentic or not. */
+  /** Cached keys for a later epoch that a datagram named, whether or not that datagram was authentic. */
   #next: ReceivingEpoch | undefined
 
   constructor(agreed: SessionSecret) {
@@ -135,7 +138,7 @@ export class Decryptor {
    * The plain bytes and the counter of the datagram of `size` bytes that begins `at`; undefined for what is forged, damaged,
    * repeated or too old.
    */
-  open(bytes: Buffer, at = 0, size = bytes.length - at): { plain: Buffer; counter: number } | undefined {
+  decrypt(bytes: Buffer, at = 0, size = bytes.length - at): { plain: Buffer; counter: number } | undefined {
     if (size < encryptionOverheadBytes || bytes[at] !== dataType || bytes[at + 3] !== 0) return undefined
     if (bytes.readUInt32BE(at + 4) !== this.#session || bytes.readUInt16BE(at + 14) !== size) return undefined
     const lane = bytes[at + 2]!
@@ -163,7 +166,10 @@ export class Decryptor {
     return { plain, counter }
   }
 
-  /** The epoch of this low byte: the newest, the one before, or a later one, which only an authentic datagram makes the newest. */
+  /**
+   * Finds the epoch with this low byte: the newest, the previous or a later one. Only an authentic datagram advances
+   * the newest.
+   */
   #epochFor(low: number): ReceivingEpoch | undefined {
     if ((this.#newest.number & 255) === low) return this.#newest
     if (this.#previous !== undefined && (this.#previous.number & 255) === low) return this.#previous

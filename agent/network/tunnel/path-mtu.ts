@@ -1,22 +1,22 @@
-/** Sizes of IP packets that are tried on a path, largest first; the last passes everywhere (RFC 8200 section 5). */
+/** IP packet sizes to try on a path, largest first. The last one fits every path (RFC 8200 section 5). */
 export const mtuCandidates = [1500, 1492, 1480, 1460, 1440, 1420, 1400, 1380, 1360, 1340, 1320, 1300, 1280] as const
-/** Of an IP packet: IP and UDP. */
+/** Bytes of the outer IP and UDP headers. */
 export const outerHeaderBytes = { IPv4: 28, IPv6: 48 }
 const lastStep = mtuCandidates.length - 1
 
 /**
- * Rounds that a search has, so that a lost probe does not count; those between two probes of what is known, and those that
- * an answer may take before it is searched again; rounds until a larger one is tried.
+ * In rounds of pings: the length of a search (so that one lost probe does not matter), the interval for confirming the
+ * known size, the timeout of that confirmation, and the interval for trying a larger size.
  */
 const [searchRounds, watchRounds, answerRounds, raiseRounds] = [4, 8, 4, 240]
 
 /**
- * Finds the largest packet that a path carries, by probes of its own as RFC 8899 has it: errors that routers send are
- * neither waited for nor believed. Pure: one call for each round of pings.
+ * Path MTU discovery with probe packets, as in RFC 8899. ICMP errors are ignored. Pure: call it once per round of
+ * pings.
  */
 export class PathMtuDiscovery {
   #step: number | undefined
-  /** Rounds left of a search, and the largest that was answered in it. */
+  /** The rounds left in the current search, and the largest size that got a reply in it. */
   #searching = searchRounds
   #best: number | undefined
   #rounds = 0
@@ -60,7 +60,7 @@ export class PathMtuDiscovery {
     return [step]
   }
 
-  /** Searches above a step, or everything. */
+  /** Starts a search for sizes larger than this step, or for all sizes. */
   #begin(above: number | undefined): number[] {
     this.#best = above
     this.#searching = searchRounds

@@ -24,29 +24,32 @@ import {
 
 const lane = 1
 const idleMs = 50
-/** Datagrams taken in a row before packets that could still grow are handed on. */
+/** The most datagrams to read before partly reassembled packets are flushed. */
 const maxInARow = 32
 
-/** How often it is told that a peer's datagrams come from the same unknown place. */
-const tellAgainMs = 1000
+/** The interval for repeating the report that a peer sends from an unknown endpoint. */
+const reportAgainMs = 1000
 const [maxReflectionBytes, reflectionPauseMs] = [1500, 10]
 /** Family, port and address of a socket address, by its family. */
 const sourceBytes = { IPv4: 8, IPv6: 24 }
 
 interface ReceivingPeer {
   peer: TunnelPeer
-  opener: Decryptor
-  joiner: Reassembler
+  decryptor: Decryptor
+  reassembler: Reassembler
   /** For answers to pings. */
-  sealer: Encryptor
+  encryptor: Encryptor
   targets: (Target | undefined)[]
-  /** Where its last datagram came from, and when that was told. */
+  /** The source of the peer's last datagram, and when that source was reported. */
   source: Buffer
   toldMs: number
   isWaiting: boolean
 }
 
-/** Takes datagrams from the UDP socket, opens and joins them, and gives packets to the TUN device. Holds its thread. */
+/**
+ * Reads datagrams from the UDP socket, decrypts and reassembles them, and writes packets to the TUN device. Blocks its
+ * thread.
+ */
 export class Receiver {
   readonly #tun: number
   readonly #receiver: UdpReceiver
@@ -58,7 +61,7 @@ export class Receiver {
   #peers = new Map<number, ReceivingPeer>()
   #table = new PeerTable<ReceivingPeer>([])
   #waiting: ReceivingPeer[] = []
-  /** Whose source was noted since the last call: datagrams that the kernel joined have one source. */
+  /** The peer whose source was already checked in this read: datagrams that the kernel coalesced share one source. */
   #noted: ReceivingPeer | undefined
   #inARow = 0
   readonly #answerTo: Target
@@ -87,9 +90,9 @@ export class Receiver {
       const isSame = one !== undefined && Buffer.compare(one.peer.secret, peer.secret) === 0
       this.#peers.set(session, {
         peer,
-        opener: isSame ? one.opener : new Decryptor(peer),
-        joiner: isSame ? one.joiner : new Reassembler((packet) => this.#write(packet)),
-        sealer: isSame ? one.sealer : new Encryptor(peer, lane),
+        decryptor: isSame ? one.decryptor : new Decryptor(peer),
+        reassembler: isSame ? one.reassembler : new Reassembler((packet) => this.#write(packet)),
+        encryptor: isSame ? one.encryptor : new Encryptor(peer, lane),
         targets: peer.candidates.map((candidate) => candidate && targetOf(candidate, this.#isForBoth)),
         source: Buffer.alloc(this.#sourceBytes),
         toldMs: 0,
@@ -99,7 +102,7 @@ export class Receiver {
     this.#table = new PeerTable([...this.#peers.values()].map((one) => [one, one.peer.cidrs.map(parseCidr)]))
   }
 
-  /** Works off what is there, or waits a little for something. */
+  /** Processes pending input, or waits briefly for some. */
   step(): void {
     const size = this.#receiver.receive()
     if (size >= 0) {
@@ -109,7 +112,7 @@ export class Receiver {
       return
     }
     this.#flush()
-    // Errors of what was sent (a port nobody listens at) are reported here too, and mean nothing.
+    // The socket also reports errors of earlier sends, such as a closed port. They are ignored.
     if (size === -errnos.EAGAIN) waitFor(this.#receiver.fd, false, idleMs)
   }
 
@@ -129,7 +132,10 @@ export class Receiver {
     }
   }
 
-  /** What may be an answer of a rendezvous; one in each `reflectionPauseMs`, since anybody can send such. */
+  /**
+   * Passes on a possible response from a rendezvous. Anyone can send these, so only one per `reflectionPauseMs` is
+   * accepted.
+   */
   #takeReflection(bytes: Buffer): void {
     if (bytes.length > maxReflectionBytes || nowMs() - this.#reflectedMs < reflectionPauseMs) return
     this.#reflectedMs = nowMs()
@@ -140,14 +146,15 @@ export class Receiver {
   #take(at: number, size: number): boolean {
     const { buffer } = this.#receiver
     const peer = this.#peers.get(buffer.readUInt32BE(at + 4))
-    const opened = peer?.opener.open(buffer, at, size)
+    const opened = peer?.decryptor.decrypt(buffer, at, size)
     if (peer === undefined || opened === undefined) return false
     const { plain, counter } = opened
     if (this.#noted !== peer) this.#noteSource(peer)
     this.#noted = peer
     if (plain[0] === kinds.ping || plain[0] === kinds.pong) return this.#takeProbe(peer, plain)
-    // A peer may only speak for its own addresses.
-    if (this.#table.ofSource(plain, segmentOverheadBytes) !== peer || !peer.joiner.push(plain, counter)) return false
+    // A peer may only send from its own address ranges.
+    if (this.#table.ofSource(plain, segmentOverheadBytes) !== peer || !peer.reassembler.push(plain, counter))
+      return false
     if (!peer.isWaiting) {
       peer.isWaiting = true
       this.#waiting.push(peer)
@@ -162,16 +169,16 @@ export class Receiver {
     return true
   }
 
-  /** Back to where it came from, which is what it asks about. */
-  #answer({ sealer }: ReceivingPeer, plain: Buffer): void {
+  /** Replies to the ping's source, which is the endpoint that the ping tests. */
+  #answer({ encryptor }: ReceivingPeer, plain: Buffer): void {
     const { source } = this.#receiver
     const { address, port } = readSocketAddress(source)
     plain[0] = kinds.pong
     if (address.length === 4) plain.set(address, pingOffsets.observedAddress)
     plain.writeUInt16BE(port, pingOffsets.observedPort)
-    sealer.advance(Atomics.load(this.#memory, words.epoch))
-    // A filled one asks about the way here: the answer is small.
-    const size = sealer.seal(plain.subarray(0, pingBytes), this.#sender.buffer)
+    encryptor.advance(Atomics.load(this.#memory, words.epoch))
+    // A padded ping tests only the inbound path, so the reply is not padded.
+    const size = encryptor.encrypt(plain.subarray(0, pingBytes), this.#sender.buffer)
     this.#sender.send(0, size, size, this.#answerTo)
   }
 
@@ -193,12 +200,15 @@ export class Receiver {
     Atomics.add(this.#memory, place + candidateWords.pongs, 1)
   }
 
-  /** A peer behind a NAT may get another port at any time, and one whose NAT hides it is found only by what comes from it. */
+  /**
+   * Reports a new source endpoint. A NAT can change a peer's port at any time, and some peers are found only by their
+   * packets.
+   */
   #noteSource(peer: ReceivingPeer): void {
     const { source } = this.#receiver
     const bytes = this.#sourceBytes
     const isAsBefore = source.compare(peer.source, 0, bytes, 0, bytes) === 0
-    if (isAsBefore && (peer.toldMs === 0 || nowMs() - peer.toldMs < tellAgainMs)) return
+    if (isAsBefore && (peer.toldMs === 0 || nowMs() - peer.toldMs < reportAgainMs)) return
     source.copy(peer.source, 0, 0, bytes)
     const isKnown = peer.targets.some((target) => target?.bytes.compare(source, 0, bytes, 0, bytes) === 0)
     peer.toldMs = isKnown ? 0 : nowMs()
@@ -209,7 +219,7 @@ export class Receiver {
 
   #flush(): void {
     for (const peer of this.#waiting) {
-      peer.joiner.flush()
+      peer.reassembler.flush()
       peer.isWaiting = false
     }
     this.#waiting = []

@@ -15,7 +15,7 @@ const offsets = { flags: 0, gsoType: 1, headerLength: 2, gsoSize: 4, checksumSta
 const gsoTypes = { none: 0, tcp4: 1, tcp6: 4, ecn: 0x80 }
 export const kinds = { whole: 0, tcpSegment: 1, ping: 2, pong: 3 }
 
-/** Where a packet of the device is to be cut. */
+/** How a packet from the device is split into segments. */
 export interface Segmentation {
   /** 1: it travels whole. */
   count: number
@@ -43,21 +43,21 @@ export function segmentPacket(packet: Buffer): Segmentation | undefined {
  * Writes a packet's segment `index` to `target` and returns its size. A packet's segments are written in order to the same
  * place: the headers that they have in common are written with the first.
  */
-export function writeSegment(packet: Buffer, cut: Segmentation, index: number, target: Buffer): number {
-  const isLast = index === cut.count - 1
-  const start = offloadHeaderBytes + cut.headerBytes
+export function writeSegment(packet: Buffer, segmentation: Segmentation, index: number, target: Buffer): number {
+  const isLast = index === segmentation.count - 1
+  const start = offloadHeaderBytes + segmentation.headerBytes
   if (index === 0) packet.copy(target, segmentHeaderBytes, 0, start)
-  target[0] = cut.headerBytes === 0 ? kinds.whole : kinds.tcpSegment
+  target[0] = segmentation.headerBytes === 0 ? kinds.whole : kinds.tcpSegment
   target[1] = isLast ? 1 : 0
   target[2] = index >> 8
   target[3] = index & 255
-  const from = start + index * cut.payloadBytes
-  const payloadBytes = Math.min(cut.payloadBytes, packet.length - from)
+  const from = start + index * segmentation.payloadBytes
+  const payloadBytes = Math.min(segmentation.payloadBytes, packet.length - from)
   packet.copy(target, segmentHeaderBytes + start, from, from + payloadBytes)
   return segmentHeaderBytes + start + payloadBytes
 }
 
-/** Joins segments that arrive in a row, and gives packets of the device to `write`. The buffer given is reused. */
+/** Reassembles consecutive segments and passes the packets to `write`. The buffer that it passes is reused. */
 export class Reassembler {
   readonly #write: (packet: Uint8Array) => void
   readonly #buffer = new Uint8Array(maxPacketBytes)

@@ -30,11 +30,11 @@ import {
 const lane = 0
 const idleMs = 50
 const maxSegmentsACall = 60
-/** What the lengths in the headers of UDP and IPv4 can say. */
+/** The limit that the length fields of UDP and IPv4 set. */
 const maxBytesACall = 65_507
-/** Rounds of pings from one to dead candidates of a peer that answers elsewhere to the next. */
+/** While a peer replies on one candidate, its dead candidates are pinged only once in this many rounds. */
 const deadCandidateRounds = 4
-/** Of packets that wait for the main thread; more are dropped. */
+/** The limit for packets that wait for the main thread. Further packets are dropped. */
 const maxLinkBytes = 4 * 1024 * 1024
 /**
  * Kind, the candidate's index and generation, 1 + the step of `mtuCandidates` that a ping is filled up to or 0, the time it was
@@ -43,7 +43,7 @@ const maxLinkBytes = 4 * 1024 * 1024
 export const pingBytes = 18
 export const pingOffsets = { index: 1, generation: 2, size: 3, sentMs: 4, observedAddress: 12, observedPort: 16 }
 
-/** A socket address in memory that stays where it is. */
+/** A socket address in pinned memory. */
 export interface Target {
   pointer: Pointer
   size: number
@@ -57,7 +57,7 @@ export function targetOf({ address, port }: Candidate, isForBoth: boolean): Targ
 
 interface SendingPeer {
   peer: TunnelPeer
-  sealer: Encryptor
+  encryptor: Encryptor
   targets: (Target | undefined)[]
   /** Where packets go. */
   to: Target | undefined
@@ -65,19 +65,19 @@ interface SendingPeer {
   size: PathMtuDiscovery
 }
 
-/** The sealer is kept while the secret is the same, since its counter must go on. */
+/** Keeps the encryptor while the secret is unchanged, because its counter must not restart. */
 function sendingPeer(peer: TunnelPeer, known: SendingPeer | undefined, isForBoth: boolean): SendingPeer {
   const targets = peer.candidates.map((candidate) => candidate && targetOf(candidate, isForBoth))
   const isSame = known !== undefined && Buffer.compare(known.peer.secret, peer.secret) === 0
-  const sealer = isSame ? known.sealer : new Encryptor(peer, lane)
+  const encryptor = isSame ? known.encryptor : new Encryptor(peer, lane)
   const size = known !== undefined && pathKey(known.peer) === pathKey(peer) ? known.size : new PathMtuDiscovery()
-  return { peer, sealer, targets, to: peer.current === undefined ? undefined : targets[peer.current], size }
+  return { peer, encryptor, targets, to: peer.current === undefined ? undefined : targets[peer.current], size }
 }
 
 const pathKey = ({ current, candidates }: TunnelPeer): string =>
   current === undefined ? '' : `${current} ${candidates[current]?.generation}`
 
-/** Takes packets from the TUN device, cuts and seals them, and sends each to its peer. Holds its thread. */
+/** Reads packets from the TUN device, segments and encrypts them, and sends them to their peers. Blocks its thread. */
 export class Sender {
   readonly #tun: number
   readonly #sender: UdpSender
@@ -93,7 +93,7 @@ export class Sender {
   readonly #isForBoth: boolean
   #nextPingMs = 0
   #round = 0
-  /** Sealed datagrams in the sender's buffer that wait for more of their kind. */
+  /** The batch of encrypted datagrams in the send buffer. */
   #batchTo: SendingPeer | undefined
   #segmentBytes = 0
   #batchBytes = 0
@@ -116,7 +116,7 @@ export class Sender {
     this.#table = new PeerTable([...this.#peers.values()].map((one) => [one, one.peer.cidrs.map(parseCidr)]))
   }
 
-  /** Works off what is there, or waits a little for something. */
+  /** Processes pending input, or waits briefly for some. */
   step(): void {
     if (nowMs() >= this.#nextPingMs) this.#ping()
     const size = readDevice(this.#tun, this.#packetPointer, maxPacketBytes)
@@ -132,21 +132,21 @@ export class Sender {
       this.#handOver(to, packet)
       return
     }
-    const cut = segmentPacket(packet)
-    if (to?.to === undefined || cut === undefined) {
+    const segmentation = segmentPacket(packet)
+    if (to?.to === undefined || segmentation === undefined) {
       Atomics.add(this.#memory, words.sentDrops, 1)
       return
     }
-    to.sealer.advance(Atomics.load(this.#memory, words.epoch))
-    for (let index = 0; index < cut.count; index++) {
-      const segmentBytes = writeSegment(packet, cut, index, this.#plain)
+    to.encryptor.advance(Atomics.load(this.#memory, words.epoch))
+    for (let index = 0; index < segmentation.count; index++) {
+      const segmentBytes = writeSegment(packet, segmentation, index, this.#plain)
       if (segmentBytes !== this.#segment.length) this.#segment = this.#plain.subarray(0, segmentBytes)
       this.#append(to, this.#segment)
     }
     Atomics.add(this.#memory, words.sentPackets, 1)
   }
 
-  /** The main thread, which has the link, takes packets as fast as the link does. */
+  /** Passes a packet to the main thread, which sends it over the mesh link. */
   #handOver({ peer }: SendingPeer, packet: Buffer): void {
     if (Atomics.load(this.#memory, words.linkBytes) + packet.length > maxLinkBytes) {
       Atomics.add(this.#memory, words.sentDrops, 1)
@@ -157,7 +157,10 @@ export class Sender {
     this.#toLink({ name: peer.name, packet: new Uint8Array(packet) })
   }
 
-  /** Seals a segment into the batch: datagrams of one size to one peer, of which only the last may be shorter. */
+  /**
+   * Encrypts a segment into the batch. A batch holds datagrams of one size for one peer, and only the last may be
+   * shorter.
+   */
   #append(to: SendingPeer, segment: Uint8Array): void {
     const { buffer } = this.#sender
     const size = segment.length + encryptionOverheadBytes
@@ -168,7 +171,7 @@ export class Sender {
       this.#batchTo = to
       this.#segmentBytes = size
     }
-    this.#batchBytes += to.sealer.seal(segment, buffer, this.#batchBytes)
+    this.#batchBytes += to.encryptor.encrypt(segment, buffer, this.#batchBytes)
     this.#batchCount++
     this.#isBatchClosed = size < this.#segmentBytes
   }
@@ -197,7 +200,7 @@ export class Sender {
     return false
   }
 
-  /** Where the network device cannot take several at once. */
+  /** The fallback for network devices without UDP segmentation offload. */
   #transmitSingly(to: Target): boolean {
     const size = this.#segmentBytes
     for (let start = 0; start < this.#batchBytes; start += size)
@@ -227,7 +230,7 @@ export class Sender {
     Atomics.add(this.#memory, candidateOffset(one.peer.slot, index) + candidateWords.pings, 1)
   }
 
-  /** Finds out how large packets may be on the path that they take. */
+  /** Probes the MTU of the path in use. */
   #probeSize(one: SendingPeer, index: number, candidate: Candidate): void {
     const place = candidateOffset(one.peer.slot, index)
     const overheadBytes = encryptionOverheadBytes + outerHeaderBytes[familyOf(addressOf(candidate.address))]
@@ -237,15 +240,15 @@ export class Sender {
   }
 
   #sendPing(one: SendingPeer, index: number, { generation }: Candidate, size: number, sizeBytes: number): void {
-    const { sealer, targets } = one
+    const { encryptor, targets } = one
     const plain = Buffer.alloc(sizeBytes)
     plain[0] = kinds.ping
     plain[pingOffsets.size] = size
     plain[pingOffsets.index] = index
     plain[pingOffsets.generation] = generation
     plain.writeDoubleBE(nowMs(), pingOffsets.sentMs)
-    sealer.advance(Atomics.load(this.#memory, words.epoch))
-    const sealedBytes = sealer.seal(plain, this.#sender.buffer)
-    this.#sender.send(0, sealedBytes, sealedBytes, targets[index]!)
+    encryptor.advance(Atomics.load(this.#memory, words.epoch))
+    const encryptedBytes = encryptor.encrypt(plain, this.#sender.buffer)
+    this.#sender.send(0, encryptedBytes, encryptedBytes, targets[index]!)
   }
 }

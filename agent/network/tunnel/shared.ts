@@ -11,7 +11,7 @@ export interface Endpoint {
 export const formatEndpoint = ({ address, port }: Endpoint): string =>
   address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`
 
-/** A place where a peer may be reached; pings and their answers name it by its index and generation. */
+/** An endpoint at which a peer may be reachable. Pings and their replies identify it by index and generation. */
 export interface Candidate extends Endpoint {
   /** Told apart from one that had the same index before: a byte. */
   generation: number
@@ -31,7 +31,7 @@ export interface TunnelPeer extends SessionSecret {
   current: number | undefined
   /** Packets for it are handed to the main thread instead. */
   isByLink: boolean
-  /** Its place in the shared figures; unchanged while it is a peer. */
+  /** The peer's slot in shared memory. It does not change while the peer exists. */
   slot: number
 }
 
@@ -48,23 +48,23 @@ export interface ThreadPeers {
   peers: TunnelPeer[]
 }
 
-/** What a thread tells: a peer's datagrams come from a place that is none of its candidates. */
+/** Sent by a thread when a peer's datagrams come from an endpoint that is not one of its candidates. */
 export interface PeerMoved extends Endpoint {
   name: string
 }
 
-/** What a thread tells: a datagram that looks like the answer of a rendezvous, and where it came from. */
+/** Sent by a thread for a datagram that looks like a rendezvous' response, with its source. */
 export interface AddressResponse extends Endpoint {
   reflection: Uint8Array
 }
 
-/** What a thread tells: a packet, with its offloads, for a peer that is reached by the link. */
+/** Sent by a thread for a packet, with its offload header, whose peer is reached over the mesh link. */
 export interface LinkPacket {
   name: string
   packet: Uint8Array<ArrayBuffer>
 }
 
-/** Places in the shared Int32Array. */
+/** Indexes into the shared Int32Array. */
 export const words = {
   stop: 0,
   epoch: 2,

@@ -159,15 +159,15 @@ test('a burst of datagrams is sent in batches that UDP can carry', async () => {
 }, 120_000)
 
 test('the path is measured', async () => {
-  await until('there are figures', () => tunnels[0]!.figures('n2')?.current !== undefined)
-  expect(tunnels[0]!.figures('n2')!.current).toMatchObject({
+  await until('there are figures', () => tunnels[0]!.metricsOf('n2')?.current !== undefined)
+  expect(tunnels[0]!.metricsOf('n2')!.current).toMatchObject({
     address: '192.168.7.2',
     port: 7002,
     isAlive: true,
     observed: { address: '192.168.7.1', port: 7001 },
   })
-  expect(tunnels[0]!.figures('n2')!.current!.roundTripMs).toBeGreaterThan(0)
-  expect(tunnels[0]!.figures('n9')).toBeUndefined()
+  expect(tunnels[0]!.metricsOf('n2')!.current!.roundTripMs).toBeGreaterThan(0)
+  expect(tunnels[0]!.metricsOf('n9')).toBeUndefined()
 })
 
 test('a peer that moves to another port is followed', async () => {

@@ -39,68 +39,69 @@ describe('sealing', () => {
   const secret = new Uint8Array(32).fill(7)
   const initiator: SessionSecret = { secret, isInitiator: true }
   const responder: SessionSecret = { secret, isInitiator: false }
-  const sealed = (sealer: Encryptor, text: string): Buffer => {
+  const encrypted = (encryptor: Encryptor, text: string): Buffer => {
     const target = Buffer.alloc(1500)
-    return target.subarray(0, sealer.seal(Buffer.from(text), target))
+    return target.subarray(0, encryptor.encrypt(Buffer.from(text), target))
   }
 
   test('the other side opens it, once; nobody else does', () => {
-    const datagram = sealed(new Encryptor(initiator, 0), 'hello')
-    const opener = new Decryptor(responder)
+    const datagram = encrypted(new Encryptor(initiator, 0), 'hello')
+    const decryptor = new Decryptor(responder)
     expect(datagram.toString('latin1')).not.toContain('hello')
-    expect(opener.open(datagram)?.plain.toString()).toBe('hello')
-    expect(opener.open(datagram)).toBeUndefined()
-    expect(new Decryptor(initiator).open(datagram)).toBeUndefined()
-    expect(new Decryptor({ secret: new Uint8Array(32), isInitiator: false }).open(datagram)).toBeUndefined()
+    expect(decryptor.decrypt(datagram)?.plain.toString()).toBe('hello')
+    expect(decryptor.decrypt(datagram)).toBeUndefined()
+    expect(new Decryptor(initiator).decrypt(datagram)).toBeUndefined()
+    expect(new Decryptor({ secret: new Uint8Array(32), isInitiator: false }).decrypt(datagram)).toBeUndefined()
   })
 
   test('any changed bit is refused, and costs nothing else', () => {
-    const datagram = sealed(new Encryptor(initiator, 0), 'hello')
-    const opener = new Decryptor(responder)
+    const datagram = encrypted(new Encryptor(initiator, 0), 'hello')
+    const decryptor = new Decryptor(responder)
     for (let bit = 0; bit < datagram.length * 8; bit++) {
       const changed = Buffer.from(datagram)
       changed[bit >> 3]! ^= 1 << (bit & 7)
-      expect(opener.open(changed)).toBeUndefined()
+      expect(decryptor.decrypt(changed)).toBeUndefined()
     }
-    for (let size = 0; size < datagram.length; size++) expect(opener.open(datagram.subarray(0, size))).toBeUndefined()
-    expect(opener.open(datagram)?.plain.toString()).toBe('hello')
+    for (let size = 0; size < datagram.length; size++)
+      expect(decryptor.decrypt(datagram.subarray(0, size))).toBeUndefined()
+    expect(decryptor.decrypt(datagram)?.plain.toString()).toBe('hello')
   })
 
   test('lanes count apart, and never share a nonce', () => {
-    const opener = new Decryptor(responder)
+    const decryptor = new Decryptor(responder)
     const lanes = [0, 1].map((lane) => new Encryptor(initiator, lane))
-    const datagrams = lanes.flatMap((lane) => ['x', 'x'].map((text) => sealed(lane, text).toString('hex')))
+    const datagrams = lanes.flatMap((lane) => ['x', 'x'].map((text) => encrypted(lane, text).toString('hex')))
     expect(new Set(datagrams.map((hex) => hex.slice(32))).size).toBe(4)
-    for (const hex of datagrams) expect(opener.open(Buffer.from(hex, 'hex'))?.plain.toString()).toBe('x')
+    for (const hex of datagrams) expect(decryptor.decrypt(Buffer.from(hex, 'hex'))?.plain.toString()).toBe('x')
   })
 
   test('rekeying: the epoch before is still read, the one before that no more', () => {
-    const sealer = new Encryptor(initiator, 0)
-    const opener = new Decryptor(responder)
-    const open = (datagram: Buffer) => opener.open(datagram)?.plain.toString()
-    const old = [sealed(sealer, 'a'), sealed(sealer, 'b')]
+    const encryptor = new Encryptor(initiator, 0)
+    const decryptor = new Decryptor(responder)
+    const open = (datagram: Buffer) => decryptor.decrypt(datagram)?.plain.toString()
+    const old = [encrypted(encryptor, 'a'), encrypted(encryptor, 'b')]
     expect(open(old[0]!)).toBe('a')
     for (let epoch = 1; epoch <= 600; epoch++) {
-      sealer.advance(epoch)
-      const datagram = sealed(sealer, `e${epoch}`)
+      encryptor.advance(epoch)
+      const datagram = encrypted(encryptor, `e${epoch}`)
       if (epoch === 1) expect(open(datagram) + open(old[1]!)!).toBe('e1b')
       else expect(open(datagram)).toBe(`e${epoch}`)
-      if (epoch === 2) expect(open(sealed(new Encryptor(initiator, 3), 'late'))).toBeUndefined()
+      if (epoch === 2) expect(open(encrypted(new Encryptor(initiator, 3), 'late'))).toBeUndefined()
     }
   })
 
   test('epochs in which nothing arrived are passed over; a forged one changes nothing', () => {
-    const sealer = new Encryptor(initiator, 0)
-    const opener = new Decryptor(responder)
-    const first = sealed(sealer, 'first')
+    const encryptor = new Encryptor(initiator, 0)
+    const decryptor = new Decryptor(responder)
+    const first = encrypted(encryptor, 'first')
     for (const claimed of [1, 30, 200]) {
       const forged = Buffer.from(first)
       forged[1] = claimed
-      expect(opener.open(forged)).toBeUndefined()
+      expect(decryptor.decrypt(forged)).toBeUndefined()
     }
-    expect(opener.open(first)?.plain.toString()).toBe('first')
-    sealer.advance(30)
-    expect(opener.open(sealed(sealer, 'later'))?.plain.toString()).toBe('later')
+    expect(decryptor.decrypt(first)?.plain.toString()).toBe('first')
+    encryptor.advance(30)
+    expect(decryptor.decrypt(encrypted(encryptor, 'later'))?.plain.toString()).toBe('later')
   })
 })
 
@@ -171,11 +172,11 @@ function readPacket(packet: Uint8Array): Received {
 
 describe('segments', () => {
   const segmentsOf = (packet: Buffer): Buffer[] => {
-    const cut = segmentPacket(packet)!
+    const segmentation = segmentPacket(packet)!
     const target = Buffer.alloc(70_000)
     const segment = (_: unknown, index: number) =>
-      Buffer.from(target.subarray(0, writeSegment(packet, cut, index, target)))
-    return Array.from({ length: cut.count }, segment)
+      Buffer.from(target.subarray(0, writeSegment(packet, segmentation, index, target)))
+    return Array.from({ length: segmentation.count }, segment)
   }
 
   test('a packet without offload travels as it is', () => {
@@ -191,8 +192,8 @@ describe('segments', () => {
     const payload = new Uint8Array(50_001).map((_, index) => index * 7)
     const packet = tcpPacket(payload, 1386, version)
     const written: Uint8Array[] = []
-    const joiner = new Reassembler((whole) => written.push(whole.slice()))
-    for (const [index, segment] of segmentsOf(packet).entries()) joiner.push(segment, 100 + index)
+    const reassembler = new Reassembler((whole) => written.push(whole.slice()))
+    for (const [index, segment] of segmentsOf(packet).entries()) reassembler.push(segment, 100 + index)
     expect(written).toHaveLength(1)
     expect(readPacket(written[0]!)).toEqual({ sequence: 0xfffffff0, payload, flags: 0x99 })
   })
@@ -207,7 +208,7 @@ describe('segments', () => {
       const arrived = new Uint8Array(stream.length)
       const expected = new Uint8Array(stream.length)
       const base = 0xfffff000
-      const joiner = new Reassembler((packet) => {
+      const reassembler = new Reassembler((packet) => {
         const { sequence, payload, flags } = readPacket(packet)
         const at = (sequence - base) >>> 0
         expect(Buffer.compare(stream.subarray(at, at + payload.length), payload)).toBe(0)
@@ -234,29 +235,29 @@ describe('segments', () => {
       }
       for (const { segment, counter, start, size } of flights) {
         if (random(10) === 0) continue
-        expect(joiner.push(segment, counter)).toBe(true)
+        expect(reassembler.push(segment, counter)).toBe(true)
         expected.fill(1, start, start + size)
-        if (random(30) === 0) joiner.flush()
+        if (random(30) === 0) reassembler.flush()
       }
-      joiner.flush()
+      reassembler.flush()
       expect(arrived).toEqual(expected)
     },
   )
 
   test('damaged segments and packets never break anything', () => {
     const random = randomNumbers(9)
-    const joiner = new Reassembler(() => undefined)
+    const reassembler = new Reassembler(() => undefined)
     const segments = segmentsOf(tcpPacket(new Uint8Array(20_000), 1000, 4))
     for (let round = 0; round < 20_000; round++) {
       const whole = segments[random(segments.length)]!
       const bytes = Buffer.from(whole.subarray(0, random(3) === 0 ? random(1100) : undefined))
       for (let count = random(5); count > 0; count--)
         bytes[random(Math.max(1, Math.min(80, bytes.length)))] = random(256)
-      joiner.push(bytes, random(100))
+      reassembler.push(bytes, random(100))
       const packet = bytes.subarray(4)
-      const cut = segmentPacket(packet)
-      if (cut !== undefined) writeSegment(packet, cut, cut.count - 1, Buffer.alloc(70_000))
+      const segmentation = segmentPacket(packet)
+      if (segmentation !== undefined) writeSegment(packet, segmentation, segmentation.count - 1, Buffer.alloc(70_000))
     }
-    joiner.flush()
+    reassembler.flush()
   })
 })

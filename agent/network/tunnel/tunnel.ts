@@ -51,13 +51,13 @@ export interface TunnelEndpoint extends SessionSecret {
   cidrs: string[]
   /** Where it may be reached, best first. */
   endpoints: Endpoint[]
-  /** Its tunnel at its address in the mesh: pinged by the way that packets to it take. */
+  /** The peer's tunnel port at its overlay address. Pings to it use the same transport as pod packets. */
   inner?: Endpoint
   /** Its packets are given to `toLink`; pings go on. */
   isByLink?: boolean
 }
 
-/** One place where a peer may be reached, as its pings tell. */
+/** Ping results for one of a peer's endpoints. */
 export interface PathMetrics extends Endpoint {
   roundTripMs: number
   /** Answered lately. */
@@ -76,7 +76,7 @@ type Path = PathMetrics & { silentMs: number }
 export interface PeerMetrics {
   /** Those that have ever answered, in no order. */
   paths: PathMetrics[]
-  /** The way that packets to it take, whichever that is. */
+  /** Ping results for the selected transport, whichever it is. */
   inner: PathMetrics | undefined
   /** The one that packets take, when it has answered. */
   current: PathMetrics | undefined
@@ -100,8 +100,8 @@ const tunnelMtu = (pathBytes: number, family: Family): number =>
 export const maxTunnelMtu = tunnelMtu(defaultPathBytes, 'IPv4')
 
 /**
- * Packets to other nodes sealed in UDP datagrams of one socket, which NATs can be punched for: a TUN device with the
- * kernel's segmentation, and two threads between it and the socket.
+ * Carries packets to other nodes in encrypted UDP datagrams from one socket, which allows NAT traversal. It consists of
+ * a TUN device with segmentation offload and two threads between the device and the socket.
  */
 export class Tunnel {
   /** The device's index, for routes. */
@@ -196,8 +196,8 @@ export class Tunnel {
     return this.#reflectors.observed
   }
 
-  /** Undefined for who is no peer. */
-  figures(name: string): PeerMetrics | undefined {
+  /** Returns undefined for an unknown peer. */
+  metricsOf(name: string): PeerMetrics | undefined {
     const slot = this.#slots.get(name)
     const candidates = this.#candidates.get(name)
     if (slot === undefined || candidates === undefined) return undefined
@@ -252,7 +252,7 @@ export class Tunnel {
   }
 
   #found({ name, address, port }: PeerMoved): void {
-    // By its address in the mesh it speaks through other ways than this one.
+    // Traffic from an overlay address arrived over another transport.
     if (this.#table.ofAddress(addressOf(address)) !== undefined) return
     const index = this.#candidates.get(name)?.find({ address, port })
     if (index === undefined) return

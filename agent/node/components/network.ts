@@ -52,7 +52,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
     hasHealthChecks: true,
     admin: networkAdmin(network, probes),
     metrics: () => [
-      ...networkMetrics(network.counters(), network.ways()),
+      ...networkMetrics(network.counters(), network.transports()),
       ...Object.entries(network.refusedClaims).map(([kind, count]) =>
         gauge('skein_port_claims_refused', 'Services and pods that are refused a port or address.', count, { kind }),
       ),

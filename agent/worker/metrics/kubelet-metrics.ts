@@ -113,6 +113,6 @@ export function kubeletMetrics(): MetricSample[] {
   const all = [runtimeCalls, runtimeErrors, steps, cgroups, relists, relistIntervals, evictions, podStarts]
   return [
     ...runtimeCalls.counts('kubelet_runtime_operations_total', 'Calls of the container runtime.'),
-    ...[...all, ...ofStarts, ends].flatMap((one) => one.figures()),
+    ...[...all, ...ofStarts, ends].flatMap((one) => one.samples()),
   ]
 }

@@ -21,4 +21,4 @@ export function countProbe({ pod, memory }: Probed, container: string, type: str
 }
 
 export const probeMetrics = (pods: readonly Probed[]): MetricSample[] =>
-  pods.flatMap(({ memory }) => counters.get(memory)?.figures() ?? [])
+  pods.flatMap(({ memory }) => counters.get(memory)?.samples() ?? [])

@@ -82,9 +82,9 @@ export async function volumeMetrics(pods: readonly Pod[]): Promise<MetricSample[
     return Array.from(claims.values(), ({ labels, fs }) => ({ name, help, labels, value: read(fs) }))
   })
   return [
-    ...[...counts.figures(), ...gauges].map((one): MetricSample => ({ ...one, type: 'gauge' })),
-    ...durations.figures(),
-    ...errors.figures(),
+    ...[...counts.samples(), ...gauges].map((one): MetricSample => ({ ...one, type: 'gauge' })),
+    ...durations.samples(),
+    ...errors.samples(),
   ]
 }
 

@@ -99,7 +99,7 @@ export class NodeRegistration {
 
   async stop(): Promise<void> {
     this.#stopped = true
-    this.#stopping.come()
+    this.#stopping.trigger()
     await Promise.all(this.#loops)
   }
 

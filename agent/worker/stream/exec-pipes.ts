@@ -95,7 +95,7 @@ export class ExecPipes {
 
   /** The command has ended: what is still to be written goes nowhere. */
   endInput(): void {
-    this.#ended.come()
+    this.#ended.trigger()
   }
 
   /** Done only once the command has ended or was never begun. */

@@ -12,7 +12,7 @@ const maxUnreadBytes = 64 * 1024
 export function socketStream(socket: Socket): ByteStream {
   socket.on('error', () => {})
   const closing = new StopSignal()
-  socket.on('close', () => closing.come())
+  socket.on('close', () => closing.trigger())
   const writable = new WritableStream<Uint8Array>({
     async write(chunk) {
       const written = new Promise<void>((resolve, reject) => {

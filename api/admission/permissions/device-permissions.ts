@@ -6,24 +6,25 @@ import type { ResourceClaim, ResourceClaimStatus } from '../../schema/generated/
 import { deviceId } from '../../schema/validation/resource/claim-status.ts'
 import { FieldErrors } from '../../schema/validation/rule/field-error.ts'
 
-/** A PUT and a patch of a status do the same, so the right to either will do. */
+/** A PUT and a patch of the status have the same effect, so permission for either is enough. */
 const verbs = ['update', 'patch']
 
 /**
- * Who may write the status of claims gives devices away only if he may also bind claims, and tells of devices only as
- * their driver. Upstream: AuthorizedForBinding and AuthorizedForDeviceStatus of pkg/registry/resource.
+ * Checks the extra permissions for writing a ResourceClaim's status: `binding` to change its allocation, and `driver`
+ * to change a driver's device status. Upstream: AuthorizedForBinding and AuthorizedForDeviceStatus of
+ * pkg/registry/resource.
  */
 export function checkDevicePermissions(authorizer: Authorizer, request: AdmissionRequest): void {
   const { definition, subresource, object, current, context, namespace, name } = request
   if (definition.resource !== 'resourceclaims' || subresource !== 'status') return
   const { user } = context
   const [status = {}, before = {}] = [object, current].map((claim) => (claim as ResourceClaim | undefined)?.status)
-  /** Why the first is refused, unless one of them is allowed. */
-  const refusal = (rights: string[], of: { subresource: string; namespace: string; name: string }) => {
+  /** The denial message for the first verb, or undefined if any of the verbs is allowed. */
+  const refusal = (permissions: string[], of: { subresource: string; namespace: string; name: string }) => {
     const { group, version, resource } = definition
     const asked = { user, isResource: true, group, version, resource, path: '', ...of }
-    const isAllowed = rights.some((verb) => authorizer.authorize({ ...asked, verb }).allowed)
-    return isAllowed ? undefined : notAllowed({ ...asked, verb: rights[0]! }).message
+    const isAllowed = permissions.some((verb) => authorizer.authorize({ ...asked, verb }).allowed)
+    return isAllowed ? undefined : notAllowed({ ...asked, verb: permissions[0]! }).message
   }
   const errors = new FieldErrors()
   const isBound =
@@ -34,9 +35,9 @@ export function checkDevicePermissions(authorizer: Authorizer, request: Admissio
     errors.forbidden('status.allocation', `changing status.allocation or status.reservedFor ${detail}`)
   }
   const places = isOnNodeOf(user.extra, status) ? ['associated-node', 'arbitrary-node'] : ['arbitrary-node']
-  const rights = places.flatMap((place) => verbs.map((verb) => `${place}:${verb}`))
+  const permissions = places.flatMap((place) => verbs.map((verb) => `${place}:${verb}`))
   for (const driver of status.allocation ? changedDrivers(status, before) : []) {
-    const ofDriver = refusal(rights, { subresource: 'driver', namespace, name: driver })
+    const ofDriver = refusal(permissions, { subresource: 'driver', namespace, name: driver })
     if (ofDriver === undefined) continue
     const detail = `requires resource="resourceclaims/driver", verb="${places.at(-1)}:update" permission: ${ofDriver}`
     errors.forbidden('status.devices', `changing status.devices ${detail}`)

@@ -5,7 +5,9 @@ import { checkDevicePermissions } from './device-permissions.ts'
 import { checkEscalation, type EscalationAuthorizer } from './rbac-escalation.ts'
 import { checkPodRequest, checkSigner, checkSubject } from './signer-permissions.ts'
 
-/** Rights that a request needs beyond those for its path. What this process writes itself is trusted. */
+/**
+ * Checks the permissions that a request needs in addition to those for its path. This process's own writes are trusted.
+ */
 export function permissions(authorizer: EscalationAuthorizer): AdmissionPlugin {
   return {
     name: 'Rights',

@@ -9,7 +9,7 @@ import type { WriteContext } from '../../resource/definition.ts'
 import type { ClusterRole } from '../../schema/generated/types/rbac-v1.ts'
 
 const group = 'rbac.authorization.k8s.io'
-/** Missing rights that a refusal lists. */
+/** The most missing permissions that an error lists. */
 const maxShown = 100
 
 /** What the check asks of the authorizer. */
@@ -18,8 +18,8 @@ export interface EscalationAuthorizer extends Authorizer {
 }
 
 /**
- * Nobody hands out more rights than they have: who writes a role must hold its rules or may `escalate`, who binds one must
- * hold its rules or may `bind`. Upstream: pkg/registry/rbac/role/policybased, rolebinding/policybased.
+ * Prevents privilege escalation. To write a role, a user must hold its rules or have `escalate`. To bind a role, a user
+ * must hold its rules or have `bind`. Upstream: pkg/registry/rbac/role/policybased, rolebinding/policybased.
  */
 export function checkEscalation(authorizer: EscalationAuthorizer, request: AdmissionRequest, object: ApiObject): void {
   const { definition, current } = request
@@ -44,7 +44,7 @@ function checkRole(authorizer: EscalationAuthorizer, request: AdmissionRequest, 
   const named = current || isNamed ? name : ''
   if (may(authorizer, context, 'escalate', definition.resource, namespace, named)) return
   refuseUncovered(authorizer, request, (object.rules ?? []) as PolicyRule[])
-  // It gathers whatever there will be. Who holds all that may also escalate.
+  // An aggregated role can gain any permission, so it requires full permissions, which include `escalate`.
   if (isGathering(object) || (current && isGathering(current))) {
     throw forbidden(definition, name, 'must have cluster-admin privileges to use the aggregationRule')
   }

@@ -33,7 +33,10 @@ function verbOf({ definition, subresource, object, current, operation }: Admissi
   return subresource === 'status' && !isEqualJson(object?.status ?? {}, current?.status ?? {}) ? 'sign' : undefined
 }
 
-/** Signers believe what the request for a pod's certificate says, and nodes the first answer. */
+/**
+ * Signers trust the contents of a PodCertificateRequest, so only nodes may create one. Nodes use the first result, so
+ * it is immutable.
+ */
 export function checkPodRequest({ definition, operation, object, current, name, context }: AdmissionRequest): void {
   if (definition.resource !== 'podcertificaterequests') return
   if (operation === 'CREATE' && !context.user.groups.includes(privilegedGroup)) {
@@ -52,8 +55,8 @@ export function checkPodRequest({ definition, operation, object, current, name, 
 const clientSigner = 'kubernetes.io/kube-apiserver-client'
 
 /**
- * Nobody asks for a certificate by which the API would let him do everything, for an approver to overlook.
- * Upstream: plugin/pkg/admission/certificates/subjectrestriction.
+ * Rejects a CSR for a client certificate in the privileged group, which an approver could overlook. Upstream:
+ * plugin/pkg/admission/certificates/subjectrestriction.
  */
 export function checkSubject({ definition, operation, object, name }: AdmissionRequest): void {
   if (definition.resource !== 'certificatesigningrequests' || operation !== 'CREATE') return
@@ -62,7 +65,9 @@ export function checkSubject({ definition, operation, object, name }: AdmissionR
   throw forbidden(definition, name, `use of ${clientSigner} signer with ${privilegedGroup} group is not allowed`)
 }
 
-/** Of a request in PEM, in base64. What cannot be read has none: no signer can read it either. */
+/**
+ * The organizations of a base64-encoded PEM request. A malformed request has none, and no signer can read it either.
+ */
 function organizations(request: string): string[] {
   try {
     const { subjectName } = new Pkcs10CertificateRequest(Buffer.from(request, 'base64').toString())

@@ -49,7 +49,7 @@ const ofRestricted: Check[] = [
   { find: exceptFor(isOfWindows, 25, restricted.seccompRequired), since: 19 },
 ]
 
-/** All that keeps the pod from the level, as of that release. */
+/** All violations of a Pod Security level, as that release of Kubernetes defines it. */
 export function violationsOf(pod: CheckedPod, { level, minor }: LevelAndVersion): Violation[] {
   if (level === 'privileged') return []
   const isRestricted = level === 'restricted'
@@ -57,11 +57,11 @@ export function violationsOf(pod: CheckedPod, { level, minor }: LevelAndVersion)
   const checks = [...ofBaseline.filter((check) => !isStricter(check)), ...(isRestricted ? ofRestricted : [])]
   return checks.flatMap(({ find, since = 0, until }) => {
     const isOfRelease = minor >= since && (until === undefined || minor < until)
-    const finding = isOfRelease ? find(pod, minor) : undefined
-    return finding ? [finding] : []
+    const violation = isOfRelease ? find(pod, minor) : undefined
+    return violation ? [violation] : []
   })
 }
 
-export function textOf(findings: Violation[]): string {
-  return findings.map(({ reason, detail }) => (detail === '' ? reason : `${reason} (${detail})`)).join(', ')
+export function textOf(violations: Violation[]): string {
+  return violations.map(({ reason, detail }) => (detail === '' ? reason : `${reason} (${detail})`)).join(', ')
 }

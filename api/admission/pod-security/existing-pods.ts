@@ -20,7 +20,7 @@ export async function warningsOf(namespace: string, all: Pod[], level: LevelAndV
   let checked = 0
   for (const { metadata, spec } of pods) {
     const reason = violationsOf(checkedPod(metadata as never, spec!), level)
-      .map((finding) => finding.reason)
+      .map((violation) => violation.reason)
       .join(', ')
     if (reason !== '') byReason.set(reason, [...(byReason.get(reason) ?? []), metadata?.name ?? ''])
     checked++

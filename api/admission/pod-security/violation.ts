@@ -15,7 +15,7 @@ export function checkedPod(metadata: ObjectMeta | undefined, spec: PodSpec): Che
   return { annotations: metadata?.annotations ?? {}, spec, containers: all }
 }
 
-/** Why a pod does not keep to a level. */
+/** Why a pod violates a Pod Security level. */
 export interface Violation {
   reason: string
   detail: string

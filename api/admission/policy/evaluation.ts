@@ -1,4 +1,6 @@
-/** What is alike for all policies: which of them is for a request, and what its expressions are told. */
+/**
+ * What validating and mutating policies share: matching them to a request, and building the input of their expressions.
+ */
 import { ApiError } from '../../object/api-error.ts'
 import type { ApiObject } from '../../object/object.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
@@ -34,7 +36,7 @@ export interface PolicyInvocation<Of extends Binding> {
   params: ApiObject | undefined
 }
 
-/** Why a policy cannot be asked; `name`: of the binding that is wrong. */
+/** Why a policy cannot be evaluated. `name` is that of the misconfigured binding, if any. */
 export interface PolicyMisconfiguration {
   name: string | undefined
   message: string
@@ -53,7 +55,10 @@ export class PolicyEvaluation {
     this.judge = judge
   }
 
-  /** Each binding that is for the request, with each of its parameters. What is wrong counts unless it may be ignored. */
+  /**
+   * One invocation for each matching binding and each of its parameters, plus any misconfigurations that the
+   * failurePolicy does not ignore.
+   */
   cases<Of extends Binding>({
     policy,
     bindings,

@@ -55,7 +55,7 @@ export class PolicyMetrics {
     this.#mutationDurations.observe(labels, seconds)
   }
 
-  figures(): readonly MetricSample[] {
-    return [this.#checks, this.#durations, this.#mutations, this.#mutationDurations].flatMap((one) => one.figures())
+  samples(): readonly MetricSample[] {
+    return [this.#checks, this.#durations, this.#mutations, this.#mutationDurations].flatMap((one) => one.samples())
   }
 }

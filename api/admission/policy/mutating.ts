@@ -88,14 +88,14 @@ export async function mutateByPolicies(request: AdmissionRequest, all: Policies)
   const rounds = roundsOf.get(request) ?? { asked: new Set(), again: new Set(), left: undefined }
   roundsOf.set(request, rounds)
   if (request.isReinvoked && !isEqualJson(rounds.left, request.object)) askAgain(rounds)
-  const hearing = new PolicyEvaluation(request, all.registry, all.judge)
+  const evaluation = new PolicyEvaluation(request, all.registry, all.judge)
   const failures: string[] = []
   for (const { name, policy, bindings } of boundPolicies<CompiledMutations, Binding>(
     all.policies,
     all.bindings,
     compile,
   )) {
-    for (const one of hearing.cases({ name, policy, bindings })) {
+    for (const one of evaluation.cases({ name, policy, bindings })) {
       const by = one.name === undefined ? `policy "${name}"` : `policy '${name}' with binding '${one.name}'`
       const fail = (message: string) => failures.push(`${by} denied request: ${message}`)
       if ('message' in one) {
@@ -110,7 +110,7 @@ export async function mutateByPolicies(request: AdmissionRequest, all: Policies)
         lastMs = all.registry.clock.monotonicMs()
         all.metrics.mutated({ policy: name, policy_binding: one.name }, error, (lastMs - beganMs) / 1000)
       }
-      const { isChanged, errors } = await mutate(policy, one, hearing, told)
+      const { isChanged, errors } = await mutate(policy, one, evaluation, told)
       if (policy.spec.failurePolicy !== 'Ignore') for (const { message } of errors) fail(message)
       if (isChanged) {
         askAgain(rounds)
@@ -131,12 +131,12 @@ function refusal({ definition, name }: AdmissionRequest, failures: string[]): Ap
 async function mutate(
   policy: CompiledMutations,
   one: PolicyInvocation<Binding>,
-  hearing: PolicyEvaluation,
+  evaluation: PolicyEvaluation,
   /** How each mutation went. */
   told: (error?: CelError) => void,
 ): Promise<{ isChanged: boolean; errors: CelError[] }> {
-  const { request } = hearing
-  const input = await hearing.input(one)
+  const { request } = evaluation
+  const input = await evaluation.input(one)
   const { matches, errors } = policy.matches(input)
   if (!matches || errors.length > 0) return { isChanged: false, errors }
   const before = await newVersion(request, one.match)

@@ -1,6 +1,6 @@
 /**
- * Who gives objects to a policy must be allowed to read them: its messages could tell what is in them. Upstream:
- * authz.go of pkg/registry/admissionregistration.
+ * A user who passes objects to a policy as parameters must be allowed to read them, because the policy's messages could
+ * reveal their contents. Upstream: authz.go of pkg/registry/admissionregistration.
  */
 import { isEqualJson } from '../../object/json-value.ts'
 import { invalid } from '../../object/status.ts'
@@ -26,7 +26,7 @@ export function checkParamPermissions(request: AdmissionRequest, registry: Regis
   const { definition, object, current, context, name } = request
   const [spec, before] = [specOf(object), specOf(current)]
   const may = (verb: string, kind: ParamKind | undefined, what: { namespace: string; name: string }) => {
-    // Of a kind that is not there yet, all that its group may have.
+    // If the kind is not served yet, require permission for every resource of its group.
     const found = kind && (definitionOf(kind, registry) ?? { ...parseApiVersion(kind.apiVersion ?? ''), resource: '*' })
     const { group, version, resource } = found ?? { group: '*', version: '*', resource: '*' }
     const asked = { user: context.user, verb, isResource: true, group, version, resource, subresource: '', path: '' }

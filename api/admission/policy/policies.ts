@@ -33,7 +33,7 @@ export function policies(registry: Registry, judge: Authorize, log: Logger): Adm
     const { validateByPolicies } = await import('./validating.ts')
     await validateByPolicies(request, { registry, judge, log, metrics, ...validating })
   }
-  const checkRights = async (request: AdmissionRequest) => {
+  const checkPermissions = async (request: AdmissionRequest) => {
     const { checkParamPermissions } = await import('./param-permissions.ts')
     checkParamPermissions(request, registry, judge)
   }
@@ -47,10 +47,10 @@ export function policies(registry: Registry, judge: Authorize, log: Logger): Adm
     validate(request) {
       // Policies themselves are spared by all others.
       if (isExempt(request.definition)) {
-        return request.object && !request.context.isTrusted ? checkRights(request) : undefined
+        return request.object && !request.context.isTrusted ? checkPermissions(request) : undefined
       }
       return validating.bindings.size === 0 || isSpared(request) ? undefined : validate(request)
     },
-    figures: () => metrics.figures(),
+    samples: () => metrics.samples(),
   }
 }

@@ -56,12 +56,12 @@ interface Binding {
 
 /** All policies are asked; the first denial is told. Throws ApiError. */
 export async function validateByPolicies(request: AdmissionRequest, all: Policies): Promise<void> {
-  const hearing = new PolicyEvaluation(request, all.registry, all.judge)
+  const evaluation = new PolicyEvaluation(request, all.registry, all.judge)
   const compile = (object: ApiObject) => compilePolicy((object as { spec?: ValidatingAdmissionPolicySpec }).spec ?? {})
   let first: Denial | undefined
   for (const bound of boundPolicies<CompiledPolicy, Binding>(all.policies, all.bindings, compile)) {
     const annotations = new PolicyAnnotations()
-    for (const one of hearing.cases(bound)) {
+    for (const one of evaluation.cases(bound)) {
       const by = one.name === undefined ? '' : ` with binding '${one.name}'`
       const title = `ValidatingAdmissionPolicy '${bound.name}'${by} denied request:`
       if ('message' in one) {
@@ -69,7 +69,7 @@ export async function validateByPolicies(request: AdmissionRequest, all: Policie
         continue
       }
       const nowMs = () => all.registry.clock.monotonicMs()
-      for (const verdict of verdicts(bound.policy, await hearing.input(one), annotations, nowMs)) {
+      for (const verdict of verdicts(bound.policy, await evaluation.input(one), annotations, nowMs)) {
         if (!act(bound.name, one, verdict, request, all)) continue
         first ??= { message: `${title} ${verdict.message}`, reason: verdict.reason }
       }

@@ -15,20 +15,20 @@ export interface Charged {
 }
 
 /** Throws ApiError 403 for what is more than there is. */
-export function chargedQuotas(request: AdmissionRequest, measure: Evaluator, quotas: ResourceQuota[]): Charged[] {
+export function chargedQuotas(request: AdmissionRequest, evaluator: Evaluator, quotas: ResourceQuota[]): Charged[] {
   const { definition, subresource, name, object, current, view } = request
   const refuse = (why: string) => forbidden(definition, name, why)
-  const counting = quotas.filter(({ spec }) => isCountedBy(spec, measure, object!))
+  const counting = quotas.filter(({ spec }) => isCountedBy(spec, evaluator, object!))
   const charged: Charged[] = []
   const known: ResourceQuota[] = []
   const covered = new Set<string>()
   for (const quota of counting) {
     const { hard = {}, used = {} } = quota.status ?? {}
-    const limits = Object.keys(hard).filter(measure.tracks).sort()
-    const wanted = Object.entries(quota.spec?.hard ?? {}).filter(([limit]) => measure.tracks(limit))
+    const limits = Object.keys(hard).filter(evaluator.tracks).sort()
+    const wanted = Object.entries(quota.spec?.hard ?? {}).filter(([limit]) => evaluator.tracks(limit))
     if (wanted.some(([limit, amount]) => hard[limit] !== amount)) charged.push({ quota, used: undefined })
     if (limits.length === 0) continue
-    const missing = measure.missing?.(limits, object!)
+    const missing = evaluator.missing?.(limits, object!)
     if (missing) throw refuse(`failed quota: ${quota.metadata?.name}: ${missing}`)
     if (limits.some((limit) => used[limit] === undefined)) {
       throw refuse(`status unknown for quota: ${quota.metadata?.name}, resources: ${limits.join()}`)
@@ -42,12 +42,12 @@ export function chargedQuotas(request: AdmissionRequest, measure: Evaluator, quo
     deviceClass: (one: string) => view.get(deviceclasses, '', one)?.object as DeviceClass | undefined,
     pod: (namespace: string, one: string) => view.get(pods, namespace, one)?.object as Pod | undefined,
   }
-  const usage = measure.usageOf(object!, view.nowMs, around)
-  const more = current ? growth(usage, measure.usageOf(current, view.nowMs, around)) : usage
-  const lacking = uncovered(limited, definition, { measure, object: object!, more }, quotas, covered)
+  const usage = evaluator.usageOf(object!, view.nowMs, around)
+  const more = current ? growth(usage, evaluator.usageOf(current, view.nowMs, around)) : usage
+  const lacking = uncovered(limited, definition, { evaluator, object: object!, more }, quotas, covered)
   if (lacking) throw refuse(lacking)
   for (const quota of known) {
-    const isNew = !current || !isCountedBy(quota.spec, measure, current)
+    const isNew = !current || !isCountedBy(quota.spec, evaluator, current)
     const used = withUsage(quota, isNew ? usage : more, subresource !== 'status', refuse)
     if (used) charged.push({ quota, used })
   }
@@ -75,6 +75,6 @@ function withUsage(
       .map(([limit, text]) => `${limit}=${text}`)
       .join()
   }
-  const figures = `requested: ${shown(requested)}, used: ${shown(before)}, limited: ${shown(hard)}`
-  throw refuse(`exceeded quota: ${metadata?.name}, ${figures}`)
+  const samples = `requested: ${shown(requested)}, used: ${shown(before)}, limited: ${shown(hard)}`
+  throw refuse(`exceeded quota: ${metadata?.name}, ${samples}`)
 }

@@ -50,7 +50,7 @@ function listOf(value: unknown, path: string): unknown[] {
 export function uncovered(
   all: LimitedResource[],
   { group, resource }: Pick<ResourceRef, 'group' | 'resource'>,
-  { measure, object, more }: { measure: Evaluator; object: ApiObject; more: Amounts },
+  { evaluator, object, more }: { evaluator: Evaluator; object: ApiObject; more: Amounts },
   quotas: ResourceQuota[],
   covered: ReadonlySet<string>,
 ): string {
@@ -58,7 +58,7 @@ export function uncovered(
   const used = [...more].filter(([, { nanos }]) => nanos > 0n).map(([limit]) => limit)
   const limits = used.filter((limit) => !covered.has(limit) && parts.some((part) => limit.includes(part)))
   if (limits.length > 0) return `insufficient quota to consume: ${limits.sort().join()}`
-  const isIn = (scope: ScopedResourceSelectorRequirement) => measure.isInScope?.(scope, object) ?? false
+  const isIn = (scope: ScopedResourceSelectorRequirement) => evaluator.isInScope?.(scope, object) ?? false
   const granted = new Set(quotas.flatMap(({ spec }) => scopesOf(spec).filter(isIn)).map(({ scopeName }) => scopeName))
   const scopes = all
     .flatMap(({ matchScopes }) => matchScopes)

@@ -12,15 +12,15 @@ import { mark, markOf } from './marks.ts'
 
 /** Writes that are charged by one transaction. */
 const maxTogether = 200
-/** A node that takes turn after turn leaves room for the others after so many. */
+/** After this many consecutive rounds a node pauses, so that other nodes can charge the quotas too. */
 const turnsInARow = 10
-/** However long its last turn took: there may be nobody else. */
+/** The upper limit of that pause: there may be no other node waiting. */
 const maxPauseMs = 500
 const maxAttempts = 100
 
 interface Waiting {
   request: AdmissionRequest
-  measure: Evaluator
+  evaluator: Evaluator
   go(): void
   refuse(error: unknown): void
 }
@@ -29,13 +29,14 @@ interface Waiting {
 type Charge = Map<string, Amounts>
 
 /**
- * Writes that change the same quotas, by namespace: together, all but one of them would be for nothing. One alone is charged in its own
- * transaction. Those that wait meanwhile are charged by one before theirs, and then written at once: each only if nobody has counted anew
- * since, since he would have missed it. What was charged for nothing is given back, and if this node is lost, by the next count.
+ * Queues the writes that change a namespace's quotas, because all but one of several concurrent writes would conflict.
+ * A single write is charged in its own transaction. Writes that queue up meanwhile are charged together in one
+ * transaction and then run concurrently, each on the condition that the usage has not been recounted since (a recount
+ * would have missed it). Unused charges are refunded, or corrected by the next recount if this node fails.
  */
 export class QuotaQueues {
   readonly #registry: Registry
-  /** Those that wait; no entry: nobody is at it. */
+  /** The waiting writes by namespace. A namespace without an entry has no write in progress. */
   readonly #lines = new Map<string, Waiting[]>()
   #turns = 0
 
@@ -43,16 +44,16 @@ export class QuotaQueues {
     this.#registry = registry
   }
 
-  /** Throws ApiError 403 for what is more than there is. */
-  charge(request: AdmissionRequest, measure: Evaluator): Promise<void> | undefined {
+  /** Throws ApiError 403 if a quota would be exceeded. */
+  charge(request: AdmissionRequest, evaluator: Evaluator): Promise<void> | undefined {
     const { namespace, context, draft, view } = request
-    const charged = chargedQuotas(request, measure, view.list(resourcequotas, namespace) as ResourceQuota[])
-    // Staged writes add up, also in a dry run; in a line they would wait for each other.
+    const charged = chargedQuotas(request, evaluator, view.list(resourcequotas, namespace) as ResourceQuota[])
+    // Staged writes accumulate, even in a dry run. In a queue they would deadlock on each other.
     if (context.isStaged) this.#put(charged, draft)
     if (context.dryRun || context.isStaged) return undefined
     const line = this.#lines.get(namespace)
     if (!charged.some(({ used }) => used)) this.#put(charged, draft)
-    else if (line) return new Promise((go, refuse) => line.push({ request, measure, go, refuse }))
+    else if (line) return new Promise((go, refuse) => line.push({ request, evaluator, go, refuse }))
     else {
       this.#lines.set(namespace, [])
       this.#alone(request, charged)
@@ -79,7 +80,9 @@ export class QuotaQueues {
     }
   }
 
-  /** Of several nodes the leader is always faster than those who hear from it what was written last. */
+  /**
+   * Pauses now and then, because the leader sees each write first and would otherwise always win against other nodes.
+   */
   #end(namespace: string, beganMs: number): void {
     if (++this.#turns % turnsInARow > 0) this.#next(namespace)
     else setTimeout(() => this.#next(namespace), Math.min(maxPauseMs, 2 * (performance.now() - beganMs)))
@@ -93,7 +96,7 @@ export class QuotaQueues {
     else if (some.length > 1) void this.#together(namespace, some)
     else {
       try {
-        this.#alone(first.request, chargedQuotas(first.request, first.measure, this.#quotasOf(namespace)))
+        this.#alone(first.request, chargedQuotas(first.request, first.evaluator, this.#quotasOf(namespace)))
         first.go()
       } catch (error) {
         first.refuse(error)
@@ -117,7 +120,7 @@ export class QuotaQueues {
         draft.changes.push(mark('used', namespace))
         draft.settled = (isWritten) => {
           if (!isWritten) unused.push(charge)
-          // Where nobody can write it stays charged until the next count.
+          // If the refund cannot be written, the next recount corrects the usage.
           if (--left === 0) this.#giveBack(namespace, unused, counted).catch(() => {})
         }
         go()
@@ -128,7 +131,10 @@ export class QuotaQueues {
     }
   }
 
-  /** Those who find nothing left are refused. Says what has to hold as long as the charges do. */
+  /**
+   * Charges the writes and rejects those that exceed a quota. Returns the precondition under which the charges stay
+   * valid.
+   */
   async #chargeAll(namespace: string, some: Waiting[], charges: Map<Waiting, Charge>) {
     for (let attempt = 0; attempt < maxAttempts; attempt++) {
       charges.clear()
@@ -138,7 +144,7 @@ export class QuotaQueues {
       const refused = new Map<Waiting, unknown>()
       for (const one of some) {
         try {
-          const charged = chargedQuotas(one.request, one.measure, quotas)
+          const charged = chargedQuotas(one.request, one.evaluator, quotas)
           charges.set(one, new Map(charged.flatMap((of) => chargeOf(of))))
           quotas = quotas.map((quota) => {
             const used = charged.find((of) => of.quota === quota)?.used
@@ -164,7 +170,7 @@ export class QuotaQueues {
     throw new Error(`the quotas of ${namespace} kept changing`)
   }
 
-  /** Unless somebody has counted since: what was not written was not counted. */
+  /** Refunds unused charges, unless a recount has already dropped them. */
   async #giveBack(namespace: string, unused: Charge[], counted: { key: string; revision: number }): Promise<void> {
     for (let attempt = 0; unused.length > 0 && attempt < maxAttempts; attempt++) {
       if (markOf(this.#registry, 'counted', namespace).revision !== counted.revision) return

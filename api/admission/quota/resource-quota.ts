@@ -22,9 +22,9 @@ export function resourceQuota(registry: Registry): AdmissionPlugin {
       limitedResources.check(request)
       if (definition.resource === 'resourcequotas' && subresource === 'status') return recount(registry, request)
       if (view.list(resourcequotas, namespace).length === 0 && limitedResources.in(view).length === 0) return undefined
-      const measure = evaluatorOf(definition)
-      if (!measure?.concerns({ subresource, object, current })) return undefined
-      return lines.charge(request, measure)
+      const evaluator = evaluatorOf(definition)
+      if (!evaluator?.handles({ subresource, object, current })) return undefined
+      return lines.charge(request, evaluator)
     },
   }
 }

@@ -18,16 +18,16 @@ export interface CallContext {
   registry: Registry
   log: Logger
   metrics: WebhookMetrics
-  /** Of what matchConditions ask of rights. */
+  /** Serves the `authorizer` variable in matchConditions. */
   judge: Authorize
   configurations: Parameters<typeof hooksOf>[0]
 }
 
-/** All webhooks of a request together, as upstream's requests have it. */
+/** The timeout for all webhooks of one request together, equal to upstream's request timeout. */
 const requestTimeoutMs = 60_000
 const beganMs = new WeakMap<WriteContext, number>()
 
-/** How this webhook is asked about this request; undefined: not at all. Throws ApiError. */
+/** How this webhook matches the request, or undefined if it does not. Throws ApiError. */
 export async function matchedBy(
   hook: Hook,
   request: AdmissionRequest,
@@ -46,13 +46,15 @@ export function attributesFor(request: AdmissionRequest, { registry }: CallConte
   return attributesOf(request)
 }
 
-/** One question. Throws WebhookCallError when it cannot be asked, and ApiError when it refuses. */
+/**
+ * Sends one AdmissionReview. Throws WebhookCallError if the call fails, and ApiError if the webhook denies the request.
+ */
 export async function sendReview(
   hook: Hook,
   match: Match,
   request: AdmissionRequest,
   attributes: Attributes,
-  asking: CallContext,
+  callContext: CallContext,
   isMutating: boolean,
 ): Promise<AdmissionResponse> {
   const { webhook } = hook
@@ -61,7 +63,7 @@ export async function sendReview(
   if (attributes.isDryRun && webhook.sideEffects !== 'None' && webhook.sideEffects !== 'NoneOnDryRun') {
     throw badRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`)
   }
-  const response = await answerOf(hook, match, request, attributes, asking, isMutating)
+  const response = await answerOf(hook, match, request, attributes, callContext, isMutating)
   for (const [key, value] of Object.entries(response.auditAnnotations)) context.annotate?.(`${name}/${key}`, value)
   for (const warning of response.warnings) context.warn(warning)
   if (!response.isAllowed) throw rejection(name, response.result)
@@ -100,7 +102,7 @@ async function answerOf(
   return readResponse(answer, { uid, apiVersion, isMutating })
 }
 
-/** Which question it is, for figures and the audit log. */
+/** Identifies a webhook call in metrics and the audit log. */
 export interface CallInfo {
   type: 'admit' | 'validating'
   /** `round_0_index_0`. */
@@ -108,8 +110,8 @@ export interface CallInfo {
 }
 
 /**
- * Puts a question, and tells how that went. Undefined: it could not be asked, which its failurePolicy makes nothing of.
- * Throws ApiError when the webhook refuses, or cannot be asked and must be.
+ * Runs a webhook call and records its metrics. Returns undefined if the call failed and the failurePolicy is Ignore.
+ * Throws ApiError if the webhook denies the request, or if the call failed and the failurePolicy is Fail.
  */
 export async function callWithFailurePolicy<Answer>(
   hook: Hook,

@@ -2,7 +2,10 @@ import { qualifiedResource } from '../../object/status.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
 import { customresourcedefinitions } from '../../schema/generated/resources.ts'
 
-/** What nodes and loops tell each other by: gone or late, the cluster stands still. */
+/**
+ * The resources through which nodes and controllers coordinate. If these writes fail or are delayed, the cluster
+ * stalls.
+ */
 const signals = new Set([
   'nodes',
   'events',
@@ -14,7 +17,7 @@ const signals = new Set([
   'volumeattachments.storage.k8s.io',
 ])
 
-/** What loops make in the name of users: upstream's are asked about too. */
+/** The resources that controllers create on behalf of users. Upstream sends these writes to webhooks too. */
 const madeForUsers = new Set([
   'pods',
   'replicationcontrollers',
@@ -26,9 +29,9 @@ const madeForUsers = new Set([
 ])
 
 /**
- * Writes of this process that no webhook is asked about, so that one that is down, slow or too strict cannot keep the
- * cluster from working, its own pods from starting and people from mending it: signs of life, what is so (status,
- * bindings), the last step of a deletion, and what Skein makes for itself.
+ * Whether this is one of the process's own writes that bypass webhooks: heartbeats, status and bindings, the last step
+ * of a deletion, and Skein's own objects. A webhook that is down, slow or too strict can then not stall the cluster,
+ * block its own pods or prevent a repair.
  */
 export function isExemptWrite(request: AdmissionRequest): boolean {
   const { context, operation, definition, subresource, current } = request
@@ -38,7 +41,7 @@ export function isExemptWrite(request: AdmissionRequest): boolean {
   return operation === 'DELETE' ? signals.has(resource) || endsWithDefinition(request) : !madeForUsers.has(resource)
 }
 
-/** The webhooks of an operator that is being removed are often gone before its definitions. Upstream asks nobody then. */
+/** When an operator is uninstalled, its webhooks often disappear before its CRDs. Upstream skips webhooks then too. */
 function endsWithDefinition({ definition, view }: AdmissionRequest): boolean {
   if (definition.schema === undefined) return false
   const defined = view.get(customresourcedefinitions, '', qualifiedResource(definition))

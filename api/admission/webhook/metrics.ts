@@ -41,7 +41,7 @@ export class WebhookMetrics {
     if (isIgnored) this.#failedOpen.add({ name: asked.name, type: asked.type })
   }
 
-  figures(): readonly MetricSample[] {
-    return [this.#durations, this.#requests, this.#rejections, this.#failedOpen].flatMap((one) => one.figures())
+  samples(): readonly MetricSample[] {
+    return [this.#durations, this.#requests, this.#rejections, this.#failedOpen].flatMap((one) => one.samples())
   }
 }

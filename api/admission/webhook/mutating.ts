@@ -24,22 +24,22 @@ interface Rounds {
 const roundsOf = new WeakMap<AdmissionRequest, Rounds>()
 
 /** Asks one after the other; each sees what those before it made. Upstream: plugin/webhook/mutating/dispatcher.go. */
-export async function mutateByWebhooks(request: AdmissionRequest, asking: CallContext): Promise<void> {
+export async function mutateByWebhooks(request: AdmissionRequest, callContext: CallContext): Promise<void> {
   const rounds = roundsOf.get(request) ?? { asked: new Set(), again: new Set(), left: undefined }
   roundsOf.set(request, rounds)
   if (request.isReinvoked && !isEqualJson(rounds.left, request.object)) askAgain(rounds)
-  const attributes = attributesFor(request, asking)
-  for (const [index, hook] of hooksOf(asking.configurations).entries()) {
-    const match = await matchedBy(hook, request, attributes, asking)
+  const attributes = attributesFor(request, callContext)
+  for (const [index, hook] of hooksOf(callContext.configurations).entries()) {
+    const match = await matchedBy(hook, request, attributes, callContext)
     if (!match || (request.isReinvoked && !rounds.again.has(hook.uid))) continue
     const place = `round_${request.isReinvoked ? 1 : 0}_index_${index}`
     let isChanged = false
     const ask = async () => {
-      const { patch } = await sendReview(hook, match, request, attributes, asking, true)
+      const { patch } = await sendReview(hook, match, request, attributes, callContext, true)
       isChanged = patch !== '' && (await patched(hook, match, request, patch, place))
     }
     try {
-      await callWithFailurePolicy(hook, request, asking, { type: 'admit', place }, ask)
+      await callWithFailurePolicy(hook, request, callContext, { type: 'admit', place }, ask)
     } finally {
       const told = { configuration: hook.configuration, webhook: hook.webhook.name, mutated: isChanged }
       request.context.annotate?.(`mutation.webhook.admission.k8s.io/${place}`, goJson(told))

@@ -3,16 +3,16 @@ import { attributesFor, type CallContext, callWithFailurePolicy, matchedBy, send
 import { hooksOf } from './configured.ts'
 
 /** Asks all at once, and throws the first refusal. Upstream: plugin/webhook/validating/dispatcher.go. */
-export async function validateByWebhooks(request: AdmissionRequest, asking: CallContext): Promise<void> {
-  const attributes = attributesFor(request, asking)
+export async function validateByWebhooks(request: AdmissionRequest, callContext: CallContext): Promise<void> {
+  const attributes = attributesFor(request, callContext)
   const questions = []
-  for (const hook of hooksOf(asking.configurations)) {
-    const match = await matchedBy(hook, request, attributes, asking)
+  for (const hook of hooksOf(callContext.configurations)) {
+    const match = await matchedBy(hook, request, attributes, callContext)
     if (match) questions.push({ hook, match })
   }
   const answers = questions.map(({ hook, match }, index) =>
-    callWithFailurePolicy(hook, request, asking, { type: 'validating', place: `round_0_index_${index}` }, () =>
-      sendReview(hook, match, request, attributes, asking, false),
+    callWithFailurePolicy(hook, request, callContext, { type: 'validating', place: `round_0_index_${index}` }, () =>
+      sendReview(hook, match, request, attributes, callContext, false),
     ),
   )
   // All are heard out: what a refused request has begun somewhere is over when its client is told.

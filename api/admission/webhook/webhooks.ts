@@ -31,6 +31,6 @@ export function webhooks(registry: Registry, judge: Authorize, log: Logger): Adm
     seesAll: true,
     mutate: (request) => (mutating!.size === 0 || isSpared(request) ? undefined : mutate(request)),
     validate: (request) => (validating!.size === 0 || isSpared(request) ? undefined : validate(request)),
-    figures: () => metrics.figures(),
+    samples: () => metrics.samples(),
   }
 }

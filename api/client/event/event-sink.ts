@@ -2,7 +2,7 @@ import type { KubernetesObject } from '../../object/object.ts'
 
 export type EventType = 'Normal' | 'Warning'
 
-/** One thing that happened to an object, in upstream's words. */
+/** An event to record, with upstream's field names. */
 export interface EventInput {
   object: KubernetesObject
   /** The part of the object that it is about, e.g. `spec.containers{web}`. */
@@ -16,7 +16,7 @@ export interface EventInput {
   host?: string
 }
 
-/** Takes happenings and never fails: events are hints, nobody waits for them. */
+/** Records events and never fails: events are informational, and nobody waits for them. */
 export interface EventSink {
   record(happening: EventInput): void
 }

@@ -1,7 +1,7 @@
 import type { ApiObject } from '../../object/object.ts'
 import type { ClusterView, SubresourceRules } from '../../resource/definition.ts'
 
-/** The reset of a subresource through which nothing changes but the fields that `change` takes from what was sent. */
+/** A reset function for a subresource that may change only the fields that `change` copies from the request. */
 export function changesOnly(
   change: (sent: ApiObject, current: ApiObject, view: ClusterView) => Partial<ApiObject>,
 ): NonNullable<SubresourceRules['reset']> {

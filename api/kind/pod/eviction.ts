@@ -31,7 +31,7 @@ export async function evictPod(registry: Registry, target: Target, body: ApiObje
   for (let attempt = 1; ; attempt++) {
     const item = await getObject(registry, target.definition, target.namespace, target.name)
     const free = await leaveOfBudget(registry, tried, item)
-    // What was found free of a budget may have become ready meanwhile, and be counted on.
+    // A pod that was exempt from its budget may have become ready since, so delete only the revision that was checked.
     const isPinned = free && !options.preconditions?.resourceVersion
     const preconditions = { ...options.preconditions, resourceVersion: String(item.revision) }
     try {
@@ -44,7 +44,7 @@ export async function evictPod(registry: Registry, target: Target, body: ApiObje
   }
 }
 
-/** Job policies tell by it a pod that failed from one that was sent away. */
+/** Adds the condition by which Job failure policies distinguish an evicted pod from a failed one. */
 function markDisrupted(pod: ApiObject, nowMs: number): void {
   const status = (pod.status ?? {}) as NonNullable<Pod['status']>
   const [reason, message] = ['EvictionByEvictionAPI', 'Eviction API: evicting']
@@ -55,7 +55,7 @@ function markDisrupted(pod: ApiObject, nowMs: number): void {
   pod.status = { ...status, conditions: [...all.filter((one) => one !== before), condition] }
 }
 
-/** Takes one from the pod's budget, or throws. True: the pod does not count, as long as it stays as it is. */
+/** Takes one disruption from the pod's budget, or throws. Returns true if the pod is exempt in its current state. */
 async function leaveOfBudget(registry: Registry, target: Target, { object: pod }: Item): Promise<boolean> {
   const phase = pod.status?.phase
   if (phase === 'Succeeded' || phase === 'Failed' || pod.metadata.deletionTimestamp !== undefined) return false
@@ -72,7 +72,7 @@ function isReady(pod: ApiObject): boolean {
   return conditions.some(({ type, status }) => type === 'Ready' && status === 'True')
 }
 
-/** Nobody loses anything by a pod that does not work: else a node whose pods crash could never be drained. */
+/** Evicting an unhealthy pod disrupts nothing. Otherwise a node whose pods crash could never be drained. */
 function isFreeWhileUnhealthy({ spec, status }: PodDisruptionBudget): boolean {
   const { currentHealthy = 0, desiredHealthy = 0 } = status ?? {}
   return spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow' || (desiredHealthy > 0 && currentHealthy >= desiredHealthy)

@@ -38,7 +38,10 @@ function portsOf(spec: ServiceSpec | undefined): Set<number> {
 
 const outsidePortKey = (port: number) => `outside/${port}`
 
-/** What a service has to itself, as the keys of its claims; and its ports at outside addresses, which no node port is picked from. */
+/**
+ * The index keys of a Service: its cluster IP, its node ports, and its external ports, which node port allocation
+ * avoids.
+ */
 function claimsOf(object: ApiObject): string[] {
   const spec = specOf(object)
   const address = addressOf(spec)
@@ -48,8 +51,8 @@ function claimsOf(object: ApiObject): string[] {
 }
 
 /**
- * Addresses and node ports are keys of their own, absent before, in the transaction that writes the service; which
- * ones are free is read from the services themselves, by an index. Upstream: pkg/registry/core/service/storage/alloc.go.
+ * Allocates cluster IPs and node ports. Each is a key that must be absent and is written in the Service's transaction.
+ * An index over the Services shows which are free. Upstream: pkg/registry/core/service/storage/alloc.go.
  */
 export class ServiceAllocation {
   readonly #range: AddressRange
@@ -75,7 +78,7 @@ export class ServiceAllocation {
       object.spec ??= {}
       const spec = object.spec as ServiceSpec
       if (spec.clusterIP && !spec.clusterIPs?.length) spec.clusterIPs = [spec.clusterIP]
-      // What an older build took in stays as it is.
+      // Errors that an older build accepted are tolerated.
       refuseAll(
         name,
         newCauses(addressCauses(spec), () => (before ? addressCauses(before) : [])),
@@ -84,7 +87,7 @@ export class ServiceAllocation {
       const claims = view.index(services, claimsOf)
       const isUsed = (address: string) => claims.has(clusterIpKey(address)) || isReserved(view, address)
       const further = this.#chooseAddress(name, spec, before, { isUsed, further: () => extraCidrs(view) })
-      // Nobody has an address of a range that was deleted meanwhile.
+      // Fail the write if the range was deleted meanwhile.
       if (further) draft.preconditions.push({ key: further.key, revision: further.revision })
       this.#choosePorts(name, spec, before, {
         isClaimed: (port) => claims.has(nodePortKey(port)),
@@ -107,7 +110,7 @@ export class ServiceAllocation {
     { isUsed, further }: { isUsed(address: string): boolean; further(): ExtraCidr[] },
   ): ExtraCidr | undefined {
     if (!takesClusterIp(spec)) return undefined
-    // What does not fit together is refused by the rules of the kind, which come later.
+    // The Service's validation, which runs later, rejects inconsistent fields.
     if (spec.clusterIP === 'None' || (!spec.clusterIP && spec.clusterIPs?.length)) return undefined
     const asked = spec.clusterIP
     if (asked && asked === addressOf(before)) return undefined

@@ -4,7 +4,7 @@ import { AddressRange } from '../../schema/address-range.ts'
 import { servicecidrs } from '../../schema/generated/resources.ts'
 import type { ServiceCIDR } from '../../schema/generated/types/networking-v1.ts'
 
-/** A range for services beside the default one, with the object that says so. */
+/** An additional Service range, with the key and revision of its ServiceCIDR object. */
 export interface ExtraCidr {
   range: AddressRange
   key: string
@@ -12,7 +12,7 @@ export interface ExtraCidr {
 }
 
 /**
- * Ranges of IPv4 that the leader has found ready, the default one perhaps among them. Upstream:
+ * The IPv4 ranges of all ready ServiceCIDRs, possibly including the default one. Upstream:
  * pkg/registry/core/service/ipallocator/cidrallocator.go.
  */
 export function extraCidrs(view: ClusterView): ExtraCidr[] {

@@ -1,6 +1,6 @@
 /**
- * Each address that a service has is told by an IPAddress, written with the service. Upstream:
- * pkg/registry/core/service/ipallocator; there the object is the claim, here it shows it.
+ * Each cluster IP has an IPAddress object that is written together with its Service. Upstream
+ * (pkg/registry/core/service/ipallocator) uses that object as the allocation. Here it only reflects the allocation.
  */
 import type { ApiObject } from '../../object/object.ts'
 import { timestamp } from '../../object/time.ts'
@@ -13,7 +13,7 @@ import type { IPAddress } from '../../schema/generated/types/networking-v1.ts'
 const managedBy = 'ipaddress.kubernetes.io/managed-by'
 const allocator = 'ipallocator.k8s.io'
 
-/** Of a service's address. */
+/** The IPAddress object for a Service's cluster IP. */
 export function ipAddressOf(
   address: string,
   { namespace, name = '' }: { namespace?: string; name?: string },
@@ -27,12 +27,12 @@ export function ipAddressOf(
   }
 }
 
-/** Written by the allocation, not by somebody who keeps the address for himself. */
+/** Whether the allocator wrote this object, as opposed to a user who reserves the address. */
 export function isOfAllocation({ metadata }: IPAddress): boolean {
   return metadata?.labels?.[managedBy] === allocator
 }
 
-/** Somebody has said by an object that the address is taken. */
+/** Whether a user has reserved the address with an IPAddress object. */
 export function isReserved(view: ClusterView, address: string): boolean {
   const found = view.get(ipaddresses, '', address)
   return found !== undefined && !isOfAllocation(found.object as IPAddress)
@@ -53,7 +53,7 @@ export function exchangeIpAddress(
   const key = objectKey(ipaddresses, '', after)
   const { metadata, ...rest } = ipAddressOf(after, service)
   const made = { ...metadata, uid: crypto.randomUUID(), creationTimestamp: timestamp(view.nowMs) }
-  // What a service left behind that an older node deleted is replaced.
+  // Replace any object that was left behind when an older node deleted its Service.
   draft.preconditions.push({ key, revision: view.get(ipaddresses, '', after)?.revision ?? 0 })
   draft.changes.push({ key, value: storedBytes({ ...rest, metadata: made } as ApiObject) })
 }

@@ -1,6 +1,6 @@
 /**
- * IPv4 or IPv6 for a service's address. Skein's service network is IPv4: who asks for anything else is told so.
- * Upstream: pkg/registry/core/service/storage/alloc.go, initIPFamilyFields, as on a cluster of one family.
+ * Skein's Service network is IPv4 only, so other families are rejected. Upstream: initIPFamilyFields in
+ * pkg/registry/core/service/storage/alloc.go, as on a single-stack cluster.
  */
 import { isEqualJson } from '../../object/json-value.ts'
 import type { FieldCause } from '../../object/status.ts'
@@ -12,7 +12,7 @@ import { takesClusterIp } from './type.ts'
 const family = 'IPv4'
 const absent = 'not configured on this cluster'
 
-/** Fills in the family and the policy; returns what cannot be had. */
+/** Sets defaults for the IP families and their policy. Returns errors for what the cluster cannot provide. */
 export function defaultIpFamilies(spec: ServiceSpec, before: ServiceSpec | undefined): FieldCause[] {
   if (!takesClusterIp(spec) || (before && isKept(spec, before))) return []
   const isFree = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0
@@ -44,7 +44,10 @@ export function defaultIpFamilies(spec: ServiceSpec, before: ServiceSpec | undef
   return errors.causes
 }
 
-/** Also of a service that an older build took in with a family that there is not: it can still be changed elsewhere. */
+/**
+ * Whether the families are unchanged. A Service that an older build accepted with an unsupported family can still be
+ * edited.
+ */
 function isKept(spec: ServiceSpec, before: ServiceSpec): boolean {
   if (!takesClusterIp(before) || !before.ipFamilies?.length) return false
   const { ipFamilyPolicy = before.ipFamilyPolicy, ipFamilies = before.ipFamilies } = spec

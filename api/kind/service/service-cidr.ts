@@ -9,8 +9,8 @@ import { ipAddressOf, isOfAllocation } from './ip-address.ts'
 const defaultRangeName = 'kubernetes'
 
 /**
- * Makes the object of the default range, and what services of an older version lack: an IPAddress for each address. Safe to
- * repeat, by each leader.
+ * Creates the default ServiceCIDR, and the IPAddress objects that Services from older releases lack. Idempotent: each
+ * new leader runs it.
  */
 export async function ensureServiceCidr(client: Client, cidr: string, nowMs: number): Promise<void> {
   const ranges = client.resource(servicecidrs)

@@ -7,7 +7,7 @@ import type { Service, ServiceSpec } from '../../schema/generated/types/core-v1.
 
 export const takesClusterIp = ({ type }: ServiceSpec) => type !== 'ExternalName'
 
-/** For whom node ports are chosen; a load balancer that does without keeps those that were asked for. */
+/** Whether node ports are allocated. A LoadBalancer that opts out keeps the ports that it names explicitly. */
 export function choosesNodePorts({ type, allocateLoadBalancerNodePorts }: ServiceSpec): boolean {
   return type === 'NodePort' || (type === 'LoadBalancer' && allocateLoadBalancerNodePorts !== false)
 }
@@ -23,7 +23,10 @@ function isExternal({ type, externalIPs }: ServiceSpec): boolean {
   return type === 'LoadBalancer' || type === 'NodePort' || (type === 'ClusterIP' && Boolean(externalIPs?.length))
 }
 
-/** Of a service that is to replace `before`. Changes both `spec` and `status` of it. */
+/**
+ * On an update, keeps allocated values that the client omitted and drops fields that only the old type uses. Changes
+ * `spec` and `status` in place.
+ */
 export function dropFieldsOfOldType(service: Service, { spec: before }: Service): void {
   const { spec } = service
   if (!spec || !before) return
@@ -50,7 +53,7 @@ function carryOver(spec: ServiceSpec, before: ServiceSpec): void {
   if (takesHealthPort(spec) && takesHealthPort(before)) spec.healthCheckNodePort ||= before.healthCheckNodePort
 }
 
-/** Two names of one address: who changed or cleared only the first meant both. */
+/** `clusterIP` and `clusterIPs` name the same address, so a client that changed only `clusterIP` meant both. */
 function alignAddresses(spec: ServiceSpec, before: ServiceSpec): void {
   if (spec.clusterIP === before.clusterIP || !isEqualJson(spec.clusterIPs ?? [], before.clusterIPs ?? [])) return
   if (spec.clusterIP) spec.clusterIPs = [spec.clusterIP]
@@ -61,7 +64,7 @@ export function nodePortsOf({ ports = [] }: ServiceSpec): Set<number> {
   return new Set(ports.flatMap(({ nodePort }) => (nodePort ? [nodePort] : [])))
 }
 
-/** Only what is as it was: a field that was changed along with the type is wrong, and refused as such. */
+/** Drops only unchanged fields. A field that was changed together with the type is left for validation to reject. */
 function dropOfOldType(spec: ServiceSpec, before: ServiceSpec): void {
   const drop = (isMeant: (spec: ServiceSpec) => boolean, ...names: (keyof ServiceSpec)[]) => {
     if (!isMeant(before) || isMeant(spec)) return

@@ -27,10 +27,10 @@ export class ResourceCache {
     owner: Cache,
     readonly prefix: string,
     completeAfter: Revision,
-    room: RingBudget,
+    budget: RingBudget,
   ) {
     this.#owner = owner
-    this.ring = new EventRing(completeAfter, room)
+    this.ring = new EventRing(completeAfter, budget)
   }
 
   /** The revision this cache shows. */
@@ -49,7 +49,7 @@ export class ResourceCache {
 
   /** Clients see nothing of what happened up to this revision. */
   get oldest(): Revision {
-    return Math.max(this.ring.completeAfter, this.#owner.horizon)
+    return Math.max(this.ring.completeAfter, this.#owner.compactionWindow)
   }
 
   get size(): number {
@@ -147,10 +147,10 @@ export class ResourceCache {
 export class Cache {
   #store: Store
   #log: Logger
-  #room: RingBudget
+  #budget: RingBudget
   #resources = new Map<string, ResourceCache>()
   #revision: Revision = 0
-  #horizon = new CompactionWindow()
+  #compactionWindow = new CompactionWindow()
   #newestMs = 0
   #waiters = new Set<{ revision: Revision; resolve: () => void }>()
   #follower: PrefixMirror | undefined
@@ -160,7 +160,7 @@ export class Cache {
   constructor(store: Store, log: Logger, limits: RingLimits = defaultLimits) {
     this.#store = store
     this.#log = log
-    this.#room = new RingBudget(limits)
+    this.#budget = new RingBudget(limits)
   }
 
   get revision(): Revision {
@@ -173,8 +173,8 @@ export class Cache {
   }
 
   /** What happened up to this revision is too long ago to be shown to clients. */
-  get horizon(): Revision {
-    return this.#horizon.revision
+  get compactionWindow(): Revision {
+    return this.#compactionWindow.revision
   }
 
   /** Loads everything and follows from there; resolves once loaded. */
@@ -202,7 +202,7 @@ export class Cache {
   of(prefix: string): ResourceCache {
     let cache = this.#resources.get(prefix)
     if (!cache) {
-      cache = new ResourceCache(this, prefix, this.#loadedAt, this.#room)
+      cache = new ResourceCache(this, prefix, this.#loadedAt, this.#budget)
       this.#resources.set(prefix, cache)
     }
     return cache
@@ -254,7 +254,7 @@ export class Cache {
   /** The store's newest events, those of before a restart too: watches from outside go on where they were. */
   async #remember(loadedAt: Revision): Promise<void> {
     const { watchable } = this.#store
-    this.#horizon.raise(Math.min(watchable, loadedAt))
+    this.#compactionWindow.raise(Math.min(watchable, loadedAt))
     if (watchable >= loadedAt) return
     this.#loadedAt = watchable
     for (const { ring } of this.#resources.values()) ring.completeAfter = watchable
@@ -279,24 +279,24 @@ export class Cache {
       touched.add(cache)
     }
     const last = events.at(-1)
-    const before = this.horizon
+    const before = this.compactionWindow
     if (last) this.#note(last)
     this.#advance(revision)
     for (const cache of touched) cache.notify()
-    if (this.horizon !== before) this.#forgetOld()
+    if (this.compactionWindow !== before) this.#forgetOld()
   }
 
   #note({ revision, timeMs }: StoreEvent): void {
-    this.#horizon.note(revision, timeMs)
+    this.#compactionWindow.note(revision, timeMs)
     this.#newestMs = timeMs
   }
 
   #forgetOld(): void {
     // Quiet watches have yet to read those of namespaces (`SameNamespace`).
-    if (this.of(namespacesPrefix).ring.countOld(this.horizon) > 0) {
+    if (this.of(namespacesPrefix).ring.countOld(this.compactionWindow) > 0) {
       for (const cache of this.#resources.values()) cache.notify()
     }
-    for (const { ring } of this.#resources.values()) ring.forgetUntil(this.horizon)
+    for (const { ring } of this.#resources.values()) ring.forgetUntil(this.compactionWindow)
   }
 
   #advance(revision: Revision): void {

@@ -5,14 +5,14 @@ const pastMs = 5 * 60_000
 const markEveryMs = 10_000
 
 /**
- * Tells which revisions lie further back than clients may look, whatever the store keeps for the history. What counts as
- * now is the newest event: a cluster that lives writes leases every few seconds.
+ * Tracks which revisions are too old for clients to read, however long the store keeps its history. The newest event
+ * serves as the current time, because a running cluster renews leases every few seconds.
  */
 export class CompactionWindow {
   #marks: { revision: Revision; timeMs: number }[] = []
   #revision: Revision = 0
 
-  /** What happened up to this revision is over for clients. */
+  /** Revisions up to this one count as compacted. */
   get revision(): Revision {
     return this.#revision
   }

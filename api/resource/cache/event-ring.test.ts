@@ -17,8 +17,8 @@ test('old events go, but for the last 64 of them; the others keep their numbers'
 
 test('busy resources share a bound, and a quiet one keeps its events', () => {
   const maxBytes = 1_000_000
-  const room = new RingBudget({ maxEvents: 8192, maxBytes })
-  const [quiet, ...busy] = Array.from({ length: 6 }, () => new EventRing(0, room))
+  const budget = new RingBudget({ maxEvents: 8192, maxBytes })
+  const [quiet, ...busy] = Array.from({ length: 6 }, () => new EventRing(0, budget))
   let revision = 0
   const push = (ring: EventRing) =>
     ring.push({ type: 'ADDED', revision: ++revision, item: new Item('k', '', 'k', new Uint8Array(1000), revision) })
@@ -29,12 +29,12 @@ test('busy resources share a bound, and a quiet one keeps its events', () => {
   expect(busy.reduce((sum, ring) => sum + countOf(ring) * 1000, 0)).toBeLessThan(maxBytes)
   expect(Math.min(...busy.map(countOf))).toBeGreaterThan(80)
   for (const ring of [quiet!, ...busy]) ring.reset(revision)
-  expect(room.usedBytes).toBe(0)
+  expect(budget.usedBytes).toBe(0)
 })
 
 test('a few huge objects, which no ring gives up, take nothing from the others', () => {
-  const room = new RingBudget({ maxEvents: 8192, maxBytes: 1_000_000 })
-  const [huge, small] = [new EventRing(0, room), new EventRing(0, room)]
+  const budget = new RingBudget({ maxEvents: 8192, maxBytes: 1_000_000 })
+  const [huge, small] = [new EventRing(0, budget), new EventRing(0, budget)]
   for (let revision = 1; revision <= 110; revision++) {
     const [ring, sizeBytes] = revision <= 10 ? [huge, 200_000] : [small, 100]
     ring.push({ type: 'ADDED', revision, item: new Item('k', '', 'k', new Uint8Array(sizeBytes), revision) })

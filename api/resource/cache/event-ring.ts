@@ -26,7 +26,10 @@ const leastEvents = 16
 const eventBytes = 400
 const sizeOf = ({ item }: ResourceEvent) => item.value.byteLength + eventBytes
 
-/** The memory that the rings of all resources share. The largest gives way, so a busy one takes nothing from a quiet one. */
+/**
+ * The memory budget that the event rings of all resources share. The largest ring shrinks first, so a busy resource
+ * cannot evict the events of a quiet one.
+ */
 export class RingBudget {
   readonly rings = new Set<EventRing>()
   usedBytes = 0
@@ -56,14 +59,14 @@ export class EventRing {
   #events: ResourceEvent[] = []
   #first = 0
   #sizeBytes = 0
-  readonly #room: RingBudget
+  readonly #budget: RingBudget
   /** Everything after this revision is in the ring. */
   completeAfter: Revision
 
-  constructor(completeAfter: Revision, room: RingBudget) {
+  constructor(completeAfter: Revision, budget: RingBudget) {
     this.completeAfter = completeAfter
-    this.#room = room
-    room.rings.add(this)
+    this.#budget = budget
+    budget.rings.add(this)
   }
 
   /** Its size, or nothing if it has no event to spare. */
@@ -79,8 +82,8 @@ export class EventRing {
   push(event: ResourceEvent): void {
     this.#events.push(event)
     this.#grow(sizeOf(event))
-    if (this.#events.length > this.#room.limits.maxEvents) this.shorten()
-    this.#room.makeRoom()
+    if (this.#events.length > this.#budget.limits.maxEvents) this.shorten()
+    this.#budget.makeRoom()
   }
 
   /** Drops the oldest quarter. */
@@ -132,7 +135,7 @@ export class EventRing {
 
   #grow(bytes: number): void {
     this.#sizeBytes += bytes
-    this.#room.usedBytes += bytes
+    this.#budget.usedBytes += bytes
   }
 
   #drop(count: number): void {

@@ -1,10 +1,7 @@
 import { StoreError } from '../../../mesh/store/store.ts'
 import type { Registry } from '../registry.ts'
 
-/**
- * Told when no majority of the voters answers, so that what is read is what this node knows: for how long it has heard
- * nothing new.
- */
+/** Called when there is no quorum and a read is served from this node's cache, with the time since the last update. */
 export type OnStaleRead = (ageMs: number) => void
 
 /** Who reads again this soon after no majority answered waits a moment only. */
@@ -15,8 +12,8 @@ const momentMs = 200
 const unansweredMs = new WeakMap<Registry, number>()
 
 /**
- * Brings the cache to everything committed before the call. Without a majority it stays as it is, and `behind` is told;
- * who gives none wants nothing older, and gets StoreError.
+ * Brings the cache up to date with everything that was committed before the call. Without a quorum it calls `behind`
+ * and leaves the cache as it is, or throws StoreError if `behind` is absent.
  */
 export async function readNewest(registry: Registry, behind?: OnStaleRead): Promise<void> {
   if (!behind) {

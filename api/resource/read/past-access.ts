@@ -4,20 +4,21 @@ import { resourcePrefix } from '../cache/key.ts'
 import type { ItemFilter } from '../selection/filter.ts'
 
 /**
- * Whether who may see this now may see what was there at a revision. Not when the namespace has been made anew since, and
- * not secrets, when somebody was let in since: those that were changed for that reason are still in the past.
+ * Whether a user who may read these objects now may also read them at a past revision. False if the namespace was
+ * recreated since. For Secrets it is also false if roles or bindings were added or changed since, because a Secret that
+ * was rotated for that reason still has its old value in the past.
  */
 export function mayReadPast(cache: ResourceCache, filter: ItemFilter, since: Revision): boolean {
   if (SameNamespace.of(cache, filter, since)?.holds === false) return false
-  return cache.prefix !== secretsPrefix || !wereRightsGiven(cache, filter.namespace, since)
+  return cache.prefix !== secretsPrefix || !werePermissionsGranted(cache, filter.namespace, since)
 }
 
 const secretsPrefix = resourcePrefix({ group: '', resource: 'secrets' })
 const ofCluster = ['clusterroles', 'clusterrolebindings']
 const ofNamespace = ['roles', 'rolebindings']
 
-/** True also when too much happened since to tell. */
-function wereRightsGiven(cache: ResourceCache, namespace: string, since: Revision): boolean {
+/** Also true if the events since that revision are no longer available. */
+function werePermissionsGranted(cache: ResourceCache, namespace: string, since: Revision): boolean {
   return [...ofCluster, ...(namespace === '' ? [] : ofNamespace)].some((resource) => {
     const { ring, prefix } = cache.beside('rbac.authorization.k8s.io', resource)
     const own = ofNamespace.includes(resource) ? `${prefix}${namespace}/` : prefix
@@ -32,8 +33,8 @@ function wereRightsGiven(cache: ResourceCache, namespace: string, since: Revisio
 }
 
 /**
- * Whether a name still means the namespace that it meant at a revision. Deleted and made again it may be somebody
- * else's, who must not see what was there before; nor may a watch of before see what is there now.
+ * Tracks whether a namespace is still the one that had its name at a revision. A recreated namespace may belong to
+ * someone else, who must not see the old contents, and an old watch must not see the new contents.
  */
 export class SameNamespace {
   #namespaces: ResourceCache
@@ -42,7 +43,9 @@ export class SameNamespace {
   #isGone = false
   #holds: boolean
 
-  /** Of what is asked of a resource; undefined for all namespaces. `since` absent: from now on. */
+  /**
+   * The tracker for a request's namespace, or undefined for a request across all namespaces. `since` defaults to now.
+   */
   static of(cache: ResourceCache, { namespace, name }: ItemFilter, since?: Revision): SameNamespace | undefined {
     const namespaces = cache.beside('', 'namespaces')
     const asked = namespace || (cache === namespaces ? name : '')
@@ -58,13 +61,13 @@ export class SameNamespace {
     this.#holds = sequence !== undefined
   }
 
-  /** False also when too much happened since to tell. */
+  /** Also false if the events since that revision are no longer available. */
   get holds(): boolean {
     this.catchUp()
     return this.#holds
   }
 
-  /** Reads what has happened to namespaces, before that is forgotten. */
+  /** Reads new namespace events before they drop out of the ring buffer. */
   catchUp(): void {
     const { ring } = this.#namespaces
     if (!ring.has(this.#sequence)) this.#holds = false

@@ -19,10 +19,10 @@ export function selected(
   items: Item[],
   definition: ResourceDefinition,
   filter: ItemFilter,
-  looker?: Yielder,
+  yielder?: Yielder,
 ): Item[] | Promise<Item[]> {
   const fitting = () =>
-    looker && items.length > lookedAt ? foundBy(looker, items, filter) : items.filter((item) => filter.matches(item))
+    yielder && items.length > lookedAt ? foundBy(yielder, items, filter) : items.filter((item) => filter.matches(item))
   if (!definition.convertOutside || filter.matchesAll) return fitting()
   const preparing = prepareItems(
     items.filter((item) => filter.covers(item)),
@@ -31,10 +31,10 @@ export function selected(
   return preparing ? preparing.then(fitting) : fitting()
 }
 
-async function foundBy(looker: Yielder, items: Item[], filter: ItemFilter): Promise<Item[]> {
+async function foundBy(yielder: Yielder, items: Item[], filter: ItemFilter): Promise<Item[]> {
   const found: Item[] = []
   for (let from = 0; from < items.length; from += lookedAt) {
-    if (from > 0) await looker.goOn(lookingUs)
+    if (from > 0) await yielder.proceed(lookingUs)
     for (const item of items.slice(from, from + lookedAt)) if (filter.matches(item)) found.push(item)
   }
   return found

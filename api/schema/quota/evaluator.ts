@@ -21,15 +21,15 @@ export interface Evaluator {
   /** Whether they count towards a limit of this name. */
   tracks(limit: string): boolean
   usageOf(object: ApiObject, nowMs: number, around?: EvaluatorContext): Amounts
-  /** What an object uses depends on others. */
-  looksAround?: boolean
-  /** Whether a write may change what the object uses; others are let through unseen. */
-  concerns(write: Write): boolean
-  /** Whether an object uses something else than before though no write was charged: it ended, for one. */
-  changesByItself?(before: ApiObject, object: ApiObject, nowMs: number): boolean
+  /** Whether an object's usage depends on other objects. */
+  dependsOnOthers?: boolean
+  /** Whether a write can change the object's usage. Other writes are not checked. */
+  handles(write: Write): boolean
+  /** Whether the object's usage changed without a charged write, for example because a pod terminated. */
+  changesWithoutWrite?(before: ApiObject, object: ApiObject, nowMs: number): boolean
   /** Absent: they are in no scope, and a quota that has one does not count them. */
   isInScope?(scope: ScopedResourceSelectorRequirement, object: ApiObject): boolean
-  /** What an object has to say where a quota has these limits, and does not; '' when it says all. */
+  /** The values that a quota with these limits requires and the object lacks. Empty if none are missing. */
   missing?(limits: readonly string[], object: ApiObject): string
 }
 

@@ -25,28 +25,28 @@ export function evaluatorOf({ group, resource }: Counted): Evaluator | undefined
   return special.get(name) ?? (uncounted.has(name) ? undefined : countOf(name))
 }
 
-/** Whether something counts towards such a limit of a quota. */
+/** Whether any evaluator tracks this quota resource name. */
 export function isCounted(limit: string): boolean {
   return limit.startsWith('count/') || named.has(limit) || [...special.values()].some(({ tracks }) => tracks(limit))
 }
 
-/** One a piece, of any kind. Source: k8s.io/apiserver/pkg/quota/v1/generic/evaluator.go. */
+/** The object count evaluator, for any kind. Source: k8s.io/apiserver/pkg/quota/v1/generic/evaluator.go. */
 function countOf(name: string): Evaluator {
   const limits = named.has(name) ? [`count/${name}`, name] : [`count/${name}`]
   return {
     tracks: (limit) => limits.includes(limit),
-    concerns: ({ subresource, current }) => current === undefined && subresource === '',
+    handles: ({ subresource, current }) => current === undefined && subresource === '',
     usageOf: () => new Map(limits.map((limit) => [limit, count(1)])),
   }
 }
 
-/** Both ways to say which objects a quota counts, as one. */
+/** A quota's `scopes` and `scopeSelector` as one list of requirements. */
 export function scopesOf(quota: ResourceQuotaSpec | undefined): ScopedResourceSelectorRequirement[] {
   const { scopes = [], scopeSelector } = quota ?? {}
   return [...scopes.map((scopeName) => ({ scopeName, operator: 'Exists' })), ...(scopeSelector?.matchExpressions ?? [])]
 }
 
 /** Whether the object is in all scopes of the quota. */
-export function isCountedBy(quota: ResourceQuotaSpec | undefined, measure: Evaluator, object: ApiObject): boolean {
-  return scopesOf(quota).every((scope) => measure.isInScope?.(scope, object) ?? false)
+export function isCountedBy(quota: ResourceQuotaSpec | undefined, evaluator: Evaluator, object: ApiObject): boolean {
+  return scopesOf(quota).every((scope) => evaluator.isInScope?.(scope, object) ?? false)
 }

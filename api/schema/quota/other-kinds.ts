@@ -6,13 +6,13 @@ import { type Amounts, addTo, count, raiseTo, type Sum } from './amounts.ts'
 import { classResourceUsage } from './class-resources.ts'
 import { type Evaluator, selects } from './evaluator.ts'
 
-const isWrittenItself: Evaluator['concerns'] = ({ subresource }) => subresource === ''
+const isWrittenItself: Evaluator['handles'] = ({ subresource }) => subresource === ''
 
 /** Source: k8s.io/kubernetes/pkg/quota/v1/evaluator/core/services.go. */
 export const serviceEvaluator: Evaluator = {
   tracks: (limit) => ['count/services', 'services', 'services.nodeports', 'services.loadbalancers'].includes(limit),
-  concerns: isWrittenItself,
-  changesByItself: (before, object) => before.spec?.type !== object.spec?.type,
+  handles: isWrittenItself,
+  changesWithoutWrite: (before, object) => before.spec?.type !== object.spec?.type,
   usageOf(object) {
     const { type, ports = [], allocateLoadBalancerNodePorts } = (object as unknown as Service).spec ?? {}
     const isBalanced = type === 'LoadBalancer'
@@ -36,7 +36,7 @@ export const pvcEvaluator: Evaluator = {
   tracks: (limit) =>
     limit === 'count/persistentvolumeclaims' ||
     claimLimits.some((name) => limit === name || limit.endsWith(ofClass + name)),
-  concerns: ({ subresource, object, current }) =>
+  handles: ({ subresource, object, current }) =>
     subresource === '' || (subresource === 'status' && hasClaimUsageChanged(asClaim(current)!, asClaim(object)!)),
   usageOf(object) {
     const { metadata, spec, status } = asClaim(object)!
@@ -52,7 +52,7 @@ export const pvcEvaluator: Evaluator = {
     }
     return usage
   },
-  changesByItself: (before, object) => hasClaimUsageChanged(asClaim(before)!, asClaim(object)!),
+  changesWithoutWrite: (before, object) => hasClaimUsageChanged(asClaim(before)!, asClaim(object)!),
   isInScope: (scope, object) =>
     scope.scopeName === 'VolumeAttributesClass' && selects(scope, attributesClassesOf(asClaim(object)!)),
 }
@@ -90,8 +90,8 @@ export const resourceClaimEvaluator: Evaluator = {
     limit === 'count/resourceclaims.resource.k8s.io' ||
     limit.endsWith(devices) ||
     (limit.startsWith('requests.') && limit.includes('/')),
-  looksAround: true,
-  concerns: isWrittenItself,
+  dependsOnOthers: true,
+  handles: isWrittenItself,
   usageOf(object, _, around) {
     const claim = object as unknown as ResourceClaim
     const byClass: Sum = new Map()

@@ -31,12 +31,12 @@ export const podEvaluator: Evaluator = {
     if (isLive(pod, nowMs)) addTo(usage, computeUsage(podRequests(pod), podLimits(pod)))
     return usage
   },
-  concerns({ subresource, object, current }) {
+  handles({ subresource, object, current }) {
     if (subresource === 'resize') return true
     if (subresource !== '') return false
     return current === undefined || isTerminating(asPod(object)) !== isTerminating(asPod(current))
   },
-  changesByItself(before, object, nowMs) {
+  changesWithoutWrite(before, object, nowMs) {
     const [old, pod] = [asPod(before), asPod(object)]
     if (isTerminating(old) !== isTerminating(pod) || (isLive(old, nowMs) && !isLive(pod, nowMs))) return true
     return resourcesGiven(old) !== resourcesGiven(pod)

@@ -7,41 +7,41 @@ interface Connection {
 }
 
 const idleMs = 15_000
-/** Then another one is made, to a pod that is ready by then. */
+/** Older connections are not reused, so that requests move to pods that are ready now. */
 const maxAgeMs = 60_000
-const maxOfWay = 8
+const maxPerTarget = 8
 
-/** Connections that wait for another request: to make one costs more than most requests. */
+/** Idle keep-alive connections. Opening a connection costs more than most requests. */
 export class ConnectionPool {
   #waiting = new Map<string, { connection: Connection; timer: ReturnType<typeof setTimeout> }[]>()
 
-  take(way: string): Connection | undefined {
-    const found = this.#waiting.get(way)?.pop()
+  take(target: string): Connection | undefined {
+    const found = this.#waiting.get(target)?.pop()
     clearTimeout(found?.timer)
     return found?.connection
   }
 
-  put(way: string, connection: Connection): void {
-    const waiting = this.#waiting.get(way) ?? []
-    if (waiting.length >= maxOfWay || performance.now() - connection.madeMs > maxAgeMs) {
+  put(target: string, connection: Connection): void {
+    const waiting = this.#waiting.get(target) ?? []
+    if (waiting.length >= maxPerTarget || performance.now() - connection.madeMs > maxAgeMs) {
       close(connection)
       return
     }
-    const entry = { connection, timer: setTimeout(() => this.#forget(way, entry), idleMs) }
+    const entry = { connection, timer: setTimeout(() => this.#forget(target, entry), idleMs) }
     entry.timer.unref()
     waiting.push(entry)
-    this.#waiting.set(way, waiting)
+    this.#waiting.set(target, waiting)
   }
 
   stop(): void {
-    for (const [way, waiting] of this.#waiting) for (const entry of [...waiting]) this.#forget(way, entry)
+    for (const [target, waiting] of this.#waiting) for (const entry of [...waiting]) this.#forget(target, entry)
   }
 
-  #forget(way: string, entry: { connection: Connection; timer: ReturnType<typeof setTimeout> }): void {
+  #forget(target: string, entry: { connection: Connection; timer: ReturnType<typeof setTimeout> }): void {
     clearTimeout(entry.timer)
-    const left = (this.#waiting.get(way) ?? []).filter((other) => other !== entry)
-    if (left.length > 0) this.#waiting.set(way, left)
-    else this.#waiting.delete(way)
+    const left = (this.#waiting.get(target) ?? []).filter((other) => other !== entry)
+    if (left.length > 0) this.#waiting.set(target, left)
+    else this.#waiting.delete(target)
     close(entry.connection)
   }
 }

@@ -16,7 +16,10 @@ import { userLines } from './user-headers.ts'
 /** What the certificate says that API servers show to those of extensions; these take a user's name from nobody else. */
 export const frontProxyName = 'front-proxy-client'
 
-/** Signs the certificates by which servers of extensions know ours. Nobody else gets one: the cluster's own authority signs for users. */
+/**
+ * The CA for the client certificates by which extension API servers recognize this server. It signs nothing else: the
+ * cluster's CA signs for users.
+ */
 export function frontProxyCa(authority: KeyedCertificate): Promise<KeyedCertificate> {
   return deriveCa(authority, 'skein-front-proxy')
 }
@@ -110,7 +113,7 @@ export class ExtensionServers {
       const request = { commonName: frontProxyName, uses: ['client' as const], nowMs, lifetimeMs: 2 * dayMs }
       const made = validCa(authority, nowMs)
         .then(frontProxyCa)
-        .then((front) => issueCertificate(front, request))
+        .then((terminator) => issueCertificate(terminator, request))
       made.catch(() => {
         this.#identity = undefined
       })

@@ -6,8 +6,9 @@ import type { RemoteApi } from './remote-apis.ts'
 const reference = /"#\/definitions\/([^"]+)"/g
 
 /**
- * The document of OpenAPI 2 with the paths of others and what these refer to. What is called as something of ours and is not the
- * same gets a name of its own. A server that does not tell is left out. Upstream: k8s.io/kube-aggregator/pkg/controllers/openapi.
+ * Merges the paths of aggregated API servers, and the definitions that they refer to, into the OpenAPI v2 document. A
+ * definition whose name conflicts is renamed. A server that does not respond is left out. Upstream:
+ * k8s.io/kube-aggregator/pkg/controllers/openapi.
  */
 export async function mergeOpenApiV2(
   own: OpenApiV2,
@@ -42,7 +43,7 @@ function merged(own: OpenApiV2, other: OpenApiV2, served: readonly RemoteApi[]):
   return { ...own, paths: { ...own.paths, ...renamed(paths) }, definitions }
 }
 
-/** All that a text refers to, also by way of others: each as text. */
+/** The definitions that a JSON text refers to, directly or indirectly, each as JSON text. */
 function definitionsOf(text: string, { definitions }: OpenApiV2): Map<string, string> {
   const found = new Map<string, string>()
   const todo = [text]

@@ -63,8 +63,8 @@ export class Audit {
 
   /** Of a request by somebody who is known; undefined: the policy wants nothing of it. */
   begin(request: Request, info: RequestInfo, sender: Sender): Promise<AuditContext> | undefined {
-    const trail = this.trailOf(request, info, sender)
-    return trail?.received().then(() => trail)
+    const auditContext = this.trailOf(request, info, sender)
+    return auditContext?.received().then(() => auditContext)
   }
 
   trailOf({ headers }: Request, info: RequestInfo, { user, address }: Sender): RequestAudit | undefined {
@@ -115,8 +115,8 @@ export class Audit {
     )
   }
 
-  figures(): readonly MetricSample[] {
-    return [this.#events, this.#errors, this.#levels].flatMap((counter) => counter.figures())
+  samples(): readonly MetricSample[] {
+    return [this.#events, this.#errors, this.#levels].flatMap((counter) => counter.samples())
   }
 }
 

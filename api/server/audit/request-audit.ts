@@ -14,22 +14,22 @@ import { isAtLeast, type Recording, type Stage } from './policy.ts'
 /** Of the bodies in one event: more than the largest object and the largest request together. */
 const maxBodiesBytes = 8 * 1024 * 1024
 
-interface TrailOptions {
+interface RequestAuditOptions {
   recording: Recording
   clock: Clock
   /** Resolves when the event is written, or cannot be. */
   write(event: AuditEvent): Promise<void>
 }
 
-/** One request, from when it is known who asks until its answer has ended. Upstream: AuditContext. */
+/** Audits one request, from authentication until the end of its response. Upstream: AuditContext. */
 export class RequestAudit implements AuditContext {
   readonly #event: AuditEvent
-  readonly #options: TrailOptions
-  /** Whether the answer goes on after its head; its end may come before that is told. */
+  readonly #options: RequestAuditOptions
+  /** Whether the response is streamed after its headers. The stream can end before `respond` is called. */
   #goesOn: 'no' | 'yes' | 'ended' = 'no'
   #hasFailed = false
 
-  constructor(event: AuditEvent, options: TrailOptions) {
+  constructor(event: AuditEvent, options: RequestAuditOptions) {
     this.#event = event
     this.#options = options
   }
@@ -38,11 +38,11 @@ export class RequestAudit implements AuditContext {
     if (!headers.has('audit-id')) headers.set('audit-id', this.#event.auditID)
   }
 
-  impersonates(user: UserInfo): void {
+  logImpersonation(user: UserInfo): void {
     this.#event.impersonatedUser = eventUser(user)
   }
 
-  asked(object: ApiObject, { group, version, kind }: GroupVersionKind): void {
+  logRequestObject(object: ApiObject, { group, version, kind }: GroupVersionKind): void {
     const event = this.#event
     const { objectRef, level } = event
     const { metadata } = object as Partial<ApiObject>
@@ -58,18 +58,18 @@ export class RequestAudit implements AuditContext {
     event.requestObject = this.#shown(copy)
   }
 
-  patches(patch: unknown): void {
+  logPatch(patch: unknown): void {
     if (isAtLeast(this.#event.level, 'Request')) this.#event.requestObject = patch
   }
 
-  keepsAnswer(sizeBytes = () => 0): boolean {
+  logsResponse(sizeBytes = () => 0): boolean {
     if (this.#event.level !== 'RequestResponse') return false
     if (sizeBytes() <= maxBodiesBytes) return true
     this.annotate('audit.k8s.io/truncated', 'true')
     return false
   }
 
-  answers(object: object): void {
+  logResponseObject(object: object): void {
     const event = this.#event
     const { kind, status, message, reason, details, code } = object as Status
     if (kind === 'Status') event.responseStatus = { metadata: {}, status, message, reason, details, code }
@@ -97,7 +97,7 @@ export class RequestAudit implements AuditContext {
   async respond(code: number, goesOn = false): Promise<void> {
     const event = this.#event
     event.responseStatus = { ...(event.responseStatus ?? { metadata: {} }), code }
-    // Nobody knows who asked: upstream tells of such a request once.
+    // Upstream logs an unauthenticated request only once.
     if (event.user.username === undefined) return await this.#tell('ResponseStarted')
     if (goesOn) {
       const hasEnded = this.#goesOn === 'ended'

@@ -12,7 +12,7 @@ import { Levels } from './levels.ts'
 import { matchesFlowSchema, matchesUser, type RequestDigest } from './match.ts'
 import type { PriorityLevel } from './priority-level.ts'
 
-/** Where the requests of a FlowSchema belong. */
+/** The priority level and counters for the requests of one FlowSchema. */
 export interface FlowTarget extends RequestPlace {
   schema: FlowSchema
   name: string

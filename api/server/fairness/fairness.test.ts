@@ -116,10 +116,10 @@ test('a level without queues refuses who finds no seat, and says when to ask aga
   expect(await page('dump_priority_levels')).toMatch(/\nsmall, +0, +false, +false, +0, +1, +1, +1, +0, +0\n/)
   expect(await page('dump_requests?includeRequestDetails=1')).toMatch(/\nsmall, +small, +-1, .*greedy, +list, +\/api/)
   expect(await page('dump_queues')).toMatch(/\nglobal-default, +127, +0, +0, +0, +[\d.]+ss, +0, +0, +0.00000000ss\n/)
-  const figures = await (await ask('modest', '/metrics')).text()
+  const samples = await (await ask('modest', '/metrics')).text()
   const labels = 'flow_schema="small",priority_level="small"'
-  expect(figures).toContain(`apiserver_flowcontrol_rejected_requests_total{${labels},reason="concurrency-limit"} 1\n`)
-  expect(figures).toContain('apiserver_flowcontrol_nominal_limit_seats{priority_level="small"} 1\n')
+  expect(samples).toContain(`apiserver_flowcontrol_rejected_requests_total{${labels},reason="concurrency-limit"} 1\n`)
+  expect(samples).toContain('apiserver_flowcontrol_nominal_limit_seats{priority_level="small"} 1\n')
   await first.arrayBuffer()
   const third = await ask('greedy', manyMaps)
   expect(third.status).toBe(200)

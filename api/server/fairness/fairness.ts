@@ -35,7 +35,7 @@ export class Fairness {
   readonly configuration: Configuration
   readonly #registry: Registry
   readonly #clock: Clock
-  readonly #turns = new TimeSlicer()
+  readonly #slicer = new TimeSlicer()
   readonly #retryAfter = new Map<string, RetryAfter>()
   #turnAt = 0
   #isArmed = false
@@ -52,7 +52,7 @@ export class Fairness {
     return this.configuration.placeFor(user, info)
   }
 
-  figures(): MetricSample[] {
+  samples(): MetricSample[] {
     this.configuration.refresh(this.#clock.monotonicMs())
     return fairnessMetrics(this.configuration)
   }
@@ -76,14 +76,12 @@ export class Fairness {
     const arrivedMs = this.#clock.monotonicMs()
     const { hash } = flow
     const ticket: FairTicket = { hash, seats, level, place, flow, visitor, arrivedMs, beganMs: 0, begin: nothing }
-    const claimant = isLong(objects) ? flow.long : flow.short
+    const owner = isLong(objects) ? flow.long : flow.short
     const sit = () => {
       counts.seat(ticket.seats)
-      const seat = new LevelSeat(claimant, claimant.isLong ? this.#pacedTurn(ticket) : this.#turn, () =>
-        this.#leave(ticket),
-      )
+      const seat = new LevelSeat(owner, owner.isLong ? this.#pacedTurn(ticket) : this.#turn, () => this.#leave(ticket))
       // Probes and administrators get through whatever goes on; long answers take turns even so.
-      const turn = level.isExempt && !isLong(objects) ? undefined : this.#turn(claimant, costOf(info, objects), false)
+      const turn = level.isExempt && !isLong(objects) ? undefined : this.#turn(owner, costOf(info, objects), false)
       return turn ? turn.then(() => seat) : seat
     }
     const { levels } = this.configuration
@@ -145,22 +143,22 @@ export class Fairness {
   }
 
   #pacedTurn({ flow: { pace }, level }: FairTicket): AcquireSlice {
-    return (claimant, costUs, goesOn) => {
+    return (owner, costUs, goesOn) => {
       // Where others wait for its seats, it is better done soon.
       const delayMs = level.waiting > pace.waiting ? 0 : pace.delayMs(costUs, this.#clock.monotonicMs())
-      const turn = () => this.#turn(claimant, costUs, goesOn)
+      const turn = () => this.#turn(owner, costUs, goesOn)
       return delayMs > 0 ? Bun.sleep(delayMs).then(turn) : turn()
     }
   }
 
-  #turn: AcquireSlice = (claimant, costUs, goesOn) => {
+  #turn: AcquireSlice = (owner, costUs, goesOn) => {
     const nowMs = this.#clock.monotonicMs()
-    if (this.#turns.isIdle && nowMs - this.#turnAt > turnMs) {
+    if (this.#slicer.isIdle && nowMs - this.#turnAt > turnMs) {
       this.#turnAt = nowMs
-      this.#turns.next()
+      this.#slicer.next()
     }
     let go = () => {}
-    if (this.#turns.take(claimant, costUs, goesOn, () => go())) return undefined
+    if (this.#slicer.take(owner, costUs, goesOn, () => go())) return undefined
     this.#arm()
     return new Promise((resolve) => {
       go = resolve
@@ -172,8 +170,8 @@ export class Fairness {
     this.#isArmed = true
     setImmediate(() => {
       this.#isArmed = false
-      this.#turns.next()
-      if (!this.#turns.isIdle) this.#arm()
+      this.#slicer.next()
+      if (!this.#slicer.isIdle) this.#arm()
     })
   }
 }

@@ -41,15 +41,15 @@ export class Flows {
     if (this.#flows.size >= maxFlows) this.#flows.clear()
     const name = this.#schema.metadata!.name!
     const weight = this.#level.isExempt ? exemptWeight : Math.max(1, this.#level.seats.nominal)
-    const claimant = (length: string, isLong: boolean) => {
+    const owner = (length: string, isLong: boolean) => {
       return { name: `${name}/${length}/${distinguisher}`, weight, isLong }
     }
     const hash = flowHash(name, distinguisher)
     const flow = {
       distinguisher,
       hash,
-      short: claimant('short', false),
-      long: claimant('long', true),
+      short: owner('short', false),
+      long: owner('long', true),
       pace: new ResponsePacer(),
     }
     this.#flows.set(distinguisher, flow)

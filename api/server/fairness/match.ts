@@ -7,7 +7,7 @@ import type {
 } from '../../schema/generated/types/flowcontrol-v1.ts'
 import type { RequestInfo } from '../request/request-info.ts'
 
-/** What of a request decides where it belongs. */
+/** The attributes of a request that FlowSchemas match on. */
 export type RequestDigest = Pick<
   RequestInfo,
   'isResource' | 'verb' | 'group' | 'resource' | 'subresource' | 'namespace' | 'path'

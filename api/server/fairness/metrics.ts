@@ -4,7 +4,7 @@ import type { Counts } from './counts.ts'
 
 type Labels = Record<string, string>
 
-const figure = (
+const sample = (
   name: string,
   help: string,
   type: MetricSample['type'],
@@ -14,17 +14,17 @@ const figure = (
   return { name: `apiserver_flowcontrol_${name}`, help, type, labels, value }
 }
 
-/** Upstream's figures, without those of its own way to lend seats. Source: util/flowcontrol/metrics/metrics.go. */
+/** Upstream's metrics, except those for its seat borrowing algorithm. Source: util/flowcontrol/metrics/metrics.go. */
 export function fairnessMetrics({ counts, levels, durations }: Configuration): MetricSample[] {
   const all = [...counts]
   const ofSchemas = (name: string, help: string, type: MetricSample['type'], read: (one: Counts) => number) =>
-    all.map((one) => figure(name, help, type, one.labels, read(one)))
+    all.map((one) => sample(name, help, type, one.labels, read(one)))
   const ofLevels = (name: string, help: string, read: (level: (typeof levels.all)[number]) => number) =>
-    levels.all.map((level) => figure(name, help, 'gauge', { priority_level: level.name }, read(level)))
+    levels.all.map((level) => sample(name, help, 'gauge', { priority_level: level.name }, read(level)))
   const rejected = all.flatMap((one) =>
     [...one.refused].map(([reason, count]) => {
       const labels = { ...one.labels, reason }
-      return figure('rejected_requests_total', 'Requests that were refused.', 'counter', labels, count)
+      return sample('rejected_requests_total', 'Requests that were refused.', 'counter', labels, count)
     }),
   )
   return [
@@ -38,7 +38,7 @@ export function fairnessMetrics({ counts, levels, durations }: Configuration): M
     ...ofLevels('lower_limit_seats', 'Seats that it never lends.', ({ seats }) => seats.least),
     ...ofLevels('upper_limit_seats', 'Seats with those that it may borrow.', ({ seats }) => seats.most),
     ...ofLevels('current_limit_seats', 'Seats with those that others would lend it now.', (one) => levels.limitOf(one)),
-    ...durations.waited.figures(),
-    ...durations.executed.figures(),
+    ...durations.waited.samples(),
+    ...durations.executed.samples(),
   ]
 }

@@ -1,13 +1,16 @@
-/** Requests of one flow that wait for seats. A controller that starts has a list for each of its kinds, a few dozen at most. */
+/**
+ * A flow with this many queued requests is overloading the server. A starting controller sends a few dozen lists at
+ * most.
+ */
 const crowd = 64
-/** A crowd that is served within this time was a burst. */
+/** A backlog that clears within this time was only a burst. */
 const graceMs = 1000
-/** A runaway's pieces take this many times as long as they compute. */
+/** Each chunk for an overloading flow is delayed to this multiple of its CPU time. */
 const slowdown = 16
 
 /**
- * Slows the long answers of a flow that asks without end. Fair turns alone leave it all the time that nobody else wants, and the
- * garbage of that work stops everybody whenever it is collected.
+ * Slows down the large responses of a flow that sends requests without pause. Fair queuing alone would give it all idle
+ * CPU time, and collecting the resulting garbage pauses every request.
  */
 export class ResponsePacer {
   #waiting = 0
@@ -27,7 +30,7 @@ export class ResponsePacer {
     if (--this.#waiting < crowd) this.#crowdedSinceMs = Number.POSITIVE_INFINITY
   }
 
-  /** How long the next piece has to wait; it is counted as done then. */
+  /** The delay before the next chunk. The chunk is accounted for at once. */
   delayMs(costUs: number, nowMs: number): number {
     if (nowMs - this.#crowdedSinceMs < graceMs) return 0
     const atMs = Math.max(nowMs, this.#freeAtMs)

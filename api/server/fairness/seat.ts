@@ -7,12 +7,12 @@ import type { SliceOwner } from './time-slicer.ts'
  */
 const idleMs = 10_000
 
-/** Asks for the thread. Undefined: now. */
-export type AcquireSlice = (claimant: SliceOwner, costUs: number, goesOn: boolean) => Promise<void> | undefined
+/** Requests CPU time. Returns undefined if the work may run at once. */
+export type AcquireSlice = (owner: SliceOwner, costUs: number, goesOn: boolean) => Promise<void> | undefined
 
 /** A seat of a priority level; a client that does not read its answer loses it, and gets the rest even so. */
 export class LevelSeat implements Seat {
-  readonly #claimant: SliceOwner
+  readonly #owner: SliceOwner
   readonly #turn: AcquireSlice
   readonly #free: () => void
   #timer: ReturnType<typeof setTimeout> | undefined
@@ -20,8 +20,8 @@ export class LevelSeat implements Seat {
   #isWaiting = false
   #isKept = false
 
-  constructor(claimant: SliceOwner, turn: AcquireSlice, free: () => void) {
-    this.#claimant = claimant
+  constructor(owner: SliceOwner, turn: AcquireSlice, free: () => void) {
+    this.#owner = owner
     this.#turn = turn
     this.#free = free
   }
@@ -35,9 +35,9 @@ export class LevelSeat implements Seat {
     this.#timer = setTimeout(this.#idle, idleMs)
   }
 
-  goOn(costUs: number): Promise<void> | undefined {
+  proceed(costUs: number): Promise<void> | undefined {
     this.#timer?.refresh()
-    const turn = this.#turn(this.#claimant, costUs, true)
+    const turn = this.#turn(this.#owner, costUs, true)
     if (!turn) return undefined
     this.#isWaiting = true
     return turn.then(() => {

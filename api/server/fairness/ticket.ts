@@ -5,7 +5,7 @@ import type { FlowTarget } from './configuration.ts'
 import type { Flow } from './flow.ts'
 import type { Ticket } from './priority-level.ts'
 
-/** A request with what it is judged by. */
+/** A request with the attributes that classify it. */
 export interface ClassifiedRequest {
   request: Request
   info: RequestInfo

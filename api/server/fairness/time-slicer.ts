@@ -1,19 +1,19 @@
-/** Work on the thread that all requests share, before the rest of the process has its turn. */
+/** The CPU time that all requests share in one turn of the event loop. */
 const turnUs = 1000
 
-/** Who asks for time. */
+/** A consumer of CPU time. */
 export interface SliceOwner {
-  /** Those of one name share what is theirs. */
+  /** Owners with the same name share one allocation. */
   name: string
-  /** How much more than others it gets. */
+  /** The relative share. */
   weight: number
-  /** It can wait a little longer. */
+  /** Whether this is long-running work, which tolerates more delay. */
   isLong?: boolean
 }
 
 /**
- * Rounds of the event loop after long work in which there is none. A short request needs several rounds, from the first byte to the last:
- * most of them are to be short.
+ * After long work, this many turns of the event loop run no long work. A short request needs several turns, and most of
+ * them should be short.
  */
 const restRounds = 3
 
@@ -26,13 +26,13 @@ interface Account {
   weight: number
   isLong: boolean
   waiting: Work[]
-  /** How far its time is given away, on the clock of all. */
+  /** The owner's virtual finish time. */
   spentTo: number
 }
 
 /**
- * Who has the thread next: as long as there is time for all, whoever asks. Then each claimant gets its share of every turn of the
- * event loop, however much it asks for (start-time fair queuing).
+ * Shares the main thread between requests. While there is time for all, work runs at once. Under load, each owner gets
+ * its weighted share of every turn of the event loop (start-time fair queuing).
  */
 export class TimeSlicer {
   readonly #accounts = new Map<string, Account>()
@@ -42,15 +42,14 @@ export class TimeSlicer {
   /** Short work that waits. */
   #short = 0
 
-  /** Nobody waits, or did a moment ago. */
+  /** True if nothing is waiting or waited in the last turn. */
   get isIdle(): boolean {
     return this.#accounts.size === 0
   }
 
   /**
-   * True: at once. Else `go` is called when it is its turn.
-   *
-   * @param goesOn it was begun already: it is ended before the claimant begins anything else
+   * Returns true if the work may run at once. Otherwise `go` is called later.
+   * @param goesOn the work continues something already started, and runs before the owner's other work
    */
   take({ name, weight, isLong = false }: SliceOwner, costUs: number, goesOn: boolean, go: () => void): boolean {
     if ((isLong ? this.isIdle : this.#short === 0) && this.#spentUs < turnUs) {
@@ -69,7 +68,7 @@ export class TimeSlicer {
     return false
   }
 
-  /** The event loop has come round: who waits gets what there is. */
+  /** Call once per turn of the event loop. Runs as much waiting work as fits. */
   next(): void {
     this.#spentUs = 0
     if (this.#rest > 0) this.#rest--
@@ -77,7 +76,7 @@ export class TimeSlicer {
       const account = this.#poorest()
       if (!account && this.#rest > 0) return
       if (!account) {
-        // There is time for all again: what they had is forgotten.
+        // The contention is over, so reset the accounts.
         this.#accounts.clear()
         this.#now = 0
         return

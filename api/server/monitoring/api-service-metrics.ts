@@ -3,21 +3,21 @@ import type { Registry } from '../../resource/registry.ts'
 import { apiservices } from '../../schema/generated/resources.ts'
 import type { APIService } from '../../schema/generated/types/apiregistration-v1.ts'
 
-/** Which APIServices are not available, by the conditions that the leader gives them. Upstream: kube-aggregator. */
+/** Metrics for unavailable APIServices, derived from their conditions. Upstream: kube-aggregator. */
 export class ApiServiceMetrics {
   readonly #registry: Registry
   readonly #losses = new Counter(
     'aggregator_unavailable_apiservice_total',
     'Times that a scrape found an APIService newly unavailable.',
   )
-  /** Of those that were unavailable at the last look: name, and since when. */
+  /** The name and transition time of each APIService that was unavailable at the last scrape. */
   #counted = new Set<string>()
 
   constructor(registry: Registry) {
     this.#registry = registry
   }
 
-  figures(): MetricSample[] {
+  samples(): MetricSample[] {
     const before = this.#counted
     this.#counted = new Set()
     const all = this.#registry.view().list(apiservices, '') as unknown as APIService[]
@@ -32,6 +32,6 @@ export class ApiServiceMetrics {
       const help = 'Whether an APIService is unavailable: 1 or 0.'
       return { name: 'aggregator_unavailable_apiservice', help, type: 'gauge', labels, value: lost ? 1 : 0 }
     })
-    return [...gauges, ...this.#losses.figures()]
+    return [...gauges, ...this.#losses.samples()]
   }
 }

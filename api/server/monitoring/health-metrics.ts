@@ -3,18 +3,18 @@ import { textResponse } from '../response/respond.ts'
 
 export interface Check {
   name: string
-  /** Gives or resolves to undefined when well. */
+  /** Returns or resolves to undefined if the check passes. */
   check(): unknown
   live?: boolean
 }
 
-/** `/metrics/slis`: each check of health as a figure. They are made for it. */
+/** Serves `/metrics/slis`: runs the health checks and reports each as a metric. */
 export async function healthMetricsResponse(checks: readonly Check[]): Promise<Response> {
-  const figures = await Promise.all(checks.map(figuresOf))
-  return textResponse(formatMetrics(figures.flat()), 200, metricsContentType)
+  const samples = await Promise.all(checks.map(samplesOf))
+  return textResponse(formatMetrics(samples.flat()), 200, metricsContentType)
 }
 
-async function figuresOf({ name, check, live }: Check): Promise<MetricSample[]> {
+async function samplesOf({ name, check, live }: Check): Promise<MetricSample[]> {
   const value = (await Promise.try(check).catch(String)) === undefined ? 1 : 0
   const help = 'Whether a check of health passes: 1 or 0.'
   return ['healthz', 'readyz', ...(live ? ['livez'] : [])].map((type) => ({

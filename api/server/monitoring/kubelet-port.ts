@@ -51,7 +51,7 @@ export class KubeletPort {
   readonly #api: SharedWithApi
   readonly #nodeName: string
   readonly #backends: Backends
-  readonly #front: TlsTerminator
+  readonly #terminator: TlsTerminator
 
   constructor(api: SharedWithApi, options: KubeletPortOptions) {
     this.#api = api
@@ -62,7 +62,7 @@ export class KubeletPort {
       // bun-types has no combination of unix and http2.
       return Bun.serve({ ...server, fetch } as unknown as Parameters<typeof Bun.serve>[0])
     })
-    this.#front = new TlsTerminator({
+    this.#terminator = new TlsTerminator({
       ...options,
       maxConnections,
       log: api.log,
@@ -79,15 +79,15 @@ export class KubeletPort {
   }
 
   get port(): number {
-    return this.#front.port
+    return this.#terminator.port
   }
 
   serve(serving: ServingCertificate): void {
-    this.#front.serve(serving)
+    this.#terminator.serve(serving)
   }
 
   async stop(): Promise<void> {
-    this.#front.stop()
+    this.#terminator.stop()
     await this.#backends.stop()
   }
 

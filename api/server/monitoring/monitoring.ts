@@ -31,7 +31,7 @@ export class ApiMonitoring {
     )
     this.#observeCertificate = certificates.observerOf({})
     const extensions = new ApiServiceMetrics(api.api.registry)
-    api.metrics.addSource(() => [...certificates.figures(), ...extensions.figures()])
+    api.metrics.addSource(() => [...certificates.samples(), ...extensions.samples()])
   }
 
   /** What the API answers at /metrics. */

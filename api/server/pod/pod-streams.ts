@@ -58,7 +58,7 @@ export interface ByteStream {
   writable: WritableStream<Uint8Array>
 }
 
-/** What a node says of itself under these paths, as a kubelet does. */
+/** The kubelet endpoints that a node serves, with their content types. */
 export const kubeletEndpoints: Readonly<Record<string, string>> = {
   'stats/summary': 'application/json',
   runningpods: 'application/json',
@@ -73,7 +73,7 @@ export const kubeletEndpoints: Readonly<Record<string, string>> = {
   'metrics/proxy': metricsContentType,
 }
 
-/** The page with what a node measured, a `UsageReport` in JSON: for the API servers of the cluster alone. */
+/** The endpoint for a node's `UsageReport` as JSON. Only the cluster's API servers use it. */
 export const usageEndpoint = 'skein/usage'
 
 /** When it was measured: `endMs` is cluster time. */

@@ -27,7 +27,7 @@ export async function joinProxied(
   )
 }
 
-/** Joins the client to who answered, if that was 101. */
+/** Connects the client to the backend if the backend responded with 101. */
 export async function joinUpgraded(
   incoming: IncomingResponse,
   call: Call,

@@ -53,7 +53,7 @@ export async function proxyVerb(
   return await proxiedResponse(incoming, call, leave)
 }
 
-/** Puts the request to the pod; with `upgrade` one that asks to leave HTTP. Throws ApiError 503. */
+/** Sends the request to the pod, as an upgrade request if `upgrade` is set. Throws ApiError 503. */
 export async function sendProxyRequest(
   serving: ServerContext,
   call: Call,
@@ -104,7 +104,7 @@ export async function proxyTarget(
 /** Credentials are for the API only: the caller's, and what a front proxy says of them. */
 const credentials = /^(authorization$|impersonate-|x-remote-)/
 
-/** The client's own but its credentials, and where the request came by. */
+/** The client's headers without its credentials, plus the forwarding headers. */
 export function forwardedHeaders(request: Request, path: string, to = ''): Headers {
   const headers = new Headers(request.headers)
   const named = (headers.get('connection') ?? '').split(',').map((name) => name.trim())
@@ -122,7 +122,10 @@ export function forwardedHeaders(request: Request, path: string, to = ''): Heade
   return headers
 }
 
-/** What was answered, for the client; `leave` is called when all of it was read. Links are led through a pod's proxy. */
+/**
+ * The backend's response for the client. `leave` is called when it has been read. Links are rewritten to go through the
+ * pod's proxy.
+ */
 export async function proxiedResponse(
   { status, headers, body, sizeBytes }: IncomingResponse,
   { request, info, firstBytes }: Call,

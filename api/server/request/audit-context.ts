@@ -3,25 +3,25 @@ import type { UserInfo } from '../../object/user.ts'
 import type { AuditLevel } from '../../resource/definition.ts'
 import type { GroupVersionKind } from '../../schema/schema.ts'
 
-/** What the audit log is told of a request, from when it is known who asks until its answer has ended. */
+/** Collects the audit data of a request, from authentication until the end of its response. */
 export interface AuditContext {
-  /** Who asks speaks for somebody else. */
-  impersonates(user: UserInfo): void
-  /** `level`: the one from which on it is logged. The first value of a key stays. */
+  /** Records the user whom the caller impersonates. */
+  logImpersonation(user: UserInfo): void
+  /** `level` is the lowest audit level at which the annotation is logged. The first value of a key wins. */
   annotate(key: string, value: string, level?: AuditLevel): void
-  /** The object that came with the request, which may be changed afterwards. */
-  asked(object: ApiObject, kind: GroupVersionKind): void
-  patches(patch: unknown): void
-  /** Whether an answer of so many bytes has to be told. */
-  keepsAnswer(sizeBytes?: () => number): boolean
-  /** The object that is answered, a Status among them. */
-  answers(object: object): void
-  /** It failed in a way that nobody foresaw. */
+  /** Records the request's object. The caller may change the object afterwards. */
+  logRequestObject(object: ApiObject, kind: GroupVersionKind): void
+  logPatch(patch: unknown): void
+  /** Whether a response body of this size must be recorded. */
+  logsResponse(sizeBytes?: () => number): boolean
+  /** Records the response object, which may be a Status. */
+  logResponseObject(object: object): void
+  /** Records an unexpected error. */
   failed(message: string): void
-  /** Names the request's event in the answer's head. */
+  /** Adds the audit id to the response headers. */
   mark(response: Response): void
-  /** The head of the answer is known. `goesOn`: the function that `until` gave will tell the end. */
+  /** Records the response code. If `goesOn` is true, the function from `until` records the end of the response. */
   respond(code: number, goesOn?: boolean): Promise<void>
-  /** `leave`, which also tells the end of an answer that goes on. */
+  /** Wraps `leave` so that it also records the end of a streamed response. */
   until(leave: () => void): () => void
 }

@@ -40,7 +40,7 @@ export function readObject(call: Call, expected: GroupVersionKind, also?: string
   const first = decode()
   for (const warning of enforceFieldValidation(first, expected, call.fieldValidation)) call.warn(warning)
   let unused: ApiObject | undefined = first.object as ApiObject
-  call.info.trail?.asked(unused, expected)
+  call.info.auditContext?.logRequestObject(unused, expected)
   checkPlace(call.info, unused.metadata)
   return () => {
     const object = unused ?? (decode().object as ApiObject)

@@ -100,7 +100,7 @@ export class Call {
     const dryRun = this.query.getAll('dryRun')
     const fieldManager = this.query.get('fieldManager') || undefined
     checkWriteOptions({ dryRun, fieldManager })
-    const { trail } = this.info
+    const { auditContext } = this.info
     const manager = fieldManager ?? this.#userAgentName()
     return {
       user: this.user,
@@ -108,7 +108,7 @@ export class Call {
       fieldManager: manager,
       trailers: this.#trailers(manager),
       warn: this.warn,
-      annotate: trail && ((key, value, level) => trail.annotate(key, value, level)),
+      annotate: auditContext && ((key, value, level) => auditContext.annotate(key, value, level)),
     }
   }
 

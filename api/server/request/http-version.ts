@@ -1,5 +1,8 @@
-/** What brought a request to the server behind the TLS front. */
+/** The protocol of the connection between the TLS terminator and the HTTP server. */
 export type HttpVersion = 'http1' | 'http2'
 
-/** Stands before each body over HTTP/2 that may be silent for long, and is taken off by the front; no other begins so. */
+/**
+ * Precedes each HTTP/2 body that may stay idle for a long time. The TLS terminator removes it. No other body starts
+ * with it.
+ */
 export const firstByte = Buffer.of(0)

@@ -34,7 +34,7 @@ export function parsePatch(call: Call, bytes: Uint8Array, resource: Resource): P
     )
   }
   const parsed = parseBody(type, bytes)
-  call.info.trail?.patches(parsed.body)
+  call.info.auditContext?.logPatch(parsed.body)
   return {
     type,
     ...parsed,

@@ -36,7 +36,7 @@ export interface RequestInfo {
   /** Path and query as they came. */
   target: string
   /** Of a request that the audit log tells of, once it is known who asks. */
-  trail: AuditContext | undefined
+  auditContext: AuditContext | undefined
 }
 
 /** Exec, attach and port-forward: they need more than HTTP. */
@@ -95,7 +95,7 @@ export function parseRequest(method: string, target: string): RequestInfo {
     proxy: undefined,
     isMalformed: path === undefined,
     target,
-    trail: undefined,
+    auditContext: undefined,
   }
   const isCore = parts[at] === 'api'
   const hasExtraSlash = at > 1 || (!isCore && parts[at + 1] === '')

@@ -3,7 +3,7 @@ import type { Authorizer } from '../../auth/authorizer.ts'
 import type { LocalApi } from '../../local/local-api.ts'
 import type { PodStreams } from '../pod/pod-streams.ts'
 
-/** What requests are answered with. */
+/** The services that request handlers use. */
 export interface ServerContext {
   api: LocalApi
   authenticator: Authenticator

@@ -31,7 +31,7 @@ export class ClusterUsage {
   readonly #podStreams: PodStreams
   readonly #clock: Clock
   readonly #heard = new Map<string, Heard>()
-  readonly #room = new Semaphore(askedAtOnce)
+  readonly #semaphore = new Semaphore(askedAtOnce)
 
   constructor(podStreams: PodStreams, clock: Clock) {
     this.#podStreams = podStreams
@@ -79,7 +79,7 @@ export class ClusterUsage {
 
   async #ask(name: string, heard: Heard): Promise<void> {
     try {
-      const report = await this.#room.run(() => this.#read(name))
+      const report = await this.#semaphore.run(() => this.#read(name))
       heard.pods = new Map(report.pods.map((pod) => [pod.uid, pod]))
       heard.report = report
       heard.atMs = this.#clock.monotonicMs()

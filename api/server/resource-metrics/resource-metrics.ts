@@ -66,13 +66,13 @@ class Measured implements ComputedObjects {
     return { kind, apiVersion: apiVersionOf(group, version), ...measured } as unknown as ApiObject
   }
 
-  async list(selection: Selection, looker?: Yielder): Promise<ApiObject[]> {
+  async list(selection: Selection, yielder?: Yielder): Promise<ApiObject[]> {
     const definition = this.#registry.definitionOf(this.#of)
     const filter = new ItemFilter(selection, { namespaced: this.#of.namespaced, strategy: {} })
     const items = this.#registry.cacheOf(definition).list(selection.namespace)
-    const found = await selected(items, definition, filter, looker)
+    const found = await selected(items, definition, filter, yielder)
     for (const [index, item] of found.entries()) {
-      if (index > 0 && index % learntInARow === 0) await looker?.goOn(learningUs)
+      if (index > 0 && index % learntInARow === 0) await yielder?.proceed(learningUs)
       this.#source.learn?.(item)
     }
     await this.#source.refresh(found)

@@ -49,7 +49,7 @@ export async function listResponse(call: Call, definition: ResourceDefinition, f
     return objectResponse(call, { ...head, items })
   }
   // An audit log tells it as one object.
-  if (call.info.trail?.keepsAnswer(() => sizeOf(result))) return whole()
+  if (call.info.auditContext?.logsResponse(() => sizeOf(result))) return whole()
   if (as === 'Table') return mediaType === 'json' ? tableResponse(call, definition, result, head) : whole()
   if (mediaType === 'json') return jsonList(call, definition, result, head)
   if (mediaType === 'yaml') return yamlList(call, definition, result, head)
@@ -127,7 +127,7 @@ async function protobufList(
   }
   const message = [encodePart({ metadata: head.metadata }, schema)]
   for (let from = 0; from < items.length; from += computedPerChunk) {
-    if (from > 0) await call.seat?.goOn(chunkUs)
+    if (from > 0) await call.seat?.proceed(chunkUs)
     message.push(encodePart({ items: shown(items.slice(from, from + computedPerChunk)) }, schema))
   }
   const length = message.reduce((sum, part) => sum + part.length, 0)

@@ -43,7 +43,7 @@ export const wholeItems: ItemWriter = {
   write: (item, target, at) => item.writeWhole(target, at),
 }
 
-/** Items that have to be made anew, each serialised once. */
+/** Writes items that must be computed, serializing each once. */
 export function computedItems(
   make: (item: Item) => object,
   encode: (made: object) => string = JSON.stringify,
@@ -127,7 +127,7 @@ export function bodyOf(
   }
   const body = new ReadableStream<Uint8Array>(
     {
-      pull: (controller) => seat?.goOn(chunkUs)?.then(() => send(controller)) ?? send(controller),
+      pull: (controller) => seat?.proceed(chunkUs)?.then(() => send(controller)) ?? send(controller),
       cancel: () => seat?.leave(),
     },
     { highWaterMark: 0 },

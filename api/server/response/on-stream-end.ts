@@ -1,13 +1,10 @@
 /**
- * Resolves when what was enqueued is on its way. Of a body that ends in the turn of the event loop in which it began Bun
- * tells the length, with the first bytes that the front takes off.
+ * Resolves once enqueued data is being sent. If a body ends in the event loop turn in which it began, Bun sends a
+ * Content-Length that includes the extra first byte, which the TLS terminator removes.
  */
 export const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
-/**
- * The same bytes, after `first`; `over` is called once: at their end, when they break, or when nobody wants them any
- * more.
- */
+/** Streams `first` and then the source. Calls `over` once, when the stream ends, fails or is cancelled. */
 export function onStreamEnd(
   source: ReadableStream<Uint8Array>,
   over: () => void,

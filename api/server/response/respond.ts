@@ -56,7 +56,7 @@ function encodeObject(object: object, mediaType: MediaType): Buffer {
 
 /** An object that is not from the registry: a Status, a review, a discovery document. */
 export function objectResponse(call: Call, object: object, code = 200): Response {
-  call.info.trail?.answers(object)
+  call.info.auditContext?.logResponseObject(object)
   const bytes = encodeObject(object, call.format.mediaType)
   const isJson = bytes[0] === 0x7b && call.format.mediaType === 'protobuf'
   return bytesResponse(call, bytes, isJson ? 'json' : call.format.mediaType, code)
@@ -84,7 +84,7 @@ export async function itemResponse(
   const { format } = call
   if (definition.convertOutside) await prepareItems([found], definition)
   const item = shownItem(found, definition)
-  const isTold = call.info.trail?.keepsAnswer()
+  const isTold = call.info.auditContext?.logsResponse()
   if (!format.as && format.mediaType === 'json' && isShownAsItIs(definition) && !isTold) {
     return bytesResponse(call, item.json(), 'json', code)
   }

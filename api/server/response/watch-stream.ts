@@ -27,7 +27,7 @@ interface WatchStreamOptions {
   watch: ResourceWatch
   writer: EventWriter
   /** Before each piece of what there is already. Undefined: now. */
-  goOn?(): Promise<void> | undefined
+  proceed?(): Promise<void> | undefined
   /** What this client sees of these events. Default: all as they are. */
   prepare?(events: readonly SeenEvent[]): Promise<SeenEvent[]>
   bookmarks: boolean
@@ -55,7 +55,7 @@ export function watchStream(options: WatchStreamOptions): ReadableStream<Uint8Ar
   const stream = new WatchBody(options)
   let isFirst = options.first !== undefined
   const pull = (controller: ReadableStreamDefaultController<Uint8Array>) => {
-    const turn = options.watch.initialDone ? undefined : options.goOn?.()
+    const turn = options.watch.initialDone ? undefined : options.proceed?.()
     return turn ? turn.then(() => stream.pull(controller)) : stream.pull(controller)
   }
   return new ReadableStream<Uint8Array>(

@@ -1,9 +1,10 @@
-/** Of smaller ones the collector takes care for less. */
+/** Smaller buffers are cheaper to leave to the garbage collector. */
 const leastBytes = 32 * 1024
 
 /**
- * Frees the memory behind bytes that were passed on, and that nobody else has a part of; they are empty afterwards. Left to the
- * collector, the pieces of a long answer pile up to hundreds of megabytes, and each is written into memory that no cache has.
+ * Frees the buffer behind these bytes at once. The caller must be its only user, and the bytes are empty afterwards.
+ * Left to the garbage collector, the chunks of a large response pile up to hundreds of megabytes and defeat the CPU
+ * caches.
  */
 export function releaseBuffer(bytes: Uint8Array): void {
   if (bytes.byteLength >= leastBytes) (bytes.buffer as ArrayBuffer).transfer(0)

@@ -22,7 +22,9 @@ export function openAdminConnection({ server, authority, adminTls }: TestServer)
   }
 }
 
-/** Deletes an object though nobody is here to do what its finalizers wait for; gives what was refused. */
+/**
+ * Deletes an object and removes its finalizers, since no controller runs here. Returns the bodies of failed requests.
+ */
 export async function removeObject(ask: SendRequest, path: string): Promise<string[]> {
   const answers = [await ask('DELETE', `${path}?gracePeriodSeconds=0`)]
   const left = await ask('GET', path)

@@ -4,20 +4,20 @@ const nameHeader = 'x-skein-connection'
 const switching = Buffer.from('HTTP/1.1 101')
 const line = new RegExp(`\r\n${nameHeader}: ([0-9a-f-]{36})(?=\r\n)`, 'i')
 
-/** A client that may be held back before it is known by which connection it comes. */
+/** A client that can be paused before its connection is known. */
 interface Expected extends Pausable {
   known(source: Pausable): void
 }
 
 /**
- * The clients of WebSockets: Bun's WebSockets cannot be paused (bun 1.4.5), but the connections that they come over can.
- * The server behind the TLS front names the client in its answer, and the front, which knows the connection, takes the
- * name out of it.
+ * Backpressure for WebSocket clients. Bun's WebSockets cannot be paused (bun 1.4.5), but their underlying connections
+ * can. The HTTP server adds an id to its 101 response, and the TLS terminator removes that id and links it to the
+ * connection.
  */
 export class InputBackpressure {
   readonly #expected = new Map<string, Expected>()
 
-  /** A client whose 101 is to have these headers too. `forget`: it gets another answer. */
+  /** Registers a client. Add `headers` to its 101 response, or call `forget` if it gets another response. */
   expect(): { headers: [string, string][]; client: Pausable; forget(): void } {
     const name = crypto.randomUUID()
     const client = lateSource()
@@ -25,7 +25,7 @@ export class InputBackpressure {
     return { headers: [[nameHeader, name]], client, forget: () => this.#expected.delete(name) }
   }
 
-  /** What a server has answered, on its way to the client behind this source. */
+  /** Filters a server's response on its way to the client of `source`. */
   passed(answer: Buffer, source: Pausable): Buffer {
     if (this.#expected.size === 0 || !answer.subarray(0, switching.length).equals(switching)) return answer
     const end = answer.indexOf('\r\n\r\n')
@@ -58,7 +58,7 @@ function lateSource(): Expected {
   }
 }
 
-/** Goes on when all who paused it have resumed it. */
+/** Resumes its source only when everyone who paused it has resumed. */
 export class SharedPause implements Pausable {
   readonly #source: Pausable
   #holds = 0

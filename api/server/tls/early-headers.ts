@@ -1,12 +1,12 @@
 import { firstByte } from '../request/http-version.ts'
 
 /**
- * Bun.serve keeps back the end of a response's head until its body has a byte (bun 1.4.5, oven-sh/bun#33660), so that the
- * client of a quiet watch or log does not learn that it was answered. The TLS front sends it along: of HTTP/1.1 by a
- * sign in the head, of HTTP/2 by a byte before the body.
+ * Bun.serve holds back the end of a response's headers until the first body byte (bun 1.4.5, oven-sh/bun#33660), so the
+ * client of an idle watch or log would not see that its request succeeded. The TLS terminator works around this: for
+ * HTTP/1.1 with a marker header, and for HTTP/2 with an extra byte before the body.
  */
 
-/** What hands bytes on to the client. */
+/** Writes bytes to the client. */
 type Write = (bytes: Buffer) => void
 
 const signHeader = 'x-skein-answer'
@@ -17,21 +17,21 @@ const completion = Buffer.from('Transfer-Encoding: chunked\r\n\r\n')
 const crlf = Buffer.from('\r\n')
 const lastChunk = Buffer.from('0\r\n\r\n')
 
-/** Signs of responses over HTTP/1.1 whose heads the front has not seen yet. Each is good for one head. */
+/** The single-use markers of HTTP/1.1 responses whose headers the TLS terminator has not seen yet. */
 export class PendingHeaders {
   readonly #signs = new Set<string>()
 
-  /** As long as it is 0, nobody has to look. */
+  /** While this is 0, responses need not be scanned. */
   get size(): number {
     return this.#signs.size
   }
 
-  /** Marks the head of a response that may be silent for long. */
+  /** Marks the headers of a response whose body may stay idle for a long time. */
   announce(response: Response, signal: AbortSignal): void {
     const sign = crypto.randomUUID()
     this.#signs.add(sign)
     signal.addEventListener('abort', () => this.#signs.delete(sign), { once: true })
-    // The last of the head that leaves at once.
+    // The marker must be the last header, which is the last thing that Bun sends at once.
     response.headers.delete(signHeader)
     response.headers.set(signHeader, sign)
   }
@@ -41,12 +41,15 @@ export class PendingHeaders {
   }
 }
 
-/** What one server of HTTP/1.1 answers on one connection: heads that it leaves unfinished are finished. */
+/** Forwards the HTTP/1.1 responses of one connection, and completes headers that Bun leaves unfinished. */
 export class Http1Responses {
   readonly #awaited: PendingHeaders
-  /** `rest`: the head was finished here, its own end is still to come. `sized`: so many bytes are a chunk. */
+  /**
+   * `rest`: the headers were completed here, and Bun's own ending is still to come. `sized`: a fixed-length body is
+   * being sent as one chunk.
+   */
   #state: 'plain' | 'rest' | 'sized' = 'plain'
-  /** The newest bytes while a sign is awaited: it may come in pieces. */
+  /** The last bytes seen while a marker is pending, because a marker can be split across reads. */
   #tail: Buffer = Buffer.alloc(0)
   #left = 0
 
@@ -63,7 +66,7 @@ export class Http1Responses {
     else this.#fillChunk(chunk, write)
   }
 
-  /** A head that ends with its sign is all that the server says until the body begins. */
+  /** If the data ends with a marker, the server sends nothing more until the body starts. */
   #look(chunk: Buffer, write: Write): void {
     const bytes = this.#tail.length === 0 ? chunk : Buffer.concat([this.#tail, chunk])
     this.#tail = Buffer.from(bytes.subarray(Math.max(0, bytes.length - lineLength + 1)))
@@ -77,7 +80,7 @@ export class Http1Responses {
     this.#state = 'rest'
   }
 
-  /** How the body comes: in chunks, as the client was told, or, when its end is known by now, of this length. */
+  /** Reads the rest of Bun's headers. The body is either chunked, as the client was told, or has a known length. */
   #readRest(chunk: Buffer, write: Write): void {
     const bytes = Buffer.concat([this.#tail, chunk])
     const end = bytes.indexOf('\r\n\r\n')
@@ -119,13 +122,13 @@ const padded = 8
 const maxBegun = 4096
 
 /**
- * What a server of HTTP/2 answers on one connection. The byte before a body becomes the length of a padding of none, as
- * which it counts for flow control and for nothing else. RFC 9113, section 6.1.
+ * Forwards the HTTP/2 responses of one connection. It turns the extra byte before a body into a padding length of zero,
+ * which counts for flow control and is otherwise ignored (RFC 9113, section 6.1).
  */
 export class Http2Responses {
   /** Bytes of the present frame that are still to come. */
   #left = 0
-  /** The beginning of a frame that does not say enough yet. */
+  /** The start of a frame that is too incomplete to parse. */
   #held: Buffer | undefined
   /** Streams whose headers went out and whose body has not begun. */
   readonly #begun = new Set<number>()

@@ -1,7 +1,7 @@
 import { parseHead } from '../../codec/http-head.ts'
 import { isPodStream, parseRequest, type RequestInfo } from '../request/request-info.ts'
 
-/** The head of an HTTP/1.1 request that leaves HTTP: for SPDY, or for whatever a proxied client and a pod agree on. */
+/** The headers of an HTTP/1.1 request that upgrades to SPDY or to a protocol that is proxied to a pod. */
 export interface RequestHead {
   info: RequestInfo
   headers: Headers
@@ -13,8 +13,8 @@ export interface RequestHead {
 export const maxHeadBytes = 32 * 1024
 
 /**
- * Reads the first bytes of a connection. Undefined for all that stays HTTP, or is none: a server of HTTP answers it.
- * 'incomplete': more bytes are needed to know. `isOfOthers` tells requests that another API server answers.
+ * Parses the first bytes of a connection. Returns undefined unless they are an upgrade request, and 'incomplete' if
+ * more bytes are needed. `isOfOthers` identifies requests for aggregated API servers.
  */
 export function parseUpgradeHead(
   bytes: Buffer,

@@ -27,24 +27,27 @@ export interface TlsTerminatorOptions {
   host: string
   port: number
   serving: ServingCertificate
-  /** Authorities of client certificates, PEM. */
+  /** The CAs for client certificates, as PEM. */
   clientAuthorities: string[]
-  /** The unix socket of the server that serves this caller; undefined: no client certificate that we trust. */
+  /**
+   * The unix socket of the HTTP server for this caller. `certificate` is undefined if the client has no trusted
+   * certificate.
+   */
   backendFor(
     certificate: ClientCertificate | undefined,
-    via: HttpVersion,
+    httpVersion: HttpVersion,
     address: string,
   ): { path: string; release(): void }
-  /** Takes a request over that leaves HTTP: for SPDY, or for what a proxied client and a pod agree on. */
+  /** Takes over a connection that upgrades from HTTP, to SPDY or to a protocol that is proxied to a pod. */
   upgrade(
     head: RequestHead,
     certificate: ClientCertificate | undefined,
     transport: UpgradeTransport,
     address: string,
   ): Promise<UpgradedConnection | undefined>
-  /** Whether another API server answers this request, also when it leaves HTTP. */
+  /** Whether an aggregated API server handles this request. */
   isOfOthers(info: RequestInfo): boolean
-  /** Gets those that may have to wait for a process. */
+  /** Learns which connection each WebSocket client uses, so that the client can be paused. */
   holds: InputBackpressure
   /** Of the servers of HTTP/1.1. */
   awaitedHeads: PendingHeaders
@@ -69,9 +72,9 @@ interface Connection {
   /** Where it comes from. */
   address: string
   certificate?: ClientCertificate
-  /** The first bytes say where they go: to a backend, or out of HTTP. */
-  way: 'handshake' | 'undecided' | 'backend' | 'upgrading' | 'upgraded' | 'over'
-  /** Time in `way`, where that has a deadline of its own. */
+  /** The first bytes decide whether the connection goes to a backend or is upgraded. */
+  state: 'handshake' | 'undecided' | 'backend' | 'upgrading' | 'upgraded' | 'over'
+  /** Time spent in the current state, for states that have a deadline. */
   waitedMs: number
   activity?: Activity
   upgraded?: UpgradedConnection
@@ -86,9 +89,9 @@ interface Connection {
 }
 
 /**
- * TLS with client certificates on one port. Bun.serve verifies them but does not say whose they are; so this reads
- * the certificate and hands the bytes to a plain Bun.serve of the caller's own, over a unix socket
- * (bun 1.4.5).
+ * Terminates TLS with client certificates on one port. Bun.serve verifies client certificates but does not expose them
+ * (bun 1.4.5), so this class reads the certificate and forwards the bytes over a unix socket to a plain Bun.serve for
+ * that caller.
  */
 export class TlsTerminator {
   #options: TlsTerminatorOptions
@@ -124,7 +127,9 @@ export class TlsTerminator {
     return this.#connections.size
   }
 
-  /** Connections from now on get this certificate; open ones go on. Throws, and changes nothing, when it is damaged. */
+  /**
+   * Sets the certificate for new connections. Open connections continue. Throws and changes nothing if it is invalid.
+   */
   serve(serving: ServingCertificate): void {
     const tls = tlsOptions(this.#options, serving)
     createSecureContext({ cert: tls.cert, key: tls.key })
@@ -145,9 +150,9 @@ export class TlsTerminator {
       return
     }
     raw.setNoDelay(true)
-    // Peers that died without a word are found, also by connections that only wait.
+    // Detects dead peers, even on idle connections.
     raw.setKeepAlive(true, keepAliveMs)
-    const data: Connection = { address, way: 'handshake', waitedMs: 0, early: [], earlyLength: 0, isClosed: false }
+    const data: Connection = { address, state: 'handshake', waitedMs: 0, early: [], earlyLength: 0, isClosed: false }
     const [, socket] = raw.upgradeTLS<Connection>({
       data,
       tls: this.#tls,
@@ -178,10 +183,10 @@ export class TlsTerminator {
     const { data } = socket
     if (isBusy(data)) return
     const { handshakeMs, headersMs, idleMs } = this.#options.deadlines
-    const activity = data.way === 'backend' ? data.activity : undefined
+    const activity = data.state === 'backend' ? data.activity : undefined
     if (!activity) {
       data.waitedMs += elapsedMs
-      const deadlineMs = data.way === 'handshake' ? handshakeMs : data.way === 'undecided' ? headersMs : idleMs
+      const deadlineMs = data.state === 'handshake' ? handshakeMs : data.state === 'undecided' ? headersMs : idleMs
       if (data.waitedMs > deadlineMs) socket.terminate()
       return
     }
@@ -198,11 +203,11 @@ export class TlsTerminator {
     const { data } = socket
     const verdict = { isTrusted: success && socket.authorized, code: (problem as { code?: string } | null)?.code }
     data.certificate = this.#clients.read(socket.getPeerCertificate(), verdict)
-    if (data.way === 'handshake') data.way = 'undecided'
+    if (data.state === 'handshake') data.state = 'undecided'
     data.waitedMs = 0
   }
 
-  /** Looks at the first request's head: almost always a backend's, at once. */
+  /** Routes the connection by its first request, which nearly always goes to a backend. */
   #decide(socket: Socket<Connection>): void {
     const { early } = socket.data
     const first = early.length === 1 ? early[0]! : Buffer.concat(early)
@@ -214,13 +219,13 @@ export class TlsTerminator {
 
   async #upgrade(socket: Socket<Connection>, head: RequestHead, rest: Buffer): Promise<void> {
     const { data } = socket
-    data.way = 'upgrading'
+    data.state = 'upgrading'
     data.early = [rest]
     data.transport = new SocketTransport(socket)
     const upgraded = await this.#options.upgrade(head, data.certificate, data.transport, data.address)
     if (!upgraded) {
-      // The client got its answer. What it still sends is read, so that its end is seen, and means nothing.
-      data.way = 'over'
+      // The client has its response. Keep reading and discarding input, in order to see the connection close.
+      data.state = 'over'
       data.waitedMs = 0
       data.early = []
       if (data.earlyLength > earlyBytes && !data.isClosed) socket.resume()
@@ -230,24 +235,24 @@ export class TlsTerminator {
       upgraded.close()
       return
     }
-    data.way = 'upgraded'
+    data.state = 'upgraded'
     data.upgraded = upgraded
     for (const chunk of data.early) if (chunk.length > 0) upgraded.receive(chunk)
     data.early = []
     if (data.earlyLength > earlyBytes) socket.resume()
   }
 
-  #connectBackend(socket: Socket<Connection>, via: HttpVersion): void {
+  #connectBackend(socket: Socket<Connection>, httpVersion: HttpVersion): void {
     const { data } = socket
-    data.way = 'backend'
-    const activity = via === 'http2' ? new Http2Activity() : new Http1Activity()
+    data.state = 'backend'
+    const activity = httpVersion === 'http2' ? new Http2Activity() : new Http1Activity()
     data.activity = activity
     for (const chunk of data.early) activity.fromClient(chunk)
-    const { path, release } = this.#options.backendFor(data.certificate, via, data.address)
+    const { path, release } = this.#options.backendFor(data.certificate, httpVersion, data.address)
     data.release = release
-    const answers = via === 'http2' ? new Http2Responses() : new Http1Responses(this.#options.awaitedHeads)
+    const answers = httpVersion === 'http2' ? new Http2Responses() : new Http1Responses(this.#options.awaitedHeads)
     const write = (bytes: Buffer) => data.toClient?.write(bytes)
-    // Its pipe is not the only one that may have it wait.
+    // Both the pipe and WebSocket backpressure can pause the client.
     const source = new SharedPause(socket)
     const { holds } = this.#options
     void Bun.connect<undefined>({
@@ -290,7 +295,7 @@ export class TlsTerminator {
 
   #data(socket: Socket<Connection>, chunk: Buffer): void {
     const { data } = socket
-    if (data.way === 'over') return
+    if (data.state === 'over') return
     data.activity?.fromClient(chunk)
     if (data.toBackend) {
       data.toBackend.write(chunk)
@@ -303,8 +308,8 @@ export class TlsTerminator {
     }
     data.early.push(Buffer.from(chunk))
     data.earlyLength += chunk.length
-    // A head ends with a line; one that comes byte by byte is not read again for each.
-    const mayDecide = data.way === 'undecided' && (chunk.includes(newline) || data.earlyLength >= maxHeadBytes)
+    // Headers end with a newline, so input that arrives byte by byte is not parsed again for each byte.
+    const mayDecide = data.state === 'undecided' && (chunk.includes(newline) || data.earlyLength >= maxHeadBytes)
     if (mayDecide) this.#decide(socket)
     if (data.earlyLength > earlyBytes && !data.toBackend) socket.pause()
   }
@@ -327,8 +332,8 @@ export class TlsTerminator {
   }
 }
 
-function isBusy({ way, activity }: Connection): boolean {
-  return way === 'upgrading' || way === 'upgraded' || (way === 'backend' && activity?.phase === 'busy')
+function isBusy({ state, activity }: Connection): boolean {
+  return state === 'upgrading' || state === 'upgraded' || (state === 'backend' && activity?.phase === 'busy')
 }
 
 function restartDeadline(data: Connection): void {
@@ -338,12 +343,12 @@ function restartDeadline(data: Connection): void {
 
 /** Closes after what is still to be sent. A client that does not take it is reset at the idle deadline. */
 function finish(data: Connection): void {
-  data.way = 'over'
+  data.state = 'over'
   data.waitedMs = 0
   data.toClient?.end()
 }
 
-/** An IPv4 address as such, on whichever socket it came. */
+/** Unwraps an IPv4-mapped IPv6 address. */
 function plainAddress(address: string): string {
   const isMapped = address.startsWith('::ffff:') && address.includes('.')
   return isMapped ? address.slice('::ffff:'.length) : address

@@ -5,7 +5,7 @@ import type { Call } from '../request/call.ts'
 import { partialMetadata } from '../response/partial-metadata.ts'
 import { includedObject, objectResponse } from '../response/respond.ts'
 
-/** GET of one or all objects of a kind that is made and not stored. Its route is known to exist. */
+/** GET of one or all objects of a computed kind. The caller has checked the route. */
 export async function computedVerb(call: Call, resource: Resource, made: ComputedObjects): Promise<Response> {
   const { group, version, kind } = resource
   const { namespace, name, verb } = call.info

@@ -11,7 +11,7 @@ import type { ServerContext } from '../request/server-context.ts'
 import { onStreamEnd } from '../response/on-stream-end.ts'
 import { objectResponse } from '../response/respond.ts'
 
-/** GET nodes/x/proxy/PATH: what the node says of itself, as a kubelet would. Other paths are not served. */
+/** GET nodes/x/proxy/PATH: the node's kubelet endpoints. Other paths are not served. */
 export async function nodeProxyVerb(
   serving: ServerContext,
   call: Call,
@@ -45,7 +45,10 @@ export async function nodeProxyVerb(
   return response
 }
 
-/** Whole: what cannot be read is told as a refusal and not in the middle. Figures shrink to a twentieth on a site's line. */
+/**
+ * Buffers the whole body, so that a read error becomes an error status and not a truncated response. Gzip shrinks
+ * metrics to about a twentieth.
+ */
 export async function kubeletResponse(request: Request, page: ReadableStream<Uint8Array>, type: string) {
   const body = await new Response(page).arrayBuffer()
   const headers = { 'content-type': type, vary: 'Accept-Encoding' }

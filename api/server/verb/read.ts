@@ -78,7 +78,7 @@ export async function watchVerb(
   const seconds = integer(call, 'timeoutSeconds') || Math.round(1800 * (1 + Math.random()))
   const { seat } = call
   const body = watchStream({
-    goOn: seat && (() => seat.goOn(eventsUs)),
+    proceed: seat && (() => seat.proceed(eventsUs)),
     prepare: isConverted ? (events) => convertedEvents(events, definition, filter) : undefined,
     watch,
     writer,

@@ -26,7 +26,7 @@ const answers: Record<string, Answer> = {
   'authentication.k8s.io/tokenreviews': ({ authenticator }, _, body) => reviewToken(authenticator, body),
 }
 
-/** A resource that is defined from outside api/ and answers for itself. */
+/** A resource that is defined outside api/ and handles its own requests. */
 export interface VirtualResource extends Resource {
   /** `leave`: to be called at the end of a watch that has begun. */
   answer(serving: ServerContext, call: Call, leave: () => void): Promise<Response>

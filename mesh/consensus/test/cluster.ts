@@ -29,7 +29,7 @@ export interface TestNodeOptions {
 }
 
 /** Short enough for a test, and in the same order as the real ones. */
-const rules = { newcomerMs: 500, replaceAfterMs: 1500, presentMs: 300 }
+const rules = { probationMs: 500, replaceAfterMs: 1500, presentMs: 300 }
 
 /** Nodes of one process over links in memory, each with a directory of its own; their keys are digits. */
 export class TestCluster {

@@ -36,7 +36,7 @@ export class LogStore implements Backend, LogListener {
   readonly #sizes: StoreSizes
   #lock: DirectoryLock | undefined
   #log: Log | undefined
-  #settling: Compaction | undefined
+  #compaction: Compaction | undefined
   #memtable = new Memtable()
 
   constructor(directory: string, options: LogStoreOptions = {}) {
@@ -50,14 +50,14 @@ export class LogStore implements Backend, LogListener {
     const thread = new DiskThread('mesh/hypercore-store/table/table.worker.ts')
     try {
       const found = await thread.call<{ manifest: Manifest; segments: number[] }>('open', this.#directory, this.#sizes)
-      this.#settling = await Compaction.open(this.#directory, thread, this.#sizes, found.manifest, {
+      this.#compaction = await Compaction.open(this.#directory, thread, this.#sizes, found.manifest, {
         reuse: (segment) => this.#log?.reuse(segment),
         failed: (error) => this.#log?.poison(error),
       })
       await this.#openLog(found.manifest, found.segments, thread)
     } catch (error) {
       thread.terminate()
-      await this.#settling?.close()
+      await this.#compaction?.close()
       await this.#log?.close()
       await this.#lock.release()
       throw error
@@ -82,7 +82,7 @@ export class LogStore implements Backend, LogListener {
     // A full disk, most likely: what is there can be read.
     const ready = this.#log.open(end, reusable).catch((error: SystemError) => this.#log!.poison(error))
     await Promise.all([synced, ready])
-    this.#settling!.work()
+    this.#compaction!.work()
   }
 
   async #replay(found: FoundSegment[], manifest: Manifest): Promise<LogEnd> {
@@ -107,7 +107,7 @@ export class LogStore implements Backend, LogListener {
   }
 
   #freeze(segment: number, sequence: number): void {
-    this.#settling!.add({ segment, sequence, memtable: this.#memtable })
+    this.#compaction!.add({ segment, sequence, memtable: this.#memtable })
     this.#memtable = new Memtable()
   }
 
@@ -117,7 +117,7 @@ export class LogStore implements Backend, LogListener {
       for (const operation of operations) {
         this.#memtable.apply(operation)
         if (operation.kind !== 'deleteRange') continue
-        if (this.#settling!.freed(operation.start, operation.end, this.#memtable.deleted)) this.#log?.rotate()
+        if (this.#compaction!.freed(operation.start, operation.end, this.#memtable.deleted)) this.#log?.rotate()
       }
     }
   }
@@ -135,13 +135,13 @@ export class LogStore implements Backend, LogListener {
   /** From the Log. */
   segmentBegun(segment: number, sequence: number): void | Promise<void> {
     this.#freeze(segment - 1, sequence)
-    this.#settling!.work()
-    return this.#settling!.room()
+    this.#compaction!.work()
+    return this.#compaction!.room()
   }
 
   /** From the Log. */
   failed(_error: StorePoisoned): void {
-    this.#settling!.stop()
+    this.#compaction!.stop()
   }
 
   write(operations: Operation[], hint: boolean): Promise<void> {
@@ -149,11 +149,11 @@ export class LogStore implements Backend, LogListener {
   }
 
   get(key: ByteString): Buffer | null | Promise<Buffer | null> {
-    return read(this.#memtable, this.#settling!, key)
+    return read(this.#memtable, this.#compaction!, key)
   }
 
   view(): View {
-    return new LogView(this.#memtable.snapshot(), this.#settling!)
+    return new LogView(this.#memtable.snapshot(), this.#compaction!)
   }
 
   async flush(): Promise<void> {
@@ -163,20 +163,20 @@ export class LogStore implements Backend, LogListener {
   async compact(): Promise<void> {
     this.#log!.rotate()
     await this.#log!.flush()
-    await this.#settling!.settleAll()
+    await this.#compaction!.settleAll()
   }
 
   /** Resolves when what was removed so far is given back, as far as it is due, and no thread is at work. */
   async settled(): Promise<void> {
     await this.#log!.flush()
-    await this.#settling!.idle()
+    await this.#compaction!.idle()
   }
 
   async close(): Promise<void> {
     try {
       if (this.#log?.failure === undefined) await this.#log?.flush()
     } finally {
-      await this.#settling?.close()
+      await this.#compaction?.close()
       await this.#log?.close()
       await this.#lock?.release()
     }

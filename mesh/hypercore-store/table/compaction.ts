@@ -9,7 +9,7 @@ import { BlockCache } from './block-cache.ts'
 import { Table } from './table.ts'
 import { Version } from './version.ts'
 
-/** A segment that is full, and what it says. */
+/** A full log segment and its contents. */
 interface Frozen {
   segment: number
   /** Of its last batch. */
@@ -17,7 +17,7 @@ interface Frozen {
   memtable: Memtable
 }
 
-interface SettlingListener {
+interface CompactionListener {
   /** The segment is in a table: its file may be written over. */
   reuse(segment: number): void
   failed(error: SystemError): void
@@ -25,18 +25,18 @@ interface SettlingListener {
 
 /** Writers wait while more segments than this wait to become tables. */
 const maxFrozen = 3
-/** Recent tables that are merged into the settled ones together. */
+/** The number of recent tables that triggers a merge into the compacted (`settled`) tables. */
 const maxRecent = 4
 /** More ranges than this make a memtable slow. */
 const maxSpans = 2048
 
-/** Makes tables of the log's segments, and merges the tables, in a thread. */
+/** Flushes full log segments to sorted tables and merges the tables, in a worker thread. */
 export class Compaction {
   readonly #directory: string
   readonly #thread: DiskThread
   readonly #cache: BlockCache
   readonly #sizes: StoreSizes
-  readonly #listener: SettlingListener
+  readonly #listener: CompactionListener
   #frozen: readonly Frozen[] = []
   #version = new Version([], [])
   #freeableBytes = 0
@@ -47,7 +47,7 @@ export class Compaction {
   #stopped = false
   #waitingForRoom: PromiseWithResolvers<void> | undefined
 
-  private constructor(directory: string, thread: DiskThread, sizes: StoreSizes, listener: SettlingListener) {
+  private constructor(directory: string, thread: DiskThread, sizes: StoreSizes, listener: CompactionListener) {
     this.#directory = directory
     this.#thread = thread
     this.#sizes = sizes
@@ -60,11 +60,11 @@ export class Compaction {
     thread: DiskThread,
     sizes: StoreSizes,
     manifest: Manifest,
-    listener: SettlingListener,
+    listener: CompactionListener,
   ): Promise<Compaction> {
-    const settling = new Compaction(directory, thread, sizes, listener)
-    await settling.#adopt(manifest)
-    return settling
+    const compaction = new Compaction(directory, thread, sizes, listener)
+    await compaction.#adopt(manifest)
+    return compaction
   }
 
   /** Oldest first; never changed in place. */
@@ -83,8 +83,8 @@ export class Compaction {
   }
 
   /**
-   * After a removal of these keys; `deleted` is what the memtable hides. True when the log should begin a new segment, for
-   * that much can be given back.
+   * Call after a range deletion. `deleted` holds the ranges that the memtable hides. Returns true if so much space can
+   * be reclaimed that the log should start a new segment.
    */
   freed(start: ByteString, end: ByteString, deleted: RangeSet): boolean {
     this.#freeableBytes += this.#version.bytesWithin(start, end)
@@ -98,7 +98,7 @@ export class Compaction {
     return this.#rotating
   }
 
-  /** Undefined when the log may go on at once. */
+  /** Backpressure for the log: returns undefined if it may continue at once. */
   room(): Promise<void> | undefined {
     if (this.#frozen.length <= maxFrozen || this.#stopped) return undefined
     this.#waitingForRoom ??= Promise.withResolvers()
@@ -109,7 +109,7 @@ export class Compaction {
     this.#working ??= this.#work()
   }
 
-  /** Everything that is frozen into settled tables. */
+  /** Flushes all frozen segments and merges all recent tables. */
   async settleAll(): Promise<void> {
     this.#mergeDue = true
     while (!this.#stopped && (this.#mergeDue || this.#frozen.length > 0)) {
@@ -129,7 +129,7 @@ export class Compaction {
     this.#waitingForRoom = undefined
   }
 
-  /** After the step that is under way. */
+  /** Closes after the step in progress. */
   async close(): Promise<void> {
     this.stop()
     await this.#working

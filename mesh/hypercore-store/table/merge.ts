@@ -25,7 +25,7 @@ export interface RunOutput {
   copyBlock(info: BlockInfo, bytes: Buffer): void
 }
 
-/** A table of those that do not overlap. */
+/** One of the compacted tables, whose key ranges do not overlap. */
 export interface CompactedTable {
   id: number
   first: ByteString

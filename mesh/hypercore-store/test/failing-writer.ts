@@ -1,5 +1,5 @@
-// spoiled-writer.ts DIRECTORY COUNT: writes the batches from 1 to COUNT of batches.ts until one fails (test/shim.c sees to
-// that), tries once more, reads everything, and prints what it met, as JSON.
+// Usage: failing-writer.ts DIRECTORY COUNT. Writes batches 1 to COUNT of batches.ts until test/shim.c makes one fail,
+// tries one more, reads everything back, and prints this report as JSON.
 import { LogStore } from '../engine/log-store.ts'
 import { batchOf } from './batches.ts'
 import { contentOf } from './content.ts'

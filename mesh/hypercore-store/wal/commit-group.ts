@@ -2,11 +2,11 @@ import type { Operation } from '../backend.ts'
 import { GrowingBuffer } from '../growing-buffer.ts'
 
 const initialBytes = 2 ** 18
-/** A buffer that grew beyond is not kept for another group. */
+/** A buffer that grew beyond this size is not reused. */
 const keptBytes = 2 ** 21
 
 export interface Batch {
-  /** A hint, which readers see before it is durable. */
+  /** True for a hint, which readers see before it is durable. */
   isApplied: boolean
   /** To be seen by readers when the group is durable. */
   operations: Operation[]
@@ -20,7 +20,7 @@ export class CommitGroup extends GrowingBuffer {
   /** Of the last batch. */
   sequence = 0
   batches: Batch[] = []
-  /** Someone waits for it. */
+  /** Whether a caller is waiting for this group. */
   urgent = false
 
   constructor() {

@@ -20,8 +20,8 @@ interface PeerRelayOptions {
 }
 
 /**
- * A way to peers that no other way leads to (one that has only WebSockets, another that none dials): through a peer that
- * is linked with both. The relay passes ciphertext on: the Noise session is between the two ends.
+ * A transport through a third node that is linked with both ends, for peers that cannot be reached otherwise. The relay
+ * forwards only ciphertext, because the Noise session is end to end.
  */
 export class PeerRelayTransport implements LinkTransport {
   readonly name = 'peer relay'
@@ -131,7 +131,7 @@ export class PeerRelayTransport implements LinkTransport {
     }
     const { isInitiator } = stream
     const peer = stream.remotePublicKey.toString('hex')
-    return { stream, peer, way: 'relayed', via: `peer ${relay}`, isInitiator }
+    return { stream, peer, pathKind: 'relayed', via: `peer ${relay}`, isInitiator }
   }
 
   #near(): ReadonlySet<PeerKey> {

@@ -92,7 +92,7 @@ class World {
     const open = this.#pipes.filter((pipe) => pipe.isAlive)
     const pipe = open[Math.floor(this.random() * open.length)]
     if (this.isCalm) {
-      if (a.link.activeWay === undefined || b.link.activeWay === undefined) this.#connect()
+      if (a.link.activePath === undefined || b.link.activePath === undefined) this.#connect()
     } else if (dice < 0.35) this.#connect()
     else if (dice < 0.55) pipe?.die(true)
     else if (dice < 0.65) pipe?.die(false)
@@ -167,7 +167,7 @@ class Pipe {
     this.#way = ways[Math.floor(this.#world.random() * 3)]!
     for (const index of [0, 1] as const) {
       this.#world.after(this.#world.random() * 100, () => {
-        if (this.#isTo(index)) this.#ends[index].link.wayChanged(this.#ids[index], this.#way, this.#world.nowMs)
+        if (this.#isTo(index)) this.#ends[index].link.pathChanged(this.#ids[index], this.#way, this.#world.nowMs)
       })
     }
   }
@@ -245,7 +245,7 @@ class End {
         this.#world.nowMs,
       )
       if (frame === undefined) break
-      this.#write(this.link.activeWay!, frame, this.link.acknowledgement)
+      this.#write(this.link.activePath!, frame, this.link.acknowledgement)
     }
     this.link.advance(this.#world.nowMs)
     this.#run()
@@ -257,8 +257,8 @@ class End {
 
   #run(): void {
     for (const effect of this.link.takeEffects()) {
-      if (effect.kind === 'write') this.#write(effect.way, effect.frame, effect.acknowledgement)
-      else if (effect.kind === 'close') this.#close(effect.way)
+      if (effect.kind === 'write') this.#write(effect.path, effect.frame, effect.acknowledgement)
+      else if (effect.kind === 'close') this.#close(effect.path)
       else if (effect.kind === 'opened') this.#opened()
       else if (effect.kind === 'closed') this.#isOpen = false
       else if (effect.kind === 'message') this.#take(effect.protocol === 'first' ? 0 : 1, Buffer.from(effect.message))

@@ -83,7 +83,13 @@ const commands: Record<string, (options: Command) => unknown> = {
     const stream = new NoiseSecretStream(isInitiator, raw, { pattern: 'IK', keyPair, remotePublicKey })
     stream.on('error', () => {})
     await stream.opened
-    const connection: Connection = { stream, peer: key, way: 'udp', via: `${remoteHost}:${remotePort}`, isInitiator }
+    const connection: Connection = {
+      stream,
+      peer: key,
+      pathKind: 'udp',
+      via: `${remoteHost}:${remotePort}`,
+      isInitiator,
+    }
     hand.take(connection)
   },
 

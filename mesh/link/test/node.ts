@@ -91,7 +91,7 @@ export function introduce(...nodes: Node[]): void {
 let nextStreamId = 1
 
 /** Joins two nodes by a UDX stream over real UDP. */
-export async function joinByUdx(one: Node, other: Node, way: Connection['way'] = 'udp'): Promise<void> {
+export async function joinByUdx(one: Node, other: Node, way: Connection['pathKind'] = 'udp'): Promise<void> {
   const ids = [nextStreamId++, nextStreamId++]
   const raw = [one, other].map(({ hand }, index) => hand.udx.createStream(ids[index]!)) as ReturnType<
     UDX['createStream']
@@ -107,7 +107,13 @@ export async function joinByUdx(one: Node, other: Node, way: Connection['way'] =
   for (const [index, node] of [one, other].entries()) {
     const peer = index === 0 ? other : one
     const via = `127.0.0.1:${peer.hand.socket.address()!.port}`
-    const connection: Connection = { stream: streams[index]!, peer: peer.key, way, via, isInitiator: index === 0 }
+    const connection: Connection = {
+      stream: streams[index]!,
+      peer: peer.key,
+      pathKind: way,
+      via,
+      isInitiator: index === 0,
+    }
     connection.stream.on('error', () => {})
     node.hand.take(connection)
   }

@@ -7,24 +7,24 @@ const tail = (base: number, applied: number) => ({ base, applied, logBytes: (app
 
 test('at the bound the older half goes, however young', () => {
   const kept = new EntryRetention()
-  expect(kept.needless(tail(0, 16_383), 0)).toBe(0)
-  expect(kept.needless(tail(0, 16_384), 1)).toBe(8192)
+  expect(kept.droppableIndex(tail(0, 16_383), 0)).toBe(0)
+  expect(kept.droppableIndex(tail(0, 16_384), 1)).toBe(8192)
 })
 
 test('minutes after a load a megabyte of it is left', () => {
   const kept = new EntryRetention()
-  kept.needless(tail(0, 1), 0)
-  expect(kept.needless(tail(0, 8190), minute)).toBe(0)
-  expect(kept.needless(tail(0, 8191), 2 * minute)).toBe(1)
-  expect(kept.needless(tail(1, 8192), 3 * minute)).toBe(1)
-  expect(kept.needless(tail(1, 8193), 4 * minute)).toBe(8193 - 1024)
+  kept.droppableIndex(tail(0, 1), 0)
+  expect(kept.droppableIndex(tail(0, 8190), minute)).toBe(0)
+  expect(kept.droppableIndex(tail(0, 8191), 2 * minute)).toBe(1)
+  expect(kept.droppableIndex(tail(1, 8192), 3 * minute)).toBe(1)
+  expect(kept.droppableIndex(tail(1, 8193), 4 * minute)).toBe(8193 - 1024)
 })
 
 test('what a cluster at rest writes goes a megabyte at a time', () => {
   const kept = new EntryRetention()
   const bases = [0]
   for (let applied = 1; applied <= 5000; applied++) {
-    const needless = kept.needless(tail(bases.at(-1)!, applied), applied * 2 * minute)
+    const needless = kept.droppableIndex(tail(bases.at(-1)!, applied), applied * 2 * minute)
     if (needless > bases.at(-1)!) bases.push(needless)
   }
   expect(bases).toEqual([0, 1024, 2048, 3072])

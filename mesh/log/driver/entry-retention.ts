@@ -1,7 +1,7 @@
 import type { Index } from '../../raft/entry.ts'
 
 const defaultMaxBytes = 16 * 1024 * 1024
-/** Hours of a cluster at rest. */
+/** An idle cluster takes hours to write this much. */
 const restingBytes = 1024 * 1024
 /** A server restarts within this time. */
 const youngMs = 120_000
@@ -13,7 +13,10 @@ interface Tail {
   logBytes: number
 }
 
-/** How many applied entries stay in memory for voters that lag: those of the last minutes up to a bound, and of older ones few. */
+/**
+ * Decides how many applied entries stay in memory for lagging voters: recent entries up to a size limit, and few older
+ * ones.
+ */
 export class EntryRetention {
   readonly #maxBytes: number
   #mark = { applied: 0, atMs: Number.NEGATIVE_INFINITY }
@@ -22,8 +25,11 @@ export class EntryRetention {
     this.#maxBytes = maxBytes
   }
 
-  /** Up to which index entries may go; to be asked whenever some were applied. Much goes at once, since that costs two writes. */
-  needless({ base, applied, logBytes }: Tail, nowMs: number): Index {
+  /**
+   * The index up to which entries can be dropped. Call it after applying entries. It drops many at once, because each
+   * compaction costs two writes.
+   */
+  droppableIndex({ base, applied, logBytes }: Tail, nowMs: number): Index {
     const allBut = (share: number) => applied - Math.floor((applied - base) * share)
     if (logBytes >= this.#maxBytes) return allBut(1 / 2)
     if (nowMs - this.#mark.atMs < youngMs) return base

@@ -40,7 +40,7 @@ interface RaftDriverOptions {
   failed(error: Error): void
 }
 
-/** What became of a proposal: `lost` is known not to be committed, `unknown` may be. */
+/** The outcome of a proposal. `lost` means that it was not committed, and `unknown` that it may have been. */
 export type ProposalOutcome = LogPosition | Refusal | 'lost' | 'unknown'
 
 const defaultTickMs = 100
@@ -48,7 +48,7 @@ const minElectionTicks = defaultLimits.electionTicks
 /** The log is told what is committed along with a write, and no more often: that costs a write of two cores. */
 const tellCommittedMs = 250
 /** For so long proposals wait for further ones, while each turn of the loop brings some: a write costs more than an entry in it. */
-const maxGatheringMs = 5
+const maxBatchingMs = 5
 
 /** Does what the core asks for: disk, messages, applying; turns time and messages into its inputs. */
 export class RaftDriver {
@@ -69,7 +69,7 @@ export class RaftDriver {
   #committed: Index = 0
   #toldCommittedMs = Number.NEGATIVE_INFINITY
   #applying: Promise<void> = Promise.resolve()
-  readonly #proposals = new Map<Index, { term: number; settle: (fate: ProposalOutcome) => void }>()
+  readonly #proposals = new Map<Index, { term: number; settle: (outcome: ProposalOutcome) => void }>()
   #reads: { ticket: number; resolve: (index: Index) => void; reject: (error: Error) => void }[] = []
   #unasked: PromiseWithResolvers<Index> | undefined
   #stopped: Error | undefined
@@ -197,7 +197,7 @@ export class RaftDriver {
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
-    setImmediate(this.#endTurn, this.#options.clock.monotonicMs() + maxGatheringMs)
+    setImmediate(this.#endTurn, this.#options.clock.monotonicMs() + maxBatchingMs)
   }
 
   readonly #endTurn = (latestMs: number): void => {
@@ -291,7 +291,10 @@ export class RaftDriver {
 
   async #compact(applied: Index): Promise<void> {
     const { base, logBytes } = this.#raft.tail
-    const needless = this.#kept.needless({ base: base.index, applied, logBytes }, this.#options.clock.monotonicMs())
+    const needless = this.#kept.droppableIndex(
+      { base: base.index, applied, logBytes },
+      this.#options.clock.monotonicMs(),
+    )
     if (needless <= base.index || this.#stopped !== undefined) return
     const durable = Math.min(applied, this.#options.durable())
     const next = this.#raft.snapshotMetadata(Math.min(needless, durable))

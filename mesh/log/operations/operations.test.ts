@@ -104,7 +104,7 @@ test('what is appended while a learner connects reaches it, though nothing follo
   const stream = giver.operations.replicate(true)
   await giver.operations.append(entries(1, 2))
   const came = new Signal()
-  await learner.operations.beginFeed(() => came.ring())
+  await learner.operations.beginFeed(() => came.notify())
   learner.operations.feedFrom(stream)
   while (learner.operations.length < 2) {
     const next = came.next()

@@ -34,7 +34,7 @@ export class Operations {
   #durableLength: number
   /** Follow those. */
   readonly #pending: CommittedBlock[] = []
-  readonly #gathering = new WriteBatcher({
+  readonly #batcher = new WriteBatcher({
     largeBytes,
     // Those who replicate would wait too.
     isWanted: () => this.#core.peers.length > 0,
@@ -55,7 +55,7 @@ export class Operations {
     this.#floor = floor
     this.#pruning = new TreePruning(core)
     // What came while it was connecting began to wait for more.
-    core.on('peer-add', () => this.hurry())
+    core.on('peer-add', () => this.writeNow())
   }
 
   /** Blocks that came beyond a missing one count only when that one is here too. Throws UpgradeNeeded. */
@@ -101,23 +101,23 @@ export class Operations {
    * next, or from a newer build, or when earlier ones could not be written.
    */
   async append(entries: readonly Entry[]): Promise<CommittedBlock[]> {
-    while (this.#gathering.waitingBytes > maxPendingBytes) await this.flush()
-    if (this.#gathering.failure !== undefined) throw this.#gathering.failure
+    while (this.#batcher.waitingBytes > maxPendingBytes) await this.flush()
+    if (this.#batcher.failure !== undefined) throw this.#batcher.failure
     const { length } = this
     const blocks = entries.filter(({ index }) => index > length).map((entry, at) => this.#blockOf(entry, length + at))
     this.#pending.push(...blocks)
-    if (blocks.length > 0) this.#gathering.add(blocks.reduce((sum, { payload }) => sum + payload.byteLength, 0))
+    if (blocks.length > 0) this.#batcher.add(blocks.reduce((sum, { payload }) => sum + payload.byteLength, 0))
     return blocks
   }
 
   /** What waits to be written is written now: somebody wants it to be durable, or to have it. */
-  hurry(): void {
-    this.#gathering.hurry()
+  writeNow(): void {
+    this.#batcher.writeNow()
   }
 
   /** Resolves when all that was appended before is durable. */
   flush(): Promise<void> {
-    return this.#gathering.flush()
+    return this.#batcher.flush()
   }
 
   async get(index: number): Promise<CommittedBlock | undefined> {
@@ -232,7 +232,7 @@ export class Operations {
 
   /** Serves the blocks to learners and laggards. */
   replicate(isInitiator: boolean): Duplex {
-    this.hurry()
+    this.writeNow()
     return this.#core.replicate(isInitiator)
   }
 

@@ -1,30 +1,30 @@
 import { maxWaitingProposals } from '../committed-log.ts'
 import type { ProposalOutcome } from '../driver/raft-driver.ts'
 
-interface HeldProposalsOptions {
-  /** At this node, which leads. */
+interface DeferredProposalsOptions {
+  /** Proposes on this node, which is the leader. */
   propose(payload: Uint8Array): Promise<ProposalOutcome>
-  /** Of a payload: nobody minds that it is committed a second later. */
+  /** Whether the payload may be committed up to a second late. */
   mayWait(payload: Uint8Array): boolean
   /** Calls once after this time, unless the returned function is called before. Default: the machine's timers. */
   after?(delayMs: number, act: () => void): () => void
 }
 
-/** Longest time that a proposal is held. */
+/** The longest time that a proposal is deferred. */
 export const maxDeferMs = 1000
 const maxHeldBytes = 1024 * 1024
 
 /**
- * The leader's proposals that may wait do so until one comes that does not, or for a second: they all get into the same write of
- * the log, which at rest costs as much as what is in it many times over.
+ * Defers non-urgent proposals on the leader for up to a second, or until an urgent one arrives, so that they share one
+ * log write. On an idle cluster the fixed cost of a write far exceeds that of its contents.
  */
 export class DeferredProposals {
-  readonly #options: HeldProposalsOptions
-  #held: { payload: Uint8Array; settle: (fate: Promise<ProposalOutcome>) => void }[] = []
+  readonly #options: DeferredProposalsOptions
+  #held: { payload: Uint8Array; settle: (outcome: Promise<ProposalOutcome>) => void }[] = []
   #heldBytes = 0
   #cancel: (() => void) | undefined
 
-  constructor(options: HeldProposalsOptions) {
+  constructor(options: DeferredProposalsOptions) {
     this.#options = options
   }
 
@@ -34,14 +34,14 @@ export class DeferredProposals {
       this.release()
       return propose(payload)
     }
-    const fate = new Promise<ProposalOutcome>((settle) => this.#held.push({ payload, settle }))
+    const outcome = new Promise<ProposalOutcome>((settle) => this.#held.push({ payload, settle }))
     this.#heldBytes += payload.byteLength
     if (this.#held.length >= maxWaitingProposals || this.#heldBytes > maxHeldBytes) this.release()
     else this.#cancel ??= after(maxDeferMs, () => this.release())
-    return fate
+    return outcome
   }
 
-  /** Nothing waits any longer. A node that leads no more says so to whoever asked. */
+  /** Proposes everything that was deferred. If this node no longer leads, the callers get that refusal. */
   release(): void {
     this.#cancel?.()
     this.#cancel = undefined

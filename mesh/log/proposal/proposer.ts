@@ -32,7 +32,7 @@ export class Proposer {
   readonly #options: ProposerOptions
   #leader: NodeId | null = null
   #waiting = 0
-  readonly #room = new Semaphore(maxWaitingBytes)
+  readonly #semaphore = new Semaphore(maxWaitingBytes)
   /** Not from 0: a late answer to this node before it was started again is none to what it asks now. */
   #forwards = Math.floor(Math.random() * 2 ** 48)
   readonly #forwarded = new Map<number, { leader: NodeId; settle: (outcome: Outcome) => void }>()
@@ -48,7 +48,7 @@ export class Proposer {
   leadershipChanged(leader: NodeId | null): void {
     this.#leader = leader
     for (const forward of this.#forwarded.values()) if (forward.leader !== leader) forward.settle('unknown')
-    this.#leaderChanged.ring()
+    this.#leaderChanged.notify()
   }
 
   /** The leader's answer to a forwarded proposal. */
@@ -64,12 +64,12 @@ export class Proposer {
     this.#waiting++
     const deadlineMs = this.#options.clock.monotonicMs() + timeoutMs
     // Those before it have deadlines too.
-    const room = this.#room.enter(payload.byteLength)
-    if (room !== undefined) await room
+    const semaphore = this.#semaphore.acquire(payload.byteLength)
+    if (semaphore !== undefined) await semaphore
     try {
       await this.#proposeUntil(payload, deadlineMs)
     } finally {
-      this.#room.leave(payload.byteLength)
+      this.#semaphore.release(payload.byteLength)
       this.#waiting--
     }
   }

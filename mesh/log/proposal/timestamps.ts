@@ -3,23 +3,26 @@ import { timeSetLevel } from '../codec/feature-level.ts'
 import type { ProposalOutcome } from '../driver/raft-driver.ts'
 import { encodeCommand, timeSetTo } from '../operations/command-codec.ts'
 
-interface StampsOptions {
+interface TimestampsOptions {
   clock: Clock
   /** The newest stamp and feature level of what this node has applied. */
   newest(): { timeMs: number; featureLevel: number }
   /** See MemberLogOptions. */
   agreedOnTime?(): Promise<void> | undefined
-  /** At this node, which leads. */
+  /** Proposes on this node, which is the leader. */
   propose(command: Uint8Array): Promise<ProposalOutcome>
 }
 
-/** The leader's stamps: cluster time never goes back, but where it is set. */
+/** Adds the cluster time to the leader's proposals. Timestamps never decrease, except through `setBack`. */
 export class Timestamps {
-  readonly #options: StampsOptions
-  /** The time that was set and is not applied yet; stamps follow it already, for they come after it in the log. */
+  readonly #options: TimestampsOptions
+  /**
+   * A pending `setBack` that is not applied yet. New timestamps already follow it, because they come after it in the
+   * log.
+   */
   #set: { toMs: number; atMs: number; wasMs: number } | undefined
 
-  constructor(options: StampsOptions) {
+  constructor(options: TimestampsOptions) {
     this.#options = options
   }
 
@@ -30,17 +33,17 @@ export class Timestamps {
       : agreed.then(() => this.#propose(payload, featureLevel))
   }
 
-  /** From here on cluster time is this, though it was later before. Every member must know `timeSetLevel`. */
+  /** Sets cluster time back. Every member must know `timeSetLevel`. */
   async setBack(toMs: number): Promise<ProposalOutcome> {
     const { clock, newest, propose } = this.#options
     const { timeMs: wasMs, featureLevel } = newest()
     this.#set = { toMs, atMs: clock.monotonicMs(), wasMs }
     const level = Math.max(featureLevel, timeSetLevel)
-    const fate = await propose(
+    const outcome = await propose(
       encodeCommand({ featureLevel: level, timeMs: timeSetTo(toMs), payload: new Uint8Array() }),
     )
-    if (typeof fate !== 'object' || !('index' in fate)) this.#set = undefined
-    return fate
+    if (typeof outcome !== 'object' || !('index' in outcome)) this.#set = undefined
+    return outcome
   }
 
   #propose(payload: Uint8Array, featureLevel = this.#options.newest().featureLevel): Promise<ProposalOutcome> {

@@ -7,7 +7,7 @@ import type { View } from '../view/view.ts'
 /** Blocks read at once: one after the other, a long history would wait for as many turns of a busy loop. */
 const maxReads = 64
 
-/** What was: the view's index says which operation wrote a key, the log's block holds the value. */
+/** Reads past values: the view's index names the operation that wrote a key, and the log's block holds the value. */
 export class History {
   readonly #view: View
   readonly #log: CommittedLog

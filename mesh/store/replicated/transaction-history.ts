@@ -6,27 +6,27 @@ import type { Version } from '../view/operations.ts'
 import type { KeyRange, OperationPosition } from '../view/rows.ts'
 import type { View } from '../view/view.ts'
 
-/** A transaction of the past, as it was committed. */
+/** A past transaction, as it was committed. */
 export interface PastOperation extends OperationPosition, Omit<Transaction, 'id' | 'preconditions'> {}
 
-/** A key's value of then. */
+/** A key's value at a past revision. */
 export interface PastValue {
   /** null: it was absent. */
   value: Uint8Array | null
-  /** False: transient changes of it came later, which are no longer kept. */
+  /** False if later transient changes of the key were pruned. */
   isWhole: boolean
 }
 
 const recentOperations = 8
 
 /**
- * What was done, by whom and why: the durable transactions of the history, found by the view and read from the log. It
- * needs no majority. Blocks that are no longer kept are undefined.
+ * Queries past durable transactions with their authors and causes. The view finds them and the log supplies their
+ * contents, so no quorum is needed. Results are undefined for blocks that are no longer retained.
  */
 export class TransactionHistory {
   readonly #view: View
   readonly #log: CommittedLog
-  /** By block, those that values were read from last: one operation may hold a thousand of them. */
+  /** A cache of recently read operations by block: one operation can hold a thousand values. */
   readonly #recent = new Map<number, Promise<PastOperation | undefined>>()
 
   constructor(view: View, log: CommittedLog) {
@@ -38,7 +38,7 @@ export class TransactionHistory {
   async before(before: Revision, limit: number, ranges?: readonly KeyRange[], after = 0): Promise<OperationPosition[]> {
     if (ranges === undefined) return this.#view.past('operationsBetween', { after, before }, limit)
     let found: OperationPosition[] = []
-    // One range after the other: the view's thread has writes to do in between.
+    // Query one range at a time, so that the view's thread can write in between.
     for (const range of ranges) {
       const between = { after: found[limit - 1]?.revision ?? after, before }
       const more = await this.#view.past('operationsBetween', between, limit, range)
@@ -52,22 +52,22 @@ export class TransactionHistory {
     return this.#view.past('operationsAfter', revision, limit)
   }
 
-  /** Transient ones too, as long as they are kept. */
+  /** Includes transient transactions while they are retained. */
   at(revision: Revision): Promise<OperationPosition | undefined> {
     return this.#view.past('operationAt', revision)
   }
 
-  /** The newest one until a time. */
+  /** The newest transaction at or before this time. */
   until(timeMs: number): Promise<OperationPosition | undefined> {
     return this.#view.past('operationUntil', timeMs)
   }
 
-  /** The oldest one that is kept of those from a revision on. */
+  /** The oldest retained transaction at or after this revision. */
   first(revision: Revision): Promise<OperationPosition | undefined> {
     return this.#view.past('operationFrom', revision)
   }
 
-  /** The one that led to this one, as far as it is known: its cause, else the one that changed this key of it before. */
+  /** The transaction that led to this one: its recorded cause, or else the previous change of the key. */
   behind({ revision, cause }: PastOperation, key: string): Promise<OperationPosition | undefined> {
     return this.#view.past('operationBehind', key, revision, cause)
   }
@@ -82,7 +82,7 @@ export class TransactionHistory {
     return [...keys]
   }
 
-  /** All beginnings of keys that go on from the prefix by so many parts, each of which ends with a slash. */
+  /** The distinct key prefixes that extend `prefix` by this many slash-terminated segments. */
   prefixesBelow(prefix: string, parts: number): Promise<string[]> {
     return this.#view.past('prefixesBelow', prefix, parts)
   }

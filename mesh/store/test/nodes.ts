@@ -12,7 +12,7 @@ import { ReplicatedStore } from '../replicated/replicated.ts'
 
 const nowhere: PeerAddresses = { udp: [], webSocket: [] }
 const ids = ['1', '2', '3', '4', '5', '6']
-const rules = { newcomerMs: 100, replaceAfterMs: 60_000, presentMs: 300 }
+const rules = { probationMs: 100, replaceAfterMs: 60_000, presentMs: 300 }
 
 /** Nodes of one process with log and state over links in memory; their keys are digits, 1 is the founder. Superseded history is cleared. */
 export class TestNodes {

@@ -3,7 +3,7 @@ import type { Revision } from '../store.ts'
 import { waitForOthers } from './database.ts'
 import { changeKinds } from './rows.ts'
 
-/** How far a walk over the changes has come; undefined at its begin. */
+/** The position of a scan over the changes. Undefined at the start. */
 export interface CompactionCursor {
   key: string
   revision: Revision
@@ -47,9 +47,9 @@ interface Row {
 }
 
 /**
- * Takes out of the view's history what is past its time, in slices, each a short transaction: a version is dropped once a
- * later one of its key is itself past that time, so that every state since then can be read. Blocks of operations that
- * no version needs any longer are named, to be cleared.
+ * Removes expired history from the view in short transactions. A version is dropped once a later version of its key has
+ * also passed the retention time, so every state since that time stays readable. Also reports the log blocks that no
+ * version needs any longer.
  */
 export class ViewCompaction {
   readonly #database: Database
@@ -131,7 +131,7 @@ export class ViewCompaction {
     return rows.map(({ block }) => block)
   }
 
-  /** They are cleared. */
+  /** Removes the rows of blocks that were cleared from the log. */
   forgetBlocks(blocks: readonly number[]): void {
     const forget = this.#database.query('DELETE FROM blocks WHERE block=?')
     this.#database.transaction(() => {
@@ -139,9 +139,9 @@ export class ViewCompaction {
     })()
   }
 
-  /** Everything written so far survives a power cut: to be called before what it was made from is cleared. */
+  /** Makes all writes durable. Call it before clearing the blocks that they came from. */
   sync(): void {
-    // Who reads an image does so in this thread, and would be waited for in vain: as far as it lets go is enough.
+    // Image readers run in this thread, so waiting for them would deadlock. A partial checkpoint is enough.
     waitForOthers(this.#database, false)
     try {
       this.#database.query('PRAGMA wal_checkpoint(FULL)').all()
@@ -150,7 +150,7 @@ export class ViewCompaction {
     }
   }
 
-  /** It stays: once the transient changes after it are pruned, nothing else tells what its key was. */
+  /** Such a row must stay: once the later transient changes are pruned, it is the only record of the key's value. */
   #isLastDurable({ key, revision, kind }: Row, compacted: Revision): boolean {
     return kind === durable && this.#statements.replacing.get(key, revision, compacted) === null
   }
@@ -170,7 +170,7 @@ export class ViewCompaction {
     return true
   }
 
-  /** Of a deleted key nothing need be known, unless something durable is: that must not seem to live on. */
+  /** Forgets a deleted key, unless a durable version remains that would then appear to be current. */
   #forgetKey(deletion: Row, previous: Row | null): boolean {
     const first = previous?.kind === pruned ? this.#statements.before.get(deletion.key, previous.revision) : previous
     if (first !== null) return false

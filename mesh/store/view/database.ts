@@ -14,7 +14,7 @@ import {
   type ViewPosition,
 } from './rows.ts'
 
-/** SQLite's user_version of the file: another one is no state here. */
+/** The file's SQLite user_version. A file with another version cannot be used. */
 export const viewVersion = 3
 
 /**
@@ -61,7 +61,7 @@ export class ViewDatabase {
         else put.run(key, row.value, row.revision, row.created, row.expiresMs)
       }
       for (const row of batch.changes) {
-        // What ends by its time to live is of the kind that it was.
+        // An expiry has the same class as the change that it expires.
         const kind = row.block < 0 ? this.#kindBefore(row) : changeKinds.indexOf(row.kind)
         change.run(row.key, row.revision, row.created, row.timeMs, row.block, row.deleted ? 1 : 0, kind)
       }
@@ -115,7 +115,9 @@ export class ViewDatabase {
     return this.#database.query(sql).all(key, limit).map(rowToChange) as ChangeRow[]
   }
 
-  /** For each key with the prefix that existed at a revision, in key order from `from` on: its change of then. */
+  /**
+   * The change that was current at a revision, for each key that had the prefix then, in key order starting at `from`.
+   */
   changesBelow(prefix: string, from: string, at: Revision, limit: number): ChangeRow[] {
     const sql =
       `SELECT ${changeColumns} FROM changes AS outer WHERE key>=?1 AND substr(key, 1, ?2)=?3 AND deleted=0 AND revision=` +
@@ -163,7 +165,7 @@ function rowToChange(row: unknown): ChangeRow | undefined {
   return { ...change, deleted: change.deleted === 1, kind: changeKinds[change.kind]! }
 }
 
-/** How long a thread waits for others that have the file open. */
+/** How long a thread waits for other users' locks on the file. */
 const lockPatienceMs = 60_000
 
 export function waitForOthers(database: Database, waits: boolean): void {
@@ -173,7 +175,7 @@ export function waitForOthers(database: Database, waits: boolean): void {
 function open(file: string): Database {
   const database = new Database(file, { create: true })
   try {
-    // A snapshot that is being saved, or a person's look at the file, must not end the store.
+    // A running snapshot or an operator's sqlite3 session must not make the store fail.
     waitForOthers(database, true)
     database.run('PRAGMA journal_mode=WAL')
     // NORMAL syncs at checkpoints only: enough for the file to stay well formed after a power cut.
@@ -191,7 +193,8 @@ function open(file: string): Database {
 
 function create(database: Database): void {
   database.transaction(() => {
-    // With row ids: in the tree of the keys, values make a write three times as dear. Older files have them there, and work the same.
+    // This table has row ids, because storing values in the key B-tree triples the cost of a write. Older files without
+    // row ids still work.
     database.run(
       'CREATE TABLE entries(key TEXT PRIMARY KEY, value BLOB NOT NULL, revision INT NOT NULL, created INT NOT NULL, ' +
         'expires INT NOT NULL)',

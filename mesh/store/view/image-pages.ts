@@ -22,7 +22,7 @@ export interface ImagePage {
 
 const encoder = new Encoder({ useRecords: false, structures: [], structuredClone: false })
 
-/** Images of the view at one moment each, read page by page while the view goes on; used in its thread. */
+/** Point-in-time images of the view, read page by page while writes continue. Used in the view's thread. */
 export class ViewImages {
   readonly #file: string
   readonly #open = new Map<number, Database>()
@@ -32,7 +32,7 @@ export class ViewImages {
     this.#file = file
   }
 
-  /** The state of now, as one reader sees it until `endImage`. */
+  /** Opens a read transaction on the current state. It lasts until `endImage`. */
   beginImage(): { image: number; position: ViewPosition } {
     const database = new Database(this.#file, { readonly: true })
     database.run('BEGIN')
@@ -63,7 +63,7 @@ export class ViewImages {
       if (sizeBytes >= maxBytes) break
     }
     const last = rows.at(-1)
-    // Encoded here, not by the main loop. Copied: what is posted to it takes along all of the encoder's buffer.
+    // Encode here, off the main thread. Copy the result, or posting it would send the encoder's whole buffer.
     return last && { payload: new Uint8Array(encoder.encode(rows)), after: last.slice(0, order.length) }
   }
 

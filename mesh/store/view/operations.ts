@@ -6,12 +6,14 @@ import { changeKinds, type KeptBytes, type KeyRange, type OperationPosition } fr
 const durable = changeKinds.indexOf('durable')
 const place = 'revision, time AS timeMs, block'
 
-/** Where a key's value of some revision is. `present`: in the state, with no operation behind it. */
+/**
+ * Where a key's value at some revision is stored. `present`: only in the current state, with no operation in the log.
+ */
 export type Version = (OperationPosition & { isWhole: boolean }) | { present: Uint8Array } | 'absent' | 'unknown'
 
 /**
- * Finds durable transactions by key, revision and time, with the indexes that the view has: blocks are in the order of
- * both revision and time, so a place among them is found by halving.
+ * Finds durable transactions by key, revision and time. Blocks are ordered by both revision and time, so lookups use
+ * binary search.
  */
 export class ViewOperations {
   readonly #database: Database
@@ -49,7 +51,7 @@ export class ViewOperations {
     })
   }
 
-  /** A walk over all blocks. `sinceMs`: the time of the oldest one that is not compacted. */
+  /** Scans all blocks. `sinceMs` is the time of the oldest block that is not compacted. */
   kept(): KeptBytes & { sinceMs: number | null } {
     const sql =
       `SELECT total(size*(kind=${durable})) AS durable, total(size*(kind<>${durable})) AS transient, min(time) AS sinceMs ` +
@@ -63,12 +65,12 @@ export class ViewOperations {
     return found?.revision === revision ? found : undefined
   }
 
-  /** The newest one that is kept of those until a time; where cluster time was set back, one of them. */
+  /** The newest retained transaction at or before this time. If cluster time was set back, any one of the matches. */
   operationUntil(timeMs: number): OperationPosition | undefined {
     return this.#placeAt(this.#lastBlock('time', timeMs))
   }
 
-  /** The oldest one that is kept of those from a revision on. */
+  /** The oldest retained transaction at or after this revision. */
   operationFrom(revision: Revision): OperationPosition | undefined {
     const sql = `SELECT ${place} FROM blocks WHERE block>? AND revision>0 ORDER BY block LIMIT 1`
     const found = this.#database.query(sql).get(this.#lastBlock('revision', revision - 1))
@@ -100,7 +102,10 @@ export class ViewOperations {
     return rows.map(({ key }) => key)
   }
 
-  /** What keys with the prefix go on with, so many parts (each ends with a slash) further: found by leaps, not by a walk. */
+  /**
+   * The distinct key prefixes that extend `prefix` by this many slash-terminated segments. Uses index seeks, not a
+   * scan.
+   */
   prefixesBelow(prefix: string, parts: number): string[] {
     const next = this.#database.query('SELECT key FROM changes WHERE key>=? ORDER BY key LIMIT 1')
     const found: string[] = []
@@ -113,7 +118,7 @@ export class ViewOperations {
     }
   }
 
-  /** No change tells of what came with a snapshot, and yet it was there. */
+  /** A key that was restored from a snapshot has no change row, although it existed. */
   #versionBeforeHistory(key: string, revision: Revision): Version {
     const next = this.#database.query('SELECT created FROM changes WHERE key=? ORDER BY revision LIMIT 1').get(key)
     if (next !== null) return (next as { created: Revision }).created <= revision ? 'unknown' : 'absent'
@@ -126,11 +131,11 @@ export class ViewOperations {
     return (this.#database.query(sql).get(block) as OperationPosition | null) ?? undefined
   }
 
-  /** The greatest block number at which there is nothing yet that is beyond this revision or time. */
+  /** The highest block number up to which no block is later than this revision or time. */
   #lastBlock(column: 'revision' | 'time', value: number): number {
     const sql = `SELECT ${column} AS value FROM blocks WHERE block<=? AND revision>0 ORDER BY block DESC LIMIT 1`
     const before = this.#database.query(sql)
-    // Both in one query would be a walk over all blocks.
+    // With min and max in one SELECT, SQLite would scan all blocks.
     const bounds = 'SELECT (SELECT min(block) FROM blocks) AS first, (SELECT max(block) FROM blocks) AS last'
     const { first, last } = this.#database.query(bounds).get() as Record<'first' | 'last', number | null>
     let low = (first ?? 0) - 1
@@ -155,7 +160,7 @@ function endOfParts(key: string, from: number, parts: number): number | undefine
   return end
 }
 
-/** Of all keys with a prefix. */
+/** The range of all keys with this prefix. */
 export function rangeBelow(prefix: string): KeyRange {
   return { from: prefix, to: `${prefix}\u{10ffff}` }
 }

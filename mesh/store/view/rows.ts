@@ -80,7 +80,7 @@ export interface KeyRange {
   to: string
 }
 
-/** Where a transaction of the past lies. */
+/** Locates a past transaction. */
 export interface OperationPosition {
   revision: Revision
   timeMs: number
@@ -88,10 +88,13 @@ export interface OperationPosition {
   block: number
 }
 
-/** What the kept transactions of each class come to. */
+/** The total bytes of retained transactions in each class. */
 export type KeptBytes = Record<'durable' | 'transient', number>
 
-/** Entries on their way from the view's thread, their values one after the other: what is posted is copied object by object. */
+/**
+ * Entries sent from the view's thread. Their values share one buffer, because postMessage copies each object
+ * separately.
+ */
 export interface EntryPage {
   rows: (Omit<EntryRow, 'value'> & { sizeBytes: number })[]
   values: Uint8Array

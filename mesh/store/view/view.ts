@@ -13,7 +13,7 @@ import type { BlockRow, ChangeRow, EntryPage, ExpiryRow, RecentRow, ViewBatch, V
 
 const pageRows = 2000
 /** While one write is under way the next one gathers; beyond this the caller has to wait. */
-const maxGatheredBytes = 32 * 1024 * 1024
+const maxBatchedBytes = 32 * 1024 * 1024
 /** Nobody waits for the view, and a page that many changes touch is written once: this much does not wait. */
 const largeBytes = 2 * 1024 * 1024
 /** About what a change takes in memory beside its key and value. */
@@ -22,8 +22,8 @@ const changeBytes = 300
 /** The view database in its Worker: gathers what operations changed and writes it in the background. */
 export class View {
   readonly #calls: ThreadCalls
-  #gathered: ViewBatch | undefined
-  readonly #gathering = new WriteBatcher({ largeBytes, write: () => this.#write() })
+  #batched: ViewBatch | undefined
+  readonly #batcher = new WriteBatcher({ largeBytes, write: () => this.#write() })
 
   private constructor(calls: ThreadCalls) {
     this.#calls = calls
@@ -65,18 +65,18 @@ export class View {
 
   /** Queues a batch. Resolves at once while there is room, else when a write has made some. */
   async add(batch: ViewBatch): Promise<void> {
-    if (this.#gathering.failure !== undefined) throw this.#gathering.failure
-    if (this.#gathered === undefined) this.#gathered = batch
-    else merge(this.#gathered, batch)
+    if (this.#batcher.failure !== undefined) throw this.#batcher.failure
+    if (this.#batched === undefined) this.#batched = batch
+    else merge(this.#batched, batch)
     let bytes = (batch.blocks.length + batch.changes.length) * changeBytes
     for (const [key, row] of batch.entries) bytes += key.length + (row?.value.byteLength ?? 0)
-    this.#gathering.add(bytes)
-    if (this.#gathering.waitingBytes > maxGatheredBytes) await this.flush()
+    this.#batcher.add(bytes)
+    if (this.#batcher.waitingBytes > maxBatchedBytes) await this.flush()
   }
 
   /** Resolves when all that was added before is written, whatever is added meanwhile. */
   flush(): Promise<void> {
-    return this.#gathering.flush()
+    return this.#batcher.flush()
   }
 
   async changeAt(key: string, at: Revision): Promise<ChangeRow | undefined> {
@@ -121,10 +121,10 @@ export class View {
 
   /** With what is gathered, which is not written for this. */
   async kept(): Promise<ReturnType<ViewOperations['kept']>> {
-    const gathered = [...(this.#gathered?.blocks ?? [])]
+    const batched = [...(this.#batched?.blocks ?? [])]
     const kept: ReturnType<ViewOperations['kept']> = await this.#calls.call('kept')
-    for (const { kind, sizeBytes } of gathered) kept[kind === 'durable' ? kind : 'transient'] += sizeBytes
-    return { ...kept, sinceMs: kept.sinceMs ?? gathered[0]?.timeMs ?? null }
+    for (const { kind, sizeBytes } of batched) kept[kind === 'durable' ? kind : 'transient'] += sizeBytes
+    return { ...kept, sinceMs: kept.sinceMs ?? batched[0]?.timeMs ?? null }
   }
 
   compactionTarget(limits: RetentionLimits): Promise<CompactionTarget> {
@@ -190,8 +190,8 @@ export class View {
   }
 
   async #write(): Promise<void> {
-    const packed = packBatch(this.#gathered!)
-    this.#gathered = undefined
+    const packed = packBatch(this.#batched!)
+    this.#batched = undefined
     await this.#calls.callGiving(buffersOf(packed), 'writePacked', packed)
   }
 }

@@ -40,8 +40,8 @@ export function encryptAnnouncement(key: Buffer, nonce: Uint8Array, { host, self
     plain.write(self.peer, 9, 'hex')
   }
   const cipher = createCipheriv('aes-256-gcm', key, nonce)
-  const sealed = Buffer.concat([cipher.update(plain), cipher.final()])
-  return Buffer.concat([nonce, sealed, cipher.getAuthTag()])
+  const encrypted = Buffer.concat([cipher.update(plain), cipher.final()])
+  return Buffer.concat([nonce, encrypted, cipher.getAuthTag()])
 }
 
 /** Undefined for anything that was not sealed with this key, or sent by another host than it says. */

@@ -36,7 +36,7 @@ const resyncMs = 60_000
 export class QuotaUsage implements Runnable {
   readonly name = 'resourcequota-controller'
   readonly #context: ControlContext
-  readonly #counted = new Map<string, { ref: ResourceRef; measure: Evaluator }>()
+  readonly #counted = new Map<string, { ref: ResourceRef; evaluator: Evaluator }>()
   /** By the object itself, which its informer keeps. */
   readonly #usages = new WeakMap<KubernetesObject, Amounts>()
   #queue: WorkQueue | undefined
@@ -73,16 +73,16 @@ export class QuotaUsage implements Runnable {
   }
 
   #follow(ref: ResourceRef | undefined): void {
-    const measure = ref?.namespaced ? evaluatorOf(ref) : undefined
+    const evaluator = ref?.namespaced ? evaluatorOf(ref) : undefined
     const name = `${ref?.group}/${ref?.resource}`
     // A definition may serve its objects in another version by now.
-    if (!ref || !measure || this.#counted.get(name)?.ref.version === ref.version) return
-    this.#counted.set(name, { ref, measure })
+    if (!ref || !evaluator || this.#counted.get(name)?.ref.version === ref.version) return
+    this.#counted.set(name, { ref, evaluator })
     const { informers, clock } = this.#context
     const quotas = informers.of(resourcequotas)
     const lookAt = (counting: ResourceQuota[], afterMs: number) => {
       for (const quota of counting) {
-        if (Object.keys(quota.spec?.hard ?? {}).some(measure.tracks)) this.#queue?.addAfter(keyOf(quota), afterMs)
+        if (Object.keys(quota.spec?.hard ?? {}).some(evaluator.tracks)) this.#queue?.addAfter(keyOf(quota), afterMs)
       }
     }
     // Those that wait for a kind that was not served.
@@ -92,7 +92,7 @@ export class QuotaUsage implements Runnable {
       updated: (before, object) => {
         const counting = quotas.list(namespaceOf(object))
         if (counting.length === 0) return
-        const isChanged = measure.changesByItself?.(before as ApiObject, object as ApiObject, clock.nowMs())
+        const isChanged = evaluator.changesWithoutWrite?.(before as ApiObject, object as ApiObject, clock.nowMs())
         if (isChanged) lookAt(counting, freedDelayMs)
       },
       deleted: (object) => lookAt(quotas.list(namespaceOf(object)), freedDelayMs),
@@ -129,8 +129,8 @@ export class QuotaUsage implements Runnable {
     const limits = Object.keys(quota.spec?.hard ?? {})
     const sum: Sum = new Map()
     let revision = Number.MAX_SAFE_INTEGER
-    for (const { ref, measure } of this.#counted.values()) {
-      const tracked = limits.filter(measure.tracks)
+    for (const { ref, evaluator } of this.#counted.values()) {
+      const tracked = limits.filter(evaluator.tracks)
       if (tracked.length === 0) continue
       for (const limit of tracked) if (!sum.has(limit)) sum.set(limit, count(0))
       const { resourceVersion } = quota.metadata!
@@ -138,25 +138,25 @@ export class QuotaUsage implements Runnable {
       const { items, metadata } = await listed.catch(noneIfUnserved)
       revision = Math.min(revision, Number(metadata?.resourceVersion ?? revision))
       for (const object of items as ApiObject[]) {
-        if (isCountedBy(quota.spec, measure, object)) addTo(sum, this.#usageOf(measure, object, clock.nowMs()))
+        if (isCountedBy(quota.spec, evaluator, object)) addTo(sum, this.#usageOf(evaluator, object, clock.nowMs()))
       }
     }
     return { sum, revision }
   }
 
-  #usageOf(measure: Evaluator, object: ApiObject, nowMs: number): Amounts {
-    if (measure.looksAround) {
+  #usageOf(evaluator: Evaluator, object: ApiObject, nowMs: number): Amounts {
+    if (evaluator.dependsOnOthers) {
       const { informers } = this.#context
-      return measure.usageOf(object, nowMs, {
+      return evaluator.usageOf(object, nowMs, {
         deviceClass: (name) => informers.of(deviceclasses).get(name),
         pod: (namespace, name) => informers.of(pods).get(`${namespace}/${name}`),
       })
     }
     // That of what is being deleted depends on the time.
-    if (object.metadata.deletionTimestamp !== undefined) return measure.usageOf(object, nowMs)
+    if (object.metadata.deletionTimestamp !== undefined) return evaluator.usageOf(object, nowMs)
     let usage = this.#usages.get(object)
     if (!usage) {
-      usage = measure.usageOf(object, nowMs)
+      usage = evaluator.usageOf(object, nowMs)
       this.#usages.set(object, usage)
     }
     return usage

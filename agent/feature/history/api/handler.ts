@@ -68,7 +68,7 @@ function readAsked(call: Call, resource: Resource): ApiObject {
   // A misspelt `objects` would restore a whole namespace.
   enforceFieldValidation(decoded, resource, 'Strict')
   const object = { metadata: {}, ...(decoded.object as object) } as ApiObject
-  call.info.trail?.asked(object, resource)
+  call.info.auditContext?.logRequestObject(object, resource)
   const rules = { namespaced: false, schema: () => resource.schema!.structural!.root, scale: undefined }
   const causes = validateCustom(rules, { ...object, metadata: { name: resource.singular } }, undefined)
   if (causes.length > 0) throw invalid(resource, '', causes)

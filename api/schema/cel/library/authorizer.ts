@@ -1,4 +1,4 @@
-/** What somebody may do, asked within an expression. Upstream: pkg/cel/library/authz.go of k8s.io/apiserver. */
+/** The authorizer that CEL expressions can query. Upstream: pkg/cel/library/authz.go of k8s.io/apiserver. */
 import type { Attributes } from '../../../object/access-attributes.ts'
 import type { UserInfo } from '../../../object/user.ts'
 import { dnsLabel, dnsSubdomain } from '../../validation/rule/format.ts'

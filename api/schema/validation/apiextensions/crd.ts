@@ -54,7 +54,7 @@ export function validateCrdUpdate(
   }
   const [now, before] = [definition.spec, current.spec]
   if (isServed) {
-    // Objects are stored by them.
+    // Stored objects depend on these fields.
     keep('spec.scope', now.scope, before.scope)
     keep('spec.names.kind', now.names?.kind, before.names?.kind)
   }
@@ -138,7 +138,7 @@ function validateConversion(conversion: CustomResourceConversion, path: string, 
   const { strategy, webhook } = conversion
   errors.oneOf(`${path}.strategy`, strategy, ['None', 'Webhook'])
   const { clientConfig, conversionReviewVersions: versions = [] } = webhook ?? {}
-  // Upstream names them as they were called in its first version.
+  // Upstream's messages use the field names of v1beta1.
   const [configPath, versionsPath] = [`${path}.webhookClientConfig`, `${path}.conversionReviewVersions`]
   if (strategy !== 'Webhook') {
     const detail = 'should not be set when strategy is not set to Webhook'
@@ -167,7 +167,7 @@ function validateReviewVersions(versions: string[], path: string, errors: FieldE
   }
 }
 
-/** Objects may still be stored in a version that is written no more: it must stay known until somebody has converted them. */
+/** Objects may still be stored in a former storage version, so it must stay listed until they are migrated. */
 function validateStoredVersions(
   stored: string[],
   versions: CustomResourceDefinitionVersion[],
@@ -195,7 +195,7 @@ const approval = 'api-approved.kubernetes.io'
 
 type Approval = { state: 'none' | 'missing' | 'given' | 'invalid'; reason: string }
 
-/** Groups of Kubernetes' own are its community's. */
+/** Groups under k8s.io and kubernetes.io need the Kubernetes project's approval. */
 function approvalOf({ metadata, spec }: CustomResourceDefinition): Approval {
   if (!/(^|\.)(k8s|kubernetes)\.io$/.test(spec.group ?? '')) return { state: 'none', reason: '' }
   const value = metadata?.annotations?.[approval] ?? ''

@@ -15,7 +15,7 @@ const algorithms: Record<string, { hash: string | undefined }> = {
   '2b6570': { hash: undefined },
 }
 
-/** What is wrong with a request in PEM. */
+/** The reason why a PEM certificate request is invalid, if it is. */
 export function csrError(text: string): string | undefined {
   const [block] = pemBlocks(text)
   if (block?.type !== 'CERTIFICATE REQUEST') return 'PEM block type must be CERTIFICATE REQUEST'

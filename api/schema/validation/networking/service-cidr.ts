@@ -34,7 +34,7 @@ export function validateServiceCidr({ spec }: ServiceCIDR, errors: FieldErrors):
   errors.invalid(path, ranges, `may specify no more than one IP for each IP family, ${example}`)
 }
 
-/** A second family may come; what is there stays. */
+/** A second IP family may be added. Existing CIDRs are immutable. */
 export function validateServiceCidrUpdate(object: ServiceCIDR, current: ServiceCIDR, errors: FieldErrors): void {
   const [now = [], before = []] = [object.spec?.cidrs, current.spec?.cidrs]
   if (before.length !== now.length && (before.length !== 1 || now.length !== 2)) {

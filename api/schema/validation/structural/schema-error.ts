@@ -1,6 +1,6 @@
 import type { FieldErrors } from '../rule/field-error.ts'
 
-/** What is wrong with a value, told only once it is known which of several schemas counts. */
+/** A validation error that is reported only once it is known which of several schemas applies. */
 export interface SchemaError {
   /** From the value that is looked at: `spec.items[0].name`, or empty. */
   at: string

@@ -16,7 +16,7 @@ import { validateAnnotations, validateLabels, validateSelector } from '../rule/m
 const accessModes = ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod']
 export const volumeModes = ['Block', 'Filesystem']
 
-/** Of claims and volumes; `detail` says more where there are none. */
+/** For PVCs and PersistentVolumes. `detail` is added to the error for an empty list. */
 export function validateAccessModes(modes: string[] = [], path: string, detail: string, errors: FieldErrors): void {
   if (modes.length === 0) errors.required(path, detail)
   for (const mode of modes) if (!accessModes.includes(mode)) errors.notSupported(path, mode, accessModes)
@@ -62,7 +62,7 @@ function validateDataSource(source: TypedObjectReference, path: string, errors: 
   if (namespace) errors.invalidAll(`${path}.namespace`, namespace, dnsLabel(namespace))
 }
 
-/** Two names of one thing, unless the second one is in another namespace, which the first cannot say. */
+/** `dataSource` and `dataSourceRef` must match. Only `dataSourceRef` can name another namespace. */
 function validateDataSources(
   { dataSource, dataSourceRef }: PersistentVolumeClaimSpec,
   path: string,
@@ -74,7 +74,7 @@ function validateDataSources(
   else if (!isEqualJson(dataSource, reference)) errors.invalid(path, {}, 'must match dataSourceRef')
 }
 
-/** Of a claim that is made for each pod: its owner gives it all other metadata. */
+/** Validates the PVC template of an ephemeral volume. Its metadata may hold only labels and annotations. */
 export function validatePvcTemplate(
   { metadata = {}, spec }: PersistentVolumeClaimTemplate,
   path: string,
