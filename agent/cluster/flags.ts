@@ -1,5 +1,5 @@
 import { parseDht } from '../../mesh/swarm/dht-choice.ts'
-import { type Endpoint, parseEndpoint, textOf } from '../../mesh/swarm/endpoint.ts'
+import { type Endpoint, formatEndpoint, parseEndpoint } from '../../mesh/swarm/endpoint.ts'
 import { defaultDataDirectory } from '../framework/data-directory.ts'
 import { durationMs } from '../framework/duration.ts'
 import {
@@ -37,7 +37,7 @@ const meshFlags = flagGroup(
       help: 'hosts that run skein rendezvous, for NAT traversal',
       default: [],
       uninstall: 'accepts',
-      parse: each((text, flag) => textOf(endpoint(text, flag))),
+      parse: each((text, flag) => formatEndpoint(endpoint(text, flag))),
     }),
     dht: flag('--dht <which>', {
       help: 'DHT for finding other nodes: public, none or HOST:PORT of a bootstrap node',
@@ -49,7 +49,7 @@ const meshFlags = flagGroup(
   (mesh) => ({
     ...mesh,
     /** `host:port` each. */
-    advertise: mesh.advertise.map((text) => textOf(endpoint(text, '--advertise', mesh.listen.port))),
+    advertise: mesh.advertise.map((text) => formatEndpoint(endpoint(text, '--advertise', mesh.listen.port))),
   }),
 )
 

@@ -1,7 +1,7 @@
 import { networkInterfaces } from 'node:os'
 import type { PeerAddresses } from '../../mesh/link/links.ts'
 import type { IsOverlayAddress } from '../../mesh/link/underlay-addresses.ts'
-import { textOf } from '../../mesh/swarm/endpoint.ts'
+import { formatEndpoint } from '../../mesh/swarm/endpoint.ts'
 import { isPodLink } from '../network/netlink/device-names.ts'
 import type { MeshOptions } from './flags.ts'
 
@@ -16,6 +16,6 @@ export function hostAddresses(isInside: IsOverlayAddress = () => false): string[
 export function reachableAt({ listen, advertise }: MeshOptions, addresses: readonly string[]): PeerAddresses {
   const isAny = listen.host === '0.0.0.0' || listen.host === '::'
   const hosts = isAny ? addresses.filter((host) => listen.host === '::' || !host.includes(':')) : [listen.host]
-  const unique = [...new Set([...advertise, ...hosts.map((host) => textOf({ host, port: listen.port }))])]
+  const unique = [...new Set([...advertise, ...hosts.map((host) => formatEndpoint({ host, port: listen.port }))])]
   return { udp: unique, webSocket: unique.map((endpoint) => `ws://${endpoint}/skein`) }
 }

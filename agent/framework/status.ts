@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs'
 import type { LinkStatus } from '../../mesh/link/links.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
-import type { KeptHistory } from '../../mesh/store/replicated/retention.ts'
+import type { RetainedHistory } from '../../mesh/store/replicated/retention.ts'
 import type { HealthFailure } from './health.ts'
 import type { Acknowledgement, Warning } from './warning.ts'
 
@@ -37,7 +37,7 @@ export interface NodeStatus {
   /** The links to the other members. */
   links?: NamedLink[]
   /** How much change history this node has, and its retention limits. */
-  history?: KeptHistory
+  history?: RetainedHistory
   /** The lines of `warnings`, except those about components that have failed or are starting. */
   remarks?: string[]
   /** This node's active warnings. Absent in older releases. */

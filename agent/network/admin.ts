@@ -1,7 +1,7 @@
 import { type AdminHandler, handle } from '../framework/admin-rpc.ts'
 import type { Network } from './network.ts'
 import type { PathProbes } from './probe/path-probes.ts'
-import { networkWaysCall } from './rpc.ts'
+import { networkTransportsCall } from './rpc.ts'
 
 /** Answers `skein network`. */
 export function networkAdmin(
@@ -9,7 +9,7 @@ export function networkAdmin(
   probes: Pick<PathProbes, 'peerStates'>,
 ): AdminHandler[] {
   return [
-    handle(networkWaysCall, () => {
+    handle(networkTransportsCall, () => {
       const transports = [...network.transports()].sort(([one], [other]) => (one < other ? -1 : 1))
       const states = probes.peerStates()
       return transports.map(([node, { kind, isWorking, ...metrics }]) => ({

@@ -1,12 +1,12 @@
 import type { Namespace, Node, Service } from '../../api/schema/generated/types/core-v1.ts'
 import type { EndpointSlice } from '../../api/schema/generated/types/discovery-v1.ts'
+import type { Frontend } from './address/frontend.ts'
 import type { ClusterView } from './cluster-state/cluster-view.ts'
 import type { LocalPods } from './cluster-state/local-pods.ts'
 import type { AllowRule } from './host-firewall/chain.ts'
 import type { HostFirewall } from './host-firewall/host-firewall.ts'
 import type { Listener } from './ownership/node-report.ts'
 import type { PortOwners } from './ownership/port-owners.ts'
-import type { Frontend } from './services/frontend.ts'
 import type { ServiceRules } from './services/service-rules.ts'
 import type { ServiceSync } from './services/service-sync.ts'
 

@@ -1,7 +1,7 @@
 import { adminCall } from '../framework/admin-rpc.ts'
 
 /** How this node's pods reach another node's, as `skein network` shows it. */
-export interface NodeWay {
+export interface NodeTransport {
   node: string
   /** `route via 192.168.1.7`, `VXLAN to 172.16.0.3`, `tunnel`, `link`, or `none`. */
   way: string
@@ -16,4 +16,4 @@ export interface NodeWay {
   loss?: number
 }
 
-export const networkWaysCall = adminCall('network-ways').returns<NodeWay[]>()
+export const networkTransportsCall = adminCall('network-ways').returns<NodeTransport[]>()

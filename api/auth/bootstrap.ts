@@ -10,7 +10,7 @@ import {
 } from '../schema/generated/resources.ts'
 import type { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from '../schema/generated/types/rbac-v1.ts'
 import { authenticationReader, bootstrapBindings, bootstrapRoles } from './bootstrap-roles.ts'
-import { completed } from './reconcile.ts'
+import { reconciled } from './reconcile.ts'
 
 const priorityClasses = [
   {
@@ -61,7 +61,7 @@ async function ensure<T extends ClusterRole | ClusterRoleBinding | Role | RoleBi
   for (let attempt = 1; ; attempt++) {
     try {
       const present = await all.get(wanted.metadata!.name!)
-      const next = completed(present, wanted)
+      const next = reconciled(present, wanted)
       if (next) await all.update(next)
       return
     } catch (error) {

@@ -11,7 +11,7 @@ const autoUpdate = 'rbac.authorization.kubernetes.io/autoupdate'
  * A default role or binding with what it lacks of this version's; undefined when it lacks nothing, or when its
  * annotation says that it is not to be touched. What an admin added stays. Upstream: component-helpers/auth/rbac.
  */
-export function completed<T extends ClusterRole | ClusterRoleBinding | Role | RoleBinding>(
+export function reconciled<T extends ClusterRole | ClusterRoleBinding | Role | RoleBinding>(
   present: T,
   wanted: T,
 ): T | undefined {

@@ -8,8 +8,8 @@ export function isStoredForm({ group, version, storage }: ResourceDefinition): b
   return group === storage.group && version === storage.version
 }
 
-/** The bytes of a `shownItem` are what clients get. */
-export function isShownAsItIs(definition: ResourceDefinition): boolean {
+/** The bytes of a `servedItem` are what clients get. */
+export function needsNoConversion(definition: ResourceDefinition): boolean {
   return definition.convertOutside !== undefined || isStoredForm(definition)
 }
 
@@ -60,7 +60,7 @@ export async function inStoredVersion(item: Item, definition: ResourceDefinition
 }
 
 /** The item to show; `prepareItems` comes before. */
-export function shownItem(item: Item, definition: ResourceDefinition): Item {
+export function servedItem(item: Item, definition: ResourceDefinition): Item {
   return definition.convertOutside ? (formsOf(definition).get(item) ?? item) : upToDate(item, definition)
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { type DiscoveryInfo, describeSinglePoint, singlePointsOfFailure } from './single-points-of-failure.ts'
+import { type DiscoveryInfo, describeSinglePointOfFailure, singlePointsOfFailure } from './single-points-of-failure.ts'
 
 /** `name: rendezvous,...; flags`, flags of: public=ADDRESS, listens, dht, near=NAME,... */
 function node(text: string): DiscoveryInfo {
@@ -51,7 +51,7 @@ test.each([
   ],
   ['apart already: nobody is to blame', ['a: R', 'b: S'], []],
 ])('%s', (_what, texts, expected) => {
-  expect(singlePointsOfFailure(texts.map(node)).map(describeSinglePoint)).toEqual(expected)
+  expect(singlePointsOfFailure(texts.map(node)).map(describeSinglePointOfFailure)).toEqual(expected)
 })
 
 test('a rendezvous that is no member is told apart from members', () => {

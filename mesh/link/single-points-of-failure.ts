@@ -35,7 +35,7 @@ interface Place {
 }
 
 /** The warning text for a single point of failure. */
-export function describeSinglePoint({ name, groups }: SinglePoint): string {
+export function describeSinglePointOfFailure({ name, groups }: SinglePoint): string {
   const [largest = [], ...others] = groups
   const named = (group: string[]) =>
     group.length === 1 ? group[0]! : `${group.slice(0, -1).join(', ')} and ${group.at(-1)}`

@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { hostOf, isGlobal, parseEndpoint, resolveEndpoints, textOf } from './endpoint.ts'
+import { formatEndpoint, hostOf, isGlobal, parseEndpoint, resolveEndpoints } from './endpoint.ts'
 
 test.each([
   ['51.10.0.1:49737', { host: '51.10.0.1', port: 49737 }],
@@ -9,7 +9,7 @@ test.each([
   ['2001:db8::9', { host: '2001:db8::9', port: 7 }],
 ])('%s is read, and written alike', (text, endpoint) => {
   expect(parseEndpoint(text, 7)).toEqual(endpoint)
-  expect(parseEndpoint(textOf(endpoint))).toEqual(endpoint)
+  expect(parseEndpoint(formatEndpoint(endpoint))).toEqual(endpoint)
 })
 
 test.each(['', ':1', 'a:0', 'a:65536', 'a:b', '2001:db8::1:1', 'http://a:1', 'a b:1', 'a'])('%p is refused', (text) => {

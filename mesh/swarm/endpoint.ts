@@ -38,7 +38,7 @@ export async function resolveIpv6(endpoints: Iterable<string>): Promise<Endpoint
 
 async function resolveFamily(endpoints: Iterable<string>, family: 4 | 6): Promise<Endpoint[]> {
   const found = await Promise.all([...new Set(endpoints)].map((text) => resolveEndpoint(text, family)))
-  return [...new Map(found.flat().map((address) => [textOf(address), address])).values()]
+  return [...new Map(found.flat().map((address) => [formatEndpoint(address), address])).values()]
 }
 
 async function resolveEndpoint(text: string, family: 4 | 6): Promise<Endpoint[]> {
@@ -58,7 +58,7 @@ export function hostOf(endpoint: string): string {
   return endpoint.slice(0, endpoint.lastIndexOf(':')).replace(/^\[|\]$/g, '')
 }
 
-export function textOf({ host, port }: Endpoint): string {
+export function formatEndpoint({ host, port }: Endpoint): string {
   return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`
 }
 

@@ -7,7 +7,7 @@ import type { Logger } from '../logger/logger.ts'
 import type { UDXSocket } from '../udx/socket.ts'
 import type { UDXStream } from '../udx/stream.ts'
 import { UDX } from '../udx/udx.ts'
-import { type Endpoint, resolveIpv6, textOf } from './endpoint.ts'
+import { type Endpoint, formatEndpoint, resolveIpv6 } from './endpoint.ts'
 import { HandshakeLimiter } from './handshake-limiter.ts'
 import {
   decodeIpv6Datagram,
@@ -121,7 +121,7 @@ export class Ipv6Transport implements LinkTransport {
         signal.addEventListener('abort', () => reject(signal.reason as Error), { once: true })
       })
       const remoteId = decodeStreamId(noise, answer.noise)
-      if (remoteId === undefined) throw new Error(`${textOf(to)} answered with something else`)
+      if (remoteId === undefined) throw new Error(`${formatEndpoint(to)} answered with something else`)
       return this.#connect(raw, remoteId, to, noise, true)
     } catch (error) {
       raw.destroy()
@@ -175,7 +175,7 @@ export class Ipv6Transport implements LinkTransport {
       stream,
       peer: stream.remotePublicKey.toString('hex'),
       pathKind: 'udp',
-      via: textOf(to),
+      via: formatEndpoint(to),
       host: to.host,
       isInitiator,
     }

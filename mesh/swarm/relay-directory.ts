@@ -1,6 +1,6 @@
 import type { Address } from 'hyperdht'
 import type { Logger } from '../logger/logger.ts'
-import { resolveEndpoints, textOf } from './endpoint.ts'
+import { formatEndpoint, resolveEndpoints } from './endpoint.ts'
 import type { Relay, RendezvousPlugin } from './rendezvous-plugin.ts'
 
 /** Those that do not answer are asked at each look, the others now and then: one that restarts has forgotten everybody. */
@@ -107,7 +107,7 @@ export class RelayDirectory {
     const wanted = new Map<string, Entry>()
     for (const [index, endpoint] of endpoints.entries()) {
       for (const address of resolved[index]!) {
-        const name = textOf(address)
+        const name = formatEndpoint(address)
         if (wanted.size >= maxCandidates || wanted.has(name) || this.#handlers.isOwn(address)) continue
         wanted.set(name, this.#entries.get(name) ?? { address, endpoint, rttMs: 0, misses: 0, askedAtMs: 0 })
       }
@@ -143,7 +143,7 @@ export class RelayDirectory {
   async #askOne(entry: Entry): Promise<void> {
     entry.askedAtMs = performance.now()
     const answer = await this.#plugin.ask(entry.address).catch(() => undefined)
-    const address = textOf(entry.address)
+    const address = formatEndpoint(entry.address)
     if (this.#entries.get(address) !== entry) return
     const { relay: before, seenAt } = entry
     if (answer === undefined) {

@@ -1,6 +1,6 @@
 import type { Address } from 'hyperdht'
 import Plugin from 'hyperdht/lib/plugin.js'
-import { textOf } from './endpoint.ts'
+import { formatEndpoint } from './endpoint.ts'
 import { probeTokenBytes, sendProbe } from './probe.ts'
 
 /** A blind relay: the key that it answers to, and where. */
@@ -55,7 +55,7 @@ export class RendezvousPlugin extends Plugin {
     const port = value.readUInt16LE(keyBytes)
     if (port === 0) return undefined
     const publicKey = Buffer.from(value.subarray(0, keyBytes))
-    return { relay: { publicKey, address: { host: node.host, port } }, rttMs: rtt, seenAt: textOf(to) }
+    return { relay: { publicKey, address: { host: node.host, port } }, rttMs: rtt, seenAt: formatEndpoint(to) }
   }
 
   /** Has that node send a token to a port of this host; gives this host's address as that node sees it. */

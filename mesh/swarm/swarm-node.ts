@@ -2,7 +2,7 @@ import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import type NoiseSecretStream from '@hyperswarm/secret-stream'
 import HyperDHT, { type Address, type Server } from 'hyperdht'
-import { hostOf, isGlobal, resolveEndpoints, textOf } from './endpoint.ts'
+import { formatEndpoint, hostOf, isGlobal, resolveEndpoints } from './endpoint.ts'
 import { type OpenNode, openNode } from './open-node.ts'
 import { probe } from './reachability.ts'
 import { RelayDirectory } from './relay-directory.ts'
@@ -124,14 +124,14 @@ export class SwarmNode {
       log,
       bound,
     })
-    const own = open.publicAddress && textOf(open.publicAddress)
+    const own = open.publicAddress && formatEndpoint(open.publicAddress)
     let isTested = false
     // Each search in a small DHT waits for all bootstrap nodes: for seconds where one is off (dht-rpc 6.27).
     const searchFrom = () => {
       if (relays.answering.length > 0) open.node.bootstrapNodes = relays.answering
     }
     const relays = new RelayDirectory(open.plugin, log, {
-      isOwn: (address) => isOwnSocket(address, port) || textOf(address) === own,
+      isOwn: (address) => isOwnSocket(address, port) || formatEndpoint(address) === own,
       found: (address) => {
         open.node.addNode(address)
         searchFrom()
@@ -161,7 +161,7 @@ export class SwarmNode {
       if (!open.node.destroyed) log.warn('this node was not announced', { reason: error.message })
     })
     const { publicAddress } = opened
-    if (publicAddress !== undefined) log.info('this node is public', { address: textOf(publicAddress) })
+    if (publicAddress !== undefined) log.info('this node is public', { address: formatEndpoint(publicAddress) })
     this.#owner.changed()
     await this.#nameCandidates(opened)
     return opened

@@ -6,7 +6,7 @@ import type { PeerAddresses, PeerKey } from '../link/links.ts'
 import type { Connection, LinkTransport, LinkTransportOwner } from '../link/transport.ts'
 import { connectionOf } from './connection.ts'
 import { dialDirectly, dialPeer } from './dial.ts'
-import { hostOf, resolveEndpoints, textOf } from './endpoint.ts'
+import { formatEndpoint, hostOf, resolveEndpoints } from './endpoint.ts'
 import type { OpenNode } from './open-node.ts'
 import { isOwnSocket, SwarmNode } from './swarm-node.ts'
 import type { SwarmOptions } from './swarm-options.ts'
@@ -61,7 +61,7 @@ export class SwarmTransport implements LinkTransport {
   /** Where everybody reaches this node: `host:port`; undefined behind NAT. */
   get publicAddress(): string | undefined {
     const address = this.#node.current?.publicAddress
-    return address === undefined ? undefined : textOf(address)
+    return address === undefined ? undefined : formatEndpoint(address)
   }
 
   /** The UDP port in use, for announcements on the local network; 0 before `start`. */
@@ -71,7 +71,7 @@ export class SwarmTransport implements LinkTransport {
 
   /** `host:port` of rendezvous and public members that answer now, itself among them: for tokens and the next start. */
   get rendezvous(): string[] {
-    const answering = this.#node.current?.relays.answering.map(textOf) ?? []
+    const answering = this.#node.current?.relays.answering.map(formatEndpoint) ?? []
     return this.publicAddress === undefined ? answering : [this.publicAddress, ...answering]
   }
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { join } from 'node:path'
-import type { NodeWay } from '../../agent/network/rpc.ts'
+import type { NodeTransport } from '../../agent/network/rpc.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
@@ -64,7 +64,7 @@ describe('three servers, two behind NATs', () => {
   test('skein network shows the way of every pair, with round trip and loss', async () => {
     const waysOf = async (server: Server) => {
       const { stdout } = await server.skein(['network', '--output', 'json', '--data-dir', server.dataDirectory])
-      return JSON.parse(stdout) as NodeWay[]
+      return JSON.parse(stdout) as NodeTransport[]
     }
     for (const server of cluster.servers) {
       const others = cluster.servers.filter((one) => one !== server).map(({ name }) => name)

@@ -5,7 +5,7 @@ import type { CommandModule } from '../../framework/command.ts'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { failureText } from '../../framework/health.ts'
 import { readStatus } from '../../framework/status.ts'
-import { type NodeWay, networkWaysCall } from '../../network/rpc.ts'
+import { type NodeTransport, networkTransportsCall } from '../../network/rpc.ts'
 
 export const command: CommandModule<RunningNodeFlags> = {
   description: 'The exit status is 1 if a node is unreachable or a health check of the network fails.',
@@ -13,7 +13,7 @@ export const command: CommandModule<RunningNodeFlags> = {
   declare: declareDataDirectory,
   /** Exit status 0 when every node is reached and no health check of the network fails, else 1. */
   async run(flags, _args, context) {
-    const ways = await askNode(flags, networkWaysCall)
+    const ways = await askNode(flags, networkTransportsCall)
     const status = await readStatus(dataDirectoryAt(resolve(flags.dataDir)).statusSocket)
     const failures = status?.failures?.filter(({ part }) => part === 'network') ?? []
     const lines = [waysText(ways), ...failures.map((failure) => `! ${failureText(failure)}`)]
@@ -23,7 +23,7 @@ export const command: CommandModule<RunningNodeFlags> = {
 }
 
 /** One line a node. */
-export function waysText(ways: NodeWay[]): string {
+export function waysText(ways: NodeTransport[]): string {
   if (ways.length === 0) return 'there is no other node'
   const rows = ways.map(({ node, way, via, isWorking, pods, roundTripMs, loss }) => [
     node,

@@ -1,4 +1,4 @@
-import type { KeptHistory } from '../../../mesh/store/replicated/retention.ts'
+import type { RetainedHistory } from '../../../mesh/store/replicated/retention.ts'
 import { statusRow } from '../../feature/backup/scheduled/report.ts'
 import type { ComponentStatus, NamedLink, NodeStatus, QuorumStatus } from '../../framework/status.ts'
 import { warningIdOf, warningKey, warningName } from '../../framework/warning.ts'
@@ -61,7 +61,7 @@ function partRow({ name, state, message }: ComponentStatus, { failures = [] }: N
   return state === 'ready' && checks.size > 0 ? [name, 'failing', [...checks].join(', ')] : [name, state, message]
 }
 
-function historyText({ sinceMs, durable, transient }: KeptHistory): string {
+function historyText({ sinceMs, durable, transient }: RetainedHistory): string {
   const since = sinceMs === null ? '' : ` since ${new Date(sinceMs).toISOString().slice(0, 16)}Z`
   const limits = `at most ${durable.maxAgeMs / 86_400_000} d or ${bytesText(durable.maxBytes)}`
   const reports = `${bytesText(transient.bytes)} of passing reports (${transient.maxAgeMs / 60_000} min)`

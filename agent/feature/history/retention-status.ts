@@ -1,4 +1,4 @@
-import type { KeptHistory } from '../../../mesh/store/replicated/retention.ts'
+import type { RetainedHistory } from '../../../mesh/store/replicated/retention.ts'
 
 const minPauseMs = 10_000
 const patienceMs = 200
@@ -7,8 +7,8 @@ const patienceMs = 200
  * What the history takes, for a status. Counting is a walk over all of it: that gets a thousandth of the time, and who asks
  * meanwhile gets the last count.
  */
-export function keptHistory(count: () => Promise<KeptHistory>): () => Promise<KeptHistory | undefined> {
-  let last: KeptHistory | undefined
+export function keptHistory(count: () => Promise<RetainedHistory>): () => Promise<RetainedHistory | undefined> {
+  let last: RetainedHistory | undefined
   let dueMs = 0
   const recount = async () => {
     const beginMs = performance.now()

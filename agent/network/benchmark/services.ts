@@ -1,6 +1,6 @@
 import { silentLogger } from '../../../mesh/logger/logger.ts'
+import type { Frontend, NodeFacts } from '../address/frontend.ts'
 import { packedNft } from '../nftables/nft-program.ts'
-import type { Frontend, NodeFacts } from '../services/frontend.ts'
 import { removeServiceRules, ServiceRules } from '../services/service-rules.ts'
 import { Namespace } from '../test/namespace.ts'
 import { testPayload } from '../test/test-payload.ts'

@@ -1,8 +1,8 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { ThreadCalls } from '../../../mesh/thread/calls.ts'
 import { startThread } from '../../../mesh/thread/thread.ts'
+import type { Frontend } from '../address/frontend.ts'
 import type { ForeignChanges } from '../netlink/ruleset.ts'
-import type { Frontend } from '../services/frontend.ts'
 import type { NftablesCall, NftablesOptions } from './nftables.worker.ts'
 
 /** nftables and connection tracking in a thread of their own, which runs one transaction after the other. */

@@ -1,10 +1,10 @@
 import { formatAddress } from '../address/address.ts'
+import type { Frontend } from '../address/frontend.ts'
 import { ConntrackNetlink, type Flow, ipProtocols } from '../netlink/conntrack.ts'
 import { RouteNetlink } from '../netlink/route.ts'
 import { RulesetWatch } from '../netlink/ruleset.ts'
-import type { Frontend } from '../services/frontend.ts'
-import { staleUdpFlows } from '../services/stale-flows.ts'
 import { NftProgram, type PackedNft } from './nft-program.ts'
+import { staleUdpFlows } from './stale-flows.ts'
 
 export interface NftablesOptions {
   /** Those of which it is told when others change them. */

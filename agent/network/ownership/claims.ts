@@ -53,7 +53,8 @@ export const statusAddresses = ({ spec, status }: Service): string[] =>
     : []
 
 /** Any other class names another implementation. */
-export const mayHaveNodes = ({ spec }: Service): boolean => [undefined, nodesClass].includes(spec?.loadBalancerClass)
+export const mayUseNodeAddresses = ({ spec }: Service): boolean =>
+  [undefined, nodesClass].includes(spec?.loadBalancerClass)
 
 export const waitsForNodes = ({ status }: Service): boolean =>
   status?.conditions?.some(

@@ -8,7 +8,7 @@ import {
   hasPortClaims,
   hostPortAddress,
   hostPortOwner,
-  mayHaveNodes,
+  mayUseNodeAddresses,
   nodePortsOf,
   type PortAddress,
   serviceOwner,
@@ -175,7 +175,7 @@ export class PortOwners {
     const inStatus = statusAddresses(service).filter(isIpv4)
     const isAtNodes =
       type === 'LoadBalancer' &&
-      mayHaveNodes(service) &&
+      mayUseNodeAddresses(service) &&
       (decided ?? (waitsForNodes(service) || inStatus.some((address) => this.#isOfNode(address))))
     const balancer = claimNames.loadBalancer(service)
     const asked = this.#askedAddress(service)

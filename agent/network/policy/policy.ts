@@ -4,7 +4,7 @@ import type {
   NetworkPolicyPeer,
   NetworkPolicyPort,
 } from '../../../api/schema/generated/types/networking-v1.ts'
-import type { Protocol } from '../services/frontend.ts'
+import type { Protocol } from '../address/frontend.ts'
 import { merge, type Range, rangeOf, subtract } from './ranges.ts'
 import { compileSelector, type Selector } from './selector.ts'
 

@@ -1,4 +1,4 @@
-import type { Frontend } from './frontend.ts'
+import type { Frontend } from '../address/frontend.ts'
 
 /** The most nodes that share this node's DNS queries while its DNS is down. */
 const maxFallbacks = 3

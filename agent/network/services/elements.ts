@@ -1,4 +1,4 @@
-import type { Endpoint, Frontend } from './frontend.ts'
+import type { Endpoint, Frontend } from '../address/frontend.ts'
 import { choiceMark, choiceMask, type Kind, kinds, masqueradeMark } from './layout.ts'
 
 /** One element of a map or set; sets have no value. */

@@ -1,5 +1,5 @@
+import type { NodeFacts } from '../address/frontend.ts'
 import { tunnelName, vxlanName } from '../netlink/device-names.ts'
-import type { NodeFacts } from './frontend.ts'
 
 /** The members that may send unencrypted packets to this node's pods. */
 export interface CleartextSenders {

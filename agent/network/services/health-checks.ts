@@ -2,7 +2,7 @@ import type { Node, Service } from '../../../api/schema/generated/types/core-v1.
 import type { EndpointSlice } from '../../../api/schema/generated/types/discovery-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import type { NodeFacts } from './frontend.ts'
+import type { NodeFacts } from '../address/frontend.ts'
 
 /** kube-proxy's own, which load balancers of a site ask. */
 export const proxyPort = 10256

@@ -1,6 +1,6 @@
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { familyOf, parseAddress } from '../address/address.ts'
-import type { Frontend, NodeFacts } from './frontend.ts'
+import type { Frontend, NodeFacts } from '../address/frontend.ts'
 
 /** Frontends of the hostPorts of one pod of this node. A pod in the host's network has its ports already. */
 export function hostPortFrontends(pod: Pod, facts: NodeFacts): Frontend[] {

@@ -1,4 +1,4 @@
-import { type NodeFacts, nodePorts } from './frontend.ts'
+import { type NodeFacts, nodePorts } from '../address/frontend.ts'
 
 /** Two kinds of frontends: by destination address, and by port at any of this node's addresses. */
 export interface Kind {

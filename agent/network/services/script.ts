@@ -1,5 +1,5 @@
+import type { NodeFacts } from '../address/frontend.ts'
 import type { Chain, Element } from './elements.ts'
-import type { NodeFacts } from './frontend.ts'
 import { type CleartextSenders, guardDeclarations, sendersCommands } from './guard.ts'
 import { baseChains, mapDeclarations, tableName } from './layout.ts'
 import { usedRangesDeclarations } from './used-ranges.ts'

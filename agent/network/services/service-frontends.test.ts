@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'bun:test'
 import type { Pod, Service, ServiceSpec } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Endpoint, EndpointSlice } from '../../../api/schema/generated/types/discovery-v1.ts'
-import type { Frontend, NodeFacts } from './frontend.ts'
+import type { Frontend, NodeFacts } from '../address/frontend.ts'
 import { hostPortFrontends } from './host-ports.ts'
 import { serviceFrontends } from './service-frontends.ts'
 

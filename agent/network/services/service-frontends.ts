@@ -2,10 +2,10 @@ import type { Service, ServicePort } from '../../../api/schema/generated/types/c
 import type { EndpointSlice, Endpoint as SliceEndpoint } from '../../../api/schema/generated/types/discovery-v1.ts'
 import { isProxied } from '../../../api/schema/service/port-claims.ts'
 import { addressOf, contains, familyOf, formatCidr, parseAddress, parseCidr } from '../address/address.ts'
+import type { Endpoint, Frontend, NodeFacts, Protocol } from '../address/frontend.ts'
 import { isAddressed } from '../ownership/announcement-plan.ts'
 import { statusAddresses } from '../ownership/claims.ts'
 import { type Permit, permitKey } from '../ownership/node-permits.ts'
-import type { Endpoint, Frontend, NodeFacts, Protocol } from './frontend.ts'
 import { sourceRangesOf } from './source-ranges.ts'
 
 const protocols: Record<string, Protocol> = { TCP: 'tcp', UDP: 'udp', SCTP: 'sctp' }

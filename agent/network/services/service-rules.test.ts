@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'bun:test'
 import { until } from '../../../test/lab/until.ts'
+import type { Endpoint, Frontend } from '../address/frontend.ts'
 import { echo, udpClient } from '../test/echo.ts'
 import {
   answers,
@@ -17,7 +18,6 @@ import {
   useServiceLab,
   vip,
 } from '../test/service-lab.ts'
-import type { Endpoint, Frontend } from './frontend.ts'
 import { removeServiceRules } from './service-rules.ts'
 
 useServiceLab()

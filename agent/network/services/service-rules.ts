@@ -1,7 +1,7 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Frontend, NodeFacts } from '../address/frontend.ts'
 import type { PackedNft } from '../nftables/nft-program.ts'
 import { Nftables } from '../nftables/nftables.ts'
-import type { Frontend, NodeFacts } from './frontend.ts'
 import type { CleartextSenders } from './guard.ts'
 import { tableName } from './layout.ts'
 import { timedSync } from './metrics.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
 import { Random } from '../../../test/random/random.ts'
-import type { Endpoint, Frontend } from './frontend.ts'
+import type { Endpoint, Frontend } from '../address/frontend.ts'
 import { baseChains } from './layout.ts'
 import type { Change } from './script.ts'
 import { ServiceTable } from './table.ts'

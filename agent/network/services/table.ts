@@ -1,5 +1,5 @@
+import { type Frontend, frontendKey } from '../address/frontend.ts'
 import { type Chain, type Element, type Rendered, render } from './elements.ts'
-import { type Frontend, frontendKey } from './frontend.ts'
 import type { CleartextSenders } from './guard.ts'
 import type { Change, Contents } from './script.ts'
 

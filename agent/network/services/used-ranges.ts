@@ -1,8 +1,8 @@
 import { formatAddress } from '../address/address.ts'
+import type { NodeFacts } from '../address/frontend.ts'
 import { probeAddresses } from '../address/probe-addresses.ts'
 import { concatenate, decodeAttributes, encodeAttributes, flags, text } from '../netlink/message.ts'
 import { errnos, NetlinkError, type NetlinkSocket } from '../netlink/socket.ts'
-import type { NodeFacts } from './frontend.ts'
 
 const setName = 'used-ranges'
 /** Longer than the pause between two tests of a path, so that a single packet leads to one. */

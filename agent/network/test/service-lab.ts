@@ -1,7 +1,7 @@
 import { afterAll, beforeAll } from 'bun:test'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
+import type { Endpoint, Frontend, NodeFacts } from '../address/frontend.ts'
 import { packedNft } from '../nftables/nft-program.ts'
-import type { Endpoint, Frontend, NodeFacts } from '../services/frontend.ts'
 import { ServiceRules } from '../services/service-rules.ts'
 import { type Echo, echo, source } from './echo.ts'
 import { join, Namespace } from './namespace.ts'

@@ -8,7 +8,7 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import { countedClient } from '../../framework/client-metrics.ts'
 import type { Feature, Started } from '../../framework/feature.ts'
 import { loadSettingsChecks } from '../../framework/settings-checks.ts'
-import { nodePorts } from '../../network/services/frontend.ts'
+import { nodePorts } from '../../network/address/frontend.ts'
 
 interface Needs {
   /** All of them, also those that start later. */

@@ -1,7 +1,7 @@
 import { skewWarningMs } from '../../../mesh/clock/cluster-clock.ts'
 import type { ConsensusStatus } from '../../../mesh/consensus/consensus.ts'
 import type { Membership } from '../../../mesh/identity/membership.ts'
-import { describeSinglePoint, singlePointsOfFailure } from '../../../mesh/link/single-points-of-failure.ts'
+import { describeSinglePointOfFailure, singlePointsOfFailure } from '../../../mesh/link/single-points-of-failure.ts'
 import type { VoterAnswer } from '../../cluster/recovery/rpc.ts'
 import type { QuorumStatus } from '../../framework/status.ts'
 import type { Warning } from '../../framework/warning.ts'
@@ -48,7 +48,9 @@ export function clusterWarningsOf(
     ...(ofQuorum ? [ofQuorum] : []),
     ...(skewMs !== undefined && Math.abs(skewMs) > skewWarningMs ? [clockSkew(skewMs)] : []),
     ...refused.map(({ id, reason }) => memberRefused(nameOf(members, id), reason)),
-    ...singlePointsOfFailure(findable).map((point) => singlePointOfFailure(point.name, describeSinglePoint(point))),
+    ...singlePointsOfFailure(findable).map((point) =>
+      singlePointOfFailure(point.name, describeSinglePointOfFailure(point)),
+    ),
   ]
 }
 

@@ -1,5 +1,5 @@
 import type { Container, Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import { hasOwnResources } from '../../../api/schema/quota/pod-resources.ts'
+import { hasPodLevelResources } from '../../../api/schema/quota/pod-resources.ts'
 import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import { hugePagesIn } from '../host/huge-pages.ts'
 import { RejectionError } from '../model/admission-error.ts'
@@ -17,7 +17,7 @@ import type { DeviceContext } from './device/device-context.ts'
 const call = { timeoutMs: 15_000 }
 
 /** Only pods whose every container says exactly what it needs. */
-const isPinnable = (pod: Pod) => pod.status?.qosClass === 'Guaranteed' && !hasOwnResources(pod)
+const isPinnable = (pod: Pod) => pod.status?.qosClass === 'Guaranteed' && !hasPodLevelResources(pod)
 
 /** The static CPU and memory manager policies: exclusive CPUs, and memory from specific NUMA nodes. */
 export class Pinning {

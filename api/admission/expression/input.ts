@@ -1,8 +1,8 @@
 /** What expressions of policies and webhooks are told of a request. Upstream: pkg/admission/plugin/cel of k8s.io/apiserver. */
 import type { UserInfo } from '../../object/user.ts'
 import {
-  type Authorize,
   authorizerOf,
+  type CelAuthorizer,
   type CheckedResource,
   requestResourceOf,
 } from '../../schema/cel/library/authorizer.ts'
@@ -20,7 +20,7 @@ export interface ExpressionInput {
   namespaceObject?: unknown
   params?: unknown
   /** What they may ask of the rights of who sent the request. */
-  authorizer?: { judge: Authorize; user: UserInfo; resource: CheckedResource }
+  authorizer?: { judge: CelAuthorizer; user: UserInfo; resource: CheckedResource }
 }
 
 export function variablesOf(input: ExpressionInput): Record<string, Value> {

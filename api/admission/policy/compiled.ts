@@ -3,7 +3,7 @@ import { type AdmissionExpression, admissionScope, variableType } from '../../sc
 import { compileCel } from '../../schema/cel/run/program.ts'
 import type { CelType } from '../../schema/cel/type.ts'
 import { dynType } from '../../schema/cel/type.ts'
-import { CelError, Dictionary, type Value } from '../../schema/cel/value/value.ts'
+import { CelError, CelMap, type Value } from '../../schema/cel/value/value.ts'
 import type {
   AuditAnnotation,
   ValidatingAdmissionPolicySpec,
@@ -63,7 +63,7 @@ export function compileVariables(
 }
 
 /** `variables` in an expression: each is reckoned when it is first asked for. */
-export class LazyVariables extends Dictionary {
+export class LazyVariables extends CelMap {
   private readonly expressions: readonly NamedExpression[]
   private readonly budget: Budget
   private readonly known = new Map<string, Value>()

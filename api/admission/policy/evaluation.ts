@@ -5,7 +5,7 @@ import { ApiError } from '../../object/api-error.ts'
 import type { ApiObject } from '../../object/object.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
 import type { Registry } from '../../resource/registry.ts'
-import type { Authorize } from '../../schema/cel/library/authorizer.ts'
+import type { CelAuthorizer } from '../../schema/cel/library/authorizer.ts'
 import { namespaces } from '../../schema/generated/resources.ts'
 import type { MatchResources, ParamKind, ParamRef } from '../../schema/generated/types/admissionregistration-v1.ts'
 import type { ExpressionInput } from '../expression/input.ts'
@@ -46,9 +46,9 @@ export class PolicyEvaluation {
   readonly request: AdmissionRequest
   private readonly attributes: Attributes
   private readonly registry: Registry
-  private readonly judge: Authorize
+  private readonly judge: CelAuthorizer
 
-  constructor(request: AdmissionRequest, registry: Registry, judge: Authorize) {
+  constructor(request: AdmissionRequest, registry: Registry, judge: CelAuthorizer) {
     this.request = request
     this.attributes = attributesOf(request)
     this.registry = registry

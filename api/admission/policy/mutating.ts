@@ -8,7 +8,7 @@ import { PatchError } from '../../patch/patch-error.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
 import type { Registry } from '../../resource/registry.ts'
 import { admissionScope } from '../../schema/cel/admission.ts'
-import type { Authorize } from '../../schema/cel/library/authorizer.ts'
+import type { CelAuthorizer } from '../../schema/cel/library/authorizer.ts'
 import { compileCel } from '../../schema/cel/run/program.ts'
 import { CelError } from '../../schema/cel/value/value.ts'
 import type {
@@ -29,13 +29,13 @@ import { boundPolicies, type Items } from './bound.ts'
 import { compileVariables, LazyVariables, type NamedExpression } from './compiled.ts'
 import { PolicyEvaluation, type PolicyInvocation } from './evaluation.ts'
 import type { PolicyMetrics } from './metrics.ts'
-import { withConfiguration, withOperations } from './patching.ts'
+import { withApplyConfiguration, withOperations } from './patching.ts'
 
 const mutationBudget = 10_000_000
 
 interface Policies {
   registry: Registry
-  judge: Authorize
+  judge: CelAuthorizer
   metrics: PolicyMetrics
   policies: Items
   bindings: Items
@@ -160,7 +160,7 @@ async function mutate(
       }
       const patched = isPatch
         ? withOperations(object as JsonObject, made)
-        : withConfiguration(object as JsonObject, made, kind)
+        : withApplyConfiguration(object as JsonObject, made, kind)
       object = conformValue(patched, kind).object as ApiObject
       told()
     } catch (error) {

@@ -6,7 +6,7 @@ import { isEqualJson } from '../../object/json-value.ts'
 import { invalid } from '../../object/status.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
 import type { Registry } from '../../resource/registry.ts'
-import type { Authorize } from '../../schema/cel/library/authorizer.ts'
+import type { CelAuthorizer } from '../../schema/cel/library/authorizer.ts'
 import { mutatingadmissionpolicies, validatingadmissionpolicies } from '../../schema/generated/resources.ts'
 import type { ParamKind, ParamRef } from '../../schema/generated/types/admissionregistration-v1.ts'
 import { parseApiVersion } from '../../schema/resource.ts'
@@ -22,7 +22,7 @@ interface Spec {
 const specOf = (object: unknown) => (object as { spec?: Spec } | undefined)?.spec ?? {}
 
 /** Throws ApiError. */
-export function checkParamPermissions(request: AdmissionRequest, registry: Registry, judge: Authorize): void {
+export function checkParamPermissions(request: AdmissionRequest, registry: Registry, judge: CelAuthorizer): void {
   const { definition, object, current, context, name } = request
   const [spec, before] = [specOf(object), specOf(current)]
   const may = (verb: string, kind: ParamKind | undefined, what: { namespace: string; name: string }) => {

@@ -7,7 +7,7 @@ import { actualType, checkLists, typeOfKey } from '../../patch/field-walk.ts'
 import { jsonPatch } from '../../patch/json-patch.ts'
 import { PatchError, PatchTestError } from '../../patch/patch-error.ts'
 import { toText } from '../../schema/cel/value/convert.ts'
-import { CelError, Dictionary, List, Uint, type Value } from '../../schema/cel/value/value.ts'
+import { CelError, CelMap, List, Uint, type Value } from '../../schema/cel/value/value.ts'
 import { type GroupVersionKind, schemaOfKind } from '../../schema/schema.ts'
 
 /** As protobuf writes values in JSON. */
@@ -20,7 +20,7 @@ export function toJson(value: Value): unknown {
   }
   if (value instanceof Uint8Array) return Buffer.from(value).toString('base64')
   if (value instanceof List) return Array.from(value, toJson)
-  if (value instanceof Dictionary) {
+  if (value instanceof CelMap) {
     return Object.fromEntries(Array.from(value.keys(), (key) => [String(toText(key)), toJson(value.get(key)!)]))
   }
   const text = toText(value)
@@ -30,13 +30,13 @@ export function toJson(value: Value): unknown {
 
 /** `Object.spec{}` stands in the field `spec`. Throws PatchError. */
 function checkNames(value: Value, path: string): void {
-  if (value instanceof Dictionary && value.type !== 'map') {
+  if (value instanceof CelMap && value.type !== 'map') {
     if (value.type !== path) {
       const names = `unexpected type name ${JSON.stringify(value.type)}, expected ${JSON.stringify(path)}`
       throw new PatchError('Invalid', `type mismatch: ${names}, which matches field name path from root Object type`)
     }
     for (const key of value.keys()) checkNames(value.get(key)!, `${path}.${key as string}`)
-  } else if (value instanceof Dictionary) for (const key of value.keys()) checkNames(value.get(key)!, path)
+  } else if (value instanceof CelMap) for (const key of value.keys()) checkNames(value.get(key)!, path)
   else if (value instanceof List) for (const item of value) checkNames(item, path)
 }
 
@@ -52,7 +52,7 @@ function wholesIn(value: unknown, declared: FieldType, path: string): string[] {
 }
 
 /** Throws PatchError. */
-export function withConfiguration(object: JsonObject, made: Value, kind: GroupVersionKind): JsonObject {
+export function withApplyConfiguration(object: JsonObject, made: Value, kind: GroupVersionKind): JsonObject {
   checkNames(made, 'Object')
   const configuration = toJson(made) as JsonObject
   const schema = schemaOfKind(kind)
@@ -75,8 +75,8 @@ export function withOperations(object: JsonObject, made: Value): JsonObject {
   // Older releases stored policies without looking at their types.
   if (!(made instanceof List)) throw new PatchError('Invalid', 'must evaluate to a list of JSONPatch')
   for (const one of made) {
-    const value = one instanceof Dictionary ? one.get('value') : undefined
-    if (value instanceof Dictionary && value.type !== 'map') checkNames(value, value.type)
+    const value = one instanceof CelMap ? one.get('value') : undefined
+    if (value instanceof CelMap && value.type !== 'map') checkNames(value, value.type)
   }
   const operations = toJson(made) as JsonObject[]
   try {

@@ -1,7 +1,7 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../resource/admission.ts'
 import type { Registry } from '../../resource/registry.ts'
-import type { Authorize } from '../../schema/cel/library/authorizer.ts'
+import type { CelAuthorizer } from '../../schema/cel/library/authorizer.ts'
 import {
   mutatingadmissionpolicies,
   mutatingadmissionpolicybindings,
@@ -16,7 +16,7 @@ import { PolicyMetrics } from './metrics.ts'
  * Holds requests to the policies that people bind. While nothing is bound, nothing is loaded and a write costs the look
  * at a number. Upstream: plugin/policy of k8s.io/apiserver/pkg/admission.
  */
-export function policies(registry: Registry, judge: Authorize, log: Logger): AdmissionPlugin {
+export function policies(registry: Registry, judge: CelAuthorizer, log: Logger): AdmissionPlugin {
   const cacheOf = (ref: Parameters<Registry['definitionOf']>[0]) => registry.cacheOf(registry.definitionOf(ref))
   const validating = {
     policies: cacheOf(validatingadmissionpolicies),

@@ -6,7 +6,7 @@ import type { ApiObject } from '../../object/object.ts'
 import { forbidden } from '../../object/status.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
 import type { Registry } from '../../resource/registry.ts'
-import type { Authorize } from '../../schema/cel/library/authorizer.ts'
+import type { CelAuthorizer } from '../../schema/cel/library/authorizer.ts'
 import { CelError, type CelErrorCode, type Value } from '../../schema/cel/value/value.ts'
 import type {
   ValidatingAdmissionPolicyBindingSpec,
@@ -25,7 +25,7 @@ const maxMessageBytes = 5 * 1024
 
 interface Policies {
   registry: Registry
-  judge: Authorize
+  judge: CelAuthorizer
   log: Logger
   metrics: PolicyMetrics
   policies: Items

@@ -5,11 +5,11 @@ import type { AdmissionRequest } from '../../resource/admission.ts'
 import { WebhookCallError } from '../../resource/call-webhook.ts'
 import type { WriteContext } from '../../resource/definition.ts'
 import type { Registry } from '../../resource/registry.ts'
-import type { Authorize } from '../../schema/cel/library/authorizer.ts'
+import type { CelAuthorizer } from '../../schema/cel/library/authorizer.ts'
 import { type Attributes, attributesOf } from '../match/attributes.ts'
 import { type Match, matchOf } from '../match/match.ts'
 import { reviewOf } from '../match/review.ts'
-import type { Hook, hooksOf } from './configured.ts'
+import type { ConfiguredWebhook, webhooksOf } from './configured.ts'
 import type { WebhookMetrics } from './metrics.ts'
 import { type AdmissionResponse, readResponse, rejection, WebhookRejection } from './response.ts'
 import { newVersion, oldVersion } from './versioned.ts'
@@ -19,8 +19,8 @@ export interface CallContext {
   log: Logger
   metrics: WebhookMetrics
   /** Serves the `authorizer` variable in matchConditions. */
-  judge: Authorize
-  configurations: Parameters<typeof hooksOf>[0]
+  judge: CelAuthorizer
+  configurations: Parameters<typeof webhooksOf>[0]
 }
 
 /** The timeout for all webhooks of one request together, equal to upstream's request timeout. */
@@ -29,7 +29,7 @@ const beganMs = new WeakMap<WriteContext, number>()
 
 /** How this webhook matches the request, or undefined if it does not. Throws ApiError. */
 export async function matchedBy(
-  hook: Hook,
+  hook: ConfiguredWebhook,
   request: AdmissionRequest,
   attributes: Attributes,
   { registry, judge }: CallContext,
@@ -50,7 +50,7 @@ export function attributesFor(request: AdmissionRequest, { registry }: CallConte
  * Sends one AdmissionReview. Throws WebhookCallError if the call fails, and ApiError if the webhook denies the request.
  */
 export async function sendReview(
-  hook: Hook,
+  hook: ConfiguredWebhook,
   match: Match,
   request: AdmissionRequest,
   attributes: Attributes,
@@ -71,7 +71,7 @@ export async function sendReview(
 }
 
 async function answerOf(
-  { webhook }: Hook,
+  { webhook }: ConfiguredWebhook,
   match: Match,
   request: AdmissionRequest,
   attributes: Attributes,
@@ -114,7 +114,7 @@ export interface CallInfo {
  * Throws ApiError if the webhook denies the request, or if the call failed and the failurePolicy is Fail.
  */
 export async function callWithFailurePolicy<Answer>(
-  hook: Hook,
+  hook: ConfiguredWebhook,
   { operation, context }: AdmissionRequest,
   { registry, metrics, log }: CallContext,
   { type, place }: CallInfo,

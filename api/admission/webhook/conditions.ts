@@ -1,25 +1,25 @@
 import { forbidden } from '../../object/status.ts'
 import type { AdmissionRequest } from '../../resource/admission.ts'
-import type { Authorize } from '../../schema/cel/library/authorizer.ts'
+import type { CelAuthorizer } from '../../schema/cel/library/authorizer.ts'
 import { compileConditions } from '../expression/conditions.ts'
 import type { Attributes } from '../match/attributes.ts'
 import type { Match } from '../match/match.ts'
 import { reviewOf } from '../match/review.ts'
-import type { Hook } from './configured.ts'
+import type { ConfiguredWebhook } from './configured.ts'
 import { newVersion, oldVersion } from './versioned.ts'
 
-const compiled = new WeakMap<Hook, ReturnType<typeof compileConditions>>()
+const compiled = new WeakMap<ConfiguredWebhook, ReturnType<typeof compileConditions>>()
 
 /**
  * Whether the webhook's matchConditions let it be asked. Upstream: matcher.Match of plugin/webhook/matchconditions.
  * Throws Forbidden where one cannot be evaluated, none is false, and the webhook must not be left out.
  */
 export async function meetsConditions(
-  hook: Hook,
+  hook: ConfiguredWebhook,
   request: AdmissionRequest,
   attributes: Attributes,
   match: Match,
-  judge: Authorize,
+  judge: CelAuthorizer,
 ): Promise<boolean> {
   const { matchConditions = [], failurePolicy } = hook.webhook
   const evaluate = compiled.get(hook) ?? compileConditions(matchConditions)

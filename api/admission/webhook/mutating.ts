@@ -9,7 +9,7 @@ import type { AdmissionRequest } from '../../resource/admission.ts'
 import { WebhookCallError } from '../../resource/call-webhook.ts'
 import type { Match } from '../match/match.ts'
 import { attributesFor, type CallContext, callWithFailurePolicy, internalError, matchedBy, sendReview } from './call.ts'
-import { type Hook, hooksOf } from './configured.ts'
+import { type ConfiguredWebhook, webhooksOf } from './configured.ts'
 import { newVersion, takeVersion } from './versioned.ts'
 
 /** Which webhooks a change behind them concerns. Upstream: webhookReinvokeContext. */
@@ -29,7 +29,7 @@ export async function mutateByWebhooks(request: AdmissionRequest, callContext: C
   roundsOf.set(request, rounds)
   if (request.isReinvoked && !isEqualJson(rounds.left, request.object)) askAgain(rounds)
   const attributes = attributesFor(request, callContext)
-  for (const [index, hook] of hooksOf(callContext.configurations).entries()) {
+  for (const [index, hook] of webhooksOf(callContext.configurations).entries()) {
     const match = await matchedBy(hook, request, attributes, callContext)
     if (!match || (request.isReinvoked && !rounds.again.has(hook.uid))) continue
     const place = `round_${request.isReinvoked ? 1 : 0}_index_${index}`
@@ -60,7 +60,7 @@ function askAgain(rounds: Rounds): void {
 
 /** Whether the patch changed anything. Throws WebhookCallError for one that is none, ApiError. */
 async function patched(
-  hook: Hook,
+  hook: ConfiguredWebhook,
   match: Match,
   request: AdmissionRequest,
   text: string,

@@ -1,12 +1,12 @@
 import type { AdmissionRequest } from '../../resource/admission.ts'
 import { attributesFor, type CallContext, callWithFailurePolicy, matchedBy, sendReview } from './call.ts'
-import { hooksOf } from './configured.ts'
+import { webhooksOf } from './configured.ts'
 
 /** Asks all at once, and throws the first refusal. Upstream: plugin/webhook/validating/dispatcher.go. */
 export async function validateByWebhooks(request: AdmissionRequest, callContext: CallContext): Promise<void> {
   const attributes = attributesFor(request, callContext)
   const questions = []
-  for (const hook of hooksOf(callContext.configurations)) {
+  for (const hook of webhooksOf(callContext.configurations)) {
     const match = await matchedBy(hook, request, attributes, callContext)
     if (match) questions.push({ hook, match })
   }

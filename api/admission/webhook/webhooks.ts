@@ -1,7 +1,7 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../resource/admission.ts'
 import type { Registry } from '../../resource/registry.ts'
-import type { Authorize } from '../../schema/cel/library/authorizer.ts'
+import type { CelAuthorizer } from '../../schema/cel/library/authorizer.ts'
 import { mutatingwebhookconfigurations, validatingwebhookconfigurations } from '../../schema/generated/resources.ts'
 import { isExempt } from '../match/match.ts'
 import { isExemptWrite } from './exempt-writes.ts'
@@ -11,7 +11,7 @@ import { WebhookMetrics } from './metrics.ts'
  * Asks the webhooks that people configured. While there are none, nothing is loaded and a write costs the look at a
  * number. Upstream: plugin/webhook/mutating and validating of k8s.io/apiserver/pkg/admission.
  */
-export function webhooks(registry: Registry, judge: Authorize, log: Logger): AdmissionPlugin {
+export function webhooks(registry: Registry, judge: CelAuthorizer, log: Logger): AdmissionPlugin {
   const [mutating, validating] = [mutatingwebhookconfigurations, validatingwebhookconfigurations].map((ref) =>
     registry.cacheOf(registry.definitionOf(ref)),
   )

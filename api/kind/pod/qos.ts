@@ -1,4 +1,4 @@
-import { isOfWholePod } from '../../schema/default/pod-resources.ts'
+import { isPodLevelResource } from '../../schema/default/pod-resources.ts'
 import type { Pod } from '../../schema/generated/types/core-v1.ts'
 import { parseQuantity } from '../../schema/quantity.ts'
 
@@ -14,7 +14,7 @@ function nanosOf(text: string | undefined): bigint {
  */
 export function qosClassOf(pod: Pod): 'Guaranteed' | 'Burstable' | 'BestEffort' {
   const { containers = [], initContainers = [], resources: whole } = pod.spec ?? {}
-  const isWhole = whole && Object.keys({ ...whole.requests, ...whole.limits }).some(isOfWholePod)
+  const isWhole = whole && Object.keys({ ...whole.requests, ...whole.limits }).some(isPodLevelResource)
   const all = isWhole ? [{ resources: whole }] : [...containers, ...initContainers]
   let isGuaranteed = all.length > 0
   let isBestEffort = true

@@ -8,7 +8,7 @@ import { FieldErrors, newCauses } from '../../schema/validation/rule/field-error
 import { type ExtraCidr, extraCidrs } from './extra-cidrs.ts'
 import { exchangeIpAddress, isReserved } from './ip-address.ts'
 import { defaultIpFamilies } from './ip-families.ts'
-import { choosesNodePorts, mayHaveNodePorts, nodePortsOf, takesClusterIp, takesHealthPort } from './type.ts'
+import { allocatesNodePorts, mayHaveNodePorts, needsClusterIp, needsHealthCheckNodePort, nodePortsOf } from './type.ts'
 
 export interface ServiceRanges {
   /** e.g. `10.43.0.0/16`. */
@@ -25,14 +25,14 @@ const nodePortKey = (port: number) => `allocations/nodeport/${port}`
 const specOf = (object: ApiObject | undefined) => (object as Service | undefined)?.spec
 
 export function addressOf(spec: ServiceSpec | undefined): string | undefined {
-  if (!spec?.clusterIP || spec.clusterIP === 'None' || !takesClusterIp(spec)) return undefined
+  if (!spec?.clusterIP || spec.clusterIP === 'None' || !needsClusterIp(spec)) return undefined
   return spec.clusterIP
 }
 
 function portsOf(spec: ServiceSpec | undefined): Set<number> {
   if (!spec || !mayHaveNodePorts(spec)) return new Set()
   const ports = nodePortsOf(spec)
-  if (spec.healthCheckNodePort && takesHealthPort(spec)) ports.add(spec.healthCheckNodePort)
+  if (spec.healthCheckNodePort && needsHealthCheckNodePort(spec)) ports.add(spec.healthCheckNodePort)
   return ports
 }
 
@@ -109,7 +109,7 @@ export class ServiceAllocation {
     before: ServiceSpec | undefined,
     { isUsed, further }: { isUsed(address: string): boolean; further(): ExtraCidr[] },
   ): ExtraCidr | undefined {
-    if (!takesClusterIp(spec)) return undefined
+    if (!needsClusterIp(spec)) return undefined
     // The Service's validation, which runs later, rejects inconsistent fields.
     if (spec.clusterIP === 'None' || (!spec.clusterIP && spec.clusterIPs?.length)) return undefined
     const asked = spec.clusterIP
@@ -168,15 +168,15 @@ export class ServiceAllocation {
     for (const [i, port] of ports.entries()) {
       const field = `spec.ports[${i}].nodePort`
       if (port.nodePort) check(port.nodePort, field)
-      else if (choosesNodePorts(spec)) {
+      else if (allocatesNodePorts(spec)) {
         port.nodePort = shared.get(port.port) ?? choose(field)
         shared.set(port.port, port.nodePort)
       }
     }
     const field = 'spec.healthCheckNodePort'
-    if (!takesHealthPort(spec)) return
+    if (!needsHealthCheckNodePort(spec)) return
     // One that is there stays: the rules of the kind refuse another.
-    if (before?.healthCheckNodePort && takesHealthPort(before) && spec.healthCheckNodePort) return
+    if (before?.healthCheckNodePort && needsHealthCheckNodePort(before) && spec.healthCheckNodePort) return
     if (spec.healthCheckNodePort) check(spec.healthCheckNodePort, field)
     else spec.healthCheckNodePort = choose(field)
   }

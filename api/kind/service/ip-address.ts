@@ -28,14 +28,14 @@ export function ipAddressOf(
 }
 
 /** Whether the allocator wrote this object, as opposed to a user who reserves the address. */
-export function isOfAllocation({ metadata }: IPAddress): boolean {
+export function isManagedByAllocator({ metadata }: IPAddress): boolean {
   return metadata?.labels?.[managedBy] === allocator
 }
 
 /** Whether a user has reserved the address with an IPAddress object. */
 export function isReserved(view: ClusterView, address: string): boolean {
   const found = view.get(ipaddresses, '', address)
-  return found !== undefined && !isOfAllocation(found.object as IPAddress)
+  return found !== undefined && !isManagedByAllocator(found.object as IPAddress)
 }
 
 /** Adds to the draft that the service has `after` in place of `before`. */
@@ -48,7 +48,7 @@ export function exchangeIpAddress(
 ): void {
   if (before === after) return
   const old = before === undefined ? undefined : view.get(ipaddresses, '', before)
-  if (old && isOfAllocation(old.object as IPAddress)) draft.changes.push({ key: old.key, value: null })
+  if (old && isManagedByAllocator(old.object as IPAddress)) draft.changes.push({ key: old.key, value: null })
   if (after === undefined) return
   const key = objectKey(ipaddresses, '', after)
   const { metadata, ...rest } = ipAddressOf(after, service)

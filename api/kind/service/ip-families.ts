@@ -7,14 +7,14 @@ import type { FieldCause } from '../../object/status.ts'
 import type { ServiceSpec } from '../../schema/generated/types/core-v1.ts'
 import { familyOf } from '../../schema/validation/rule/address.ts'
 import { FieldErrors } from '../../schema/validation/rule/field-error.ts'
-import { takesClusterIp } from './type.ts'
+import { needsClusterIp } from './type.ts'
 
 const family = 'IPv4'
 const absent = 'not configured on this cluster'
 
 /** Sets defaults for the IP families and their policy. Returns errors for what the cluster cannot provide. */
 export function defaultIpFamilies(spec: ServiceSpec, before: ServiceSpec | undefined): FieldCause[] {
-  if (!takesClusterIp(spec) || (before && isKept(spec, before))) return []
+  if (!needsClusterIp(spec) || (before && isKept(spec, before))) return []
   const isFree = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0
   spec.ipFamilyPolicy ??= before?.ipFamilyPolicy ?? (isFree ? 'RequireDualStack' : 'SingleStack')
   const isSingle = spec.ipFamilyPolicy === 'SingleStack'
@@ -49,7 +49,7 @@ export function defaultIpFamilies(spec: ServiceSpec, before: ServiceSpec | undef
  * edited.
  */
 function isKept(spec: ServiceSpec, before: ServiceSpec): boolean {
-  if (!takesClusterIp(before) || !before.ipFamilies?.length) return false
+  if (!needsClusterIp(before) || !before.ipFamilies?.length) return false
   const { ipFamilyPolicy = before.ipFamilyPolicy, ipFamilies = before.ipFamilies } = spec
   if (!isEqualJson(ipFamilies, before.ipFamilies) || !isEqualJson(spec.clusterIPs, before.clusterIPs)) return false
   if (ipFamilyPolicy !== before.ipFamilyPolicy) {

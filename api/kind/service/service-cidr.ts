@@ -3,7 +3,7 @@ import { isReason } from '../../object/api-error.ts'
 import { timestamp } from '../../object/time.ts'
 import { ipaddresses, servicecidrs, services } from '../../schema/generated/resources.ts'
 import { addressOf } from './allocation.ts'
-import { ipAddressOf, isOfAllocation } from './ip-address.ts'
+import { ipAddressOf, isManagedByAllocator } from './ip-address.ts'
 
 /** The range that services have their addresses from. Upstream: pkg/controlplane/controller/defaultservicecidr. */
 const defaultRangeName = 'kubernetes'
@@ -39,7 +39,7 @@ async function ensureIpAddresses(client: Client): Promise<void> {
     const { parentRef } = one.spec ?? {}
     const owner = owners.get(one.metadata!.name!)
     const isRight = owner?.name === parentRef?.name && owner?.namespace === parentRef?.namespace
-    if (isRight || !isOfAllocation(one)) owners.delete(one.metadata!.name!)
+    if (isRight || !isManagedByAllocator(one)) owners.delete(one.metadata!.name!)
     else await addresses.delete(one.metadata!.name!).catch(ignore('NotFound'))
   }
   for (const [address, owner] of owners) {

@@ -5,17 +5,17 @@
 import { isEqualJson } from '../../object/json-value.ts'
 import type { Service, ServiceSpec } from '../../schema/generated/types/core-v1.ts'
 
-export const takesClusterIp = ({ type }: ServiceSpec) => type !== 'ExternalName'
+export const needsClusterIp = ({ type }: ServiceSpec) => type !== 'ExternalName'
 
 /** Whether node ports are allocated. A LoadBalancer that opts out keeps the ports that it names explicitly. */
-export function choosesNodePorts({ type, allocateLoadBalancerNodePorts }: ServiceSpec): boolean {
+export function allocatesNodePorts({ type, allocateLoadBalancerNodePorts }: ServiceSpec): boolean {
   return type === 'NodePort' || (type === 'LoadBalancer' && allocateLoadBalancerNodePorts !== false)
 }
 
 export const mayHaveNodePorts = ({ type }: ServiceSpec) => type === 'NodePort' || type === 'LoadBalancer'
 
 /** Asked by load balancers, which send only to nodes that have a pod of the service. */
-export function takesHealthPort({ type, externalTrafficPolicy }: ServiceSpec): boolean {
+export function needsHealthCheckNodePort({ type, externalTrafficPolicy }: ServiceSpec): boolean {
   return type === 'LoadBalancer' && externalTrafficPolicy === 'Local'
 }
 
@@ -38,11 +38,11 @@ export function dropFieldsOfOldType(service: Service, { spec: before }: Service)
 
 /** Clients that leave out what the server chose keep it. */
 function carryOver(spec: ServiceSpec, before: ServiceSpec): void {
-  if (takesClusterIp(spec) && takesClusterIp(before)) {
+  if (needsClusterIp(spec) && needsClusterIp(before)) {
     spec.clusterIP ||= before.clusterIP
     if (!spec.clusterIPs?.length && before.clusterIPs?.length) spec.clusterIPs = before.clusterIPs
   }
-  if (choosesNodePorts(spec) && choosesNodePorts(before)) {
+  if (allocatesNodePorts(spec) && allocatesNodePorts(before)) {
     const known = new Map((before.ports ?? []).map(({ name = '', nodePort }) => [name, nodePort]))
     const used = nodePortsOf(spec)
     for (const port of spec.ports ?? []) {
@@ -50,7 +50,8 @@ function carryOver(spec: ServiceSpec, before: ServiceSpec): void {
       if (!port.nodePort && previous && !used.has(previous)) port.nodePort = previous
     }
   }
-  if (takesHealthPort(spec) && takesHealthPort(before)) spec.healthCheckNodePort ||= before.healthCheckNodePort
+  if (needsHealthCheckNodePort(spec) && needsHealthCheckNodePort(before))
+    spec.healthCheckNodePort ||= before.healthCheckNodePort
 }
 
 /** `clusterIP` and `clusterIPs` name the same address, so a client that changed only `clusterIP` meant both. */
@@ -71,8 +72,8 @@ function dropOfOldType(spec: ServiceSpec, before: ServiceSpec): void {
     for (const name of names) if (isEqualJson(spec[name] ?? null, before[name] ?? null)) delete spec[name]
   }
   const isBalanced = ({ type }: ServiceSpec) => type === 'LoadBalancer'
-  drop(takesClusterIp, 'clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy')
-  drop(takesHealthPort, 'healthCheckNodePort')
+  drop(needsClusterIp, 'clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy')
+  drop(needsHealthCheckNodePort, 'healthCheckNodePort')
   drop(isBalanced, 'allocateLoadBalancerNodePorts', 'loadBalancerClass')
   drop(isExternal, 'externalTrafficPolicy')
   if (!mayHaveNodePorts(before) || mayHaveNodePorts(spec)) return

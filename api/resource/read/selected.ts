@@ -1,5 +1,5 @@
 import type { Item } from '../cache/item.ts'
-import { prepareItems, shownItem } from '../conversion.ts'
+import { prepareItems, servedItem } from '../conversion.ts'
 import type { ResourceDefinition } from '../definition.ts'
 import { ItemFilter, type Selection } from '../selection/filter.ts'
 import type { Yielder } from '../yielder.ts'
@@ -7,7 +7,7 @@ import { type SeenEvent, seenThrough } from './watch.ts'
 
 /** Selectors are about objects as this version of their kind has them. */
 export function filterOf(query: Selection, definition: ResourceDefinition): ItemFilter {
-  return new ItemFilter(query, definition, definition.convertOutside && ((item) => shownItem(item, definition)))
+  return new ItemFilter(query, definition, definition.convertOutside && ((item) => servedItem(item, definition)))
 }
 
 /** Objects that are looked at in a row, and what that takes. */

@@ -4,7 +4,7 @@ import { containerAmounts } from './pod.ts'
 
 const isHugePages = (name: string) => name.startsWith('hugepages-')
 
-export const isOfWholePod = (name: string): boolean => name === 'cpu' || name === 'memory' || isHugePages(name)
+export const isPodLevelResource = (name: string): boolean => name === 'cpu' || name === 'memory' || isHugePages(name)
 
 /**
  * Of a pod that names resources for itself as a whole, what it leaves out follows from its containers'. This comes after admission,
@@ -18,14 +18,14 @@ export function completePodResources(spec: PodSpec): void {
     if (isHugePages(name) && requests[name] === undefined) limits[name] ??= total
   }
   for (const [name, total] of Object.entries(containerAmounts(spec, 'requests'))) {
-    if (isOfWholePod(name) && !isHugePages(name)) requests[name] ??= total
+    if (isPodLevelResource(name) && !isHugePages(name)) requests[name] ??= total
   }
-  for (const [name, limit] of Object.entries(limits)) if (isOfWholePod(name)) requests[name] ??= limit
+  for (const [name, limit] of Object.entries(limits)) if (isPodLevelResource(name)) requests[name] ??= limit
   const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? []), ...(spec.ephemeralContainers ?? [])]
   for (const [name, request] of Object.entries(requests)) {
     const total = together[name]
     const isLimited = containers.every(({ resources }) => resources?.limits?.[name] !== undefined)
-    if (!isOfWholePod(name) || total === undefined || !isLimited) continue
+    if (!isPodLevelResource(name) || total === undefined || !isLimited) continue
     limits[name] ??= compareQuantities(request, total) > 0 ? request : total
   }
   const named = Object.entries({ limits, requests }).filter(([, amounts]) => Object.keys(amounts).length > 0)

@@ -7,7 +7,7 @@ function isOfPods(name: string): boolean {
 }
 
 /** The pod as a whole says what it needs: its containers need not. */
-export function hasOwnResources({ spec }: Pod): boolean {
+export function hasPodLevelResources({ spec }: Pod): boolean {
   const { requests, limits } = spec?.resources ?? {}
   return Object.keys({ ...requests, ...limits }).some(isOfPods)
 }

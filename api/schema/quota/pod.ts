@@ -2,7 +2,7 @@ import type { ApiObject } from '../../object/object.ts'
 import type { Container, Pod, PodAffinityTerm, ScopedResourceSelectorRequirement } from '../generated/types/core-v1.ts'
 import { type Amounts, addTo, count, type Sum } from './amounts.ts'
 import { type Evaluator, selects } from './evaluator.ts'
-import { hasOwnResources, podLimits, podRequests } from './pod-resources.ts'
+import { hasPodLevelResources, podLimits, podRequests } from './pod-resources.ts'
 
 /** Resources whose requests count under their own name, under `requests.` and, of limits, under `limits.` */
 const computed = ['cpu', 'memory', 'ephemeral-storage']
@@ -44,7 +44,7 @@ export const podEvaluator: Evaluator = {
   isInScope: (scope, object) => isInScope(scope, asPod(object)),
   missing(limits, object) {
     const pod = asPod(object)
-    if (hasOwnResources(pod)) return ''
+    if (hasPodLevelResources(pod)) return ''
     const containers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])]
     const lacking = demanded
       .filter((name) => limits.includes(name))

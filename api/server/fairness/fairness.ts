@@ -13,7 +13,7 @@ import { RetryAfter } from './retry-after.ts'
 import { type AcquireSlice, LevelSeat } from './seat.ts'
 import type { ClassifiedRequest, FairTicket } from './ticket.ts'
 import { TimeSlicer } from './time-slicer.ts'
-import { costOf, isLong, objectsListed, seatsFor } from './work-estimate.ts'
+import { costOf, estimateListSize, isLong, seatsFor } from './work-estimate.ts'
 
 /** How long a request waits for its seat. Upstream: a quarter of the time that a request has. */
 const patienceMs = 15_000
@@ -71,7 +71,7 @@ export class Fairness {
     const { level, counts } = place
     const { info } = visitor
     const flow = place.flows.of(visitor.user, info)
-    const objects = objectsListed(info, () => this.#countOf(info))
+    const objects = estimateListSize(info, () => this.#countOf(info))
     const seats = level.isExempt ? 1 : seatsFor(objects, level.widest)
     const arrivedMs = this.#clock.monotonicMs()
     const { hash } = flow

@@ -5,7 +5,7 @@ import type { RequestInfo } from '../request/request-info.ts'
 const objectsPerSeat = 100
 
 /** The most objects that the response can contain. 0 if the request is not a list. */
-export function objectsListed({ verb, name, query }: RequestInfo, count: () => number): number {
+export function estimateListSize({ verb, name, query }: RequestInfo, count: () => number): number {
   const isInitial =
     verb === 'watch' && (!(Number(query.get('resourceVersion')) > 0) || isTrue(query, 'sendInitialEvents'))
   if ((verb !== 'list' && !isInitial) || name !== '') return 0

@@ -1,6 +1,6 @@
 import { encodeWatchFrame } from '../../codec/protobuf/protobuf.ts'
 import type { ApiObject } from '../../object/object.ts'
-import { convert, isShownAsItIs, shownItem } from '../../resource/conversion.ts'
+import { convert, needsNoConversion, servedItem } from '../../resource/conversion.ts'
 import type { ResourceDefinition } from '../../resource/definition.ts'
 import type { SeenEvent } from '../../resource/read/watch.ts'
 import { apiVersionOf } from '../../schema/resource.ts'
@@ -30,7 +30,7 @@ export function eventWriterFor(call: Call, definition: ResourceDefinition, nowMs
   const writer = objectWriter(definition, (object) => object, definition.kind, apiVersion)
   return sharing(
     `json ${apiVersion}`,
-    isShownAsItIs(definition) ? { ...writer, event: storedFrameOf(definition) } : writer,
+    needsNoConversion(definition) ? { ...writer, event: storedFrameOf(definition) } : writer,
   )
 }
 
@@ -59,7 +59,7 @@ function line(value: object): Buffer {
 const storedFrameOf =
   (definition: ResourceDefinition) =>
   ({ type, item }: SeenEvent): Buffer => {
-    const json = shownItem(item, definition).json()
+    const json = servedItem(item, definition).json()
     return Buffer.concat([Buffer.from(`{"type":"${type}","object":`), json, Buffer.from('}\n')])
   }
 
@@ -77,7 +77,7 @@ function objectWriter(
   return {
     contentType: 'application/json',
     nothing: jsonNothing,
-    event: ({ type, item }) => line({ type, object: view(convert(shownItem(item, definition).object, definition)) }),
+    event: ({ type, item }) => line({ type, object: view(convert(servedItem(item, definition).object, definition)) }),
     bookmark: (revision, isInitialEnd) =>
       line({ type: 'BOOKMARK', object: bookmarkObject(kind, apiVersion, revision, isInitialEnd) }),
     error: (status) => line({ type: 'ERROR', object: status }),
@@ -96,7 +96,7 @@ function tableWriter(call: Call, definition: ResourceDefinition, nowMs: () => nu
     contentType: 'application/json',
     nothing: jsonNothing,
     event: ({ type, item }) =>
-      line({ type, object: tableWith(convert(shownItem(item, definition).object, definition), item.revision) }),
+      line({ type, object: tableWith(convert(servedItem(item, definition).object, definition), item.revision) }),
     bookmark(revision, isInitialEnd) {
       const object = bookmarkObject(definition.kind, apiVersion, revision, isInitialEnd) as ApiObject
       return line({ type: 'BOOKMARK', object: tableWith(object, revision) })
@@ -116,7 +116,7 @@ function protobufWriter(
     contentType: 'application/vnd.kubernetes.protobuf;stream=watch',
     nothing: undefined,
     event: ({ type, item }) =>
-      encodeWatchFrame(type, { ...view(convert(shownItem(item, definition).object, definition)) }, schema),
+      encodeWatchFrame(type, { ...view(convert(servedItem(item, definition).object, definition)) }, schema),
     bookmark(revision, isInitialEnd) {
       const object = bookmarkObject(kind, apiVersionOf(group, version), revision, isInitialEnd)
       return encodeWatchFrame('BOOKMARK', object as Record<string, unknown>, schema)

@@ -2,7 +2,7 @@ import { printerFor, tableRow } from '../../codec/printer/table.ts'
 import { encodePart, envelopeAround } from '../../codec/protobuf/protobuf.ts'
 import { writeYaml } from '../../codec/yaml/write.ts'
 import type { ApiObject } from '../../object/object.ts'
-import { convert, isShownAsItIs, prepareItems, shownItem } from '../../resource/conversion.ts'
+import { convert, needsNoConversion, prepareItems, servedItem } from '../../resource/conversion.ts'
 import type { ResourceDefinition } from '../../resource/definition.ts'
 import type { ListResult } from '../../resource/read/list.ts'
 import { apiVersionOf, parseApiVersion } from '../../schema/resource.ts'
@@ -35,7 +35,7 @@ export async function listResponse(call: Call, definition: ResourceDefinition, f
   const { as, mediaType } = call.format
   if (definition.convertOutside) await prepareItems(found.items, definition)
   const isCustom = definition.since !== undefined
-  const result = isCustom ? { ...found, items: found.items.map((item) => shownItem(item, definition)) } : found
+  const result = isCustom ? { ...found, items: found.items.map((item) => servedItem(item, definition)) } : found
   const { revision, continue: next, remainingItemCount } = result
   const { group, version, kind, listKind = `${kind}List` } = definition
   const kinds = as
@@ -82,7 +82,7 @@ function jsonList(call: Call, definition: ResourceDefinition, { items }: ListRes
       computedItems((item) => partialMetadata(item.object)),
     )
   }
-  if (isShownAsItIs(definition)) return inJson(call, parts, definition.schema && wholeItems)
+  if (needsNoConversion(definition)) return inJson(call, parts, definition.schema && wholeItems)
   return inJson(
     call,
     parts,

@@ -5,7 +5,7 @@ import type { ApiError } from '../../object/api-error.ts'
 import type { ApiObject } from '../../object/object.ts'
 import { statusOf } from '../../object/status.ts'
 import type { Item } from '../../resource/cache/item.ts'
-import { convert, isShownAsItIs, prepareItems, shownItem } from '../../resource/conversion.ts'
+import { convert, needsNoConversion, prepareItems, servedItem } from '../../resource/conversion.ts'
 import type { ResourceDefinition } from '../../resource/definition.ts'
 import { parseApiVersion } from '../../schema/resource.ts'
 import { schemaFor } from '../../schema/schema.ts'
@@ -83,9 +83,9 @@ export async function itemResponse(
 ): Promise<Response> {
   const { format } = call
   if (definition.convertOutside) await prepareItems([found], definition)
-  const item = shownItem(found, definition)
+  const item = servedItem(found, definition)
   const isTold = call.info.auditContext?.logsResponse()
-  if (!format.as && format.mediaType === 'json' && isShownAsItIs(definition) && !isTold) {
+  if (!format.as && format.mediaType === 'json' && needsNoConversion(definition) && !isTold) {
     return bytesResponse(call, item.json(), 'json', code)
   }
   return objectResponse(call, presented(call, definition, item, format), code)

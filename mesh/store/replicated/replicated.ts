@@ -29,7 +29,7 @@ import { emptyBatch, recentIdOf, recordApplied } from '../view/batch.ts'
 import { View } from '../view/view.ts'
 import { History } from './history.ts'
 import { recentEvents } from './recent-events.ts'
-import { type KeptHistory, Retention, type RetentionOptions } from './retention.ts'
+import { type RetainedHistory, Retention, type RetentionOptions } from './retention.ts'
 import { TransactionHistory } from './transaction-history.ts'
 
 interface ReplicatedStoreOptions {
@@ -185,7 +185,7 @@ export class ReplicatedStore implements Store {
     return new TransactionHistory(this.#view, this.#options.log)
   }
 
-  kept(): Promise<KeptHistory> {
+  kept(): Promise<RetainedHistory> {
     return this.#retention.kept()
   }
 

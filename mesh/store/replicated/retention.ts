@@ -15,7 +15,7 @@ export interface RetentionOptions {
 }
 
 /** What a node has of the history, by class, and what it keeps at most. */
-export interface KeptHistory {
+export interface RetainedHistory {
   /** Cluster time of its oldest operation; null when there is none. */
   sinceMs: number | null
   durable: { bytes: number; maxBytes: number; maxAgeMs: number }
@@ -69,7 +69,7 @@ export class Retention {
   }
 
   /** A walk over all that is kept, in the view's thread. */
-  async kept(): Promise<KeptHistory> {
+  async kept(): Promise<RetainedHistory> {
     const { sinceMs, durable, transient } = await this.#view.kept()
     const { durableMs, durableBytes, transientMs } = this.#limits
     return {

@@ -1,6 +1,6 @@
 import type { Database, Statement } from 'bun:sqlite'
 import type { Revision } from '../store.ts'
-import { waitForOthers } from './database.ts'
+import { setBusyTimeout } from './database.ts'
 import { changeKinds } from './rows.ts'
 
 /** The position of a scan over the changes. Undefined at the start. */
@@ -142,11 +142,11 @@ export class ViewCompaction {
   /** Makes all writes durable. Call it before clearing the blocks that they came from. */
   sync(): void {
     // Image readers run in this thread, so waiting for them would deadlock. A partial checkpoint is enough.
-    waitForOthers(this.#database, false)
+    setBusyTimeout(this.#database, false)
     try {
       this.#database.query('PRAGMA wal_checkpoint(FULL)').all()
     } finally {
-      waitForOthers(this.#database, true)
+      setBusyTimeout(this.#database, true)
     }
   }
 

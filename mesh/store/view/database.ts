@@ -168,7 +168,7 @@ function rowToChange(row: unknown): ChangeRow | undefined {
 /** How long a thread waits for other users' locks on the file. */
 const lockPatienceMs = 60_000
 
-export function waitForOthers(database: Database, waits: boolean): void {
+export function setBusyTimeout(database: Database, waits: boolean): void {
   database.run(`PRAGMA busy_timeout=${waits ? lockPatienceMs : 0}`)
 }
 
@@ -176,7 +176,7 @@ function open(file: string): Database {
   const database = new Database(file, { create: true })
   try {
     // A running snapshot or an operator's sqlite3 session must not make the store fail.
-    waitForOthers(database, true)
+    setBusyTimeout(database, true)
     database.run('PRAGMA journal_mode=WAL')
     // NORMAL syncs at checkpoints only: enough for the file to stay well formed after a power cut.
     database.run('PRAGMA synchronous=NORMAL')

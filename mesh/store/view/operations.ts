@@ -1,7 +1,7 @@
 import type { Database } from 'bun:sqlite'
 import type { Revision } from '../store.ts'
 import { newestChanges, type RevisionRange } from './newest-changes.ts'
-import { changeKinds, type KeptBytes, type KeyRange, type OperationPosition } from './rows.ts'
+import { changeKinds, type KeyRange, type OperationPosition, type RetainedBytes } from './rows.ts'
 
 const durable = changeKinds.indexOf('durable')
 const place = 'revision, time AS timeMs, block'
@@ -52,11 +52,11 @@ export class ViewOperations {
   }
 
   /** Scans all blocks. `sinceMs` is the time of the oldest block that is not compacted. */
-  kept(): KeptBytes & { sinceMs: number | null } {
+  kept(): RetainedBytes & { sinceMs: number | null } {
     const sql =
       `SELECT total(size*(kind=${durable})) AS durable, total(size*(kind<>${durable})) AS transient, min(time) AS sinceMs ` +
       'FROM blocks WHERE revision>(SELECT compacted FROM position)'
-    return this.#database.query(sql).get() as KeptBytes & { sinceMs: number | null }
+    return this.#database.query(sql).get() as RetainedBytes & { sinceMs: number | null }
   }
 
   /** The one with this revision, transient ones too as long as they are kept. */

@@ -89,7 +89,7 @@ export interface OperationPosition {
 }
 
 /** The total bytes of retained transactions in each class. */
-export type KeptBytes = Record<'durable' | 'transient', number>
+export type RetainedBytes = Record<'durable' | 'transient', number>
 
 /**
  * Entries sent from the view's thread. Their values share one buffer, because postMessage copies each object

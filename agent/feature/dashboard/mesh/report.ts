@@ -2,7 +2,7 @@ import { hostAddresses } from '../../../cluster/own-addresses.ts'
 import { nodeSilent } from '../../../cluster/warnings.ts'
 import type { RunningNode } from '../../../framework/feature.ts'
 import type { NamedLink, NodeWarning, QuorumStatus } from '../../../framework/status.ts'
-import { networkWaysCall } from '../../../network/rpc.ts'
+import { networkTransportsCall } from '../../../network/rpc.ts'
 
 export const heartbeatMs = 500
 
@@ -23,7 +23,7 @@ export interface NodeReport {
 
 export async function ownReport(running: RunningNode): Promise<NodeReport> {
   const status = await running.status()
-  const ways = (await running.admin.call(networkWaysCall)) ?? []
+  const ways = (await running.admin.call(networkTransportsCall)) ?? []
   // The network's probes go all the time; a busy link has no need to ping, so its own round trip may be old.
   const probed = new Map(ways.map((way) => [way.node, way]))
   const unready = status.parts

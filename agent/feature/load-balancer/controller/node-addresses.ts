@@ -6,7 +6,7 @@ import { isDeleting } from '../../../control/object/meta.ts'
 import { isAddressed } from '../../../network/ownership/announcement-plan.ts'
 import {
   hasPortClaims,
-  mayHaveNodes,
+  mayUseNodeAddresses,
   serviceOwner,
   statusAddresses,
   waitingReasons,
@@ -32,7 +32,7 @@ export const isConcerned = (service: Service): boolean =>
  * A new Service gets an address once it has all its ports there. One that is running keeps an address while it has any.
  */
 export function outcomeAtNodes(service: Service, owners: PortOwners): Outcome {
-  if (service.spec?.type !== 'LoadBalancer' || !mayHaveNodes(service)) return { addresses: [] }
+  if (service.spec?.type !== 'LoadBalancer' || !mayUseNodeAddresses(service)) return { addresses: [] }
   const waiting = (reason: string, message: string): Outcome => ({
     addresses: [],
     verdict: { status: 'False', reason, message },
@@ -74,7 +74,7 @@ export function nodeAddressController(
       const owners = portOwners(informers, (service) => !isOfOthers(service))
       const outcomeOf = (service: Service): Outcome | undefined => {
         if (!isOfOthers(service))
-          return mayHaveNodes(service) || isAddressed(service) ? outcomeAtNodes(service, owners) : undefined
+          return mayUseNodeAddresses(service) || isAddressed(service) ? outcomeAtNodes(service, owners) : undefined
         // MetalLB finds the addresses that Services had of its pools, and leaves them.
         return isAddressed(service) ? { addresses: statusAddresses(service) } : undefined
       }

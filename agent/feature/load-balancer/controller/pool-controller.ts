@@ -16,7 +16,7 @@ import { nameOf, namespaceOf, uidOf } from '../../../control/object/meta.ts'
 import type { Family } from '../../../network/address/address.ts'
 import { isAddressed, type Plan, planData, planName, readPlan } from '../../../network/ownership/announcement-plan.ts'
 import { apiAddressesOf } from '../../../network/ownership/api-address.ts'
-import { mayHaveNodes } from '../../../network/ownership/claims.ts'
+import { mayUseNodeAddresses } from '../../../network/ownership/claims.ts'
 import { reportOf } from '../../../network/ownership/node-report.ts'
 import { planOf } from './advertisement.ts'
 import { type Allocation, allocate, familyOfText } from './allocation.ts'
@@ -54,7 +54,7 @@ export function poolController({ informers, clock }: ControlContext): Controller
       const outcomeOfAny = (service: Service) => {
         const allocation = allocations.get(service)
         if (allocation) return outcomeOf(service, allocation, unheard)
-        const isOurs = mayHavePool(service) || mayHaveNodes(service) || isAddressed(service)
+        const isOurs = mayHavePool(service) || mayUseNodeAddresses(service) || isAddressed(service)
         return isOurs ? outcomeAtNodes(service, owners) : undefined
       }
       await writeServiceStatuses(services, outcomeOfAny, owners, writer, clock.nowMs()).catch(note)
@@ -96,7 +96,8 @@ function decide(informers: Informers, services: Service[], nodes: Node[]) {
   const ofApi = apiAddressesOf(informers.of(configmaps).get(apiAddressKey)?.data).map(
     ({ host }) => [host, 'the API'] as const,
   )
-  const asksForNode = (service: Service) => mayHaveNodes(service) && ofNodes.has(service.spec?.loadBalancerIP ?? '')
+  const asksForNode = (service: Service) =>
+    mayUseNodeAddresses(service) && ofNodes.has(service.spec?.loadBalancerIP ?? '')
   const allocations = allocate({
     services: usable.length === 0 ? [] : services.filter((service) => mayHavePool(service) && !asksForNode(service)),
     pools: usable,

@@ -1,7 +1,7 @@
 /** Runs the expressions by which classes and claims choose devices. */
 import type { Device, DeviceAttribute } from '../../generated/types/resource-v1.ts'
 import { deviceScope } from '../estimate/device.ts'
-import { quantity, version } from '../library/measure.ts'
+import { quantity, version } from '../library/quantity-semver.ts'
 import { compileCel } from '../run/program.ts'
 import { CelError, EntryMap, typeOf, type Value } from '../value/value.ts'
 

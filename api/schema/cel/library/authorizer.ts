@@ -4,7 +4,7 @@ import type { UserInfo } from '../../../object/user.ts'
 import { dnsLabel, dnsSubdomain } from '../../validation/rule/format.ts'
 import { CelError, Opaque, type Value } from '../value/value.ts'
 
-export interface Authorize {
+export interface CelAuthorizer {
   authorize(question: Attributes): { allowed: boolean; reason: string }
 }
 
@@ -13,10 +13,10 @@ export type CheckedResource = Pick<Attributes, 'group' | 'resource' | 'subresour
 /** All that was said of a question so far: of whom, of which group, resource and so on. */
 class Check extends Opaque {
   readonly type: string
-  readonly judge: Authorize
+  readonly judge: CelAuthorizer
   readonly question: Attributes
 
-  constructor(type: string, judge: Authorize, question: Attributes) {
+  constructor(type: string, judge: CelAuthorizer, question: Attributes) {
     super()
     this.type = `kubernetes.authorization.${type}`
     this.judge = judge
@@ -51,12 +51,12 @@ class Decision extends Opaque {
 const nothing = { group: '', version: '*', resource: '', subresource: '', namespace: '', name: '', path: '' }
 
 /** The variable `authorizer`. */
-export function authorizerOf(judge: Authorize, user: UserInfo): Value {
+export function authorizerOf(judge: CelAuthorizer, user: UserInfo): Value {
   return new Check('Authorizer', judge, { ...nothing, user, verb: '', isResource: true })
 }
 
 /** The variable `authorizer.requestResource`. */
-export function requestResourceOf(judge: Authorize, user: UserInfo, resource: CheckedResource): Value {
+export function requestResourceOf(judge: CelAuthorizer, user: UserInfo, resource: CheckedResource): Value {
   return new Check('ResourceCheck', judge, { ...nothing, ...resource, user, verb: '', isResource: true })
 }
 

@@ -2,7 +2,7 @@
 import { takeSteps } from '../value/budget.ts'
 import { toText } from '../value/convert.ts'
 import { doubleFromText, doubleText, scientificText } from '../value/number.ts'
-import { CelError, Dictionary, Duration, List, Timestamp, typeOf, Uint, type Value } from '../value/value.ts'
+import { CelError, CelMap, Duration, List, Timestamp, typeOf, Uint, type Value } from '../value/value.ts'
 
 const kinds = 'strings, bools, bytes, ints, doubles, maps, lists, types, durations, and timestamps'
 
@@ -129,13 +129,13 @@ function plain(value: Value): string {
     takeSteps(value.size)
     return `[${[...value].map(quoted).join(', ')}]`
   }
-  if (value instanceof Dictionary && value.type === 'map') return mapText(value)
+  if (value instanceof CelMap && value.type === 'map') return mapText(value)
   const text = toText(value)
   if (typeof text === 'string') return text
   throw given(`string clause can only be used on ${kinds}`, value)
 }
 
-function mapText(map: Dictionary): string {
+function mapText(map: CelMap): string {
   takeSteps(map.size)
   const entries = [...map.keys()].map((key): [string, string] => {
     if (typeof key === 'number') throw new FormatError('no formatting function for map key of type double')

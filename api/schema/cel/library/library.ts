@@ -5,7 +5,7 @@ import { conversions } from '../value/convert.ts'
 import { timePart, timeParts } from '../value/time.ts'
 import {
   CelError,
-  Dictionary,
+  CelMap,
   Duration,
   type EntryMap,
   List,
@@ -19,8 +19,8 @@ import {
 import { addressFunctions } from './address.ts'
 import { authorizerFunctions } from './authorizer.ts'
 import { listFunctions } from './list.ts'
-import { measureFunctions } from './measure.ts'
 import { formatFunctions } from './named-format.ts'
+import { quantityAndSemverFunctions } from './quantity-semver.ts'
 import { textFunctions } from './text.ts'
 import { urlFunctions } from './url.ts'
 
@@ -32,7 +32,7 @@ const ordered = (isRight: (order: number) => boolean) => (a: Value, b: Value) =>
 function size(value: Value): Value {
   if (typeof value === 'string') return BigInt(lengthOf(value))
   if (value instanceof Uint8Array) return BigInt(value.length)
-  return value instanceof List || value instanceof Dictionary ? BigInt(value.size) : noSuchOverload
+  return value instanceof List || value instanceof CelMap ? BigInt(value.size) : noSuchOverload
 }
 
 /** Go's zero is the year 1. */
@@ -40,7 +40,7 @@ const firstNanos = -62_135_596_800_000_000_000n
 
 function isZero(value: Value): boolean {
   if (value === null || value === false || value === '') return true
-  if (value instanceof List || value instanceof Dictionary) return value.size === 0
+  if (value instanceof List || value instanceof CelMap) return value.size === 0
   if (value instanceof Uint8Array) return value.length === 0
   if (value instanceof Timestamp) return value.nanos === firstNanos
   return value instanceof Duration ? value.nanos === 0n : isEqual(value, 0n)
@@ -49,9 +49,7 @@ function isZero(value: Value): boolean {
 /** Into the map that a macro makes; nobody else has it. */
 function insert(map: EntryMap, ...[key, value]: Value[]): Value {
   const entries =
-    value === undefined
-      ? [...(key as Dictionary).keys()].map((one) => [one, (key as Dictionary).get(one)!])
-      : [[key, value]]
+    value === undefined ? [...(key as CelMap).keys()].map((one) => [one, (key as CelMap).get(one)!]) : [[key, value]]
   for (const [one, its] of entries) {
     if (map.get(one!) !== undefined) return new CelError(`insert failed: key ${String(one)} already exists`)
     const wrong = map.set(one!, its!)
@@ -86,7 +84,7 @@ const library = {
   ...textFunctions,
   ...listFunctions,
   ...addressFunctions,
-  ...measureFunctions,
+  ...quantityAndSemverFunctions,
   ...urlFunctions,
   ...formatFunctions,
   ...authorizerFunctions,

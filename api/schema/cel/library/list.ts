@@ -4,7 +4,7 @@ import { takeSteps } from '../value/budget.ts'
 import { compare, isEqual } from '../value/compare.ts'
 import {
   CelError,
-  Dictionary,
+  CelMap,
   Duration,
   ItemList,
   List,
@@ -23,7 +23,7 @@ function itemsOf(list: List): Value[] {
 }
 
 export function isIn(item: Value, list: Value): Value {
-  if (list instanceof Dictionary) {
+  if (list instanceof CelMap) {
     const found = list.get(item)
     return found instanceof CelError ? found : found !== undefined
   }

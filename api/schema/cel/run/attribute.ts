@@ -1,6 +1,6 @@
 /** Ways into a value: `a.b[0].?c`. Upstream: interpreter/attributes.go of cel-go, whose costs these are. */
 import { isNumber } from '../value/compare.ts'
-import { CelError, Dictionary, List, none, Optional, Uint, type Value } from '../value/value.ts'
+import { CelError, CelMap, List, none, Optional, Uint, type Value } from '../value/value.ts'
 import type { Frame, Run } from './frame.ts'
 
 export interface Qualifier {
@@ -66,7 +66,7 @@ function missing(value: Value, key: Value): CelError {
 
 /** Undefined: it is not there. */
 function lookUp(value: Value, key: Value): Value | undefined {
-  if (value instanceof Dictionary) return value.get(key)
+  if (value instanceof CelMap) return value.get(key)
   if (!(value instanceof List)) return undefined
   if (!isNumber(key)) return new CelError(`unsupported index type '${typeof key}' in list`)
   const index = Number(key instanceof Uint ? key.value : key)

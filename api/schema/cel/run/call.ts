@@ -4,17 +4,7 @@ import { implementationOf } from '../library/library.ts'
 import { compilePattern } from '../pattern.ts'
 import type { CelType } from '../type.ts'
 import { isEqual } from '../value/compare.ts'
-import {
-  CelError,
-  Dictionary,
-  ItemList,
-  List,
-  noSuchOverload,
-  Optional,
-  typeOf,
-  Uint,
-  type Value,
-} from '../value/value.ts'
+import { CelError, CelMap, ItemList, List, noSuchOverload, Optional, typeOf, Uint, type Value } from '../value/value.ts'
 import type { Attribute } from './attribute.ts'
 import { type CallCost, costOfCall } from './cost.ts'
 import type { Run } from './frame.ts'
@@ -90,7 +80,7 @@ const isNamed = ({ kind }: CelType) => kind !== 'dyn' && kind !== 'param'
 function isOf(value: Value, { kind, name }: CelType): boolean {
   if (kind === 'dyn' || kind === 'param') return true
   if (kind === 'list') return value instanceof List
-  return kind === 'map' ? value instanceof Dictionary : typeOf(value) === name
+  return kind === 'map' ? value instanceof CelMap : typeOf(value) === name
 }
 
 function plainCall(call: (...args: Value[]) => Value, runs: Run[], cost: CallCost | undefined): Run {

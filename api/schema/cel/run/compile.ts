@@ -4,7 +4,7 @@
  */
 import { type CheckedTree, isTypeName } from '../checker.ts'
 import type { Fold, Node } from '../node.ts'
-import { CelError, Dictionary, EntryMap, ItemList, List, Optional, TypeName, Uint, type Value } from '../value/value.ts'
+import { CelError, CelMap, EntryMap, ItemList, List, Optional, TypeName, Uint, type Value } from '../value/value.ts'
 import { type Attribute, attributeRun, presence, resolver, withStep } from './attribute.ts'
 import { callRun, type Plan } from './call.ts'
 import { costs } from './cost.ts'
@@ -175,7 +175,7 @@ class Compiler {
       const { locals } = frame
       const over = range(frame)
       if (over instanceof CelError) return over
-      if (!(over instanceof List || over instanceof Dictionary)) return new CelError('expected iterable type')
+      if (!(over instanceof List || over instanceof CelMap)) return new CelError('expected iterable type')
       locals[total] = undefined
       let index = 0n
       for (const item of over instanceof List ? over : over.keys()) {

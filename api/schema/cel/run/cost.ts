@@ -3,7 +3,7 @@
  * pkg/cel/library/cost.go of k8s.io/apiserver.
  */
 import { NamedFormat } from '../library/named-format.ts'
-import { Dictionary, List, lengthOf, Opaque, Optional, type Value } from '../value/value.ts'
+import { CelMap, List, lengthOf, Opaque, Optional, type Value } from '../value/value.ts'
 
 export type CallCost = (args: Value[], result: Value) => number
 
@@ -12,7 +12,7 @@ export const costs = { select: 1, list: 10, map: 30, struct: 40 }
 /** Of what has one: texts, lists, maps. */
 export function sizeOf(value: Value): number {
   if (typeof value === 'string') return lengthOf(value)
-  if (value instanceof List || value instanceof Dictionary) return value.size
+  if (value instanceof List || value instanceof CelMap) return value.size
   if (value instanceof Uint8Array) return value.length
   if (value instanceof Opaque) return value.size
   return value instanceof Optional && value.value !== undefined ? sizeOf(value.value) : 1
@@ -28,7 +28,7 @@ function walkAll(value: Value): number {
   if (value instanceof Uint8Array) return Math.floor(value.length * 0.1)
   let sum = 0
   if (value instanceof List) for (const item of value) sum += walkAll(item)
-  else if (value instanceof Dictionary) for (const key of value.keys()) sum += walkAll(key) + walkAll(value.get(key)!)
+  else if (value instanceof CelMap) for (const key of value.keys()) sum += walkAll(key) + walkAll(value.get(key)!)
   else sum = 1
   return sum
 }

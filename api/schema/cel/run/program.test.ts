@@ -5,7 +5,7 @@ import { toText } from '../value/convert.ts'
 import { jsonValue } from '../value/json.ts'
 import {
   CelError,
-  Dictionary,
+  CelMap,
   Duration,
   List,
   Opaque,
@@ -37,7 +37,7 @@ function show(value: Value): string {
   if (value instanceof Uint8Array) return `b${Buffer.from(value).toString('hex')}`
   if (value instanceof Uint) return `${value.value}u`
   if (value instanceof List) return `[${[...value].map(show).join()}]`
-  if (value instanceof Dictionary) {
+  if (value instanceof CelMap) {
     const entries = [...value.keys()].map((key) => `${show(key)}:${show(value.get(key)!)}`)
     return `{${entries.sort().join()}}`
   }

@@ -2,7 +2,7 @@
 import { takeCharacters, takeSteps } from './budget.ts'
 import {
   CelError,
-  Dictionary,
+  CelMap,
   Duration,
   List,
   noSuchOverload,
@@ -22,7 +22,7 @@ export function isEqual(a: Value, b: Value): boolean {
   if (typeof a === 'boolean' || a === null) return a === b
   if (isNumber(a)) return isNumber(b) && compareNumbers(a, b) === 0
   if (a instanceof List) return b instanceof List && isEqualList(a, b)
-  if (a instanceof Dictionary) return b instanceof Dictionary && isEqualMap(a, b)
+  if (a instanceof CelMap) return b instanceof CelMap && isEqualMap(a, b)
   if (a instanceof Uint8Array) return b instanceof Uint8Array && Buffer.compare(a, b) === 0
   if (a instanceof Timestamp) return b instanceof Timestamp && a.nanos === b.nanos
   if (a instanceof Duration) return b instanceof Duration && a.nanos === b.nanos
@@ -41,7 +41,7 @@ function isEqualList(a: List, b: List): boolean {
   return true
 }
 
-function isEqualMap(a: Dictionary, b: Dictionary): boolean {
+function isEqualMap(a: CelMap, b: CelMap): boolean {
   if (a.size !== b.size || a.isHiddenEqual?.(b) === false) return false
   takeSteps(a.size)
   for (const key of a.keys()) {

@@ -1,7 +1,7 @@
 /** Plain JSON as expressions see it, read only as far as they look. */
 import { LongNumber } from '../../../object/long-number.ts'
 import { takeSteps } from './budget.ts'
-import { Dictionary, List, type Value } from './value.ts'
+import { CelMap, List, type Value } from './value.ts'
 
 type Read = (raw: unknown) => Value
 
@@ -33,7 +33,7 @@ export class JsonList extends List {
   }
 }
 
-export class JsonMap extends Dictionary {
+export class JsonMap extends CelMap {
   private readonly raw: Readonly<Record<string, unknown>>
   private readonly read: Read
 

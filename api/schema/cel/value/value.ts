@@ -13,7 +13,7 @@ export type Value =
   | Timestamp
   | Duration
   | List
-  | Dictionary
+  | CelMap
   | Optional
   | TypeName
   | Opaque
@@ -96,7 +96,7 @@ export class ItemList extends List {
   }
 }
 
-export abstract class Dictionary {
+export abstract class CelMap {
   /** An object of a named type says which. */
   readonly type: string = 'map'
   abstract readonly size: number
@@ -104,10 +104,10 @@ export abstract class Dictionary {
   abstract get(key: Value): Value | undefined
   abstract keys(): Iterable<Value>
   /** Of what its keys do not show. */
-  isHiddenEqual?(other: Dictionary): boolean
+  isHiddenEqual?(other: CelMap): boolean
 }
 
-export class EntryMap extends Dictionary {
+export class EntryMap extends CelMap {
   readonly entries = new Map<string, [key: Value, value: Value]>()
   override readonly type: string
 
@@ -191,7 +191,7 @@ export function typeOf(value: Value): string {
   }
   if (value === null) return 'null_type'
   if (value instanceof List) return 'list'
-  if (value instanceof Dictionary || value instanceof Opaque) return value.type
+  if (value instanceof CelMap || value instanceof Opaque) return value.type
   if (value instanceof Uint8Array) return 'bytes'
   if (value instanceof Uint) return 'uint'
   if (value instanceof Timestamp) return 'google.protobuf.Timestamp'

@@ -24,7 +24,11 @@ interface Controlled {
 }
 
 /** Of a selector that may be left out. True when it can be read: else it is not said what it does not select. */
-export function validateReadable(selector: LabelSelector | undefined, path: string, errors: FieldErrors): boolean {
+export function validateOptionalSelector(
+  selector: LabelSelector | undefined,
+  path: string,
+  errors: FieldErrors,
+): boolean {
   const known = errors.causes.length
   if (selector) validateSelector(selector, path, errors)
   return errors.causes.length === known
@@ -45,7 +49,7 @@ export function refuseEmpty(selector: LabelSelector | undefined, owner: string, 
 export function validateControlled(spec: Controlled, owner: string, detail: string, errors: FieldErrors): boolean {
   const { selector, template = {} } = spec
   if (!selector) errors.required('spec.selector')
-  const isReadable = validateReadable(selector, 'spec.selector', errors)
+  const isReadable = validateOptionalSelector(selector, 'spec.selector', errors)
   refuseEmpty(selector, owner, errors)
   if (isReadable) validateSelected(selector, template, errors)
   else errors.invalid('spec.selector', selector, detail)
@@ -53,7 +57,7 @@ export function validateControlled(spec: Controlled, owner: string, detail: stri
 }
 
 /** A template whose pods are restarted for ever. */
-export function validateRestartedTemplate(template: PodTemplateSpec, kind: string, errors: FieldErrors): void {
+export function validateAlwaysRestartTemplate(template: PodTemplateSpec, kind: string, errors: FieldErrors): void {
   validatePodTemplate(template, 'spec.template', errors)
   forbidActiveDeadline(template, kind, errors)
 }

@@ -3,10 +3,10 @@ import type { FieldErrors } from '../rule/field-error.ts'
 import {
   amountOf,
   refuseEmpty,
+  validateAlwaysRestartTemplate,
   validateAtMost100Percent,
   validateIntOrPercent,
-  validateReadable,
-  validateRestartedTemplate,
+  validateOptionalSelector,
   validateSelected,
 } from './controlled.ts'
 
@@ -16,9 +16,9 @@ export function validateDaemonSet({ spec }: apps.DaemonSet, errors: FieldErrors)
     return
   }
   const { selector, template = {} } = spec
-  if (validateReadable(selector, 'spec.selector', errors)) validateSelected(selector, template, errors)
+  if (validateOptionalSelector(selector, 'spec.selector', errors)) validateSelected(selector, template, errors)
   refuseEmpty(selector, 'daemonset', errors)
-  validateRestartedTemplate(template, 'DaemonSet', errors)
+  validateAlwaysRestartTemplate(template, 'DaemonSet', errors)
   errors.nonNegative('spec.minReadySeconds', spec.minReadySeconds)
   validateStrategy(spec.updateStrategy ?? {}, errors)
   errors.nonNegative('spec.revisionHistoryLimit', spec.revisionHistoryLimit)

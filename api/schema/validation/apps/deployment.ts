@@ -2,10 +2,10 @@ import type * as apps from '../../generated/types/apps-v1.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 import {
   amountOf,
+  validateAlwaysRestartTemplate,
   validateAtMost100Percent,
   validateControlled,
   validateIntOrPercent,
-  validateRestartedTemplate,
 } from './controlled.ts'
 
 export function validateDeployment({ spec }: apps.Deployment, errors: FieldErrors): void {
@@ -15,7 +15,7 @@ export function validateDeployment({ spec }: apps.Deployment, errors: FieldError
   }
   errors.nonNegative('spec.replicas', spec.replicas)
   if (validateControlled(spec, 'deployment', 'invalid label selector', errors)) {
-    validateRestartedTemplate(spec.template ?? {}, 'ReplicaSet', errors)
+    validateAlwaysRestartTemplate(spec.template ?? {}, 'ReplicaSet', errors)
   }
   validateStrategy(spec.strategy ?? {}, errors)
   errors.nonNegative('spec.minReadySeconds', spec.minReadySeconds)

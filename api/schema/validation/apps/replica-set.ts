@@ -1,6 +1,6 @@
 import type * as apps from '../../generated/types/apps-v1.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
-import { validateControlled, validateRestartedTemplate } from './controlled.ts'
+import { validateAlwaysRestartTemplate, validateControlled } from './controlled.ts'
 
 export function validateReplicaSet({ spec }: apps.ReplicaSet, errors: FieldErrors): void {
   if (!spec) {
@@ -11,6 +11,6 @@ export function validateReplicaSet({ spec }: apps.ReplicaSet, errors: FieldError
   errors.nonNegative('spec.minReadySeconds', spec.minReadySeconds)
   // That it is called a deployment is upstream's.
   if (validateControlled(spec, 'deployment', 'invalid label selector', errors)) {
-    validateRestartedTemplate(spec.template ?? {}, 'ReplicaSet', errors)
+    validateAlwaysRestartTemplate(spec.template ?? {}, 'ReplicaSet', errors)
   }
 }

@@ -3,7 +3,7 @@ import { copyJson, isEqualJson } from '../../../object/json-value.ts'
 import type * as batch from '../../generated/types/batch-v1.ts'
 import type { Container, PodSpec } from '../../generated/types/core-v1.ts'
 import type { LabelSelector } from '../../generated/types/meta-v1.ts'
-import { selects, validateReadable, validateSelected } from '../apps/controlled.ts'
+import { selects, validateOptionalSelector, validateSelected } from '../apps/controlled.ts'
 import { validatePodTemplate } from '../pod/pod.ts'
 import { FieldErrors } from '../rule/field-error.ts'
 import { dnsLabel, dnsSubdomain } from '../rule/format.ts'
@@ -20,7 +20,7 @@ export function validateJob(job: batch.Job, errors: FieldErrors): void {
   if (spec.selector && !spec.manualSelector) validateGenerated(job, spec.selector, errors)
   validateJobSpec(spec, 'spec', errors)
   if (!spec.selector) errors.required('spec.selector')
-  if (validateReadable(spec.selector, 'spec.selector', errors)) {
+  if (validateOptionalSelector(spec.selector, 'spec.selector', errors)) {
     validateSelected(spec.selector, spec.template ?? {}, errors)
   }
   if (spec.completionMode !== 'Indexed' || !spec.completions || spec.completions < 0) return
@@ -46,7 +46,7 @@ function validateGenerated({ metadata, spec }: batch.Job, selector: LabelSelecto
     if (labels[key] === undefined) errors.required(`${path}[${key}]`, `must be '${value}'`)
     else if (labels[key] !== value) errors.invalid(`${path}[${key}]`, labels[key], `must be '${value}'`)
   }
-  if (validateReadable(selector, '', new FieldErrors()) && !selects(selector, expected)) {
+  if (validateOptionalSelector(selector, '', new FieldErrors()) && !selects(selector, expected)) {
     errors.invalid('spec.selector', selector, '`selector` not auto-generated')
   }
 }

@@ -1,5 +1,5 @@
 import type { ReplicationController } from '../../generated/types/core-v1.ts'
-import { selects, validateRestartedTemplate } from '../apps/controlled.ts'
+import { selects, validateAlwaysRestartTemplate } from '../apps/controlled.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 
 /** Its selector is plain labels, and may change. Upstream: ValidateReplicationControllerSpec. */
@@ -15,5 +15,5 @@ export function validateReplicationController({ spec }: ReplicationController, e
   if (!selects({ matchLabels: spec.selector }, labels)) {
     errors.invalid('spec.template.metadata.labels', labels, '`selector` does not match template `labels`')
   }
-  validateRestartedTemplate(spec.template, 'ReplicationController', errors)
+  validateAlwaysRestartTemplate(spec.template, 'ReplicationController', errors)
 }

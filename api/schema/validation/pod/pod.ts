@@ -12,10 +12,10 @@ import {
 } from './container.ts'
 import { validateNetwork } from './network.ts'
 import { validatePodResources, validateResources } from './resources.ts'
-import { validateAffinity, validateSpreading, validateTolerations } from './scheduling.ts'
+import { validateAffinity, validateTolerations, validateTopologySpread } from './scheduling.ts'
 import { validatePodSecurity } from './security.ts'
 import { validateVolumes } from './volume.ts'
-import { validateHostProcesses, validateSystem } from './windows.ts'
+import { validateHostProcesses, validatePodOs } from './windows.ts'
 
 const maxInt32 = 2_147_483_647
 
@@ -85,7 +85,7 @@ function validatePodSpec(spec: core.PodSpec, path: string, podName: string | und
   }
   if (spec.overhead) validateResources({ limits: spec.overhead }, `${path}.overhead`, errors)
   validateHostProcesses(spec, path, errors)
-  if (spec.os) validateSystem(spec, spec.os, path, errors)
+  if (spec.os) validatePodOs(spec, spec.os, path, errors)
 }
 
 function validateClaims(claims: core.PodResourceClaim[], path: string, errors: FieldErrors): ReadonlySet<string> {
@@ -133,7 +133,7 @@ function validatePlace(spec: core.PodSpec, path: string, errors: FieldErrors): v
   if (nodeSelector) validateLabels(nodeSelector, `${path}.nodeSelector`, errors)
   if (affinity) validateAffinity(affinity, `${path}.affinity`, errors)
   if (tolerations) validateTolerations(tolerations, `${path}.tolerations`, errors)
-  if (spreading) validateSpreading(spreading, `${path}.topologySpreadConstraints`, errors)
+  if (spreading) validateTopologySpread(spreading, `${path}.topologySpreadConstraints`, errors)
   if (!gates) return
   const seen = new Set<string>()
   for (const [i, { name }] of gates.entries()) {

@@ -148,7 +148,7 @@ function validateLabelKeys(
 const actions = ['DoNotSchedule', 'ScheduleAnyway']
 const inclusions = ['Honor', 'Ignore']
 
-export function validateSpreading(
+export function validateTopologySpread(
   constraints: core.TopologySpreadConstraint[],
   path: string,
   errors: FieldErrors,

@@ -116,7 +116,7 @@ const notOfWindowsContainers = [
   'runAsGroup',
 ]
 
-export function validateSystem(spec: core.PodSpec, { name }: core.PodOS, path: string, errors: FieldErrors): void {
+export function validatePodOs(spec: core.PodSpec, { name }: core.PodOS, path: string, errors: FieldErrors): void {
   if (!name) errors.required(`${path}.os.name`)
   else if (name === 'linux') {
     const refuse = (context: core.SecurityContext | core.PodSecurityContext | undefined, at: string) => {

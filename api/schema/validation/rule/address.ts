@@ -211,7 +211,7 @@ export function endpointAddress(text: string): string[] {
 }
 
 /** The address or name by which a load balancer or an ingress is reached. */
-export function validateReached(
+export function validateEndpointIp(
   ip: string | undefined,
   hostname: string | undefined,
   at: string,

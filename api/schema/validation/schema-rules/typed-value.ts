@@ -4,7 +4,7 @@ import { isEqual } from '../../cel/value/compare.ts'
 import { conversions, toText } from '../../cel/value/convert.ts'
 import { JsonList, JsonMap, jsonValue } from '../../cel/value/json.ts'
 import { timestampFromText } from '../../cel/value/time.ts'
-import { CelError, Dictionary, ItemList, List, Opaque, type Value } from '../../cel/value/value.ts'
+import { CelError, CelMap, ItemList, List, Opaque, type Value } from '../../cel/value/value.ts'
 import { writtenName } from '../structural/cel-type.ts'
 import { isEmbedded, isIntOrString, isPreserving, itemsOf, type JsonSchema, valuesOf } from '../structural/schema.ts'
 
@@ -111,7 +111,7 @@ function objectReader(schema: JsonSchema, isResource: boolean): Read {
 }
 
 /** Only the fields that its schema names can be seen. */
-class TypedObject extends Dictionary {
+class TypedObject extends CelMap {
   private readonly raw: Record<string, unknown>
   private readonly fields: ReadonlyMap<string, Field>
 
@@ -132,7 +132,7 @@ class TypedObject extends Dictionary {
     return found === undefined || found === null ? undefined : field.read(found)
   }
 
-  override isHiddenEqual(other: Dictionary): boolean {
+  override isHiddenEqual(other: CelMap): boolean {
     if (!(other instanceof TypedObject)) return true
     const shown = new Set(Array.from(this.fields.values(), ({ name }) => name))
     return Object.entries(this.raw).every(
@@ -155,7 +155,7 @@ function listReader(schema: JsonSchema): Read {
   if (type !== 'map') return plain
   const names = (schema['x-kubernetes-list-map-keys'] ?? []).map((name) => writtenName(name) ?? name)
   const keyOf = (item: Value) =>
-    item instanceof Dictionary ? names.map((name) => shown(item.get(name) ?? null)).join('\n') : ''
+    item instanceof CelMap ? names.map((name) => shown(item.get(name) ?? null)).join('\n') : ''
   return (raw) => new KeyedList(plain(raw), keyOf)
 }
 

@@ -1,6 +1,6 @@
 import { formatAddress } from '../address/address.ts'
+import type { Frontend } from '../address/frontend.ts'
 import { type Flow, ipProtocols } from '../netlink/conntrack.ts'
-import type { Frontend } from './frontend.ts'
 
 /**
  * Returns a test for the UDP flows that must be removed from connection tracking. A flow lasts as long as its client

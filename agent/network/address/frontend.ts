@@ -1,4 +1,4 @@
-import type { Family } from '../address/address.ts'
+import type { Family } from './address.ts'
 
 export type Protocol = 'tcp' | 'udp' | 'sctp'
 

@@ -134,7 +134,7 @@ interface Measure {
   compareTo(other: Measure): bigint
 }
 
-export const measureFunctions: Record<string, (...args: never[]) => Value> = {
+export const quantityAndSemverFunctions: Record<string, (...args: never[]) => Value> = {
   quantity,
   isQuantity: (text: string) => parseQuantity(text) !== undefined,
   sign: (one: Quantity) => (one.nanos < 0n ? -1n : one.nanos > 0n ? 1n : 0n),
