@@ -19,7 +19,7 @@ import { declaredProgram } from './program.ts'
 import { type SelectedSubcommand, selectSubcommand, usedInput } from './subcommands.ts'
 import { commandTable } from './table.ts'
 
-/** What the command line touches of the process; tests give their own. */
+/** The process's output streams and environment. Tests pass their own. */
 export interface Terminal {
   out(text: string): void
   err(text: string): void

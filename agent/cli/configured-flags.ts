@@ -23,7 +23,7 @@ export async function applyConfiguration(
     throw new CommandError(`skein ${command.path} reads no configuration file: leave out --config`, usageStatus)
   }
   const isGiven = (name: string) => command.getOptionValueSource(name) === 'cli'
-  // A broken file must not stand between an administrator and a running node.
+  // A broken configuration file must not lock an administrator out of a running node.
   if (config === undefined && isGiven('dataDir') && configured.length === 0) return
   if (config === undefined && ![configDirectory(), ownUnit, packagedUnit].some(existsSync)) return
   // Loaded late: most of a short command's time would go to YAML and the checks of a node's flags.

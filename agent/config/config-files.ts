@@ -19,7 +19,7 @@ export function readConfig(file: string, keys: SettingKeys, isRequired: boolean)
   return [...(exists ? [file] : []), ...dropIns].flatMap((each) => parseConfig(each, readConfigText(each), keys))
 }
 
-/** What the entries come to: the last value of a key counts, `key+` adds to a list, and an empty list means the default. */
+/** Merges entries: the last value of a key wins, `key+` appends to a list, and an empty list means the default. */
 export function mergeEntries(entries: readonly ConfigEntry[]): Settings {
   const settings: Settings = new Map()
   for (const { key, appends, value } of entries) {
@@ -31,8 +31,8 @@ export function mergeEntries(entries: readonly ConfigEntry[]): Settings {
 }
 
 /**
- * A complaint about a flag, such as `--listen 6443: expected ...`, with the file and line that set the value. Undefined when
- * none of the flags that the message names comes from these entries.
+ * Prefixes an error about a flag, such as `--listen 6443: expected ...`, with the file and line that set the value.
+ * Returns undefined if none of the flags in the message comes from these entries.
  */
 export function locateComplaint(message: string, entries: readonly ConfigEntry[]): string | undefined {
   for (const [, key] of message.matchAll(/--([a-z][a-z0-9-]*)/g)) {
@@ -58,7 +58,7 @@ function dropInsOf(file: string): string[] {
   return names.sort().map((name) => join(directory, name))
 }
 
-/** Running on defaults would be the wrong answer to a file that is only misnamed, or whose link leads to a missing disk. */
+/** Refuses to run on defaults if the file is only misnamed, or is a link to a disk that is not mounted. */
 function refuseMisnamed(file: string): void {
   if (process.getuid!() === 0 && lstatSync(file, { throwIfNoEntry: false })?.isSymbolicLink()) {
     throw new ConfigError(`${file} is a link to a file that does not exist`)

@@ -12,7 +12,7 @@ export interface ConfigText {
   isGuessed: boolean
 }
 
-/** Throws ConfigError for what is not a small text file. */
+/** Throws ConfigError unless the file is a small text file. */
 export function readConfigText(file: string): ConfigText {
   const stat = statSync(file)
   if (stat.isDirectory()) throw new ConfigError(`${file} is a directory: name a YAML file`)

@@ -12,7 +12,7 @@ export function defaultConfigFile(env: Environment = process.env): string {
   return join(configDirectory(env), 'config.yaml')
 }
 
-/** Then this process has nothing to do with the machine's systemd service. */
+/** Whether SKEIN_CONFIG_DIRECTORY names another directory. The machine's systemd unit is ignored then. */
 export function hasOwnConfigDirectory(): boolean {
   return configDirectory() !== configDirectory({})
 }

@@ -29,7 +29,7 @@ export interface PlannedChange {
   changes: SettingChange[]
 }
 
-/** What edits of the main file come to. Throws ConfigError where a drop-in would override one of them. */
+/** The effect of edits to the main file. Throws ConfigError if a drop-in would override one of them. */
 export function planChange({ file, entries, before, edits: wanted }: ChangeRequest): PlannedChange {
   const main = entries.filter((entry) => entry.file === file)
   const dropIns = entries.filter((entry) => entry.file !== file)

@@ -24,7 +24,7 @@ export function flagsOf(settings: Settings, keys: SettingKeys): Record<string, S
   return Object.fromEntries([...settings].map(([key, value]) => [keys.get(key)!.attributeName(), value]))
 }
 
-/** The reverse of `flagsOf`. Flags that are no settings are left out. */
+/** The reverse of `flagsOf`. Flags that are not settings are left out. */
 export function settingsOf(flags: object, keys: SettingKeys): Settings {
   const settings: Settings = new Map()
   for (const [key, option] of keys) {

@@ -51,6 +51,7 @@ export function startControl(options: ControlOptions): Control {
   const stopping = new AbortController()
   const starting = startLoops(options, log, stopping.signal)
   const ready = starting.then(({ started }) => started)
+  // Avoids an unhandled rejection. A caller of `ready` still gets the error.
   ready.catch(() => {})
   return {
     ready: () => ready,
@@ -94,6 +95,7 @@ async function startLoops(options: ControlOptions, log: Logger, signal: AbortSig
     }
   }
   const started = Promise.all(loops.map(start)).then(() => {})
+  // The error is logged above, and a caller that awaits `started` gets it too.
   started.catch(() => {})
   return {
     started,

@@ -112,6 +112,7 @@ export class RunningFeatures implements RunningNode {
    */
   async stop(): Promise<void> {
     this.#isStopped = true
+    // `start` reports the error of a failed start.
     await Promise.race([this.#starting.catch(() => {}), Bun.sleep(startPatienceMs)])
     for (const { readiness: name, stop } of this.#running.splice(0).reverse()) {
       if (stop === undefined) continue

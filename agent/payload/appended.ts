@@ -2,21 +2,21 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { packedToken } from './packed-token.ts'
 
 /**
- * The archive stands at the end of the executable, after what Bun compiled, and is followed by this trailer: its size
- * (8 bytes, little-endian) and a mark. Bun would embed it too, but maps what it embeds into memory, where 26 MB count
- * as ours while we unpack; like this it is read piece by piece.
+ * The archive is appended to the compiled executable, followed by this trailer: its size (8 bytes, little-endian) and a
+ * magic string. Bun could embed it, but maps embedded files into memory, which would add 26 MB to the resident size
+ * during unpacking. An appended archive is read in pieces.
  */
 const trailerBytes = 16
 const mark = Buffer.from('SKEINPL1')
 
-/** Where an archive lies in a file. */
+/** The position of an archive in a file. */
 export interface ArchiveLocation {
   path: string
   offsetBytes: number
   sizeBytes: number
 }
 
-/** What follows an archive of `sizeBytes`. */
+/** The trailer for an archive of `sizeBytes`. */
 export function writeTrailer(sizeBytes: number): Uint8Array {
   const trailer = Buffer.alloc(trailerBytes)
   trailer.writeBigUInt64LE(BigInt(sizeBytes), 0)
@@ -24,7 +24,10 @@ export function writeTrailer(sizeBytes: number): Uint8Array {
   return trailer
 }
 
-/** Finds the archive at the end of `path`, before a packed join token. Throws when there is none: then the file was cut off. */
+/**
+ * Finds the archive at the end of `path`, before any packed join token. Throws if it is missing, as in a truncated
+ * file.
+ */
 export function findAppended(path: string): ArchiveLocation {
   const packedBytes = packedToken(path)?.sizeBytes ?? 0
   const fd = openSync(path, 'r')

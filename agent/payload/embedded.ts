@@ -2,9 +2,9 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ArchiveLocation } from './appended.ts'
 
-/** The packed runtime that this program carries. */
+/** The compressed container runtime that is embedded in this executable. */
 export interface EmbeddedPayload {
-  /** Where the archive (tar, zstd) lies. Throws when it is not where it should be. */
+  /** Finds the archive (tar with zstd). Throws if it is missing. */
   locate(): ArchiveLocation
   /** SHA-256 of the manifest, which names the hash of every file. */
   checksum: string
@@ -13,9 +13,9 @@ export interface EmbeddedPayload {
 }
 
 /**
- * Run from source: what `scripts/build` (or `bun scripts/payload/main.ts`) last left in dist/. In a compiled executable
- * this module is replaced at build time by one that finds the archive at the executable's end
- * (scripts/executable/embed.ts). Undefined when there is none (SKEIN_PAYLOAD=none, or never built).
+ * When run from source, returns what `scripts/build` (or `bun scripts/payload/main.ts`) last wrote to dist/. The build
+ * replaces this module with one that finds the archive at the executable's end (scripts/executable/embed.ts). Undefined
+ * if there is no payload (SKEIN_PAYLOAD=none, or never built).
  */
 export function embeddedPayload(): EmbeddedPayload | undefined {
   const base = join(import.meta.dir, '../../dist', `payload-linux-${process.arch}`)

@@ -14,16 +14,16 @@ export interface PayloadPackage {
   name: string
   /** With Debian's revision, e.g. `1.7.24~ds1-6+deb13u1`. */
   version: string
-  /** Debian's name of the release that it is for, e.g. `trixie`; its security updates count as a part of it. */
+  /** The Debian release, such as `trixie`. Its security updates have the same name here. */
   suite: string
   architecture: string
-  /** Of the package file, as apt verified it. */
+  /** The hash of the package file, as apt verified it. */
   sha256: string
 }
 
 /**
- * What the payload is made of. It is the first file of the archive (`manifest.json`), and its SHA-256 is the
- * payload's checksum: it names the hash of every other file, so it stands for all of them.
+ * The contents of the payload. This is the archive's first file, `manifest.json`. It lists the hash of every other
+ * file, so its own SHA-256 serves as the checksum of the whole payload.
  */
 export interface PayloadManifest {
   format: 1
@@ -34,7 +34,7 @@ export interface PayloadManifest {
 
 export const manifestPath = 'manifest.json'
 
-/** Reads a manifest; undefined when the text is none of ours (damaged, or of a format this build does not know). */
+/** Returns undefined if the manifest is damaged or has an unknown format. */
 export function parseManifest(text: string): PayloadManifest | undefined {
   try {
     const manifest = JSON.parse(text) as PayloadManifest

@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 
-/** A token that was packed into a copy of the executable comes last in the file: the text, its length (2 bytes), a mark. */
+/** A packed join token is at the very end of the executable: the text, its length (2 bytes), and this magic string. */
 const mark = Buffer.from('SKEINTK1')
 const tailBytes = mark.byteLength + 2
 

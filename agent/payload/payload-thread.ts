@@ -3,7 +3,7 @@ import { startThread } from '../../mesh/thread/thread.ts'
 import { type Payload, PayloadError, payloadIn } from './payload.ts'
 import type { ThreadResult } from './thread-result.ts'
 
-/** As `openPayload`, on a thread of its own: a node goes on with its start meanwhile. Rejects with the signal's reason. */
+/** Runs `openPayload` in a worker thread, so that the node's start continues. Rejects with the signal's reason. */
 export function openPayloadInThread(directory: string, log: Logger, signal: AbortSignal): Promise<Payload> {
   const thread = startThread('agent/payload/open.worker.ts')
   const opened = new Promise<Payload>((resolve, reject) => {

@@ -7,7 +7,7 @@ import type { PayloadManifest } from './manifest.ts'
 import { openPrivateDirectory } from './private-directory.ts'
 import { unpackArchive, verifyCopy } from './unpack.ts'
 
-/** Why the runtime cannot be had. The message says what to do. */
+/** The container runtime is not available. The message says what to do. */
 export class PayloadError extends Error {
   constructor(
     readonly code: 'missing' | 'disk-full' | 'damaged',
@@ -22,12 +22,12 @@ export class PayloadError extends Error {
 export interface Payload {
   manifest: PayloadManifest
   /**
-   * Absolute path of a file (`bin/containerd`) or folder (`cni`, `lib`) of the payload. It goes through the link
-   * `current`, and stays valid when a later version replaces this one: shims that outlive an upgrade call runc by it.
-   * Throws when the payload has no such file.
+   * The absolute path of a file (`bin/containerd`) or folder (`cni`, `lib`) of the payload. It goes through the link
+   * `current`, so it stays valid after an upgrade: shims that outlive the upgrade call runc by this path. Throws if the
+   * payload has no such file.
    */
   path(name: string): string
-  /** What this opening had to do. */
+  /** What `openPayload` had to do. */
   action: 'unpacked' | 'replaced-damaged' | 'none'
 }
 
@@ -35,7 +35,7 @@ export interface PayloadOptions {
   /** A directory for the payload alone, made with mode 0700 where missing. */
   directory: string
   log: Logger
-  /** For tests; by default what this program carries. */
+  /** For tests. The default is the embedded payload. */
   source?: EmbeddedPayload | undefined
 }
 
@@ -45,7 +45,7 @@ export const pauseArguments = ['-P'] as const
 const copyName = /^[0-9a-f]{16}$/
 const temporaryName = /^\.(?:unpack|old|link)-(\d+)$/
 
-/** Removes what crashed processes left half done; that of living ones stays. */
+/** Removes the temporary files of processes that no longer exist. */
 async function removeLeftovers(directory: string): Promise<void> {
   for (const name of readdirSync(directory)) {
     const pid = temporaryName.exec(name)?.[1]
@@ -71,7 +71,7 @@ function checkSpace(directory: string, source: EmbeddedPayload): void {
   if (freeBytes < source.unpackedBytes) throw diskFull(directory, source, `${Math.floor(freeBytes / 1e6)} MB free`)
 }
 
-/** Throws PayloadError where the runtime is still to be unpacked and the disk has no room for it. */
+/** Throws PayloadError if the runtime is not unpacked yet and the disk has no room for it. */
 export function assertPayloadFits(directory: string): void {
   const source = embeddedPayload()
   if (source === undefined || existsSync(join(directory, copyNameOf(source)))) return
@@ -81,7 +81,7 @@ export function assertPayloadFits(directory: string): void {
 
 const copyNameOf = ({ checksum }: EmbeddedPayload): string => checksum.slice(0, 16)
 
-/** False where a folder that is not empty has the new name, or nothing has the old one: another process was quicker. */
+/** Returns false if another process was faster: the target is not empty, or the source is gone. */
 function tryRename(from: string, to: string): boolean {
   try {
     renameSync(from, to)
@@ -92,7 +92,7 @@ function tryRename(from: string, to: string): boolean {
   }
 }
 
-/** Unpacks beside the copies in use and puts the result in place in one step; a failure leaves them as they were. */
+/** Unpacks into a temporary folder and renames it into place. A failure leaves the existing copies unchanged. */
 async function install(directory: string, copy: string, source: EmbeddedPayload): Promise<PayloadManifest> {
   const fresh = join(directory, `.unpack-${process.pid}`)
   const old = join(directory, `.old-${process.pid}`)
@@ -130,9 +130,9 @@ function pointCurrentAt(directory: string, name: string): void {
 }
 
 /**
- * Makes the payload usable in `directory`: verifies the copy that is there, unpacks where it is missing, damaged or
- * of another build, and removes other copies (programs that run from them go on). Rejects with PayloadError or
- * PrivateDirectoryError; then the last good copy is still in place. Several processes may do so at once.
+ * Makes the payload usable in `directory`. Verifies the existing copy, unpacks a new one if it is missing, damaged or
+ * from another build, and removes other copies (programs that run from them keep running). Rejects with PayloadError or
+ * PrivateDirectoryError, and leaves the last good copy in place then. Safe for concurrent processes.
  */
 export async function openPayload(options: PayloadOptions): Promise<Payload> {
   const { directory, log } = options

@@ -1,7 +1,7 @@
 import { chmodSync, lstatSync, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-/** What is wrong with a directory that only this process's user may touch. The message names the way out. */
+/** A directory that only this process's user should control is unsafe. The message says what to do. */
 export class PrivateDirectoryError extends Error {
   constructor(
     readonly code: 'not-a-directory' | 'foreign-owner' | 'writable-by-others',
@@ -21,7 +21,7 @@ function refuseForeign(path: string, uid: number): void {
   )
 }
 
-/** Who may write to the folder above can put another directory in the place of ours, but where it is sticky, as /tmp. */
+/** Anyone who can write to the parent can replace the directory, unless the parent is sticky like /tmp. */
 function refuseOpenParent(parent: string, directory: string): void {
   const { mode } = statSync(parent)
   if ((mode & 0o002) === 0 || (mode & 0o1000) !== 0) return
@@ -32,9 +32,9 @@ function refuseOpenParent(parent: string, directory: string): void {
 }
 
 /**
- * Makes `directory` (mode 0700) where it is missing and checks it where it exists: it must be a real directory, it
- * and everything in it must belong to this process's user, and nobody else may write to it. What is read or executed
- * from it can then have been put there by nobody else.
+ * Creates `directory` with mode 0700, or checks an existing one: it must be a real directory that nobody else can write
+ * to, and it and all its contents must belong to this process's user. No other user can then have planted a file that
+ * is read or executed from it.
  */
 export function openPrivateDirectory(directory: string): void {
   const parent = dirname(directory)

@@ -3,12 +3,12 @@ import { dirname, join } from 'node:path'
 import { OwnDirectory } from '../../mesh/removal/own-directory.ts'
 import { unpackArchive } from './unpack.ts'
 
-/** An archive within the payload: a node that serves no route neither unpacks HAProxy nor reads it file by file. */
+/** A nested archive in the payload, so that a node without routes neither unpacks HAProxy nor verifies its files. */
 export const proxyArchive = 'proxy.tar.zst'
 
 /**
- * Unpacks HAProxy into `directory`, in place of what was there, and gives the command that runs it. It brings every
- * library with it, the C library and its loader too, and so needs nothing of the machine.
+ * Unpacks HAProxy into `directory`, replacing its contents, and returns the command that runs it. HAProxy comes with
+ * all its libraries, including the C library and the loader, so it needs nothing from the host.
  */
 export async function unpackProxy(payload: { path(name: string): string }, directory: string): Promise<string[]> {
   const path = payload.path(proxyArchive)

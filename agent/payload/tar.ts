@@ -1,4 +1,4 @@
-/** The little of the ustar format that the payload needs: regular files with short names, nothing else. */
+/** The subset of the ustar format that the payload needs: regular files with short names. */
 
 const blockBytes = 512
 
@@ -10,7 +10,7 @@ export interface TarEntry {
   sizeBytes: number
 }
 
-/** A piece of an archive in order: a file's head, followed by its content in pieces of any size. */
+/** One item of a streamed archive: a file's header, or a chunk of that file's content. */
 export type TarPiece = { kind: 'entry'; entry: TarEntry } | { kind: 'data'; bytes: Uint8Array }
 
 function octal(value: number, width: number): string {
@@ -34,7 +34,7 @@ function header(entry: TarEntry): Uint8Array {
   return block
 }
 
-/** Makes an archive that depends on nothing but its arguments: no times, no owners, the order as given. */
+/** Creates a reproducible archive: without times and owners, and in the given order. */
 export function writeTar(files: readonly { path: string; mode: number; content: Uint8Array }[]): Uint8Array {
   const parts: Uint8Array[] = []
   for (const { path, mode, content } of files) {

@@ -10,7 +10,7 @@ import { readTar, type TarEntry, type TarPiece } from './tar.ts'
 
 const readBytes = 256 * 1024
 
-/** How much goes by between two collections: what a stream leaves behind is outside of the heap that triggers them. */
+/** Bytes between forced garbage collections. Stream buffers are outside the heap, so they do not trigger one. */
 const collectBytes = 4 * 1024 * 1024
 
 async function* archivePieces({ path, offsetBytes, sizeBytes }: ArchiveLocation): AsyncGenerator<Uint8Array> {
@@ -36,7 +36,7 @@ function openArchive(archive: ArchiveLocation): AsyncGenerator<TarPiece> {
   return readTar(decoder)
 }
 
-/** What the archive says of itself; only its beginning is read. Rejects where it is damaged. */
+/** Reads the manifest from the beginning of the archive. Rejects if it is damaged. */
 export async function readManifest(archive: ArchiveLocation): Promise<PayloadManifest> {
   const parts: Uint8Array[] = []
   for await (const piece of openArchive(archive)) {
@@ -57,9 +57,9 @@ export interface FileFacts {
 }
 
 /**
- * Unpacks the archive into `directory` (which must exist) as a stream, and says by path what it wrote. Rejects with the
- * file system's error (ENOSPC) or with an error that says how the archive is damaged. Nothing is synced to disk: every
- * start verifies all files, so that what a power cut spoils is unpacked again.
+ * Unpacks the archive into `directory`, which must exist, and returns what it wrote by path. Rejects with a file system
+ * error (ENOSPC), or if the archive is damaged. Nothing is synced to disk: every start verifies all files, and unpacks
+ * again after a power cut has damaged them.
  */
 export async function unpackArchive(archive: ArchiveLocation, directory: string): Promise<Map<string, FileFacts>> {
   const written = new Map<string, FileFacts>()
@@ -103,7 +103,7 @@ export async function unpackArchive(archive: ArchiveLocation, directory: string)
   }
 }
 
-/** What became of an unpacked copy. */
+/** The result of verifying an unpacked copy. */
 export type Verdict =
   | { state: 'good'; manifest: PayloadManifest }
   | { state: 'absent' }
@@ -127,8 +127,8 @@ async function hashFile(path: string): Promise<FileFacts> {
 }
 
 /**
- * Compares every byte of an unpacked copy with what the checksum stands for (about 60 ms for 95 MB).
- * @param written what was just unpacked, which is not read again
+ * Verifies every file of an unpacked copy against the checksum (about 60 ms for 95 MB). Files in `written` were just
+ * unpacked and are not read again.
  */
 export async function verifyCopy(
   directory: string,

@@ -90,8 +90,9 @@ export class NodeWorker implements Worker {
   async start(): Promise<void> {
     const { options, parts, runtime, registration, serviceInformer } = this.#given
     const { signal } = this.#stopping
-    // Beside the rest: a pod that comes before it is there makes the runtime fetch it from us by itself.
+    // Loaded in the background. If a pod starts first, the runtime pulls the image from this agent.
     const pauseLoaded = loadPauseImage(runtime)
+    // It may reject before it is awaited below, where the error fails the start.
     pauseLoaded.catch(() => {})
     if (options.shutdownGrace) {
       const { GracefulShutdown } = await import('./shutdown/graceful-shutdown.ts')

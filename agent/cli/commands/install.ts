@@ -54,8 +54,8 @@ export const command: CommandModule<InstallFlags> = {
     command.option('--unset <key...>', 'remove settings from the configuration file, such as snapshots')
   },
   /**
-   * The flags are those of `skein start`, and are merged into the configuration file. Everything is checked before that file is
-   * written, and the unit loses its own flags only afterwards, so an interrupted run can simply be repeated.
+   * The flags are those of `skein start`, and are merged into the configuration file. Everything is checked before that
+   * file is written, and the unit loses its own flags only afterwards, so an interrupted run can be repeated.
    */
   async run(flags, _args, context) {
     if (process.getuid!() !== 0) throw new CommandError('skein install writes a systemd unit: run it as root')
@@ -101,7 +101,7 @@ export const command: CommandModule<InstallFlags> = {
     }
     // The configuration and the unit are readable by everybody.
     if (tokenText !== undefined && entry === 'joins') await writePrivateFile(directory.joinToken, `${tokenText}\n`)
-    // The earlier release knows no --config: put back in this one's place, it fails instead of running without the settings.
+    // Earlier releases have no --config. After a downgrade the node then fails instead of running without its settings.
     const namesFile = file !== defaultConfigFile() || plan.entries.some(({ key }) => !firstStartKeys.includes(key))
     if (plan.edits.size > 0 || (namesFile && !existsSync(file))) await write()
     await recordMember(directory.root, file, log)
@@ -127,7 +127,7 @@ export const command: CommandModule<InstallFlags> = {
   },
 }
 
-/** The unit's flags, then those of this command, then its `--unset`. Never a token. */
+/** Merges the unit's flags, this command's flags and its `--unset`, in that order. Leaves out the join token. */
 function wantedEdits(flags: InstallFlags, unit: UnitSettings | undefined): Map<string, SettingValue | undefined> {
   const given = withAbsolutePaths(settingsOf(flags, settingKeys), process.cwd())
   const edits = new Map<string, SettingValue | undefined>([...(unit?.settings ?? []), ...given])
@@ -157,7 +157,7 @@ function assertDropInAgrees(
   )
 }
 
-/** What the node will do when it starts. Throws what would stop it. */
+/** Whether the node will resume, join or create a cluster. Throws any error that would stop its start. */
 async function checkedEntry(options: NodeOptions, givenToken: string | undefined): Promise<Entry> {
   const entry = await plannedEntry(options)
   const assignment =
@@ -182,7 +182,7 @@ async function checkedEntry(options: NodeOptions, givenToken: string | undefined
 
 async function recordMember(dataDirectory: string, configFile: string, log: Logger): Promise<void> {
   const directory = dataDirectoryAt(dataDirectory)
-  // A damaged place is the node's to report, and no reason to refuse other settings.
+  // The node reports a damaged assignment when it starts. It is no reason to refuse other settings.
   const assignment = isMember(directory) ? await readAssignment(directory.assignment).catch(() => undefined) : undefined
   const options = { dataDirectory, configFile, join: { replace: false } }
   if (assignment !== undefined) await recordEntry({ options, directory, assignment, log })

@@ -22,7 +22,7 @@ export const command: CommandModule<RunningNodeFlags> = {
   },
 }
 
-/** One line a node. */
+/** A table with one row for each node. */
 export function waysText(ways: NodeTransport[]): string {
   if (ways.length === 0) return 'there is no other node'
   const rows = ways.map(({ node, way, via, isWorking, pods, roundTripMs, loss }) => [

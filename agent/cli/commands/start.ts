@@ -64,7 +64,7 @@ export const command: CommandModule<NodeFlags> = {
   },
 }
 
-/** The flags over the configuration files. Throws where the start would create a cluster by mistake. */
+/** Merges the flags over the configuration files. Throws if the start would create a cluster by mistake. */
 async function startOptions(flags: NodeFlags, context: CommandContext): Promise<NodeOptions> {
   const { file, entries, settings } = readConfiguration(context.configFile, undefined)
   const options = checkedOptions(entries, settingsOf(flags, settingKeys), context.isTerminal)
@@ -81,7 +81,7 @@ async function startOptions(flags: NodeFlags, context: CommandContext): Promise<
   return options
 }
 
-/** A node that is no member any more is not to be started again and again. */
+/** A removed node exits with a status that tells systemd not to restart it. */
 function failure(error: unknown): unknown {
   return error instanceof NodeRemovedError ? new CommandError(error.message, permanentFailure) : error
 }

@@ -6,7 +6,7 @@ import { componentFailed, componentStarting } from '../../framework/warnings.ts'
 import type { Upkeep } from '../../node/status/upkeep.ts'
 import type { PullStatus } from '../../worker/image/images.ts'
 
-/** A node's status for people. */
+/** Formats a node's status as text. */
 export function statusText(status: NodeStatus): string {
   const { node, cluster, ready, version, pid, parts, quorum, upkeep, links = [], pulls = [] } = status
   const who = node === '' ? 'this node is in no cluster yet, and' : `node ${node} of cluster ${cluster}`
@@ -89,7 +89,7 @@ function pullText({ progress, sinceMs }: PullStatus): string {
   return [far, `since ${new Date(sinceMs).toISOString()}`].filter(Boolean).join(', ')
 }
 
-/** Its counters are in the JSON form, and at /metrics. */
+/** Leaves out the link's counters, which are in the JSON output and at /metrics. */
 function linkText({ way, via, rttMs, sinceMs, lastError }: NamedLink): string {
   const parts: string[] = []
   if (way !== undefined) parts.push(via === undefined ? way : `${way} ${via}`)

@@ -4,7 +4,7 @@ import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-dire
 import { type NodeStatus, readStatus } from '../../framework/status.ts'
 import { statusText, unacknowledgedFailures } from './status-text.ts'
 
-/** Between two looks of `--watch`: a status can only be asked for. */
+/** The polling interval of `--watch`. The status socket has no change events. */
 const watchPauseMs = 500
 
 interface StatusFlags {
@@ -39,7 +39,9 @@ export const command: CommandModule<StatusFlags> = {
     command.option('--node <name>', 'with --acknowledge or --unacknowledge: only the warnings that this node reports')
     command.option('--list-codes', 'list the code of every warning')
   },
-  /** Exit status 0 when all parts are ready, else 1. With `--strict` the node must also be healthy and have a quorum. */
+  /**
+   * Exit status 0 when all components are ready, else 1. With `--strict` the node must also be healthy and have quorum.
+   */
   async run(flags, _args, context) {
     if (await actOnWarnings(flags, context)) return 0
     if (flags.strict && flags.watch)
@@ -85,7 +87,7 @@ function isHealthy(status: NodeStatus): boolean {
   return unacknowledgedFailures(status) === 0 && quorum !== undefined && (quorum.hasQuorum ?? quorum.leader !== null)
 }
 
-/** One line a change while it is watched. */
+/** With `--watch`, each status is printed on one line. */
 function jsonText(status: NodeStatus, { watch }: StatusFlags): string {
   return JSON.stringify(status, undefined, watch ? undefined : 2)
 }

@@ -48,7 +48,7 @@ export const command: CommandModule<NodeFlags & { state?: boolean; data?: boolea
       throw new CommandError('--data removes all that --state does, and more: give one of them', usageStatus)
     const configuration = readConfiguration(context.configFile, unitSettings(), context.configFile !== undefined)
     const { entries, settings, unit } = configuration
-    // Without a directory named, it is the configured node.
+    // Without `--data-dir`, the configured node is uninstalled.
     const isConfigured =
       flags.dataDir === undefined || isSameDirectory(resolve(flags.dataDir), dataDirectoryOf(settings))
     const given = new Map([...(isConfigured ? (unit?.settings ?? []) : []), ...settingsOf(flags, settingKeys)])
@@ -73,8 +73,8 @@ export const command: CommandModule<NodeFlags & { state?: boolean; data?: boolea
 }
 
 /**
- * The configuration file stays for a restore or the next install. It takes the flags of the unit that is about to be removed, and
- * loses what was meant for the node's first start only. Gives lines for the user.
+ * Keeps the configuration file for a restore or the next install. Moves the flags of the unit, which is about to be
+ * removed, into the file, and drops the settings that were only for the first start. Returns lines for the user.
  */
 async function keepSettings({ file, entries, settings, unit }: Configuration): Promise<string[]> {
   // A drop-in stays, and so do its flags.

@@ -26,13 +26,13 @@ export const command: CommandModule<VersionFlags> = {
 
 interface Part {
   name: string
-  /** As its distributor writes it, so that it can be compared with a security notice. */
+  /** The distribution's version string, for comparison with security advisories. */
   version: string
   /** e.g. `Debian trixie`. */
   from: string
 }
 
-/** Loads what it needs by itself: `skein version` alone does not pay for it. */
+/** Imports its modules lazily, so that a plain `skein version` stays fast. */
 async function readParts(): Promise<Part[]> {
   const [{ embeddedPayload }, { readManifest }] = await Promise.all([
     import('../../payload/embedded.ts'),

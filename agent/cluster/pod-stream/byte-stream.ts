@@ -40,6 +40,7 @@ export async function drainFor(
   take: (chunk: Uint8Array) => Promise<void>,
 ): Promise<void> {
   const reader = source.getReader()
+  // Cancelling fails only if the source has already failed, which the read below reports.
   const cancel = () => void reader.cancel().catch(() => {})
   tunnel.on('close', cancel)
   try {
@@ -78,6 +79,7 @@ export async function joinToTunnel(bytes: ByteStream, tunnel: Tunnel, reader: Fr
         })
       }
     } catch (error) {
+      // The connection may be gone already. The tunnel's error is the one to report.
       await writer.abort(error).catch(() => {})
       throw error
     }

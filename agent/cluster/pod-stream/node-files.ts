@@ -47,6 +47,7 @@ function fileStream(fd: number): ReadableStream<Uint8Array> {
   const { size } = statSync(pathOf(fd))
   const reader = Bun.file(pathOf(fd)).slice(0, size).stream().getReader()
   const close = async () => {
+    // Nothing more is read, and the descriptor must be closed even if the stream has failed.
     await reader.cancel().catch(() => {})
     closeSync(fd)
   }

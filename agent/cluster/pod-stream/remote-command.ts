@@ -10,6 +10,7 @@ export function remoteCommand(tunnel: Tunnel, reader: FrameReader, streams: Comm
   const output = new CommandOutput(streams.stdout)
   const errors = new CommandOutput(streams.stderr)
   const exit = Promise.withResolvers<{ exitCode: number }>()
+  // Avoids an unhandled rejection. A caller that awaits `exit` still gets the error.
   exit.promise.catch(() => {})
   const take = async ({ kind, content }: Frame): Promise<boolean> => {
     if (kind === kinds.stdout) await output.push(content)

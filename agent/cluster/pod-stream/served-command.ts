@@ -23,6 +23,7 @@ export async function serveCommand(session: ExecSession, tunnel: Tunnel, reader:
     isOver = true
   }
   tunnel.on('close', gone)
+  // It may reject before it is awaited below, where the error is sent to the client.
   exit.catch(() => {})
   void takeInput(session, tunnel, reader)
   try {

@@ -7,19 +7,19 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { auditEventsLost } from './warnings.ts'
 
-/** Room for the log on each node, in kube-apiserver's words: --audit-log-maxsize and so on. */
+/** The limits of each node's audit log: --audit-log-maxsize and the related flags of kube-apiserver. */
 export interface AuditRetention {
-  /** Of one file. */
+  /** The size at which a file is rotated. */
   maxBytes: number
-  /** Beside the one that is written; 0: all are kept. */
+  /** The number of rotated files to keep. 0 keeps all. */
   maxBackups: number
-  /** 0: for as long as there is room. */
+  /** 0 sets no age limit. */
   maxAgeDays: number
 }
 
 const current = 'audit.log'
 const lookAgainMs = 5000
-/** Between two writes, each of which costs more than the lines in it: what comes meanwhile goes together. */
+/** The least interval between writes. Lines that arrive in between are batched, since a write has a high fixed cost. */
 const gatheringMs = 2
 const isRotated = (name: string) => /^audit-[0-9TZ.-]+\.log$/.test(name)
 
@@ -29,8 +29,8 @@ interface Waiting {
 }
 
 /**
- * Files of lines, oldest first by name; the one that is written is the last. A line that cannot be written is missing:
- * whoever sent the request is not held up, and `warnings` says so.
+ * A rotating audit log, whose file names sort from oldest to newest. A line that cannot be written is dropped, so that
+ * the request is not blocked, and `warnings` reports the loss.
  */
 export class AuditFiles implements AuditLog {
   readonly directory: string
@@ -44,7 +44,7 @@ export class AuditFiles implements AuditLog {
   #lastMs = 0
   #failure: { message: string; since: string; missing: number } | undefined
 
-  /** `directory`: there, and this node's alone. */
+  /** `directory` must exist and belong to this node only. */
   constructor(directory: string, room: AuditRetention, log: Logger) {
     this.directory = directory
     this.#room = room
@@ -68,7 +68,7 @@ export class AuditFiles implements AuditLog {
     return [...rotated, current].map((name) => join(this.directory, name))
   }
 
-  /** Resolves when the next lines are written, and now and then, so that a reader that is gone is noticed. */
+  /** Resolves when more lines are written, or after a few seconds so that a reader that has gone is noticed. */
   grown(): Promise<void> {
     return this.#grown.next(lookAgainMs)
   }
@@ -93,7 +93,7 @@ export class AuditFiles implements AuditLog {
       for (const { told } of lines) told(isWritten)
       this.#grown.notify()
     }
-    // At once: who is told of a written line may have the next.
+    // Cleared synchronously, because a caller whose line was just written may write the next one.
     this.#writing = undefined
   }
 
@@ -105,7 +105,7 @@ export class AuditFiles implements AuditLog {
       await file.appendFile(bytes)
       this.#sizeBytes += bytes.length
     } catch (error) {
-      // Half a line would spoil the next.
+      // A partial line would corrupt the next one. The write error is the one to report if this fails too.
       await file.truncate(this.#sizeBytes).catch(() => {})
       throw error
     }
@@ -125,14 +125,14 @@ export class AuditFiles implements AuditLog {
 
   async #rotate(): Promise<void> {
     const [, last] = (await this.paths()).reverse()
-    // By name they are in order, also when the machine's clock was set back.
+    // Names must sort in order even if the machine's clock was set back.
     const name = (ms: number) => join(this.directory, `audit-${new Date(ms).toISOString().replaceAll(':', '-')}.log`)
     let atMs = Date.now()
     if (last !== undefined && name(atMs) <= last) atMs = timeOf(last) + 1
     await rename(join(this.directory, current), name(atMs))
     await this.#file?.close()
     this.#file = undefined
-    // At once: who reads looks for it behind the one that was renamed.
+    // The new file is created at once, because readers look for it after the rotated one.
     this.#file = await this.#open()
     await this.#prune()
   }
@@ -162,7 +162,7 @@ export class AuditFiles implements AuditLog {
   }
 }
 
-/** A node that was killed within a line would spoil the next. Gives the file's size. */
+/** Ends a partial line that a killed node left, which would corrupt the next one. Returns the file's size. */
 async function endLine(file: FileHandle): Promise<number> {
   const { size } = await file.stat()
   if (size === 0) return size
@@ -174,7 +174,7 @@ async function endLine(file: FileHandle): Promise<number> {
 
 const rotatedHead = 'audit-'
 
-/** Of a rotated file's name: its colons are dashes. */
+/** The time in a rotated file's name, in which dashes replace the colons. */
 function timeOf(path: string): number {
   const time = basename(path, '.log').slice(rotatedHead.length)
   const hour = time.indexOf('T')

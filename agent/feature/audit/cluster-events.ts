@@ -13,12 +13,12 @@ const batchLength = 64 * 1024
 
 interface Cluster {
   tunnels: Tunnels
-  /** This node's name, and those of all members once they are known. */
+  /** This node's name. `members` is empty until the membership is known. */
   nodeName: string
   members(): readonly Pick<Member, 'name' | 'key'>[]
 }
 
-/** Answers the other nodes. To be called before the links know any peer. */
+/** Serves this node's events to other nodes. Call it before any link is established. */
 export function serveEvents(tunnels: Tunnels, files: AuditFiles): void {
   eventStream.serve(tunnels, async function* (query, signal) {
     let batch: (TimedLine | typeof upToNow)[] = []
@@ -37,7 +37,7 @@ export function serveEvents(tunnels: Tunnels, files: AuditFiles): void {
   })
 }
 
-/** The events of all nodes as one, until the signal; of one that is away it is said. */
+/** Merges the events of all nodes, until the signal is aborted. Yields a problem for a node that is unreachable. */
 export async function* clusterEvents(
   { tunnels, nodeName, members }: Cluster,
   files: AuditFiles,
@@ -57,7 +57,7 @@ export async function* clusterEvents(
   } finally {
     signal.removeEventListener('abort', end)
     end()
-    // Who wants no more leaves them in the middle, with their files open.
+    // A consumer that stops early would leave the sources' files open. Errors no longer matter to it.
     for (const { events } of [own, ...theirs]) events.return?.().catch(() => {})
   }
 }

@@ -65,7 +65,7 @@ interface ShownEvent extends SeenEvent {
   responseStatus?: { code?: number; message?: string }
 }
 
-/** One line: when, where, who, what, and how it went. */
+/** One line with the time, node, user, action and result. */
 export function eventText(event: ShownEvent): string {
   const { node, stage, stageTimestamp, verb, user, impersonatedUser, objectRef, responseStatus = {} } = event
   const who = user?.username ?? 'nobody known'

@@ -1,14 +1,14 @@
-/** Which events are asked for. */
+/** A filter for audit events. */
 export interface EventQuery {
-  /** ISO time: none before it. */
+  /** The earliest time, in ISO 8601. */
   since?: string
-  /** Go on with what comes. */
+  /** Keep streaming new events. */
   follow?: boolean
   user?: string
   namespace?: string
 }
 
-/** What of an event decides whether it is meant, and its place. */
+/** The fields of an audit event that are used for filtering and sorting. */
 export interface SeenEvent {
   stageTimestamp: string
   user?: { username?: string }
@@ -16,7 +16,7 @@ export interface SeenEvent {
   objectRef?: { namespace?: string; name?: string; resource?: string; apiGroup?: string; subresource?: string }
 }
 
-/** Undefined for a line that is no event. */
+/** Returns undefined if the line is not an event. */
 export function parseEvent(line: string): SeenEvent | undefined {
   try {
     const event = JSON.parse(line) as SeenEvent
@@ -26,7 +26,7 @@ export function parseEvent(line: string): SeenEvent | undefined {
   }
 }
 
-/** Also what somebody did as another user, and what was done to the namespace itself. */
+/** `user` also matches impersonated users, and `namespace` also matches requests for the Namespace object. */
 export function matchesQuery(event: SeenEvent, { since = '', user, namespace }: EventQuery): boolean {
   if (event.stageTimestamp < since) return false
   if (user !== undefined && event.user?.username !== user && event.impersonatedUser?.username !== user) return false
@@ -34,12 +34,12 @@ export function matchesQuery(event: SeenEvent, { since = '', user, namespace }: 
   return namespace === undefined || namespace === (resource === 'namespaces' ? name : place)
 }
 
-/** The query on its way to another node. */
+/** Serializes the query for another node. */
 export function queryText({ since, follow, user, namespace }: EventQuery): string {
   return JSON.stringify({ since, follow, user, namespace })
 }
 
-/** Throws for what no query is. */
+/** Throws if the query is invalid. */
 export function parseQuery(value: unknown): EventQuery {
   const { since, follow, user, namespace } = (value ?? {}) as Record<string, unknown>
   for (const text of [since, user, namespace]) {

@@ -1,12 +1,12 @@
 import { type TimedLine, upToNow } from './own-events.ts'
 
-/** Events of one node. A failure while they are read ends them, and is told in their place. */
+/** The events of one node. A read error ends them, and is reported as a problem. */
 export interface Source {
   node: string
   events: AsyncIterator<TimedLine | typeof upToNow, void>
 }
 
-/** An event of a node, or why the others of this node are missing. */
+/** An event, or the reason why a node's remaining events are missing. */
 export type NodeEvent = { node: string; line: string } | { node: string; problem: string }
 
 interface Head {
@@ -14,7 +14,7 @@ interface Head {
   next: Promise<{ head: Head; value: TimedLine | typeof upToNow | { problem: string } | undefined }>
 }
 
-/** What there was, by time; then, of sources that go on, what comes as it comes. */
+/** Yields the stored events in time order, then new events in the order of their arrival. */
 export async function* merge(sources: readonly Source[]): AsyncGenerator<NodeEvent, void> {
   const goingOn: Head[] = []
   let known = await Promise.all(sources.map((source) => headOf(source).next))
@@ -49,7 +49,7 @@ async function* asTheyCome(heads: Set<Head>): AsyncGenerator<NodeEvent, void> {
   }
 }
 
-/** What the source has next. */
+/** Starts reading the source's next item. */
 function headOf(source: Source): Head {
   const head = { source } as Head
   head.next = source.events.next().then(

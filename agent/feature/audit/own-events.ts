@@ -2,21 +2,21 @@ import { type FileHandle, open, stat } from 'node:fs/promises'
 import type { AuditFiles } from './audit-files.ts'
 import { type EventQuery, matchesQuery, parseEvent } from './event-query.ts'
 
-/** An event, with the time by which those of all nodes are put in order. */
+/** An event's line, and the time by which it is sorted. */
 export interface TimedLine {
   time: string
   line: string
 }
 
-/** Stands between what there was and what comes. */
+/** The marker that separates stored events from new ones in a followed stream. */
 export const upToNow = 'up to now'
 
 const chunkBytes = 64 * 1024
 const newline = 0x0a
 
 /**
- * This node's events that are meant, oldest first, read as fast as they are taken. With `follow` there is no end: `upToNow`
- * comes once, and then what is written from then on, until the signal.
+ * This node's matching events, oldest first, with backpressure. With `follow`, `upToNow` comes after the stored events,
+ * and new events follow until the signal is aborted.
  */
 export async function* ownEvents(
   files: AuditFiles,
@@ -27,7 +27,7 @@ export async function* ownEvents(
   let isNew = false
   try {
     while (!signal.aborted) {
-      // Both are asked before the file is read to its end: nothing can come between.
+      // Both are taken before the file is read to its end, so that no write or rotation is missed.
       const grown = files.grown()
       const isLast = !read || (await isCurrent(files, read))
       for await (const line of read ? linesOf(read) : []) {
@@ -53,7 +53,7 @@ export async function* ownEvents(
 interface OpenFile {
   file: FileHandle
   inode: number
-  /** Of a line whose end has not come yet. */
+  /** The bytes of an incomplete last line. */
   rest: Buffer
 }
 
@@ -67,7 +67,7 @@ async function isCurrent(files: AuditFiles, { inode }: OpenFile): Promise<boolea
   return (await inodeOf((await files.paths()).at(-1)!))?.ino === inode
 }
 
-/** The one behind `last`; without it the first that may have what is asked for. */
+/** Opens the file after `last`. Without `last`, opens the first file that may have events after `since`. */
 async function nextFile(
   files: AuditFiles,
   last: OpenFile | undefined,
@@ -76,7 +76,7 @@ async function nextFile(
   const paths = await files.paths()
   const found = await Promise.all(paths.map(inodeOf))
   const sinceMs = since === undefined ? 0 : Date.parse(since)
-  // One that is gone meanwhile was older than all that are left.
+  // If `last` has been deleted in the meantime, it was older than all remaining files.
   let at = last ? found.findIndex((one) => one?.ino === last.inode) + 1 : 0
   while (!last && at < paths.length - 1 && (found[at]?.mtimeMs ?? 0) < sinceMs) at++
   for (; at < paths.length; at++) {
@@ -86,7 +86,7 @@ async function nextFile(
   return undefined
 }
 
-/** To the file's present end. */
+/** Reads lines up to the file's current end. */
 async function* linesOf(read: OpenFile): AsyncGenerator<string> {
   for (;;) {
     const { bytesRead, buffer } = await read.file.read(Buffer.allocUnsafe(chunkBytes))

@@ -18,7 +18,7 @@ interface Needs {
   log: Logger
 }
 
-/** The audit log of this node, which `api` writes, and that of the cluster: each node asks the others for theirs. */
+/** Opens this node's audit log, which the API server writes, and serves queries over the logs of all nodes. */
 export async function start({
   options,
   directory,
@@ -41,7 +41,7 @@ export async function start({
 async function* asLines(events: ReturnType<typeof clusterEvents>): AsyncGenerator<Uint8Array> {
   for await (const told of events) {
     const node = `{"node":${JSON.stringify(told.node)},`
-    // An event is an object, which goes on behind the node's name.
+    // Inserts `node` as the first field of the event's JSON object, without parsing the event.
     yield Buffer.from(`${node}${'line' in told ? told.line.slice(1) : `"problem":${JSON.stringify(told.problem)}}`}\n`)
   }
 }

@@ -233,7 +233,7 @@ async function restoreCluster(source: string, flags: RestoreFlags, context: Comm
   )
 }
 
-/** From a file here or on a server, or from the newest in a folder or bucket. */
+/** Restores from a local or remote file, or from the newest snapshot in a folder or bucket. */
 async function restoreFrom(source: string, flags: DestinationFlags, options: Omit<RestoreOptions, 'file'>) {
   const isRemote = source.includes('://')
   if (!isRemote && !existsSync(source)) throw new CommandError(`${resolve(source)}: there is no such file or folder`)

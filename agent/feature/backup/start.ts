@@ -40,10 +40,10 @@ interface Needs {
   log: Logger
 }
 
-/** Before the first round: links come up, and pods go first. Less where there is something to tell of. */
+/** The delay before the first round, which lets links and pods start first. Shorter if snapshots are already in use. */
 const firstPauseMs = { usual: 10 * 60_000, inUse: 10_000, restored: 0 }
 
-/** The snapshots that the cluster takes by itself. What does it is loaded with the first round or question. */
+/** Runs scheduled snapshots. The scheduler is loaded for the first round or request. */
 export async function start({
   options,
   directory,

@@ -9,21 +9,21 @@ import { diskFailing, fileSystemErrors, fileSystemReadOnly, raidDegraded } from 
 
 const freshMs = 10_000
 const smartFreshMs = 30 * 60_000
-/** A status does not wait longer for disks: what they answer later is in the next one. */
+/** How long a status waits for SMART data. Later results appear in the next status. */
 const smartPatienceMs = 1000
-/** An I/O error is told for so long. */
+/** How long an I/O error is reported. */
 const toldSeconds = 7 * 24 * 3600
-/** Images, memory, floppies and CDs. */
+/** Block devices that are not disks: disk images, RAM disks, floppies and CDs. */
 const noDisk = /^(?:loop|ram|zram|nbd|fd|sr)\d/
 
-/** What the kernel does not have here reads as nothing. */
+/** A file that this kernel does not have reads as empty. */
 const textOf = (path: string) =>
   readFile(path, 'utf8').then(
     (text) => text.trim(),
     () => '',
   )
 
-/** Signs that a disk of this machine begins to fail. Looks only when it is asked. */
+/** Detects signs of disk failure on this machine. It checks only when asked. */
 export class DiskHealth {
   readonly #kernelLog = new KernelLog()
   readonly #smartSigns = new Map<string, string[]>()
@@ -56,7 +56,7 @@ export class DiskHealth {
       const signs = [...(this.#smartSigns.get(disk) ?? [])]
       const errors = ioErrors.get(disk)
       if (errors && uptime() - errors.lastSeconds < toldSeconds) signs.push(`${errors.count} I/O errors`)
-      // Of eMMC: 2 when 80 % of the spare blocks are used, 3 at 90 %.
+      // eMMC reports 2 when 80 % of the spare blocks are used, and 3 at 90 %.
       if (/^mmcblk\d+$/.test(disk) && Number(await textOf(`/sys/block/${disk}/device/pre_eol_info`)) >= 2)
         signs.push('its spare blocks run out')
       if (signs.length > 0) warnings.push(diskFailing(disk, signs))

@@ -2,18 +2,18 @@ import { closeSync, constants, openSync, readSync } from 'node:fs'
 
 export interface IoErrors {
   count: number
-  /** Of the last one, since the machine's start. */
+  /** The time of the last error, in seconds since boot. */
   lastSeconds: number
 }
 
-/** At one look; the rest waits for the next. */
+/** The limit for one read. The next read continues from there. */
 const maxRecords = 5000
 
-/** Of a record of /dev/kmsg, `PRIORITY,NUMBER,MICROSECONDS,FLAGS;TEXT`, that tells of a failed read or write. Pure. */
+/** Parses a /dev/kmsg record (`PRIORITY,NUMBER,MICROSECONDS,FLAGS;TEXT`) about a failed read or write. Pure. */
 export function ioErrorOf(record: string): { disk: string; seconds: number } | undefined {
   const [priority, , microseconds] = record.split(',', 3)
   const [before = '', after] = record.split(' error, dev ')
-  // From 8 on a program has written it. Disks that cannot discard fail at that, and are well.
+  // Priorities from 8 up come from user space. A healthy disk without discard support also fails those requests.
   if (
     after === undefined ||
     Number(priority) >= 8 ||
@@ -24,21 +24,24 @@ export function ioErrorOf(record: string): { disk: string; seconds: number } | u
   return { disk: after.split(',')[0]!, seconds: Number(microseconds) / 1e6 }
 }
 
-/** Of a record that tells that ext4 has stopped writing to a device, or has mounted it anew. Pure. */
+/** Parses a record that says that ext4 has made a device read-only or has mounted it again. Pure. */
 export function ext4ChangeOf(record: string): { device: string; isReadOnly: boolean } | undefined {
   const [, device, what] =
     /^[0-7],[^;]*;EXT4-fs \(([^)]+)\): (Remounting filesystem read-only|mounted filesystem)/.exec(record) ?? []
   return device === undefined ? undefined : { device, isReadOnly: what !== 'mounted filesystem' }
 }
 
-/** Counts the I/O errors of each disk in the kernel's log, which takes nothing from other readers. */
+/** Counts each disk's I/O errors in the kernel log. Reading it does not affect other readers. */
 export class KernelLog {
-  /** By device, as of the last `read`. Some kernels say it nowhere else: their ext4 stops writing, and its mount stays `rw`. */
+  /**
+   * By device, as of the last `read`. Some kernels report this only in the log: ext4 stops writing, but the mount stays
+   * `rw`.
+   */
   readonly isReadOnly = new Map<string, boolean>()
   readonly #errors = new Map<string, IoErrors>()
   #descriptor: number | undefined
 
-  /** The log is in memory: this waits for no disk. */
+  /** The log is in memory, so this never blocks on a disk. */
   read(): ReadonlyMap<string, IoErrors> {
     const buffer = Buffer.alloc(8192)
     for (let records = 0; records < maxRecords; records++) {
@@ -54,7 +57,8 @@ export class KernelLog {
             lastSeconds: found.seconds,
           })
       } catch (error) {
-        // EPIPE: older records were overwritten. Else all is read, or this is a container without the log.
+        // EPIPE means that older records were overwritten. Other errors mean the end of the log, or a container without
+        // one.
         if ((error as NodeJS.ErrnoException).code !== 'EPIPE') break
       }
     }

@@ -3,7 +3,7 @@ export interface FileSystem {
   device: string
   /** Where it was mounted first. */
   path: string
-  /** It was mounted to be written, and the kernel has ended that. */
+  /** It was mounted read-write, and the kernel has made it read-only. */
   isForcedReadOnly: boolean
 }
 
@@ -17,7 +17,8 @@ export function fileSystemsOf(mountInfo: string): FileSystem[] {
     const [, , device = '', , path = '', mountOptions = ''] = ofMount.split(' ')
     const [type = '', , options = ''] = ofSuperblock.split(' ')
     if (!writableTypes.includes(type) || found.has(device)) continue
-    // A person's remount changes the mount too; the kernel's only the superblock, where newer ext4 has words of its own for it.
+    // A manual remount also changes the mount's options. The kernel changes only the superblock's, where newer ext4
+    // uses `emergency_ro` or `shutdown`.
     const isStopped = options.split(',').some((option) => ['ro', 'emergency_ro', 'shutdown'].includes(option))
     found.set(device, {
       device,

@@ -1,4 +1,4 @@
-/** What is read of `smartctl --json`. */
+/** The fields that are used from `smartctl --json`. */
 export interface SmartReport {
   smart_status?: { passed?: boolean }
   ata_smart_attributes?: { table?: { name: string; raw: { value: number } }[] }
@@ -10,25 +10,25 @@ export interface SmartReport {
 const fewSectors = 10
 const wornPercent = 90
 
-/** Undefined when the disk sleeps, which it is not woken from, or does not answer. */
+/** Returns undefined if the disk does not respond or is in standby. It is never woken. */
 export async function querySmart(smartctl: string, disk: string): Promise<SmartReport | undefined> {
   const command = [smartctl, '--json', '--health', '--attributes', '--nocheck=standby', `/dev/${disk}`]
   try {
-    // Its exit status is not 0 for just the disks that matter.
+    // The exit status is ignored, because it is non-zero for exactly the disks that are failing.
     const { stdout } = Bun.spawn(command, { stderr: 'ignore', timeout: 60_000, killSignal: 'SIGKILL' })
     const report = (await new Response(stdout).json()) as SmartReport
     return report.smart_status === undefined ? undefined : report
   } catch {
-    // Before version 7 it knows no JSON.
+    // smartctl before version 7 has no JSON output.
     return undefined
   }
 }
 
-/** The signs of a disk's end; most fail while their own verdict is still "passed". Pure. */
+/** The signs of failure in a report. Most disks fail while their overall verdict is still "passed". Pure. */
 export function smartSigns(report: SmartReport): string[] {
   const { media_errors: mediaErrors = 0, percentage_used: usedPercent = 0 } =
     report.nvme_smart_health_information_log ?? {}
-  // By name, since makers use the numbers for other things; some put other counts into the upper bits.
+  // Attributes are found by name, because vendors reuse the IDs. Some vendors put other counts into the upper bits.
   const count = (name: string) =>
     (report.ata_smart_attributes?.table?.find((row) => row.name === name)?.raw.value ?? 0) % 2 ** 16
   const unreadable = Math.max(count('Current_Pending_Sector'), count('Offline_Uncorrectable'))

@@ -4,8 +4,8 @@ const minPauseMs = 10_000
 const patienceMs = 200
 
 /**
- * What the history takes, for a status. Counting is a walk over all of it: that gets a thousandth of the time, and who asks
- * meanwhile gets the last count.
+ * Caches the size of the history for the status. Counting scans all of it, so it may use a thousandth of the time, and
+ * callers in between get the last count.
  */
 export function keptHistory(count: () => Promise<RetainedHistory>): () => Promise<RetainedHistory | undefined> {
   let last: RetainedHistory | undefined
@@ -13,7 +13,7 @@ export function keptHistory(count: () => Promise<RetainedHistory>): () => Promis
   const recount = async () => {
     const beginMs = performance.now()
     dueMs = Number.POSITIVE_INFINITY
-    // A store that has stopped says so itself.
+    // A stopped store is reported by its own health check.
     last = await count().catch(() => undefined)
     dueMs = beginMs + Math.max(minPauseMs, 1000 * (performance.now() - beginMs))
   }

@@ -123,7 +123,7 @@ async function setupOf(flags: Flags) {
   return { options: { cluster, server, credentials, remoteWrite }, operated }
 }
 
-/** The text is not repeated in the refusal: it may hold a password. */
+/** The error does not repeat the text, which may contain a password. */
 function urlOf(flag: string, text: string | undefined, protocols: string[], example: string): URL | undefined {
   if (text === undefined) return undefined
   const url = URL.parse(text)

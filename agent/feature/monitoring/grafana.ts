@@ -1,4 +1,4 @@
-/** Grafana's boards, from the files in `boards/`, which say what is shown and leave the layout to this. Pure. */
+/** Builds Grafana dashboards from the files in `grafana/`, which list the panels. The layout is computed here. Pure. */
 import cluster from './grafana/cluster.yaml'
 import network from './grafana/network.yaml'
 import workloads from './grafana/workloads.yaml'
@@ -13,7 +13,7 @@ interface Panel {
 
 interface Board {
   title: string
-  /** Labels to choose by, each with a metric that has all of its values. */
+  /** The labels for template variables, each with a metric that has all of the label's values. */
   variables: Record<string, string>
   /** Single numbers, in a row at the top. */
   figures: Panel[]

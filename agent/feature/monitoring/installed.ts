@@ -2,13 +2,15 @@ import type { Client } from '../../../api/client/client.ts'
 import { isReason } from '../../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../../api/object/object.ts'
 
-/** A Prometheus that its operator runs. */
+/** A Prometheus that the Prometheus operator manages. */
 export interface OperatedPrometheus {
   account: string
-  /** What it asks of the rules and the monitors that it takes. */
+  /** The labels by which it selects PrometheusRules and ServiceMonitors. */
   ruleLabels: Record<string, string>
   monitorLabels: Record<string, string>
-  /** Jobs that have a monitor beside it already, by the names that kube-prometheus and its chart give them. */
+  /**
+   * Jobs that already have a ServiceMonitor in its namespace, under the names that kube-prometheus and its chart use.
+   */
   scrapedJobs: string[]
 }
 
@@ -18,7 +20,7 @@ interface Prometheus extends KubernetesObject {
   spec?: { serviceAccountName?: string; ruleSelector?: Selector; serviceMonitorSelector?: Selector }
 }
 
-/** The first in this namespace; undefined where there is none, or no operator. */
+/** The first Prometheus in this namespace. Undefined if there is none or the operator is not installed. */
 export async function operatedPrometheus(client: Client, namespace: string): Promise<OperatedPrometheus | undefined> {
   const list = async (resource: string, kind: string): Promise<Prometheus[]> => {
     const ref = { group: 'monitoring.coreos.com', version: 'v1', resource, kind, namespaced: true }

@@ -1,4 +1,4 @@
-/** The objects by which a Prometheus and a Grafana come to know the cluster. Pure. */
+/** The Kubernetes objects that configure Prometheus and Grafana for this cluster. Pure. */
 import { writeYaml } from '../../../api/codec/yaml/write.ts'
 import { grafanaDashboard, grafanaDashboardNames } from './grafana.ts'
 import type { OperatedPrometheus } from './installed.ts'
@@ -36,7 +36,9 @@ export function monitoringObjects(namespace: string, options: ScrapeOptions, ope
   return [account, ...rights(namespace, name, ['nodes'], 'nodes/metrics'), files, boards(namespace)]
 }
 
-/** Named by the namespace: those of a second Prometheus do not replace the first one's. */
+/**
+ * The RBAC objects. Their names include the namespace, so that a second Prometheus does not replace the first one's.
+ */
 function rights(namespace: string, account: string, discovered: string[], pages: string): object[] {
   const apiGroup = 'rbac.authorization.k8s.io'
   const apiVersion = `${apiGroup}/v1`
@@ -53,14 +55,14 @@ function rights(namespace: string, account: string, discovered: string[], pages:
   ]
 }
 
-/** With the label by which the sidecar of Grafana's chart finds them. */
+/** The dashboards' ConfigMap, with the label by which the sidecar of Grafana's Helm chart finds it. */
 function boards(namespace: string): object {
   const files = grafanaDashboardNames.map((board) => [`skein-${board}.json`, JSON.stringify(grafanaDashboard(board))])
   const metadata = { name: 'skein-boards', namespace, labels: { grafana_dashboard: '1' } }
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: Object.fromEntries(files) }
 }
 
-/** The operator keeps a service of all kubelets. */
+/** The ServiceMonitor and the rules. The monitor selects the kubelet Service that the operator maintains. */
 function forOperator(namespace: string, { ruleLabels, monitorLabels, scrapedJobs }: OperatedPrometheus): object[] {
   const apiVersion = 'monitoring.coreos.com/v1'
   const spelled = ({ source_labels: sourceLabels, target_label: targetLabel, ...rest }: Relabeling) => ({
@@ -69,7 +71,7 @@ function forOperator(namespace: string, { ruleLabels, monitorLabels, scrapedJobs
     targetLabel,
     ...rest,
   })
-  // It calls the target `node` and `namespace`, which are other things in the samples.
+  // The operator gives targets the labels `node` and `namespace`. `honorLabels` keeps the samples' own values.
   const endpoints = scrapeTargets
     .filter(({ job }) => !scrapedJobs.includes(job))
     .map((page) => ({

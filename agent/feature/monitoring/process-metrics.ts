@@ -2,7 +2,7 @@ import { statfsSync } from 'node:fs'
 import type { MetricSample } from '../../../api/resource/metrics.ts'
 import { counter, gauge } from '../../framework/metrics.ts'
 
-/** Under the names of Prometheus' own libraries. */
+/** Process metrics, under the names that Prometheus' client libraries use. */
 export function processMetrics(): MetricSample[] {
   const { user, system } = process.cpuUsage()
   return [
@@ -12,7 +12,7 @@ export function processMetrics(): MetricSample[] {
   ]
 }
 
-/** Of the disk that holds the data directory, as `df` tells them. */
+/** The usage of the data directory's disk, as `df` reports it. */
 export function diskMetrics(directory: string): MetricSample[] {
   try {
     const { blocks, bfree, bavail, bsize } = statfsSync(directory)
@@ -21,7 +21,7 @@ export function diskMetrics(directory: string): MetricSample[] {
       gauge('skein_disk_available_bytes', 'Free there, without what is kept for root.', bavail * bsize),
     ]
   } catch {
-    // With a disk that fails, the other figures are wanted all the more.
+    // The other metrics are needed all the more when the disk fails.
     return []
   }
 }

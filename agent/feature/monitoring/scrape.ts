@@ -1,6 +1,6 @@
-/** How Prometheus finds and reads the nodes. Pure. */
+/** Prometheus' configuration for discovering and scraping the nodes. Pure. */
 
-/** The pages of each node, by the jobs that the rules and boards of kube-prometheus select. */
+/** Each node's metrics endpoints, with the job names that the rules and dashboards of kube-prometheus select. */
 export const scrapeTargets = [
   { job: 'apiserver', path: '/metrics/apiserver' },
   { job: 'kubelet', path: '/metrics' },
@@ -13,14 +13,14 @@ export const scrapeTargets = [
 
 export type ScrapeTarget = (typeof scrapeTargets)[number]
 
-/** Where a pod finds the token of its account, and the cluster's authority. */
+/** Where a pod finds its ServiceAccount token and the cluster's CA certificate. */
 export const podCredentials = '/var/run/secrets/kubernetes.io/serviceaccount'
 export const rulesFile = 'skein-rules.yaml'
 export const scrapeInterval = '30s'
 
 export interface ScrapeOptions {
   cluster: string
-  /** Of an API, for a Prometheus outside of the cluster: it reaches all nodes through that. */
+  /** For a Prometheus outside the cluster: the API server through which it reaches all nodes. */
   server?: URL
   /** The folder with `token` and `ca.crt`. */
   credentials: string
@@ -34,14 +34,14 @@ export interface Relabeling {
   replacement?: string
 }
 
-/** @param nodeLabel where the discovery has the node's name */
+/** @param nodeLabel the service discovery label that holds the node's name */
 export function targetLabels({ job, path }: ScrapeTarget, nodeLabel: string): Relabeling[] {
   const named = (label: string) => ({ source_labels: [nodeLabel], target_label: label })
   const ofKubelet = [named('node'), { target_label: 'metrics_path', replacement: path }]
   return [{ target_label: 'job', replacement: job }, named('instance'), ...(job === 'kubelet' ? ofKubelet : [])]
 }
 
-/** Skein counts requests by the verbs of RBAC, where the rules that people have ask for the methods of HTTP. */
+/** Skein labels requests with RBAC verbs, but common alert rules expect HTTP methods. */
 export function sampleLabels({ job }: ScrapeTarget): Relabeling[] {
   if (job !== 'apiserver') return []
   return Object.entries({ CREATE: 'POST', UPDATE: 'PUT', DELETECOLLECTION: 'DELETE' }).map(([verb, method]) => ({

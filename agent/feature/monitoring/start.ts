@@ -27,7 +27,10 @@ interface Needs extends ComponentSources {
   ownPorts: AgentPorts
 }
 
-/** A page of figures for each program of Kubernetes that this node stands for, at the kubelet's port and through the API. */
+/**
+ * Serves a metrics endpoint for each Kubernetes component that this node replaces, on the kubelet's port and through
+ * the API.
+ */
 export async function start(node: Needs): Promise<Started> {
   const { podStreams, apiMonitoring, addresses, assignment, ownPorts, log } = node
   const text = (...metrics: MetricSample[][]) => formatMetrics([...metrics.flat(), ...processMetrics()])
@@ -51,7 +54,7 @@ export async function start(node: Needs): Promise<Started> {
   return { metrics, admin: adminOf(node), stop: () => port.stop() }
 }
 
-/** What `skein monitoring` has to know of the cluster. */
+/** Serves the facts about the cluster that `skein monitoring` needs. */
 function adminOf({ assignment, localApi }: Needs): AdminHandler[] {
   return [
     handle(monitoringSetupCall, async ({ namespace }) => {
@@ -62,7 +65,7 @@ function adminOf({ assignment, localApi }: Needs): AdminHandler[] {
   ]
 }
 
-/** What the alerts go by that no other part tells. */
+/** The metrics that the alert rules need and that no other component exports. */
 function nodeMetrics({ directory, keyring, apiMonitoring, mesh: { links, consensus } }: Needs): MetricSample[] {
   const linked = links.status().flatMap(({ peer, state }) => (state === 'connected' ? [peer] : []))
   const answering = consensus.status.configuration.voters.filter((key) => key === links.self || linked.includes(key))

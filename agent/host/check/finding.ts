@@ -1,12 +1,12 @@
 /** One line of `skein check`. */
 export interface Finding {
-  /** What was looked at, e.g. `cgroups`. */
+  /** What was checked, such as `cgroups`. */
   item: string
-  /** `ok`: there; `lack`: works without, at the cost told; `fail`: skein cannot do its work here. */
+  /** `ok`: present. `lack`: missing, and Skein works with the limitation in `cost`. `fail`: Skein cannot work here. */
   state: 'ok' | 'lack' | 'fail'
   /** What was found. */
   found: string
-  /** What a lack or a fault costs; empty when nothing. */
+  /** The consequence of a missing requirement. Empty if there is none. */
   cost: string
 }
 

@@ -24,8 +24,8 @@ import { type Finding, fail, lack, ok } from './finding.ts'
 const item = 'firewall'
 
 /**
- * Whether this host refuses what is forwarded, as Docker and ufw make it, and whether a node can let its pods through.
- * Looks at the host's own network, so it must run before anything is tried in another. Changes nothing.
+ * Checks whether the host's firewall drops forwarded packets, as with Docker and ufw, and whether a node can allow pod
+ * traffic. Changes nothing. It must run before `probeMachine`, which leaves the host's network namespace.
  */
 export async function checkFirewall(payload: Payload | undefined, clusterCidr: string): Promise<Finding[]> {
   const unreadable = (reason: string) => {
@@ -56,7 +56,7 @@ export async function checkFirewall(payload: Payload | undefined, clusterCidr: s
 const refusesForwarded = ({ hook, chain, others }: FoundChain): boolean =>
   hook === 'forward' && placementIn(chain, others, [{}]).add.length > 0
 
-/** A node needs firewalld to have its policies, or to be free to reload. */
+/** firewalld must already have Skein's policies, or have no unsaved settings so that a node can reload it. */
 async function checkFirewalld(chains: NftablesChain[], clusterCidr: string): Promise<Finding[]> {
   const table = firewalldTable(chains)
   if (table === undefined || isLoaded(table, 'skein-', clusterCidr)) return []
@@ -70,7 +70,7 @@ async function checkFirewalld(chains: NftablesChain[], clusterCidr: string): Pro
   }
 }
 
-/** The ports of API and DNS are chosen when a node starts, so `skein status` judges the input chains. */
+/** Checks forward chains only. `skein status` checks input chains, since the API and DNS ports are chosen at start. */
 function checkOwned(chains: NftablesChain[], clusterCidr: string): Finding[] {
   const pods: AllowRule[] = [{ source: clusterCidr }, { destination: clusterCidr }]
   return chains.flatMap(({ hook, name, chain, others, owner }) => {

@@ -1,4 +1,4 @@
-/** What a machine offers, judged from what its /proc and /sys say: pure, so that any machine can be a test. */
+/** Evaluates facts about a machine against Skein's requirements. Pure, so that tests can describe any machine. */
 
 import { type CgroupControllerInfo, missingControllers } from '../../worker/runtime/cgroup-controllers.ts'
 import { type Finding, fail, lack, ok } from './finding.ts'
@@ -14,9 +14,9 @@ export interface MachineFacts {
   controllers: CgroupControllerInfo
   /** CapEff of /proc/self/status, as a number. */
   capabilities: bigint
-  /** Whether an nftables table can be made here (tried in a network namespace of its own), or why not. */
+  /** Whether an nftables table can be created, or why not. Tested in a separate network namespace. */
   nftables: { works: true } | { works: false; reason: string }
-  /** Whether an overlay can be mounted (tried in a mount namespace of its own), or why not. */
+  /** Whether an overlay file system can be mounted, or why not. Tested in a separate mount namespace. */
   overlay: { works: true } | { works: false; reason: string }
   hasTunDevice: boolean
   /** Whether a libseccomp.so.2 is in the system's library path. */
@@ -25,7 +25,7 @@ export interface MachineFacts {
   missingFiles: string[]
 }
 
-/** containerd makes each pod's own from these, and starts none without. */
+/** containerd derives each pod's copies from these files, and starts no pod without them. */
 export const neededFiles = ['/etc/hosts', '/etc/resolv.conf']
 
 const capNetAdmin = 12n

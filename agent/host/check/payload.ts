@@ -1,4 +1,4 @@
-/** Shows that what this executable carries works here: addon, storage, payload, programs of the payload. */
+/** Checks that the embedded parts of this executable work here: the native addons, the payload and its programs. */
 
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ async function checkPart(item: string, cost: string, part: () => Promise<string>
   }
 }
 
-/** Signs and verifies by the native addon. */
+/** Signs and verifies a message with the native addon. */
 async function trySodium(): Promise<string> {
   const { default: sodium } = await import('sodium-native')
   const publicKey = Buffer.alloc(sodium.crypto_sign_PUBLICKEYBYTES)
@@ -28,7 +28,7 @@ async function trySodium(): Promise<string> {
   return 'signs and verifies'
 }
 
-/** Writes a core, opens it again and reads it. */
+/** Writes a Hypercore, reopens it and reads it. */
 async function tryStore(directory: string): Promise<string> {
   const { default: Hypercore } = await import('hypercore')
   const { default: CoreStorage } = await import('hypercore-storage')
@@ -50,7 +50,7 @@ async function tryStore(directory: string): Promise<string> {
   }
 }
 
-/** First line of what a program of the payload says of its version. */
+/** The first line of `--version` of a program in the payload. */
 function programVersion(payload: Payload, program: string): string {
   const result = Bun.spawnSync([payload.path(program), '--version'], {
     env: { ...process.env, LD_LIBRARY_PATH: payload.path('lib') },

@@ -1,4 +1,4 @@
-/** Reads and tries what a machine offers. Whatever is tried happens in namespaces of this thread and is gone with it. */
+/** Collects facts about this machine. Its tests run in new namespaces of this thread, so they leave nothing behind. */
 
 import { dlopen, FFIType, ptr, read } from 'bun:ffi'
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
@@ -43,7 +43,7 @@ const { symbols: libc } = dlopen('libc.so.6', {
 
 const cString = (text: string) => ptr(Buffer.from(`${text}\0`))
 
-/** Gives back what a C function returned; throws where that is below zero. */
+/** Returns the result of a C function, and throws if it is negative. */
 function call(what: string, result: number): number {
   if (result >= 0) return result
   const errno = read.i32(libc.__errno_location()!, 0)
@@ -75,7 +75,7 @@ function tryOverlay(directory: string): void {
   }
 }
 
-/** Makes a table as pods need it, in a network namespace that ends with this process. */
+/** Creates the nftables table that pods need, in a network namespace that ends with this process. */
 async function tryNftables(payload: Payload | undefined): Promise<void> {
   libc.close(call('netfilter socket', libc.socket(netlinkFamily, rawSocket, netfilterProtocol)))
   const nft = new NftProgram(payload && packedNft(payload))
@@ -98,7 +98,7 @@ function hasLibrary(name: string): boolean {
   }
 }
 
-/** `directory` is one that may be written and lies where containers will. Changes this thread's namespaces. */
+/** `directory` must be writable and on the file system that containers will use. Changes this thread's namespaces. */
 export async function probeMachine(directory: string, payload: Payload | undefined): Promise<MachineFacts> {
   const status = readFileSync('/proc/self/status', 'utf8')
   return {

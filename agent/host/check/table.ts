@@ -2,7 +2,7 @@ import type { Finding } from './finding.ts'
 
 const colors = { ok: '\x1b[32m', lack: '\x1b[33m', fail: '\x1b[31m' }
 
-/** The findings as aligned columns; the cost of a lack stands on a line of its own below it. */
+/** Formats the results as aligned columns, with any consequence on its own line below. */
 export function findingsTable(findings: readonly Finding[], color: boolean): string {
   const width = Math.max(...findings.map(({ item }) => item.length))
   const lines = findings.flatMap(({ item, state, found, cost }) => {

@@ -4,10 +4,10 @@ import { realPathOf } from '../../cluster/node-record.ts'
 import { replaceFile } from '../../config/replace-file.ts'
 import { addedDirectives, ownUnit, packagedUnit, type UnitOptions, unitName, unitText } from './unit.ts'
 
-/** Made while systemd is the machine's init, see sd_booted(3). */
+/** It exists if systemd is the machine's init system, see sd_booted(3). */
 const bootedDirectory = '/run/systemd/system'
 
-/** Throws with one clear line where a unit could not run. */
+/** Throws if systemd is not running or the unit is masked. */
 export function assertSystemdRuns(): void {
   if (!existsSync(bootedDirectory)) {
     throw new Error('systemd does not run this machine: start skein by its own init system, as `skein start`')
@@ -19,24 +19,24 @@ export interface Installation extends Pick<UnitOptions, 'executable' | 'flags'> 
   dataDirectory: string
 }
 
-/** Starts the node now and at every boot; gives the unit's file. Lines that somebody added to the present unit stay. */
+/** Starts the node now and at every boot, and returns the unit's path. Lines that a user added to the unit are kept. */
 export async function installUnit({ dataDirectory, ...command }: Installation): Promise<string> {
   // systemd does not follow links when it looks for the mounts of a path.
   const mounts = [...new Set([dataDirectory, realPathOf(dataDirectory)])]
   const present = existsSync(ownUnit) ? readFileSync(ownUnit, 'utf8') : ''
   const text = unitText({ ...command, mounts, added: addedDirectives(present) })
-  // A file of ours would hide what later releases of the package say.
+  // An identical copy in /etc would hide the changes of later package versions.
   const isPackaged = existsSync(packagedUnit) && readFileSync(packagedUnit, 'utf8') === text
   if (isPackaged) await rm(ownUnit, { force: true })
   else if (text !== present) await replaceFile(ownUnit, text)
   await systemctl('daemon-reload')
   await systemctl('enable', unitName)
-  // One that runs takes its new settings, or another executable; its pods run on.
+  // A restart makes a running node use its new settings or executable. Its pods keep running.
   await systemctl('restart', '--no-block', unitName)
   return isPackaged ? packagedUnit : ownUnit
 }
 
-/** Stops the node of the installed unit and starts it no more; the unit of a package stays with the package. */
+/** Stops and disables the unit, and removes it unless it belongs to a package. */
 export async function removeUnit(): Promise<void> {
   if (existsSync(bootedDirectory)) await systemctl('disable', '--now', unitName)
   await rm(ownUnit, { force: true })

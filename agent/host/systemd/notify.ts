@@ -4,8 +4,8 @@ const unixDomain = 1
 const datagramCloseOnExec = 2 | 0o2000000
 
 /**
- * Tells systemd of the node's state (`READY=1`, `STOPPING=1`, `STATUS=...`), as sd_notify(3) describes. Does nothing where
- * no service manager asked for it; one that does not listen is no failure. Bun 1.4.5 has no unix datagram sockets.
+ * Reports the node's state to systemd (`READY=1`, `STOPPING=1`, `STATUS=...`), see sd_notify(3). Does nothing without
+ * NOTIFY_SOCKET, and ignores send errors. Uses libc because Bun 1.4.5 has no Unix datagram sockets.
  */
 export function notifySystemd(state: string, socket: string | undefined = process.env.NOTIFY_SOCKET): void {
   if (socket === undefined || socket === '') return

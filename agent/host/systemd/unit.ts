@@ -1,10 +1,10 @@
 import { type Directive, directivesOf } from './unit-file.ts'
 
-/** What the unit follows from. */
+/** The inputs of the generated unit. */
 export interface UnitOptions {
   /** Absolute path of the executable. */
   executable: string
-  /** Of `skein start`. */
+  /** The flags for `skein start`. */
   flags: readonly string[]
   /** Directories whose file systems have to be mounted before the node starts. */
   mounts: readonly string[]
@@ -17,18 +17,18 @@ export const unitName = 'skein.service'
 /** Where `skein install` writes the unit. */
 export const ownUnit = `/etc/systemd/system/${unitName}`
 
-/** Where a package of ours puts its unit; that of `skein install`, in /etc, goes before it. */
+/** Where Skein's package installs its unit. The unit that `skein install` writes to /etc takes precedence. */
 export const packagedUnit = `/usr/lib/systemd/system/${unitName}`
 
-/** Exit status of a node that no start can help (EX_CONFIG of sysexits.h). */
+/** The exit status for a failure that a restart cannot fix (EX_CONFIG of sysexits.h). */
 export const permanentFailure = 78
 
-/** Tells the line below it from one that somebody added. */
+/** Marks the next line as generated, to distinguish it from lines that a user added. */
 const mountsComment = '# The data directory; skein install rewrites the next line.'
 
 /**
- * The text of a systemd unit that runs a node. Pods are no children of the agent's life: systemd ends the agent alone
- * (KillMode=process) and leaves the cgroups below to it (Delegate). See systemd.service(5), systemd.kill(5).
+ * The text of a node's systemd unit. Pods outlive the agent: systemd stops only the agent's process (KillMode=process)
+ * and lets it manage the cgroups below it (Delegate). See systemd.service(5) and systemd.kill(5).
  */
 export function unitText({ executable, flags, mounts, added = [] }: UnitOptions): string {
   const command = [executable, 'start', ...flags].map(quoted).join(' ')
@@ -63,7 +63,7 @@ WantedBy=multi-user.target
 ${linesOf('Install')}`
 }
 
-/** A word of ExecStart: `%` and `$` would be expanded, quotes and backslashes taken away. */
+/** Quotes a word of ExecStart, where systemd expands `%` and `$` and removes quotes and backslashes. */
 function quoted(word: string): string {
   const escaped = word.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('%', '%%').replaceAll('$', '$$$$')
   return /[\s"'\\;]/.test(word) || word === '' ? `"${escaped}"` : escaped

@@ -6,10 +6,10 @@ import { OwnDirectory, RemovalError } from '../../../mesh/removal/own-directory.
 import { digestOf, recordName } from '../../cluster/node-record.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 
-/** How a provisioned volume's folder is called, see worker/volume/local-path.ts. */
+/** The folder name of a provisioned volume, see worker/volume/local-path. */
 const volumeName = /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 
-/** Whether a node has lived in this directory: what else it may hold is not ours to touch. */
+/** Whether a node has used this directory. If not, nothing in it may be removed. */
 export function hasNode(directory: DataDirectory): boolean {
   const { root, nodeKey, keyring, assignment, joinToken, servingCertificate, operationsLog, view } = directory
   const identity = [nodeKey, keyring, assignment, joinToken, servingCertificate, join(root, recordName)]
@@ -19,14 +19,16 @@ export function hasNode(directory: DataDirectory): boolean {
 /** Left by `removeState`, so that a later removal knows that the images and the audit log here are a node's. */
 const resetName = 'state-removed'
 const keptKeyringName = /^keyring-[0-9a-f]{8}\.json$/
-/** In the worker's folder: the runtime's store, what is known of the images in it, and which devices must not be formatted. */
+/**
+ * What `removeState` keeps in the worker's folder: containerd's store, image records, and the devices not to format.
+ */
 const outlivesState = /^(containerd$|image|local-devices$)/
 
 export function wasReset({ root }: DataDirectory): boolean {
   return existsSync(join(root, resetName))
 }
 
-/** The volumes of class local-path that lie here. */
+/** The folders of this node's local-path volumes. */
 export function localVolumes({ volumes }: DataDirectory): string[] {
   return namesIn(volumes)
     .filter((name) => volumeName.test(name))
@@ -34,8 +36,8 @@ export function localVolumes({ volumes }: DataDirectory): string[] {
 }
 
 /**
- * Removes what a node made in its data directory, its identity last, so that it can be done again after a failure. Volumes
- * stay but for those given, and so does all that is mounted, linked or other people's. Gives one sentence for each of these.
+ * Removes what a node created in its data directory. The identity goes last, so a failed run can be repeated. Only the
+ * given volumes are removed. Mounts, symbolic links and other people's files stay, and a message is returned for each.
  */
 export function removeData(directory: DataDirectory, volumes: readonly string[]): Promise<string[]> {
   return removeFrom(directory, volumes, false)
@@ -104,13 +106,13 @@ async function removeFrom(
     if (name.startsWith(recordName) || (isKeptByReset(name) && !keepsImages))
       await remove(own, join(directory.root, name))
   }
-  // A restore begins with this removal, and they may be the last copies.
+  // Snapshots stay: this removal often precedes a restore, and they may be the last copies.
   removeEmpty(snapshots)
   if (existsSync(snapshots))
     stays.push(
       `${snapshots} stays: the cluster can be restored from the snapshots in it, with its recovery key or a copy of its keyring`,
     )
-  // One that is linked or mounted is where somebody wants the next node's data.
+  // A directory that is a link or a mount point stays, since the next node's data is meant to go there.
   removeEmpty(directory.root)
   const ownNames = new Set([...foldersOf(directory), dirname(nodeKey), snapshots].map((path) => basename(path)))
   return [
@@ -121,7 +123,7 @@ async function removeFrom(
   ]
 }
 
-/** A sentence, where there is something that we did not make. */
+/** A message if the folder contains anything that Skein did not create. */
 function othersIn(folder: string, isOurs: (name: string) => boolean): string[] {
   const names = namesIn(folder).filter((name) => !isOurs(name) && name !== 'lost+found')
   if (names.length === 0) return []
@@ -131,12 +133,12 @@ function othersIn(folder: string, isOurs: (name: string) => boolean): string[] {
 /** Something is mounted there, or a link leads elsewhere. */
 const keepingCodes = new Set(['EBUSY', 'ELOOP', 'ENOTDIR'])
 
-/** All that a node makes, but for its identity. */
+/** All folders that a node creates, except its identity. */
 function foldersOf({ payload, network, audit, images, run, operationsLog, view, worker }: DataDirectory): string[] {
   return [payload, network, audit, images, run, operationsLog, dirname(view), worker]
 }
 
-/** Why a folder that is called like one of ours stays. Ours are private; the log's is a store of Hypercore's. */
+/** Why a folder with one of Skein's names must stay. Skein's own folders are private or contain a Hypercore store. */
 function obstacleTo(path: string): string | undefined {
   const stat = lstatSync(path, { throwIfNoEntry: false })
   if (stat === undefined) return undefined

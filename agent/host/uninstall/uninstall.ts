@@ -19,19 +19,19 @@ import { removeWorker } from '../../worker/remove.ts'
 import { hasNode, localVolumes, removeData, removeState, wasReset } from './data-removal.ts'
 
 export interface UninstallWishes {
-  /** Its keys and the cluster's state go too. Images and the audit log stay for the node that follows it. */
+  /** Also remove the keys and the cluster state. Images and the audit log stay for the next node. */
   state: boolean
-  /** What the node keeps in its data directory goes too: keys, state, images, logs. */
+  /** Also remove the node's data: keys, state, images and logs. */
   data: boolean
-  /** Of the data also the volumes of class local-path. */
+  /** With `data`: also remove the local-path volumes. */
   volumes: boolean
-  /** Told of the volumes that lie here, before anything of the data is removed. */
+  /** Called with this node's volumes before any data is removed. */
   listed(volumes: string[]): void | Promise<void>
 }
 
 /**
- * Removes from this machine what a node that has stopped left for its pods: containers, mounts, links, nftables table,
- * cgroups; where it is wished its data too. Safe to repeat. Gives a sentence for each thing of the data that stays.
+ * Removes what a stopped node left for its pods: containers, mounts, network links, the nftables table and cgroups. On
+ * request it removes the node's data too. Idempotent. Returns a message for each piece of data that stays.
  */
 export async function uninstall(options: CoreOptions, wishes: UninstallWishes, log: Logger): Promise<string[]> {
   const directory = dataDirectoryAt(nameInUse(options.dataDirectory))
@@ -69,7 +69,7 @@ async function removeParts(options: CoreOptions, directory: DataDirectory, log: 
       return undefined
     },
   )
-  // A node that never got into a cluster may still have made its addresses.
+  // A node that never joined a cluster may still have set up its addresses.
   const known = await readAssignment(directory.assignment).catch((error: Error) => {
     log.warn('where this node was is not known; its network is removed as that of a first node', {
       error: error.message,

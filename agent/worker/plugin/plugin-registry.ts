@@ -129,6 +129,7 @@ export class PluginRegistry {
         const error = delayMs === firstRetryMs ? said : runtimeMessage(failure)
         if (error !== said) this.#log.warn('plugin not registered', { socket, error })
         said = error
+        // The sleep rejects only when the signal is aborted, which ends the loop.
         await sleep(delayMs, undefined, { signal: gone }).catch(() => {})
       }
     }
@@ -137,7 +138,7 @@ export class PluginRegistry {
   async #register(socket: string): ReturnType<PluginHandler> {
     const { Registration } = await import('../runtime/generated/plugin/registration_pb.ts')
     const { client, close } = socketClient(Registration, socket)
-    // Plugins end upon a refusal, without an answer.
+    // Errors are ignored, because a plugin that is refused exits without responding.
     const tell = (error: string) =>
       client
         .notifyRegistrationStatus({ pluginRegistered: error === '', error }, { timeoutMs: callTimeoutMs })

@@ -90,6 +90,7 @@ export class GracefulShutdown {
       } catch (error) {
         if (!parts.isShuttingDown) this.warnings = [gracefulShutdownUnavailable(runtimeMessage(error))]
       }
+      // The sleep rejects only when the signal is aborted, which ends the loop.
       await sleep(retryMs, undefined, { signal }).catch(() => {})
     }
   }

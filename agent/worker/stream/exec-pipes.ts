@@ -154,6 +154,7 @@ class OutputPipe {
 
   async end(): Promise<void> {
     if (!this.#open) return
+    // Nothing more is read, and the FIFO must be closed even if the stream has failed.
     await this.#source.cancel().catch(() => {})
     this.#close()
   }

@@ -77,10 +77,12 @@ export async function execInContainer(
   }
   const ids = { containerId, execId }
   const running = waitForEnd(connection, ids)
+  // It may reject before the session awaits it, and does not matter if the start fails.
   running.catch(() => {})
   try {
     await connection.tasks.start(ids, { headers, timeoutMs: callTimeoutMs })
   } catch (error) {
+    // Best-effort cleanup. The start's error is the one to report.
     await connection.tasks.deleteProcess(ids, { headers }).catch(() => {})
     pipes.remove()
     throw new ApiError(500, 'InternalError', runtimeMessage(error))
@@ -100,6 +102,7 @@ function openSession(
   running: Promise<{ exitStatus: number }>,
 ): ExecSession {
   const closeInput = async () => {
+    // The command may have exited already.
     await connection.tasks.closeIO({ ...ids, stdin: true }, { headers, timeoutMs: callTimeoutMs }).catch(() => {})
   }
   const { stdin, stdout, stderr } = pipes.open(closeInput)
@@ -110,10 +113,12 @@ function openSession(
       await pipes.drain()
       return { exitCode: exitStatus }
     } finally {
+      // The container may be gone already. A failed cleanup must not hide the command's exit code.
       await connection.tasks.deleteProcess(ids, { headers, timeoutMs: callTimeoutMs }).catch(() => {})
       pipes.remove()
     }
   })()
+  // Avoids an unhandled rejection. A caller that awaits `exit` still gets the error.
   exit.catch(() => {})
   return {
     stdin,
@@ -121,6 +126,7 @@ function openSession(
     stderr,
     exit,
     resize(width, height) {
+      // The command may have exited, and a missed resize does no harm.
       void connection.tasks.resizePty({ ...ids, width, height }, { headers, timeoutMs: callTimeoutMs }).catch(() => {})
     },
     close() {
@@ -167,6 +173,7 @@ export async function killOrphanedExecs(connection: RuntimeConnection, stateDire
         if (!names.includes(containerFile)) return
         const ids = { containerId: readFileSync(join(folder, containerFile), 'utf8'), execId }
         const options = { headers, timeoutMs: callTimeoutMs }
+        // All three calls fail if the command or its container is already gone.
         await connection.tasks.kill({ ...ids, signal: sigkill }, options).catch(() => {})
         await connection.tasks.wait(ids, options).catch(() => {})
         await connection.tasks.deleteProcess(ids, options).catch(() => {})

@@ -1,21 +1,22 @@
 /**
- * A snapshot that may lie with strangers: compressed, and sealed whole. The file is `skeinsl`, the format's number, and frames of
- * u32 length (little endian) and content. The first is `Head` as JSON. Each other is a piece of the image, by zstd and AES-256-GCM with
- * its number as the nonce and the head as additional data; an empty piece ends the file.
+ * The compressed and encrypted snapshot format, for untrusted storage. A file is `skeinsl`, a format byte, and frames
+ * of a little-endian u32 length and content. The first frame is `Head` as JSON. Each further frame is a piece of the
+ * image, compressed with zstd and encrypted with AES-256-GCM, with its number as the nonce and the head as additional
+ * data. An empty piece ends the file.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto'
 import type { Keyring } from '../../../../mesh/identity/keyring.ts'
 import { decryptWith, encryptFor, type RecoveryKey } from '../../../../mesh/identity/recovery-key.ts'
 import { Damaged } from '../../../../mesh/log/codec/damaged.ts'
 
-/** People open a snapshot by the recovery key; nodes, which try it each week, by their keyring. */
+/** Users decrypt a snapshot with the recovery key. Nodes use their keyring, for the weekly trial restore. */
 export type DecryptionKey = RecoveryKey | Keyring
 
 /** Both base64. */
 interface Head {
-  /** The file's key follows from it and the keyring. */
+  /** The file key is derived from this salt and the keyring. */
   salt: string
-  /** The file's key, sealed for the recovery key where the cluster has one. */
+  /** The file key, encrypted for the recovery key if the cluster has one. */
   forRecovery?: string
 }
 
@@ -49,7 +50,7 @@ export async function* encryptSnapshot(image: AsyncIterable<Uint8Array>, keyring
   yield sealed(Buffer.alloc(0))
 }
 
-/** The image in a sealed file. Throws when the key is another cluster's, and Damaged when the file was changed or cut. */
+/** Decrypts a snapshot. Throws if the key is another cluster's, and Damaged if the file was modified or truncated. */
 export async function* decryptSnapshot(
   file: AsyncIterable<Uint8Array>,
   opener: DecryptionKey,
@@ -90,7 +91,7 @@ function headOf(frame: Buffer): Head {
     const head = JSON.parse(frame.toString()) as Head
     if (typeof head.salt === 'string') return head
   } catch {
-    // Said below, for all that is no head.
+    // Reported below, like any other invalid head.
   }
   throw changed()
 }

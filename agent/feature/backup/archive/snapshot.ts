@@ -29,7 +29,7 @@ export interface SnapshotSources {
 /** The keyring in a snapshot, as JSON. */
 type KeyringSection = { format: 1; sealed: string } | { format: 1; plain: Keyring }
 
-/** The bytes of a snapshot of now. `plain`: the keyring in it is not sealed. */
+/** Streams a snapshot of the current state. With `plain`, the keyring in it is not encrypted. */
 export function snapshotImage(sources: SnapshotSources, plain: boolean): AsyncGenerator<Uint8Array> {
   return encodeImage(sections(sources, plain))
 }
@@ -57,7 +57,7 @@ async function* sections({ store, keyring, assignment }: SnapshotSources, plain:
   }
 }
 
-/** Writes what is streamed to a file that only its owner reads: there whole and durable, or not at all. Gives its size. */
+/** Writes the stream atomically and durably to a file that only its owner can read. Returns the size. */
 export async function writeSnapshot(chunks: AsyncIterable<Uint8Array>, file: string): Promise<number> {
   const temporary = `${file}.new`
   const handle = await open(temporary, 'w', 0o600)
@@ -81,16 +81,16 @@ export async function writeSnapshot(chunks: AsyncIterable<Uint8Array>, file: str
 
 export interface RestoreOptions {
   file: string
-  /** The bytes of a sealed snapshot that lies elsewhere; `file` only names it then. Called twice. */
+  /** Reads an encrypted snapshot from a destination, in which case `file` is only its name. Called twice. */
   read?(): AsyncIterable<Uint8Array>
   dataDirectory: string
   nodeName: string
-  /** The text of the recovery key, needed for all that is sealed; see `decryptionKeyOf`. */
+  /** The text of the recovery key, needed for anything encrypted. See `decryptionKeyOf`. */
   recoveryKey?: string
   logger: Logger
 }
 
-/** What came back, for the one who asked. */
+/** The result of a restore. */
 export interface Restored {
   assignment: NodeAssignment
   revision: number
@@ -98,9 +98,8 @@ export interface Restored {
 }
 
 /**
- * Makes the data directory of the first node of a cluster as a snapshot has it: a new generation of its operations, its
- * members forgotten. Nothing but the file is needed. Throws when the directory is in use, or the file or the key will not do: then
- * all is as it was.
+ * Creates the data directory of a cluster's first node from a snapshot, with a new log generation and no members.
+ * Throws, and changes nothing, if the directory is in use or the file or key is wrong.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<Restored> {
   const { nodeName, logger } = options
@@ -122,7 +121,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
     await prepareNextState(directory, { assignment, keyring: { ...keyring, operations } }, async (viewFile) => {
       const drops = (key: string) => key.startsWith(stateKeys.all)
       await importImage(imageOf(options), { viewFile, logger, as: 'anew', drops })
-      // One may have begun while the snapshot was read.
+      // A node may have started while the snapshot was read.
       await assertNoNode(directory)
     })
     await activateNextState(directory, logger)
@@ -142,7 +141,7 @@ async function assertNoNode(directory: DataDirectory): Promise<void> {
   await assertNoneRuns(directory.statusSocket)
 }
 
-/** From the text of a recovery key, or of a node's keyring: for a cluster that was made without one. */
+/** Parses a recovery key, or a node's keyring for a cluster that was created without a recovery key. */
 export function decryptionKeyOf(key: string | undefined): DecryptionKey {
   if (key === undefined) throw new Error('snapshots that the cluster took are sealed: give --recovery-key-file FILE')
   return key.trim().startsWith('{')
@@ -156,7 +155,7 @@ async function* imageOf({ file, read, recoveryKey }: RestoreOptions): AsyncGener
   yield* isOpen ? bytes : decryptSnapshot(bytes, decryptionKeyOf(recoveryKey))
 }
 
-/** Reads all of it: only with the checksum at the end it is known that the file is whole. */
+/** Reads the whole file, because only the checksum at its end shows that it is intact. */
 async function readSecrets(options: RestoreOptions): Promise<{ header: ImageHeader; keyring: Keyring }> {
   const { file, recoveryKey: key } = options
   let first: Section | undefined

@@ -1,6 +1,6 @@
 import { isAbsolute, resolve } from 'node:path'
 
-/** A destination as people name it. `text` holds no secret. */
+/** A parsed backup destination. `text` contains no secret. */
 export type Address = { text: string } & (
   | { kind: 'folder'; path: string }
   | { kind: 'sftp'; user: string; host: string; port: number; path: string }
@@ -9,7 +9,7 @@ export type Address = { text: string } & (
 
 const expected = 'expected /FOLDER, sftp://USER@HOST[:PORT]/FOLDER or s3://BUCKET[/PREFIX]'
 
-/** Throws with what is expected, and never repeats the text: a password may have been put into it. */
+/** The error says what is expected and never repeats the text, which may contain a password. */
 export function parseAddress(text: string): Address {
   if (isAbsolute(text)) return { kind: 'folder', text: resolve(text), path: resolve(text) }
   const url = URL.parse(text)

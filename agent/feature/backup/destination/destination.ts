@@ -1,11 +1,11 @@
-/** Somewhere that files lie: a folder of this machine, one of an SFTP server, or a prefix in a bucket. */
+/** A place to store snapshots: a local folder, a folder on an SFTP server, or a prefix in an S3 bucket. */
 export interface Destination {
-  /** All files in it, other people's too. */
+  /** All its files, including those that are not Skein's. */
   list(): Promise<StoredFile[]>
   read(name: string): AsyncIterable<Uint8Array>
-  /** Under its name it is there whole, or not at all. */
+  /** Writes atomically: the name never refers to a partial file. */
   write(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void>
-  /** One that is gone already is no failure: several nodes may share a destination. */
+  /** A missing file is not an error, because several nodes may share a destination. */
   remove(name: string): Promise<void>
   close?(): void
 }
@@ -15,10 +15,10 @@ export interface StoredFile {
   sizeBytes: number
 }
 
-/** For each answer of a server. */
+/** The timeout for each response of a server. */
 export const destinationTimeoutMs = 120_000
 
-/** What a file is called while it is written: two writers of one file do not meet. */
+/** A unique temporary name for a file that is being written, so that two writers do not collide. */
 export function partialName(name: string): string {
   return `${name}.${crypto.randomUUID().slice(0, 8)}.part`
 }

@@ -4,7 +4,10 @@ import { join } from 'node:path'
 import { syncDirectory } from '../../../../mesh/identity/private-file.ts'
 import { type Destination, partialName } from './destination.ts'
 
-/** The folder is never made: where it is missing a disk is not mounted, and the copies would lie on this server's own. */
+/**
+ * Never creates the folder. It may be missing because a disk is not mounted, and copies would then go to the wrong
+ * disk.
+ */
 export function folderAt(path: string): Destination {
   const remove = (name: string) => rm(join(path, name), { force: true })
   return {
@@ -25,7 +28,7 @@ export function folderAt(path: string): Destination {
     },
     async write(name, chunks) {
       const partial = partialName(name)
-      // Exclusive: in a folder that others write, a link of this name is not followed.
+      // Exclusive creation does not follow a symbolic link that another user has planted under this name.
       const handle = await open(join(path, partial), 'wx', 0o600)
       try {
         for await (const chunk of chunks) await handle.writeFile(chunk)

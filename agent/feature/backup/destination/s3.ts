@@ -3,12 +3,12 @@ import type { Address } from './address.ts'
 import type { Credentials } from './credentials.ts'
 import { type Destination, destinationTimeoutMs, type StoredFile } from './destination.ts'
 
-/** The least that S3 takes as a part of an upload; also what is read at a time. */
+/** The smallest part that S3 accepts in a multipart upload. Also the size of each read. */
 const partBytes = 5 * 1024 * 1024
-/** A part over a line of 64 kbit/s. */
+/** Enough for one part at 64 kbit/s. */
 const partPatienceMs = 15 * 60_000
 
-/** By Bun's own client. The bucket has to be there. */
+/** An S3 destination, using Bun's client. The bucket must exist. */
 export function bucketAt({ bucket, prefix }: Address & { kind: 's3' }, credentials: Credentials): Destination {
   const client = new Bun.S3Client({ bucket, ...accessOf(credentials) })
   return {
@@ -39,7 +39,7 @@ export function bucketAt({ bucket, prefix }: Address & { kind: 's3' }, credentia
   }
 }
 
-/** The server is always named: the client would take what is left out from the environment. */
+/** Always sets the endpoint, because the client would take missing options from the environment. */
 function accessOf(credentials: Credentials): Bun.S3Options {
   const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey, AWS_REGION: region } = credentials
   const endpoint = credentials.AWS_ENDPOINT_URL || (region && `https://s3.${region}.amazonaws.com`)

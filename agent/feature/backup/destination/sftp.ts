@@ -12,13 +12,13 @@ type SftpAddress = Address & { kind: 'sftp' }
 const noSuchFile = 2
 const readBytes = 128 * 1024
 
-/** Logs in, if the server shows the key that the credentials name. The folder has to be there. */
+/** Logs in if the server's host key matches the credentials. The folder must exist. */
 export async function sftpAt(address: SftpAddress, credentials: Credentials): Promise<Destination> {
   const client = new Client()
   try {
     await logIn(client, address, credentials)
     const sftp = await call<SFTPWrapper>((done) => client.sftp(done))
-    // Each call under way is told of it.
+    // Each pending call gets the error too.
     sftp.on('error', () => {})
     return { ...filesOf(sftp, address.path), close: () => void client.end() }
   } catch (error) {
@@ -93,11 +93,11 @@ function filesOf(sftp: SFTPWrapper, folder: string): Destination {
           at += chunk.byteLength
         }
         await call((done) => sftp.close(handle, done))
-        // SFTP renames onto no file that is there.
+        // An SFTP rename does not overwrite an existing file.
         await remove(name)
         await call((done) => sftp.rename(pathOf(partial), pathOf(name), done))
       } catch (error) {
-        // Where the connection is lost, it goes with the next snapshot.
+        // If this fails too, the partial file is removed after the next snapshot.
         await remove(partial).catch(() => {})
         throw error
       }

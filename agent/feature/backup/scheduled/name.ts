@@ -2,12 +2,18 @@ import { createHash } from 'node:crypto'
 import type { DecryptionKey } from '../archive/encryption.ts'
 import type { StoredFile } from '../destination/destination.ts'
 
-/** A snapshot that a cluster took by itself. All but its size stands in its name: `skein-1f0c62a9-20270301T020000Z.snapshot`. */
+/**
+ * A scheduled snapshot. Its name holds the cluster's fingerprint and the time:
+ * `skein-1f0c62a9-20270301T020000Z.snapshot`.
+ */
 export interface StoredSnapshot extends StoredFile {
   takenMs: number
 }
 
-/** Tells clusters apart that share a destination. The same from a keyring and from its recovery key, and it gives neither away. */
+/**
+ * Distinguishes clusters that share a destination. A keyring and its recovery key give the same fingerprint, which
+ * reveals neither.
+ */
 export function clusterFingerprint(opener: DecryptionKey): string {
   const source = 'clusterSeed' in opener ? (opener.recoveryPublicKey ?? opener.clusterSeed) : opener.publicKey
   return createHash('sha256').update(`skein snapshots ${source}`).digest('hex').slice(0, 8)
@@ -17,7 +23,10 @@ export function nameOf(mark: string, takenMs: number): string {
   return `skein-${mark}-${new Date(takenMs).toISOString().slice(0, 19).replace(/[-:]/g, '')}Z.snapshot`
 }
 
-/** Undefined for a file that is no snapshot of this cluster; without a mark, of any. */
+/**
+ * Undefined if the file is not a snapshot of the cluster with the fingerprint `mark`. Without `mark`, any cluster
+ * matches.
+ */
 export function takenMsOf(name: string, mark?: string): number | undefined {
   const [, found, year, month, day, hour, minute, second] =
     /^skein-([0-9a-f]{8})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.snapshot$/.exec(name) ?? []

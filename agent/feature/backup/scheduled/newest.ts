@@ -2,7 +2,7 @@ import type { DecryptionKey } from '../archive/encryption.ts'
 import type { StoredFile } from '../destination/destination.ts'
 import { clusterFingerprint, snapshotsAmong } from './name.ts'
 
-/** The name of the snapshot to restore: the newest of the cluster whose key this is. Throws with what to do. Pure. */
+/** The name of the newest snapshot of the cluster that this key belongs to. Throws with advice. Pure. */
 export function newestFor(opener: DecryptionKey, files: readonly StoredFile[], nowMs: number): string {
   const [newest] = snapshotsAmong(files, clusterFingerprint(opener))
   if (newest === undefined) {

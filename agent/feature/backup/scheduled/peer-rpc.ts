@@ -2,7 +2,7 @@ import type { Tunnels } from '../../../../mesh/tunnel/tunnels.ts'
 import { PeerCall } from '../../../framework/peer-rpc.ts'
 import type { StoredSnapshot } from './name.ts'
 
-/** What a node tells of the snapshots that it has, and of those in its destinations. */
+/** A node's report of the snapshots on its disk and in its destinations. */
 export interface Holdings {
   node: string
   /** Newest first. */
@@ -10,7 +10,7 @@ export interface Holdings {
   /** False when its disk is too full to take one more. */
   hasRoom: boolean
   destinations: DestinationState[]
-  /** When it last restored one on trial, and all was right. */
+  /** When a trial restore last passed on this node. */
   checkedMs?: number
 }
 
@@ -21,10 +21,12 @@ export interface DestinationState {
   problem?: string
 }
 
-/** `afresh`: destinations are looked into, where they are else told as last seen. */
+/** With `afresh` the destinations are listed again. Otherwise their cached state is returned. */
 export const holdingsCall = new PeerCall<{ afresh?: boolean }, Holdings>('snapshot-holdings', 45_000)
 export const fileCall = new PeerCall<{ name: string }>('snapshot-file', 120_000)
-/** There is a new snapshot: answered when the node has fetched it, if it is to, and has copied it to its destinations. */
+/**
+ * Announces a new snapshot. The node responds once it has fetched it, if it should, and copied it to its destinations.
+ */
 export const newsCall = new PeerCall<object, void>('snapshot-news', 120_000)
 /** Answered when the node has removed all snapshots that exceed `keep`. */
 export const pruneCall = new PeerCall<object, void>('snapshot-prune', 120_000)

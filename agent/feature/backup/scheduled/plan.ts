@@ -1,4 +1,7 @@
-/** Who takes, keeps and removes which snapshots. Pure: each node works it out from what all tell, and they come to the same. */
+/**
+ * Decides which node takes, keeps and removes which snapshots. Pure, so all nodes reach the same result from the same
+ * reports.
+ */
 import { finalName, type StoredFile } from '../destination/destination.ts'
 import { type StoredSnapshot, snapshotsAmong, takenMsOf } from './name.ts'
 import type { Holdings } from './peer-rpc.ts'
@@ -9,7 +12,7 @@ export const copiesWanted = 3
 export const hourMs = 3600_000
 
 export interface PlanInput {
-  /** Of the nodes that answer, this one among them, by their numbers. */
+  /** The reports of the nodes that responded, including this one, by member number. */
   all: readonly Holdings[]
   /** A member with a lower number than this node's has no link with it. */
   lacksElder: boolean
@@ -19,12 +22,12 @@ export interface PlanInput {
   nowMs: number
 }
 
-/** Without those that a clock which was ahead has dated: they would hold up the next, and push the true ones out. */
+/** Drops snapshots dated in the future by a wrong clock. They would delay the next snapshot and displace valid ones. */
 export function upTo(nowMs: number, snapshots: readonly StoredSnapshot[]): StoredSnapshot[] {
   return snapshots.filter(({ takenMs }) => takenMs <= nowMs + 60_000)
 }
 
-/** What is to be kept of all that the nodes have, newest first. */
+/** The snapshots to keep, out of those on all nodes, newest first. */
 export function wanted({ all, schedule, nowMs }: PlanInput): StoredSnapshot[] {
   return upTo(nowMs, snapshotsAmong(all.flatMap(({ own }) => own))).slice(0, schedule.keep)
 }
@@ -37,7 +40,9 @@ function keepers(all: readonly Holdings[]): Holdings[] {
   return all.filter(({ hasRoom }) => hasRoom).slice(0, copiesWanted)
 }
 
-/** When the cluster's next one is due. A new cluster is given an hour to get something in it, unless a destination waits. */
+/**
+ * When the next snapshot is due. A new cluster without a destination waits up to an hour, so it has content to save.
+ */
 export function dueMs(situation: PlanInput): number {
   const { everyMs } = situation.schedule
   if (everyMs === undefined) return Number.POSITIVE_INFINITY
@@ -48,8 +53,8 @@ export function dueMs(situation: PlanInput): number {
 }
 
 /**
- * How long a node lets those before it try, once a snapshot is due. Also those that it does not see: after a power cut each node is
- * alone for a moment, and a snapshot by each would push all older ones out.
+ * How long this node waits for earlier nodes to take a snapshot that is due. It also waits for unreachable ones: after
+ * a power cut each node is briefly alone, and a snapshot from each would displace all older snapshots.
  */
 export function deferenceMs({ all, lacksElder, schedule }: PlanInput, self: Holdings): number {
   const rank = keepers(all).indexOf(self)
@@ -64,21 +69,21 @@ export function missingSnapshots(situation: PlanInput, self: Holdings): StoredSn
   return isToHold ? wanted(situation).filter(({ name }) => holdersOf([self], name).length === 0) : []
 }
 
-/** What a node that keeps none any more has left from then, and the cluster has enough newer ones of. */
+/** The snapshots on a node that is no longer a keeper and that are older than all those that the cluster keeps. */
 export function leftOver(situation: PlanInput, self: Holdings): string[] {
   if (keepers(situation.all).includes(self)) return []
   const oldestMs = wanted(situation).at(-1)?.takenMs ?? 0
   return self.own.filter(({ takenMs }) => takenMs < oldestMs).map(({ name }) => name)
 }
 
-/** This cluster's snapshots in a folder or bucket that have `keep` newer ones beside them. Nothing else there is ours. */
+/** This cluster's snapshots in a folder or bucket, except the newest `keep`. Other files are never included. */
 export function surplus(files: readonly StoredFile[], mark: string, keep: number, nowMs: number): string[] {
   return upTo(nowMs, snapshotsAmong(files, mark))
     .slice(keep)
     .map(({ name }) => name)
 }
 
-/** This cluster's files that were left half written before the newest snapshot. */
+/** This cluster's partial files that are older than the newest snapshot. */
 export function abandoned(files: readonly StoredFile[], mark: string, nowMs: number): string[] {
   const newestMs = upTo(nowMs, snapshotsAmong(files, mark))[0]?.takenMs ?? 0
   const partial = files.filter(({ name }) => (takenMsOf(finalName(name) ?? '', mark) ?? newestMs) < newestMs)

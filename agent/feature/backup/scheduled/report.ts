@@ -1,4 +1,4 @@
-/** What people are told of a cluster's snapshots. Pure. */
+/** The status, listing and warnings of a cluster's snapshots. Pure. */
 
 import type { Warning } from '../../../framework/warning.ts'
 import { snapshotsAmong } from './name.ts'
@@ -8,10 +8,10 @@ import { snapshotCopiesMissing, snapshotOverdue } from './warnings.ts'
 
 /** In `skein status`; times are ISO. */
 export interface SnapshotStatus {
-  /** Absent when none is taken by itself. */
+  /** Absent when scheduled snapshots are off. */
   everyMs?: number
   newest?: Listed
-  /** When one was last restored on trial, and all was right. */
+  /** When a trial restore last passed. */
   checked?: string
   /** How many more snapshots than `keep` the fullest node or destination holds; absent when none holds more. */
   surplus?: number
@@ -35,12 +35,12 @@ export interface Listed {
 
 export interface Listing {
   snapshots: Listed[]
-  /** Nodes and destinations that could not be asked or written, a sentence each. */
+  /** One message for each node or destination that could not be read or written. */
   problems: string[]
 }
 
 export function listingOf(all: readonly Holdings[]): Listing {
-  // A folder is one of a node; a server is the same for all.
+  // A folder belongs to one node, so it gets the node's name. A server is the same for all nodes.
   const outside = all.flatMap(({ node, destinations }) =>
     destinations.map((state) => ({
       ...state,
@@ -76,7 +76,7 @@ export function statusOf(situation: PlanInput): SnapshotStatus {
   }
 }
 
-/** What is wrong with them, once the nodes have had an hour to mend it. `overdueMs`: for how long this node has seen one due. */
+/** Warns about problems that have lasted an hour. `overdueMs` is how long this node has seen a snapshot as due. */
 export function snapshotWarnings(situation: PlanInput, overdueMs: number): Warning[] {
   const { all, nowMs } = situation
   const [newest] = wanted(situation)

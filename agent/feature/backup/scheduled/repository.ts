@@ -19,7 +19,7 @@ import { Pruner } from './pruner.ts'
 import { type TestRestore, testRestore } from './test-restore.ts'
 
 export interface SnapshotRepositoryOptions extends SnapshotSources {
-  /** This node's own; made with its first snapshot. */
+  /** This node's snapshot folder, which is created with its first snapshot. */
   folder: string
   destinations: readonly Address[]
   credentialsFile?: string
@@ -36,7 +36,7 @@ export interface CheckResult extends TestRestore {
 /** The schedule's `keep` as a quorum confirms it now; undefined without quorum. */
 export type ConfirmedKeep = () => Promise<number | undefined>
 
-/** Snapshots leave this much of a disk to the log, without which the node stops. */
+/** Disk space that snapshots leave free for the log. The node stops if the log cannot be written. */
 const reserveBytes = 500e6
 
 /** The snapshots of one node: those in its own folder, and those in its destinations. */
@@ -46,7 +46,7 @@ export class SnapshotRepository {
   readonly #folder: Destination
   /** `{"format":1,"checkedMs":...}` */
   readonly #checkedFile: string
-  /** As last seen, by address. */
+  /** The cached state of each destination, by address. */
   readonly #outside = new Map<string, DestinationState>()
   readonly #ownPruner: Pruner
   /** By address. */
@@ -77,19 +77,21 @@ export class SnapshotRepository {
       destinations: afresh
         ? await Promise.all(destinations.map((address) => this.#lookInto(address)))
         : [...this.#outside.values()],
-      // A note that cannot be read costs one more trial.
+      // An unreadable file only causes another trial restore.
       checkedMs: await readPrivateFile(this.#checkedFile)
         .then((text) => JSON.parse(text ?? '{}').checkedMs)
         .catch(() => undefined),
     }
   }
 
-  /** Gives its name. Only with a majority: what a node that is cut off has may be old, and would pass for the newest. */
+  /**
+   * Takes a snapshot and returns its name. Needs quorum, or an isolated node's stale state could pass for the newest.
+   */
   async take({ isExtra = false } = {}): Promise<string> {
     const { store, keyring, clock, folder } = this.#options
     if (!(await this.holdings()).hasRoom) throw new Error(`the disk of ${folder} is nearly full: make room`)
     await store.barrier()
-    // Names go by the second, and other nodes may have fetched the file of this one.
+    // Names have a resolution of one second. A file is never replaced, because other nodes may have fetched it.
     while (existsSync(join(folder, nameOf(this.#mark, clock.nowMs())))) await Bun.sleep(200)
     const name = nameOf(this.#mark, clock.nowMs())
     if (isExtra) this.#extra = name
@@ -102,12 +104,12 @@ export class SnapshotRepository {
     return this.#folder.read(name)
   }
 
-  /** Takes in another node's file, if it opens. */
+  /** Stores a snapshot from another node, if it can be decrypted. */
   async receive(name: string, file: AsyncIterable<Uint8Array>): Promise<void> {
     await this.#add(name, this.#proven(name, file))
   }
 
-  /** Lets the oldest snapshot in this node's folder go for a new one that other nodes hold, unless one goes already. */
+  /** Allows this node's oldest snapshot to be pruned for a new one on other nodes, unless a pruning is already due. */
   async addedElsewhere(): Promise<void> {
     if (!this.#ownPruner.isDue) this.#ownPruner.added(await this.#current())
   }
@@ -133,8 +135,8 @@ export class SnapshotRepository {
   }
 
   /**
-   * Brings each destination up to date that is not known to have the newest. Failures are reported in `holdings`.
-   * @param keep as this node last saw it: it only limits what is copied
+   * Copies snapshots to each destination that is not known to have the newest. Failures are reported in `holdings`.
+   * `keep` may be stale, so it only limits what is copied.
    */
   async copyOut(keep: number, confirmedKeep: ConfirmedKeep): Promise<void> {
     const own = await this.#current()
@@ -146,7 +148,7 @@ export class SnapshotRepository {
       if (hasNewest && (await pruningKeep()) === undefined) continue
       const state = await this.#visit(address, async (destination) => {
         await this.#fill(destination, own, keep, pruner)
-        // By what has arrived, not by what was sent.
+        // Pruning goes by the files that the destination lists, not by those that were sent.
         const files = await destination.list()
         for (const name of abandoned(files, this.#mark, this.#options.clock.nowMs())) await destination.remove(name)
         const confirmed = await pruningKeep()
@@ -156,7 +158,10 @@ export class SnapshotRepository {
     }
   }
 
-  /** Restores the newest on trial from this node's folder and from each destination that has it. Throws at the first that fails. */
+  /**
+   * Runs a trial restore of the newest snapshot from this node and each destination that has it. Throws at the first
+   * failure.
+   */
   async check(): Promise<CheckResult[]> {
     const { folder, destinations, credentialsFile, clock } = this.#options
     const name = (await this.#current())[0]?.name
@@ -200,7 +205,7 @@ export class SnapshotRepository {
     return surplus(files, this.#mark, keep, this.#options.clock.nowMs())
   }
 
-  /** Somebody waits for it. That it could not be written stays true when it can be read. */
+  /** Lists a destination for a waiting user. An earlier write error is kept even if the listing succeeds. */
   async #lookInto(address: Address): Promise<DestinationState> {
     const late = () => new Error('it has not answered in 35 s')
     const seen = await within(35_000, this.#visit(address), late).catch(({ message }) => ({ problem: message }))
@@ -218,7 +223,7 @@ export class SnapshotRepository {
     }
   }
 
-  /** The file as it is; throws where it does not open, so that damage is never copied. */
+  /** Passes the file through unchanged while verifying that it decrypts, so that a damaged file is never copied. */
   async *#proven(name: string, file: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const seen: Uint8Array[] = []
     async function* noted() {

@@ -54,8 +54,8 @@ const failures = {
 }
 
 /**
- * One node's share in keeping the cluster's snapshots. Nobody leads and nothing is written to the cluster: each node asks the others what
- * they have, and does what `plan.ts` says.
+ * This node's part in taking and keeping the cluster's snapshots. It needs no leader and writes nothing to the cluster:
+ * each node asks the others which snapshots they have, and follows `plan.ts`.
  */
 export class SnapshotScheduler {
   readonly stock: SnapshotRepository
@@ -64,7 +64,10 @@ export class SnapshotScheduler {
   warnings: Warning[] = []
   readonly #options: SnapshotSchedulerOptions
   readonly #problems = new Map<keyof typeof failures, string>()
-  /** When this node first saw that a snapshot is due: after a power cut all find it long overdue, and still take turns. */
+  /**
+   * When this node first saw that a snapshot is due. Nodes count from then, so they take turns even after a long
+   * outage.
+   */
   #seenDue: { dueMs: number; atMs: number } | undefined
   /** Short at first, while links come up. */
   readonly #interval = new Backoff({ firstMs: 60_000, maxMs: hourMs, factor: 4 })
@@ -77,13 +80,13 @@ export class SnapshotScheduler {
     this.stock = new SnapshotRepository(options)
   }
 
-  /** Does what is due; gives the pause until the next round. */
+  /** Does what is due, and returns the delay until the next round. */
   async round(): Promise<number> {
     const isOwnTurn = async () => this.#untilOwnTurnMs(await this.#look()) <= 0
     await this.#noting('take', async () => {
       if (existsSync(this.#options.dueFile)) return this.#takeAfterRestore()
       if (!(await isOwnTurn())) return
-      // Who has just got its majority back has not seen what the others took meanwhile.
+      // A node that has just regained quorum has not yet seen the snapshots that others took, so it checks again.
       await this.#options.store.barrier()
       if (await isOwnTurn()) await this.take()
     })
@@ -93,22 +96,22 @@ export class SnapshotScheduler {
     return Math.min(pauseMs, untilMs > 0 ? untilMs : (situation.schedule.everyMs ?? pauseMs))
   }
 
-  /** Takes one now. Resolves with its name when the other nodes and all destinations have it, or have failed. */
+  /** Takes a snapshot now. Resolves to its name when the other nodes and all destinations have it or have failed. */
   async take({ isExtra = false } = {}): Promise<string> {
     const { peers, log } = this.#options
     const name = await this.#inTurn(() => this.stock.take({ isExtra }))
     await rm(this.#options.dueFile, { force: true })
     this.#problems.delete('take')
     log.info('a snapshot is taken', { name })
-    // Who misses the news finds out in its next round.
+    // A node that misses this call finds the snapshot in its next round.
     const spread = () => Promise.allSettled([this.tend(), newsCall.askAll(peers, {})])
     await spread()
-    // Now each sees where the others have put it.
+    // A second pass lets each node see where the others have stored it.
     await spread()
     return name
   }
 
-  /** Fetches what this node lacks, removes what is too much, fills its destinations, and tries a restore once a week. */
+  /** Fetches missing snapshots, prunes old ones, copies to the destinations, and runs the weekly trial restore. */
   tend(): Promise<PlanInput> {
     return this.#inTurn(async () => {
       const before = await this.#look()
@@ -125,7 +128,7 @@ export class SnapshotScheduler {
     })
   }
 
-  /** Has every linked node remove all snapshots that exceed `keep`. Rejects without quorum. Gives what went wrong elsewhere. */
+  /** Makes every linked node remove the snapshots that exceed `keep`. Returns their errors. Rejects without quorum. */
   async pruneEverywhere(): Promise<string[]> {
     const { peers } = this.#options
     await this.pruneAll()
@@ -148,7 +151,7 @@ export class SnapshotScheduler {
     })
   }
 
-  /** The weekly trial, now. */
+  /** Runs the trial restore now. */
   check(): Promise<CheckResult[]> {
     return this.#inTurn(async () => {
       const checking = this.stock.check()
@@ -218,7 +221,7 @@ export class SnapshotScheduler {
       all,
       schedule: this.#parse(this.#options.schedule()),
       lacksElder: missesEarlierMember,
-      // One that was founded by a clock that was ahead does not wait for that day.
+      // A cluster that was created with a clock in the future must not wait for that date.
       foundedMs: foundedMs > clock.nowMs() + hourMs ? 0 : foundedMs,
       nowMs: clock.nowMs(),
     }
@@ -247,7 +250,9 @@ export class SnapshotScheduler {
     return (overdueMs < 0 ? 0 : deferenceMs(situation, this.#ownOf(situation))) - overdueMs
   }
 
-  /** Each from the first holder whose copy is whole. One that nobody gives does not keep the others from coming. */
+  /**
+   * Fetches each missing snapshot from the first node with an intact copy. One failure does not stop the other fetches.
+   */
   async #fetch(situation: PlanInput): Promise<void> {
     const { tunnels, members } = this.#options.peers
     const missing = new Map<string, string>()
@@ -296,9 +301,10 @@ export class SnapshotScheduler {
     }
   }
 
-  /** What changes files is done one after the other. */
+  /** Serializes work that changes files. */
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#turn.then(work)
+    // The caller gets the error from `done`. The next work runs in any case.
     this.#turn = done.catch(() => {})
     return done
   }

@@ -15,13 +15,13 @@ interface Cluster {
 /** Counts of keys. */
 export interface TestRestore {
   restored: number
-  /** Those that the cluster has not changed since; none where it was restored or recovered since. */
+  /** The keys that have not changed since the snapshot. Zero if the cluster was restored or recovered since. */
   compared: number
 }
 
 /**
- * Restores a sealed snapshot into a database in memory, reads that as a start would, and compares it with the running cluster:
- * whatever was not changed since has to be in it, and be the same. Throws with what is wrong.
+ * Restores an encrypted snapshot into an in-memory database, reads it as a start would, and compares it with the
+ * running cluster. Every key that has not changed since must be present and equal. Throws otherwise.
  */
 export async function testRestore(
   file: AsyncIterable<Uint8Array>,
@@ -56,7 +56,7 @@ async function compare(store: Cluster['store'], hashes: Map<string, bigint>, rev
       compared++
     }
     from = next
-    // The main loop has other things to do.
+    // Yields to the event loop between pages.
     await new Promise(setImmediate)
   }
   return compared

@@ -6,8 +6,8 @@ import { historyGroup } from '../shared/kinds.ts'
 import { schemas } from './schemas.ts'
 
 /**
- * Serves history.skein.local. Its kinds are in no namespace and cannot be deleted, so collectors, quotas and backups pass them
- * by. What answers is loaded with the first request.
+ * Serves the API group history.skein.local. Its kinds are cluster-scoped and cannot be deleted, so garbage collection,
+ * quotas and backup tools skip them. The handler is loaded with the first request.
  */
 export function serveHistory(sources: HistorySources): void {
   for (const [kind, openAPIV3Schema] of Object.entries(schemas)) {

@@ -23,21 +23,21 @@ import { getOperation, listOperations } from './operations.ts'
 import { gathered, unauditedResponse } from './response.ts'
 import { watchOperations } from './watch.ts'
 
-/** A question may hold tens of megabytes for seconds. Reversals wait for webhooks, and so apart. */
+/** A query may hold tens of megabytes for seconds. Reversals wait for webhooks, so they have their own semaphore. */
 const [questions, reversals] = [new FairSemaphore(4, 2), new FairSemaphore(2, 1)]
-/** A tenant's requests that run or wait for one of the two. */
+/** The limit of a tenant's running and waiting requests, for each of the two semaphores. */
 const maxOfTenant = 64
 
 function inTurn<T>(room: FairSemaphore, { user, seat }: Call, task: () => Promise<T>): Promise<T> {
   const tenant = tenantOf(user)
   const tasks = room.tasksOf(tenant)
   if (tasks >= maxOfTenant) throw tooManyRequests(`${tenant} has ${maxOfTenant} history requests in progress`, 1)
-  // Behind the tenant's own requests it may wait for long, and must not keep a seat from other users meanwhile.
+  // It may wait long behind the tenant's other requests, so it gives up its API Priority and Fairness seat.
   if (tasks > 0) seat?.leave()
   return room.run(tenant, task)
 }
 
-/** A request to the group, whose route is known to exist. */
+/** Handles a request whose route is known to exist. */
 export async function handleRequest(
   sources: HistorySources,
   resource: Resource,
@@ -65,7 +65,7 @@ function readAsked(call: Call, resource: Resource): ApiObject {
   call.requirePlainFormat()
   const contentType = call.request.headers.get('content-type') || 'application/json'
   const decoded = decodeBody(bodyBytes(call), contentType, resource)
-  // A misspelt `objects` would restore a whole namespace.
+  // Always strict: a misspelled `objects` would restore a whole namespace.
   enforceFieldValidation(decoded, resource, 'Strict')
   const object = { metadata: {}, ...(decoded.object as object) } as ApiObject
   call.info.auditContext?.logRequestObject(object, resource)
@@ -86,7 +86,7 @@ async function reversed(inquiry: QueryContext, call: Call, spec: ReversalSpec): 
   const { dryRun, annotate, trailers } = call.writeContext()
   const status = await reverse(inquiry, { reason: parseMessage(trailers).reason, ...spec }, { dryRun, annotate })
   if (status.revision !== undefined) annotate?.('history.skein.local/revision', String(status.revision))
-  // For who does not look at the status, as `kubectl create`.
+  // For clients that do not show the status, such as `kubectl create`.
   for (const obstacle of status.obstacles)
     call.warn(encodeObstacleWarning(`${nameText(obstacle)}: ${obstacle.message}`))
   return status

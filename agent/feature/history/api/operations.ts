@@ -40,7 +40,7 @@ export function operationOf(spec: Operation['spec']): Operation {
   return { apiVersion: historyApiVersion, kind: 'Operation', metadata, spec }
 }
 
-/** In the form that was asked for. */
+/** The operation in the requested format: the object, a Table or its metadata. */
 export function presented(call: Call, operation: Operation, nowMs = call.nowMs): object {
   const { as } = call.format
   const metadata = { resourceVersion: operation.metadata.resourceVersion }
@@ -65,7 +65,7 @@ export async function getOperation(inquiry: QueryContext, call: Call): Promise<R
   return unauditedResponse(call, presented(call, operation))
 }
 
-/** One page, newest first, of those until a revision. */
+/** One page of the operations up to `revision`, newest first. */
 export async function selected(inquiry: QueryContext, { request, name, isNone }: Selection, revision: number) {
   if (isNone) return { operations: [] }
   if (name === undefined) return await log(inquiry, { ...request, before: request.before ?? revision + 1 })
@@ -81,7 +81,7 @@ export async function listOperations(inquiry: QueryContext, call: Call): Promise
   const selection = selectionOf(call.query)
   const { revision } = inquiry.store
   const page = await selected(inquiry, selection, revision)
-  // Of the last change of an old object nothing before is kept.
+  // An old object's last change may predate the retained history, in which case there is no further page.
   const earlier = 'goOnBefore' in page && page.goOnBefore! > inquiry.store.compacted ? page.goOnBefore : undefined
   const operations = page.operations.map(operationOf)
   const metadata = { resourceVersion: String(revision), continue: selection.isPaged ? earlier?.toString() : undefined }

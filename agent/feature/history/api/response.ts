@@ -7,7 +7,7 @@ import type { ObjectDiff } from '../shared/kinds.ts'
 
 const maxAnswerBytes = 32_000_000
 
-/** Throws ApiError 400 for more than an answer holds. */
+/** Collects the diffs. Throws ApiError 400 if they exceed the size of a response. */
 export async function gathered(diffs: AsyncIterable<ObjectDiff>): Promise<ObjectDiff[]> {
   const all: ObjectDiff[] = []
   let bytes = 0
@@ -20,7 +20,9 @@ export async function gathered(diffs: AsyncIterable<ObjectDiff>): Promise<Object
   return all
 }
 
-/** The audit log is not told the answer: it holds objects of any kind, whatever the policy says of those, Secrets too. */
+/**
+ * A response that bypasses the audit log. It may contain objects of any kind, even Secrets that the policy excludes.
+ */
 export function unauditedResponse(call: Call, object: object, status = 200): Response {
   const json = JSON.stringify(object)
   const type = call.format.mediaType === 'yaml' ? 'yaml' : 'json'

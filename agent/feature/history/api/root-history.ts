@@ -22,10 +22,10 @@ export interface ShowRequest {
   secrets: boolean
 }
 
-/** What the commands ask, of the node that runs here or through kubectl. */
+/** The queries of the history commands, which go to the local node or through kubectl. */
 export interface History {
   log(request: LogRequest): Promise<LogAnswer>
-  /** The log, oldest first, and what comes. */
+  /** The log, oldest first, and then each new operation. */
   follow(request: LogRequest): AsyncIterable<LoggedOperation>
   /** An operation, then each object that it changed. */
   show(request: ShowRequest): AsyncIterable<ShownOperation | ObjectDiff>
@@ -35,7 +35,7 @@ export interface History {
   exported(request: ExportRequest): AsyncIterable<Exported>
 }
 
-/** The history as root of this machine has it: all of it. */
+/** The history for root on this machine, who may see all of it. */
 export class RootHistory implements History {
   readonly #inquire: () => QueryContext
 

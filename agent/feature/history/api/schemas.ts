@@ -1,6 +1,6 @@
 import type { JsonSchema } from '../../../../api/schema/validation/structural/schema.ts'
 
-// The types of kinds.ts, for `kubectl explain` and to check what is sent.
+// The schemas of the types in kinds.ts, for `kubectl explain` and for validating requests.
 
 const text = (description: string): JsonSchema => ({ type: 'string', description })
 const flag = (description: string): JsonSchema => ({ type: 'boolean', description })

@@ -7,11 +7,13 @@ import type { LogRequest } from '../query/queries.ts'
 /** Which operations a list or a watch is for. */
 export interface Selection {
   request: LogRequest
-  /** This one alone. */
+  /** Selects only the operation with this name. */
   name?: string
-  /** Operations have no labels: who looks through all kinds for their own must not find them. */
+  /** Nothing can match. Operations have no labels, so tools that search all kinds by label must not find them. */
   isNone: boolean
-  /** Who selects by `spec` knows what operations are. Others list every kind, and are spared millions. */
+  /**
+   * Only clients that select by `spec` get further pages. Others list every kind, and must not get millions of items.
+   */
   isPaged: boolean
 }
 

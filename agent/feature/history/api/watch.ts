@@ -14,8 +14,8 @@ import { operationOf, presented, selected } from './operations.ts'
 import { numberIn, type Selection, selectionOf } from './selection.ts'
 
 /**
- * No operation is ever deleted, so the cache of a tool that follows every kind would grow for ever. Each time that revisions pass
- * a multiple of this, it is told to list again. No watch begins further back either.
+ * Operations are never deleted, so the cache of a tool that watches every kind would grow without limit. Such a watch
+ * expires whenever the revision passes a multiple of this number. No watch can start further back than this either.
  */
 const relistRevisions = 50_000
 const heartbeatMs = 50_000
@@ -28,7 +28,7 @@ export async function watchOperations(inquire: () => QueryContext, call: Call, l
   const { query } = call
   const selection = selectionOf(query)
   selection.name ??= call.info.name || undefined
-  // What cannot be selected is refused before the answer begins.
+  // An invalid selection is refused before the response starts.
   await rangesOf(inquiry, selection.request)
   const asked = numberIn(query, 'resourceVersion')
   const isListed = query.has('sendInitialEvents') ? isTrue(query, 'sendInitialEvents') : asked === 0

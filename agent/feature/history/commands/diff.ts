@@ -24,7 +24,7 @@ export const command = onNode<DiffFlags>({
       .option('-n, --namespace <name>', 'only objects in this namespace')
       .option('-l, --selector <labels>', 'only objects that have these labels now')
       .option('--secrets', 'include the values of Secrets')
-      // -2h is a time.
+      // `-2h` is a time, not a flag.
       .allowUnknownOption()
   },
   async run(flags, [from = '', ...rest], context, history) {

@@ -3,7 +3,10 @@ import { CommandError } from '../../../framework/command.ts'
 import type { Exported } from '../export/commits.ts'
 import { commitText, fileText } from '../export/fast-import.ts'
 
-/** Makes a Git repository in a new or empty directory. Says how many commits it has, and how much the node lacked. */
+/**
+ * Creates a Git repository in a new or empty directory. Returns the number of commits and of changes that the node
+ * lacks.
+ */
 export async function writeRepository(
   directory: string,
   history: AsyncIterable<Exported>,
@@ -13,7 +16,7 @@ export async function writeRepository(
     throw new CommandError(`--export ${directory}: something is there already; name a new or empty directory`)
   }
   const items = history[Symbol.asyncIterator]()
-  // What the node refuses leaves no directory behind.
+  // The first item is read early, so that a refused request leaves no directory behind.
   let next = await items.next()
   const counts = { commits: 0, missing: 0 }
   async function* stream() {
@@ -25,7 +28,7 @@ export async function writeRepository(
     }
     yield 'done\n'
   }
-  // Objects hold passwords in more places than Secrets.
+  // The files are private, because objects other than Secrets may contain passwords too.
   const mask = process.umask(0o077)
   try {
     mkdirSync(directory, { recursive: true })
@@ -39,7 +42,7 @@ export async function writeRepository(
 }
 
 async function git(cwd: string, words: string[], input: AsyncIterable<string> | [] = []): Promise<void> {
-  // Without GIT_DIR and the like, which would turn it on another repository.
+  // Drops GIT_DIR and similar variables, which would point git at another repository.
   const env = { PATH: process.env.PATH }
   await using child = Bun.spawn(['git', ...words], { cwd, env, stdin: 'pipe', stdout: 'ignore', stderr: 'pipe' })
   const said = child.stderr.text()
@@ -50,7 +53,7 @@ async function git(cwd: string, words: string[], input: AsyncIterable<string> | 
     }
     await child.stdin.end()
   } catch (error) {
-    // Git has ended, and says why.
+    // EPIPE means that git has exited. Its error is reported below.
     if ((error as NodeJS.ErrnoException).code !== 'EPIPE') throw error
   }
   if ((await child.exited) !== 0) throw new CommandError(`git ${words[0]} in ${cwd}: ${(await said).split('\n')[0]}`)

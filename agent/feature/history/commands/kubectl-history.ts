@@ -21,7 +21,7 @@ interface OperationList {
   items: { spec: LoggedOperation }[]
 }
 
-/** The history by the API. kubectl carries the requests: it knows every way to a cluster and to sign in. */
+/** Queries the history API through kubectl, which supports every kind of connection and authentication. */
 export class KubectlHistory implements History {
   constructor(
     private readonly flags: readonly string[],
@@ -94,7 +94,7 @@ export class KubectlHistory implements History {
     return `${historyPath}/operations?fieldSelector=${encodeURIComponent(terms.join())}`
   }
 
-  /** Objects that are named are in the namespace of kubectl's context, as for kubectl. */
+  /** As in kubectl, named objects default to the namespace of the current context. */
   async #namespaceOf({ namespace, object, objects = [] }: { namespace?: string; object?: string; objects?: string[] }) {
     if (namespace !== undefined || (object === undefined && objects.length === 0)) return namespace
     return (
@@ -134,7 +134,7 @@ export class KubectlHistory implements History {
     yield* linesOf(child.stdout)
     const lines = (await said).split('\n').filter(Boolean)
     if ((await child.exited) !== 0) throw new CommandError(failureOf(lines))
-    // Obstacles are told from the answer itself.
+    // Obstacles are printed from the response's status, so their warnings are skipped.
     for (const line of lines) if (!isObstacleWarning(line)) this.warn(line.replace(/^Warning: /, ''))
   }
 }

@@ -89,26 +89,26 @@ function sinceMsOf(text: string): number {
   )
 }
 
-/** A state as an argument names it. */
+/** Parses an argument that names a revision or a time. */
 export function momentIn(text: string): Moment {
   const moment = momentOf(text, new Date())
   if (moment !== undefined) return moment
   throw new CommandError(`${text}: expected ${momentForms}`, usageStatus)
 }
 
-/** One line: when, which revision, who, what, and how much loops did for it. */
+/** One line with the time, revision, user, change, and the number of controller operations that it caused. */
 function operationText(operation: LoggedOperation): string {
   const { time, revision, user, message, loops } = operation
   const more = loops === 0 ? '' : ` (and ${loops} by loops)`
   return plain(`${time.slice(0, 19)}Z ${revision} ${user}: ${message}${more}${reasonText(operation)}`)
 }
 
-/** What its author said of it, to stand at the end of a line. */
+/** The Git commit and the author's reason, for the end of a line. */
 export function reasonText({ reason, commit }: ShownOperation): string {
   return `${commit ? ` from commit ${commit}` : ''}${reason ? ` "${reason}"` : ''}`
 }
 
-/** People choose names and values: they are text, and no commands for a terminal. */
+/** Removes control characters, because users choose names and values and must not control the terminal. */
 export function plain(line: string): string {
   return line.replaceAll(/\p{C}/gu, ' ')
 }

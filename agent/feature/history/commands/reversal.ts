@@ -7,7 +7,7 @@ import { nameText, type ReversalSpec, type ReversalStatus } from '../shared/kind
 import { diffText } from './diff.ts'
 import { plain } from './log.ts'
 
-/** What undo and restore both take. */
+/** The flags that undo and restore share. */
 export interface ReversalFlags {
   namespace?: string
   message?: string
@@ -24,7 +24,7 @@ export function declareReversalFlags(command: Command): void {
     .option('-y, --yes', 'do not ask for confirmation')
 }
 
-/** Shows the changes and makes them; a person at a terminal is asked in between. */
+/** Shows the changes and applies them. On a terminal it asks for confirmation first. */
 export async function runReversal(
   what: ReversalSpec,
   flags: ReversalFlags,
@@ -48,7 +48,7 @@ export async function runReversal(
   return 0
 }
 
-/** Throws CommandError when it cannot be done. */
+/** Prints the changes or the obstacles. Throws CommandError if there are obstacles. */
 function tell(status: ReversalStatus, { print, output, color }: CommandContext): void {
   const { message, changes, notes, obstacles } = status
   if (output === 'json') print(JSON.stringify(status))
@@ -69,7 +69,7 @@ function outcomeText(status: ReversalStatus): string {
   return `${countText(status)} changed; skein undo ${status.revision} takes that back`
 }
 
-/** The end of the input is a no. */
+/** The end of the input counts as "no". */
 async function agrees(question: string): Promise<boolean> {
   process.stderr.write(question)
   for await (const answer of createInterface({ input: process.stdin })) return /^y(es)?$/i.test(answer.trim())

@@ -13,14 +13,16 @@ interface Asked {
   to: Revision
   ranges: readonly KeyRange[]
   secrets: boolean
-  /** Also what loops made for other objects. */
+  /** Include objects that controllers created for other objects. */
   isOwnedToo: boolean
 }
 
-/** Names only are held; most are those of pods that came and went. */
+/** Only keys are held in memory, and most belong to short-lived pods. */
 const maxChangedObjects = 200_000
 
-/** The keys of the objects that were changed after one revision and until another. Throws AdminRefusal for too many. */
+/**
+ * The keys of the objects that changed after `after`, up to and including `until`. Throws AdminRefusal for too many.
+ */
 export async function changedObjects(
   past: TransactionHistory,
   ranges: readonly KeyRange[],
@@ -32,7 +34,7 @@ export async function changedObjects(
   throw new AdminRefusal(`more than ${maxChangedObjects} objects were changed: name a namespace, or objects`)
 }
 
-/** How objects differ between two states, in the order of their keys; without status, which is no one's wish. */
+/** The diffs of objects between two revisions, in key order. Status is left out, since it is not desired state. */
 export async function* differences(inquiry: QueryContext, asked: Asked): AsyncGenerator<ObjectDiff> {
   const { from, to, ranges, secrets, isOwnedToo } = asked
   const showing = { secrets, status: false }
@@ -55,7 +57,7 @@ export async function* differences(inquiry: QueryContext, asked: Asked): AsyncGe
   }
 }
 
-/** By key; undefined: no longer kept. What may not be read is absent. */
+/** The values at a revision, by key. Undefined: no longer kept. Null: absent, or not readable by the user. */
 async function seenAt({ past, rights }: QueryContext, keys: readonly string[], revision: Revision) {
   const seen = new Map<string, Uint8Array | null | undefined>(keys.map((key) => [key, null]))
   const readable: string[] = []

@@ -2,8 +2,8 @@ import { writeYaml } from '../../../../api/codec/yaml/write.ts'
 import { getKey, isEqualJson, isObject, type JsonObject } from '../../../../api/object/json-value.ts'
 
 /**
- * What differs between two values of JSON, as lines of YAML: `- ` before what was, `+ ` before what is, and two blanks
- * before the fields on the way there. What is the same is left out.
+ * A diff of two JSON values as YAML lines: `- ` marks old values, `+ ` new values, and two spaces their parent fields.
+ * Unchanged fields are left out.
  */
 export function fieldDiff(before: unknown, after: unknown): string[] {
   const lines: string[] = []
@@ -41,7 +41,7 @@ function compareFields(before: JsonObject, after: JsonObject, indent: string, li
   }
 }
 
-/** Items that have names are compared by them, conditions by their types; of others the run that differs is shown. */
+/** Matches items by `name`, or conditions by `type`. For other lists it shows the range that differs. */
 function compareItems(before: unknown[], after: unknown[], indent: string, lines: string[]): void {
   const text = (item: unknown) => `${indent}- ${writeYaml(item, `${indent}  `)}`
   const field = ['name', 'type'].find((each) => itemsBy(each, before) && itemsBy(each, after))
@@ -73,7 +73,7 @@ function compareRuns<T>(before: T[], after: T[], text: (item: T) => string, line
   for (const item of after.slice(head, after.length - tail)) mark('+', text(item), lines)
 }
 
-/** Undefined when not each item has one of its own. */
+/** Undefined unless every item has a unique value in this field. */
 function itemsBy(field: string, items: unknown[]): Map<string, JsonObject> | undefined {
   const named = new Map<string, JsonObject>()
   for (const item of items) {
@@ -86,7 +86,7 @@ function itemsBy(field: string, items: unknown[]): Map<string, JsonObject> | und
 
 const isLong = (value: unknown): value is string => typeof value === 'string' && value.includes('\n')
 
-/** As YAML has it, with its colon. */
+/** The key in YAML syntax, with its colon. */
 const keyText = (name: string) => writeYaml({ [name]: 0 }).slice(0, -2)
 
 function mark(sign: '-' | '+', text: string, lines: string[]): void {

@@ -8,16 +8,16 @@ import type { ObjectDiff } from '../shared/kinds.ts'
 import { fieldDiff } from './field-diff.ts'
 
 export interface Showing {
-  /** The values of Secrets too. */
+  /** Show the values of Secrets. */
   secrets: boolean
-  /** Also what the cluster says of the object. */
+  /** Show the object's status. */
   status: boolean
 }
 
 const secretsPrefix = resourcePrefix({ group: '', resource: 'secrets' })
 export const appliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration'
 
-/** Undefined when nothing that is shown differs, or the key is no object's. A value that is undefined is no longer kept. */
+/** Returns undefined if nothing visible differs or the key is not an object's. An undefined value is no longer kept. */
 export function objectDiff(
   key: string,
   before: Uint8Array | null | undefined,
@@ -30,13 +30,13 @@ export function objectDiff(
   return bareDiff(key, before, after, 'what it was is no longer kept')
 }
 
-/** That an object was written, and why nothing more is told. */
+/** A diff without lines, with a note that says why. */
 export function bareDiff(key: string, before: unknown, after: unknown, note: string): ObjectDiff {
   const change = before === null ? 'created' : after === null ? 'deleted' : 'changed'
   return { ...nameOf(key)!, change, lines: [], note }
 }
 
-/** The same of objects, which it changes. One that is undefined is absent. */
+/** Like `objectDiff` for parsed objects, which it modifies. Here undefined means absent. */
 export function parsedDiff(
   key: string,
   before: ApiObject | undefined,
@@ -51,7 +51,7 @@ export function parsedDiff(
   return { ...nameOf(key)!, change, lines }
 }
 
-/** Without what repeats the rest: who manages which field, how often it changed, and what kubectl was given. */
+/** Removes fields that only repeat others, such as managedFields, generation and the last applied configuration. */
 function shown(object: JsonObject | undefined, { status }: Showing): JsonObject | undefined {
   if (object === undefined) return undefined
   if (!status) delete object.status
@@ -68,14 +68,14 @@ function shown(object: JsonObject | undefined, { status }: Showing): JsonObject 
   return object
 }
 
-/** The object as an export has it. */
+/** The object as it is written to an export. */
 export function exportedObject(key: string, object: ApiObject, secrets: boolean): JsonObject {
   const plain = shown(object, { secrets, status: false })!
   if (key.startsWith(secretsPrefix) && !secrets) hideValues(plain, undefined)
   return plain
 }
 
-/** That a value changed is seen, and nothing else of it. */
+/** Hides a Secret's values, and shows only whether each one changed. */
 function hideValues(was: JsonObject | undefined, is: JsonObject | undefined): void {
   for (const field of ['data', 'stringData']) {
     const old = was?.[field]

@@ -16,13 +16,13 @@ export interface ExportRequest extends Scope {
   secrets: boolean
 }
 
-/** Without `yaml` it is deleted. */
+/** A file without `yaml` is deleted. */
 export type ExportedFile = ObjectName & { yaml?: string }
 
-/** An operation is followed by its files. At the end: how many operations and objects this node lacked. */
+/** Each operation is followed by its files. The last item counts the operations and objects that this node lacks. */
 export type Exported = { operation: ShownOperation } | { file: ExportedFile } | { missing: number }
 
-/** Oldest first: the state with which it begins, then each operation that changed what somebody wants. */
+/** Yields the initial state, and then each operation that changed desired state, oldest first. */
 export async function* exported(
   inquiry: QueryContext,
   { sinceMs = 0, secrets, ...scope }: ExportRequest,
@@ -58,7 +58,7 @@ export async function* exported(
   yield { missing }
 }
 
-/** What was there at a revision is there now, or was changed since. */
+/** An object that existed at a revision either exists now or has changed since. */
 async function keysAround(
   { past, store }: QueryContext,
   ranges: KeyRange[] | undefined,
@@ -70,7 +70,7 @@ async function keysAround(
 }
 
 class Files {
-  /** Of each that is there, with what is hidden in it. */
+  /** The content hash of each existing file's object, including hidden values. */
   readonly #hashes = new Map<string, number | bigint>()
 
   constructor(
@@ -85,7 +85,7 @@ class Files {
     )
   }
 
-  /** None when it is as it was. */
+  /** Returns no file if the content is unchanged. */
   changed(key: string, value: Uint8Array | null): { file: ExportedFile }[] {
     if (!this.wants(key)) return []
     const name = nameOf(key)!

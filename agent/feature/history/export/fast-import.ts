@@ -1,7 +1,7 @@
 import type { ShownOperation } from '../shared/kinds.ts'
 import type { ExportedFile } from './commits.ts'
 
-// The stream that git-fast-import(1) reads. Text of users is in it with its length before it, or without what has a meaning there.
+// The input of git-fast-import(1). User text is either length-prefixed or stripped of special characters.
 
 const data = (text: string) => `data ${Buffer.byteLength(text)}\n${text}\n`
 
@@ -13,16 +13,16 @@ export function commitText({ revision, time, user, node, message, reason, tool, 
   return `commit refs/heads/main\ncommitter ${author}\n${data(`${body.join('\n')}\n`)}`
 }
 
-/** `NAMESPACE/RESOURCE/NAME.yaml`; `_cluster` is no namespace's name. */
+/** The path is `NAMESPACE/RESOURCE/NAME.yaml`. `_cluster` cannot be the name of a namespace. */
 export function fileText({ namespace, resource, name, yaml }: ExportedFile): string {
   const path = `${[namespace || '_cluster', resource, name].map(fileName).join('/')}.yaml`
   return yaml === undefined ? `D ${path}\n` : `M 100644 inline ${path}\n${data(yaml)}`
 }
 
-/** With a hash and `.yaml` behind it, within the 255 bytes of a file's name. */
+/** Leaves room for a hash and `.yaml` within the 255 bytes of a file name. */
 const maxNameLength = 230
 
-/** The name of a role may be nearly anything. */
+/** Escapes the name, because a Role's name may contain almost any character. */
 function fileName(name: string): string {
   const plain = encodeURIComponent(name.toWellFormed()).replaceAll('%3A', ':').replace(/^\./, '%2E')
   return plain.length <= maxNameLength ? plain : `${plain.slice(0, maxNameLength)}-${Bun.hash(name).toString(36)}`

@@ -5,10 +5,10 @@ import { isDeletion, subjectOf, valueIn } from './origins.ts'
 import type { QueryContext } from './query-context.ts'
 import { keyOf, keyOfOwner, living, nameOf, parsedObject } from './stored-object.ts'
 
-/** Changes of an object between the request to delete it and its end. */
+/** The most changes that are searched between an object's deletion request and its removal. */
 const maxChangesWhileGoing = 200
 
-/** The operation that asked for an object's last deletion before a revision. */
+/** The operation that requested the object's last deletion before this revision. */
 async function deletionOf({ past }: QueryContext, key: string, before: Revision): Promise<PastOperation | undefined> {
   let asked: PastOperation | undefined
   for (const place of await past.before(before, maxChangesWhileGoing, [{ from: key, to: key }])) {
@@ -21,12 +21,12 @@ async function deletionOf({ past }: QueryContext, key: string, before: Revision)
 }
 
 /**
- * The past in which what went with its namespace or owner has the deletion of that as its cause. The loops that delete it
- * name whichever event woke them.
+ * A view of the history in which an object that was deleted with its namespace or owner has that deletion as its cause.
+ * The controllers themselves record whichever event woke them.
  */
 export function pastWithCauses(inquiry: QueryContext): LogPast {
   const { past } = inquiry
-  // Thousands go with one namespace, and are read newest first.
+  // Cached, because thousands of objects are deleted with one namespace. They are read newest first.
   const known = new Map<string, { before: Revision; cause: Promise<Revision | undefined> }>()
   const causeAt = async (key: string, before: Revision) => {
     const later = known.get(key)
@@ -51,11 +51,13 @@ export function pastWithCauses(inquiry: QueryContext): LogPast {
 
 const loopOf = ({ author }: PastOperation) => author.user.replace('system:serviceaccount:kube-system:', '')
 
-/** A StatefulSet goes on to its next pod when one reports that it is ready, which no history keeps. */
+/**
+ * A StatefulSet creates its next pod when one becomes ready. That status is not kept, so the set counts as the cause.
+ */
 async function withSetAsCause({ past }: QueryContext, operation: PastOperation): Promise<PastOperation> {
   const { resource, namespace, name } = nameOf(subjectOf(operation))!
   if (resource !== 'pods' && resource !== 'persistentvolumeclaims') return operation
-  // SET-1 for a pod, TEMPLATE-SET-1 for a claim.
+  // The name is SET-1 for a pod, and TEMPLATE-SET-1 for a PVC.
   const words = name.split('-').slice(resource === 'pods' ? 0 : 1, -1)
   for (const at of words.keys()) {
     const place = await past.behind(operation, keyOf('statefulsets.apps', namespace, words.slice(at).join('-')))

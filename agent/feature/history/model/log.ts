@@ -5,22 +5,22 @@ import { Origins, type Outline, type PastReader } from './origins.ts'
 import { slicesOf } from './query-context.ts'
 
 export interface LogQuery {
-  /** Only what changed a key in these, itself or through loops. Absent: everything. */
+  /** Only operations that changed a key in these ranges, directly or through controllers. Absent: all operations. */
   ranges?: readonly KeyRange[]
   /** Only what was done before this revision. */
   before: Revision
-  /** Only what was done after this one, which was not long ago: what changed the ranges is looked for in all since. */
+  /** Only operations after this revision. It must be recent, because all operations since then are scanned. */
   after?: Revision
   sinceMs?: number
   author?: string
-  /** Each operation by itself, those of loops too. */
+  /** List each controller operation separately, instead of counting it with its cause. */
   isAll?: boolean
   limit: number
-  /** What may not be read is left out, and what it led to stands by itself. Default: all may. */
+  /** Unreadable operations are left out, and their effects are listed separately. By default all are readable. */
   mayRead?(operation: Outline): Promise<boolean>
 }
 
-/** What somebody did, and how many operations of loops it led to, of those asked for. */
+/** An original operation, and the number of matching controller operations that it caused. */
 interface Line {
   operation: Outline
   loops: number
@@ -33,7 +33,7 @@ interface Log {
   goOnBefore?: Revision
 }
 
-/** So much a command may take from the node, and as much again to follow loops back: some seconds of work, and about 10 MB. */
+/** The most operations that a query reads, and as many again to trace causes: a few seconds of work and about 10 MB. */
 export const maxReadOperations = 10_000
 
 export type LogPast = PastReader & Pick<TransactionHistory, 'before'>
@@ -60,7 +60,7 @@ export async function logOf(past: LogPast, query: LogQuery, maxRead = maxReadOpe
     read += slice.length
     const reached = slice.at(-1)!
     if (reached.timeMs < sinceMs || reached.revision <= after) break
-    // What was done before may still get company, and others in between.
+    // Lines older than the revision reached are incomplete: they may have more effects, with other lines in between.
     const whole = () => [...found.values()].filter(({ operation: { revision } }) => revision >= reached.revision)
     if (found.size > limit && whole().length > limit) break
     if (read === maxRead) return { lines: newestFirst(whole()), goOnBefore: reached.revision }
@@ -70,7 +70,9 @@ export async function logOf(past: LogPast, query: LogQuery, maxRead = maxReadOpe
   return { lines: lines.slice(0, limit), goOnBefore: lines[limit - 1]!.operation.revision }
 }
 
-/** Newest first, in slices. A few times as many as there are to be lines are mostly enough, and found sooner than all. */
+/**
+ * Yields positions newest first, in slices. It starts with four times the limit, which is faster and usually enough.
+ */
 async function* placesOf(past: LogPast, { before, after = 0, ranges, limit }: LogQuery, maxRead: number) {
   const within = after > 0 ? undefined : ranges
   const few = Math.min(maxRead, 4 * limit)

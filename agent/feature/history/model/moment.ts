@@ -4,7 +4,7 @@ import type { Moment } from '../shared/kinds.ts'
 export const momentForms =
   'a revision, a duration such as -2h, or a time such as "yesterday 14:00" or "2026-01-31 08:00"'
 
-/** Times without a zone are those of this machine. Undefined for what is none. */
+/** A time without a zone is in this machine's time zone. Returns undefined for invalid text. */
 export function momentOf(text: string, now: Date): Moment | undefined {
   const words = text.trim().toLowerCase()
   if (/^\d+$/.test(words)) return Number.isSafeInteger(Number(words)) ? { revision: Number(words) } : undefined
@@ -17,7 +17,7 @@ export function momentOf(text: string, now: Date): Moment | undefined {
 
 const weekdays = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday']
 
-/** `14:00`, `yesterday`, `yesterday 14:00`, `tuesday 14:00`: the last one before today. */
+/** Parses `14:00`, `yesterday`, `yesterday 14:00` or `tuesday 14:00`. A weekday is the last one before today. */
 function dayTimeMs(words: string, now: Date): number | undefined {
   const match = /^(?:([a-z]+)\b ?)?(?:(\d{1,2}):(\d{2}))?$/.exec(words)
   if (match === null || words === '') return undefined
@@ -30,7 +30,7 @@ function dayTimeMs(words: string, now: Date): number | undefined {
   return new Date(now.getFullYear(), now.getMonth(), date, Number(hours), Number(minutes)).getTime()
 }
 
-/** A date alone is the beginning of the day here; `Date.parse` takes it for that in London. */
+/** A date without a time means local midnight. `Date.parse` alone would take it as UTC. */
 function dateMs(text: string): number | undefined {
   const match = /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2}.*))?$/i.exec(text)
   return match === null ? undefined : Date.parse(`${match[1]}T${match[2]?.replace(' ', '') ?? '00:00'}`)

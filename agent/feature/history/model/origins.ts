@@ -5,22 +5,22 @@ import { decodeOperationKind } from './operation-message.ts'
 import { reasonsIn } from './reason.ts'
 import { nameOf } from './stored-object.ts'
 
-/** What is asked of the past here. */
+/** The part of the history that tracing causes needs. */
 export type PastReader = Pick<TransactionHistory, 'read' | 'behind'>
 
 const ownParts = /^system:(node:|kube-|apiserver$)/
 
-/** Whether one of the cluster's own loops did it, or a node, and not somebody by the API. */
+/** Whether a built-in controller or a node wrote it, rather than an API client. */
 export function isByController({ author, term, cause }: Pick<PastOperation, 'author' | 'term' | 'cause'>): boolean {
   return term !== undefined || cause !== undefined || ownParts.test(author.user)
 }
 
-/** The object that an operation is about. What goes with it, such as an address taken or a quota charged, stands before it. */
+/** The key of the operation's main object. Side effects, such as an IP allocation or a quota charge, come before it. */
 export function subjectOf({ changes }: Pick<PastOperation, 'changes'>): string {
   return (changes.findLast(({ key }) => nameOf(key) !== undefined) ?? changes[0])?.key ?? ''
 }
 
-/** An undo is about all that it changed. */
+/** The operation's main objects. For an undo or restore these are all the objects that it changed. */
 export function subjectsOf(operation: PastOperation): string[] {
   if (!isReversal(operation)) return [subjectOf(operation)]
   return operation.changes.map(({ key }) => key).filter((key) => nameOf(key) !== undefined)
@@ -35,21 +35,21 @@ export const isReversal = ({ message }: PastOperation) =>
   ['undo', 'restore'].includes(decodeOperationKind(message).verb)
 export const isOfStatus = ({ message }: PastOperation) => decodeOperationKind(message).isStatus
 
-/** An operation without its values, of which thousands can be held. */
+/** An operation without its values, so that thousands fit in memory. */
 export interface Outline extends PastOperation {
-  /** Of its object, see `reasonsIn`. */
+  /** The reason annotations of its object, see `reasonsIn`. */
   reasons: (string | undefined)[]
 }
 
 export function outlineOf(operation: PastOperation): Outline {
   const keys = subjectsOf(operation)
-  // Loops copy annotations, and an undo brings old ones back.
+  // Controllers copy annotations and an undo restores old ones, so those do not explain the operation.
   const isSaid = !isByController(operation) && !isReversal(operation) && nameOf(keys[0]!) !== undefined
   const reasons = isSaid ? reasonsIn(valueIn(operation, keys[0]!)) : []
   return { ...operation, reasons, changes: keys.map((key) => ({ key, value: null })) }
 }
 
-/** Follows operations back to what somebody did. Each is read once, and kept without its values. */
+/** Traces operations back to the user action that caused them. Each is read once and cached without its values. */
 export class Origins {
   readonly #past: PastReader
   readonly #read = new Map<Revision, Promise<Outline | undefined>>()
@@ -57,7 +57,7 @@ export class Origins {
 
   #followed = 0
 
-  /** After so many steps back none is followed any further: what loops did then seems to be of their own will. */
+  /** After `maxSteps` steps in total no cause is traced, and controller operations appear as their own origin. */
   constructor(
     past: PastReader,
     private readonly maxSteps: number,
@@ -74,7 +74,7 @@ export class Origins {
     return reading
   }
 
-  /** Itself, when nobody is known to have caused it. */
+  /** The operation's origin, or the operation itself if no cause is known. */
   of(operation: Outline): Promise<Outline> {
     let origin = this.#origins.get(operation.revision)
     if (origin === undefined) {
@@ -84,13 +84,13 @@ export class Origins {
     return origin
   }
 
-  /** One step back. Undefined when nothing is known to have caused it. */
+  /** The operation's direct cause, or undefined if none is known. */
   async behind(operation: Outline): Promise<Outline | undefined> {
     if (!isByController(operation) || ++this.#followed > this.maxSteps) return undefined
     const place = await this.#past.behind(operation, subjectOf(operation))
     const behind = place && (await this.read(place))
     if (behind === undefined || behind.revision === operation.cause) return behind
-    // Whoever made an object did not make a loop delete it.
+    // A write that created or updated an object is not the cause of its deletion by a controller.
     return isDeletion(operation) && !isDeletion(behind) && !isReversal(behind) ? undefined : behind
   }
 }

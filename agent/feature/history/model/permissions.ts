@@ -5,13 +5,13 @@ import type { Revision, Store } from '../../../../mesh/store/store.ts'
 import type { ObjectName } from '../shared/kinds.ts'
 import { groupAndResource, keyOf, nameOf } from './stored-object.ts'
 
-/** The author of what root of a node's machine does by a command. */
+/** The user that is recorded for commands that root runs on a node. */
 export const rootUser: UserInfo = { name: 'skein:root', groups: [privilegedGroup, 'system:authenticated'] }
 
-/** Told where `mayOpen` says no. */
+/** The message for a Secret that `mayOpen` refuses. */
 export const closedSecret = 'to see or bring back what a Secret was, you need a role with the verb "history" on secrets'
 
-/** What somebody may see of the past, and change, by the roles that they have now. For one request. */
+/** What a user may see and change of the history, by their current roles. Valid for one request. */
 export class Permissions {
   readonly seesAll: boolean
   readonly #named = new Set<string>()
@@ -26,9 +26,9 @@ export class Permissions {
   }
 
   /**
-   * Whether an object may be seen as it was at a revision. That takes `list`, since the history tells names; of one that was
-   * named, `get`. A role in a namespace reaches back to when that was made: one of the same name before it may have been
-   * another tenant's.
+   * Whether the user may see an object as it was at a revision. This needs `list`, since the history reveals names, or
+   * `get` for a named object. A role in a namespace only applies back to that namespace's creation, because an earlier
+   * namespace of the same name may have been another tenant's.
    */
   async mayRead(key: string, revision: Revision): Promise<boolean> {
     if (this.seesAll) return true
@@ -37,8 +37,9 @@ export class Permissions {
   }
 
   /**
-   * Of one that may be read: whether its content of then may be shown, compared, or brought back. Secrets are replaced so that
-   * who is let in later does not know them: that takes a verb of its own. Even a comparison would confirm a guess.
+   * Whether a readable object's old content may be shown, compared or restored. Secrets are rotated so that later
+   * readers do not know the old values, so they need the separate verb `history`. Even a comparison would confirm a
+   * guess.
    */
   async mayOpen(key: string, revision: Revision): Promise<boolean> {
     const object = nameOf(key)
@@ -52,7 +53,9 @@ export class Permissions {
     return namespace !== undefined && revision >= namespace.created
   }
 
-  /** An object is asked for by its name; of a kind that is gone it may have either of two keys. Throws ApiError 403. */
+  /**
+   * Checks `get` for an object that the user named. It has two possible keys if its kind is gone. Throws ApiError 403.
+   */
   name(keys: readonly string[]): void {
     this.require('get', nameOf(keys[0]!) ?? { resource: '*.*', namespace: '', name: '' })
     for (const key of keys) this.#named.add(key)
@@ -73,5 +76,5 @@ export class Permissions {
   }
 }
 
-/** To roles a namespace is in itself. */
+/** For RBAC, a Namespace object is in its own namespace. */
 const namespaceOf = ({ resource, namespace, name }: ObjectName) => (resource === 'namespaces' ? name : namespace)

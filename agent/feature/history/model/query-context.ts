@@ -8,7 +8,7 @@ export interface HistorySources {
   registry: Registry
 }
 
-/** What one question is answered from, and for whom: the same for root's commands and for the API. */
+/** The data and permissions for one query, whether it comes from root's commands or from the API. */
 export interface QueryContext extends HistorySources {
   past: TransactionHistory
   rights: Permissions
@@ -18,7 +18,7 @@ export function queryContextOf({ store, registry }: HistorySources, rights: Perm
   return { store, registry, past: store.past, rights }
 }
 
-/** With the largest objects, 50 MB. */
+/** The batch size for reads: 50 MB with the largest objects. */
 export const readAtOnce = 32
 
 export function* slicesOf<T>(items: readonly T[], size = readAtOnce): Generator<T[]> {

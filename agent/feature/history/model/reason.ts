@@ -2,10 +2,10 @@ import { type ApiObject, valueAt } from '../../../../api/object/object.ts'
 import { maxReasonLength } from '../../../../api/object/trailers.ts'
 import { parsedObject } from './stored-object.ts'
 
-/** By which people say in an object why they change it. */
+/** The annotations in which users give the reason for a change. */
 export const reasonAnnotations = ['skein.local/message', 'kubernetes.io/change-cause']
 
-/** One for each of `reasonAnnotations`; none where the value has none, which is seen without parsing it. */
+/** The value of each of `reasonAnnotations`. Empty if a byte search finds none of them, which avoids parsing. */
 export function reasonsIn(value: Uint8Array | null | undefined): (string | undefined)[] {
   const bytes = value && Buffer.from(value.buffer, value.byteOffset, value.byteLength)
   if (!reasonAnnotations.some((name) => bytes?.includes(name))) return []
@@ -13,10 +13,10 @@ export function reasonsIn(value: Uint8Array | null | undefined): (string | undef
   return reasonAnnotations.map((name) => annotations?.[name]?.slice(0, maxReasonLength))
 }
 
-/** A tool that applies from Git, and says in an object of its own at which commit it is. */
+/** A tool that applies from Git, and records the current commit in one of its own objects. */
 interface GitOpsTool {
   resource: string
-  /** Namespace and name of that object. `user`: as whom the tool wrote. */
+  /** The namespace and name of that object. `user` is the user that the tool wrote as. */
   sourceOf(applied: ApiObject['metadata'], user: string): [string | undefined, string | undefined]
   commitOf(source: ApiObject): unknown
 }

@@ -32,10 +32,10 @@ export async function rangesOf(inquiry: QueryContext, scope: Scope): Promise<Key
   return namespace === undefined ? undefined : rangesOfNamespace(inquiry.past, namespace)
 }
 
-/** Throws AdminRefusal when nothing is known of what was named: more often a slip than a quiet time. */
+/** Throws AdminRefusal if the history has nothing about the named scope, which usually means a typo. */
 export async function assertKnown({ store, past, rights }: QueryContext, scope: Scope, ranges?: readonly KeyRange[]) {
   if (ranges?.length === 0) throw new AdminRefusal(`no object has labels that match ${scope.selector}`)
-  // Which namespaces there were is not for everybody to know.
+  // A user without cluster-wide access must not learn which namespaces existed.
   if (ranges === undefined || !(rights.seesAll || scope.objects?.length)) return
   for (const range of ranges) {
     const [newest] = await past.before(store.revision + 1, 1, [range])
@@ -50,7 +50,7 @@ export function neverExisted({ objects = [], namespace }: Scope): AdminRefusal {
   return new AdminRefusal(`${what}: never was, or has not changed for as long as history is kept`)
 }
 
-/** `deployment/web`, with any name that kubectl knows of a kind, as the range of its key; also of kinds that are served no more. */
+/** The key range for `deployment/web`. Accepts any name that kubectl knows for a kind, and kinds no longer served. */
 function rangesOfObject(resources: readonly ServedResource[], text: string, namespace: string): KeyRange[] {
   const [, kind = '', name = ''] = /^([^/]+)\/([^/]+)$/.exec(text) ?? []
   if (name === '') throw new AdminRefusal(`${text}: name an object as in deployment/web`)
@@ -73,7 +73,7 @@ function isCalled({ resource, singular, shortNames, kind, group }: ServedResourc
   return names.some((name) => word === name || word === `${name}.${group}`)
 }
 
-/** All that is, or was, in a namespace, and itself. */
+/** The key ranges of a namespace and of everything that is or was in it. */
 export async function rangesOfNamespace(
   past: Pick<TransactionHistory, 'prefixesBelow'>,
   namespace: string,
@@ -83,12 +83,12 @@ export async function rangesOfNamespace(
   return [{ from: own, to: own }, ...prefixes.map((prefix) => rangeBelow(`${prefix}${namespace}/`))]
 }
 
-/** All objects, a kind at a time. */
+/** The key ranges of all objects, one for each kind. */
 export async function rangesOfCluster(past: Pick<TransactionHistory, 'prefixesBelow'>): Promise<KeyRange[]> {
   return (await past.prefixesBelow(registryPrefix, 2)).map(rangeBelow)
 }
 
-/** Of the objects that have the labels now. */
+/** The keys of the objects that match the selector now. */
 async function selectedRanges(
   { registry, rights, store }: QueryContext,
   selector: string,
@@ -104,7 +104,7 @@ async function selectedRanges(
       if (keys.size > maxObjects)
         throw new AdminRefusal(`more than ${maxObjects} objects match: select fewer, or name a namespace`)
     }
-    // Others have their turn: there may be many objects.
+    // Yields to the event loop, since there may be many objects.
     await new Promise(setImmediate)
   }
   return [...keys].map((key) => ({ from: key, to: key }))

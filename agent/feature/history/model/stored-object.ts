@@ -7,7 +7,7 @@ import type { ObjectName } from '../shared/kinds.ts'
 
 export type Owner = NonNullable<ApiObject['metadata']['ownerReferences']>[number]
 
-/** Undefined for a key that is no object's, as those of members, or the marks of quotas (`quota.skein`). */
+/** Undefined for a key that is not an API object's, such as a member record or a quota marker (`quota.skein`). */
 export function nameOf(key: string): ObjectName | undefined {
   const parsed = parseKey(key)
   if (parsed === undefined) return undefined
@@ -17,7 +17,7 @@ export function nameOf(key: string): ObjectName | undefined {
   return { resource: group === 'core' ? resource : `${resource}.${group}`, namespace, name }
 }
 
-/** Of `deployments.apps`. */
+/** Splits a name such as `deployments.apps`. */
 export function groupAndResource(qualified: string): { group: string; resource: string } {
   const [resource = '', ...group] = qualified.split('.')
   return { group: group.join('.'), resource }
@@ -33,7 +33,7 @@ export function parsedObject(value: Uint8Array | null | undefined): ApiObject | 
   return value ? (parseExactJson(decoder.decode(value)) as ApiObject) : undefined
 }
 
-/** What is being deleted is as good as gone: nothing calls it back. */
+/** The object, unless it is being deleted. A deletion cannot be cancelled, so such an object counts as gone. */
 export function living(object: ApiObject | undefined): ApiObject | undefined {
   return object?.metadata.deletionTimestamp === undefined ? object : undefined
 }
@@ -53,7 +53,7 @@ export function keyOfOwner(
   return found?.storage && registry.keyOf(found, found.namespaced ? namespace : '', name)
 }
 
-/** As this node has it now. Shared: not to be changed. */
+/** The current object in this node's cache. It is shared and must not be modified. */
 export function presentObject({ cache }: Registry, key: string): ApiObject | undefined {
   return cache.of(parseKey(key)!.prefix).get(key)?.object
 }
@@ -75,7 +75,7 @@ const madeForOwners = new Set([
   'resourceclaims.resource.k8s.io',
 ])
 
-/** Whether the cluster makes it by itself from other objects, and makes it again. */
+/** Whether the cluster derives this object from others and recreates it automatically. */
 export function isDerived({ resource, name }: ObjectName, object: ApiObject): boolean {
   const { labels = {} } = object.metadata
   if (madeForOwners.has(resource)) return controllerOf(object) !== undefined
@@ -84,5 +84,5 @@ export function isDerived({ resource, name }: ObjectName, object: ApiObject): bo
   return reports.has(resource) || (resource === 'configmaps' && name === 'kube-root-ca.crt')
 }
 
-/** Of a kind by which parts of the cluster tell how things are. */
+/** Whether components use this kind only to report state, as with Events and Leases. */
 export const isReport = ({ resource }: ObjectName) => reports.has(resource)

@@ -16,7 +16,7 @@ type HistoryStore = Pick<ReplicatedStore, 'past' | 'revision' | 'compacted'>
 
 const timeText = (timeMs: number) => new Date(timeMs).toISOString()
 
-/** Throws AdminRefusal when there is no such one for who asks. */
+/** Throws AdminRefusal if there is no such operation or the user may not read it. */
 export async function operationAt(inquiry: QueryContext, revision: Revision): Promise<PastOperation> {
   await assertKept(inquiry.store, revision)
   const place = await inquiry.past.at(revision)
@@ -35,14 +35,14 @@ export async function mayReadSome({ rights }: QueryContext, operation: PastOpera
   return false
 }
 
-/** Who did it, with what, and why. */
+/** Adds the operation's user, tool and reason for display. */
 export async function described(inquiry: QueryContext, operation: Outline): Promise<ShownOperation> {
   const { revision, timeMs, author, cause, changes, reasons } = operation
   const key = changes.length === 1 ? changes[0]!.key : ''
   const head = { revision, time: timeText(timeMs), user: author.user, node: author.peer }
   const shown: ShownOperation = { ...head, ...parseMessage(operation.message), object: nameOf(key), cause }
   if (shown.reason === undefined && reasons.length > 0) {
-    // An annotation stays in its object: it speaks for the change that wrote it.
+    // An annotation stays on its object, so it is the reason only for the change that wrote it.
     const earlier = reasonsIn((await inquiry.past.valueAt(key, revision - 1))?.value)
     shown.reason = reasons.find((reason, at) => reason && reason !== earlier[at])
   }
@@ -62,7 +62,7 @@ async function commitOf({ past, rights }: QueryContext, key: string, { tool, rev
   return typeof commit === 'string' ? commit : undefined
 }
 
-/** Each object that it changed, of those that may be read. */
+/** The diff of each object that the operation changed and that the user may read. */
 export async function* changesOf(
   { past, rights }: QueryContext,
   { changes, revision }: PastOperation,
@@ -82,7 +82,7 @@ export async function* changesOf(
   }
 }
 
-/** The state that is meant. Throws AdminRefusal for one that is not kept, or is yet to come. */
+/** Resolves a revision or time to a revision. Throws AdminRefusal if it is no longer kept or is in the future. */
 export async function revisionAt(inquiry: QueryContext, moment: Moment): Promise<Revision> {
   const { store } = inquiry
   if ('revision' in moment) {
@@ -97,10 +97,10 @@ export async function revisionAt(inquiry: QueryContext, moment: Moment): Promise
   )
 }
 
-/** By which the clock of who says `now` may be ahead. */
+/** How far ahead the clock of a client that sends `now` may be. */
 const clockSlackMs = 30_000
 
-/** Throws AdminRefusal for what is to come by both the cluster's clock and this machine's. */
+/** Throws AdminRefusal for a time that is in the future by both cluster time and this machine's clock. */
 export function assertPast({ registry }: QueryContext, timeMs: number): void {
   const nowMs = Math.max(Date.now(), registry.clock.nowMs())
   if (timeMs > nowMs + clockSlackMs) throw new AdminRefusal(`${timeText(timeMs)} is yet to come`)

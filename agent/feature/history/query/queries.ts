@@ -26,9 +26,9 @@ export interface LogAnswer {
 }
 
 const maxLines = 10_000
-/** For who follows the log. */
+/** The polling interval for following the log. */
 const lookAgainMs = 500
-/** However many follow, they take turns, and one tenant has one of the two slots at most. */
+/** Limits the concurrent polls of all followers to two, and those of one tenant to one. */
 const looks = new FairSemaphore(2, 1)
 
 export async function log(inquiry: QueryContext, request: LogRequest): Promise<LogAnswer> {
@@ -55,8 +55,9 @@ async function describedLog(inquiry: QueryContext, query: LogQuery): Promise<Log
 }
 
 /**
- * What comes after a revision, oldest first, with how far it was looked for, until it is given up. What loops do later for a
- * change is not counted any more. `inquire` is called for each look: rights may be taken away.
+ * Yields batches of the operations after a revision, oldest first, each with the revision reached, until the signal is
+ * aborted. Controller operations are not counted for a change in an earlier batch. `inquire` is called for each poll,
+ * because permissions may be revoked.
  */
 export async function* coming(
   inquire: () => QueryContext,
@@ -69,7 +70,8 @@ export async function* coming(
     const { store } = inquiry
     const revision = Math.min(store.revision, seen + maxReadOperations - 2)
     const query = { before: revision + 1, after: seen, author, isAll, limit: maxLines }
-    // A look has the view written, which an idle cluster is spared. The ranges are new each time: a kind may have its first object.
+    // A query makes the store write its database, so it is skipped while nothing changes. The ranges are recomputed
+    // each time, because a kind may have got its first object.
     const look = async () => await describedLog(inquiry, { ...query, ranges: await rangesOf(inquiry, scope) })
     const found = store.durableRevision > seen ? await looks.run(tenantOf(inquiry.rights.user), look) : undefined
     const isBehind = revision - seen === maxReadOperations - 2
@@ -85,7 +87,7 @@ export async function* diff(inquiry: QueryContext, spec: ComparisonSpec): AsyncG
   const ranges = asked ?? (await rangesOfCluster(inquiry.past))
   const first = await revisionAt(inquiry, from)
   const second = to === undefined ? inquiry.store.revision : await revisionAt(inquiry, to)
-  // Of what was named all is shown.
+  // Named objects are shown even if a controller owns them.
   const isOwnedToo = scope.objects !== undefined && scope.objects.length > 0
   let isSame = true
   for await (const difference of differences(inquiry, { from: first, to: second, ranges, secrets, isOwnedToo })) {

@@ -10,11 +10,11 @@ import { type QueryContext, readAtOnce, slicesOf } from '../model/query-context.
 import { rangesOf } from '../model/scope.ts'
 import { nameOf } from '../model/stored-object.ts'
 
-/** Between two writes of one command there is no more time than this, and no more of others' operations. */
+/** The largest gap between two writes of one command, in time and in the number of other operations. */
 const maxPauseMs = 60_000
 const maxOthers = 2000
 
-/** Those that this node has, in the order of the places. */
+/** Reads the operations at these positions, in order, and skips those that this node lacks. */
 export async function* outlinesAt(
   { past }: QueryContext,
   places: readonly OperationPosition[],
@@ -51,7 +51,7 @@ export async function* othersOfCommand(inquiry: QueryContext, operation: Outline
   }
 }
 
-/** The newest change of who asks; for root, of any person. Throws AdminRefusal. */
+/** The user's newest change. For root, the newest change by any human user. Throws AdminRefusal. */
 export async function lastChange(inquiry: QueryContext, namespace: string | undefined): Promise<Outline> {
   const { past, store, rights } = inquiry
   const isRoot = rights.user === rootUser

@@ -25,7 +25,9 @@ export const jobSelection: Path[] = ['controller-uid', 'batch.kubernetes.io/cont
   ['spec', 'template', 'metadata', 'labels', label],
 ])
 
-/** Of these objects that are gone, those come back whose owner does: an operator cannot make a password or a claim again. */
+/**
+ * Recreates the deleted objects whose owner is recreated. An operator could not regenerate a password or a PVC's data.
+ */
 export function createDependents(plan: Plan, gone: Map<string, ApiObject>): void {
   const uids = new Set([...plan.steps.values()].flatMap(({ now, wanted }) => (now ? [] : wanted!.metadata.uid)))
   for (const { metadata } of plan.terminating.values()) uids.add(metadata.uid)
@@ -40,7 +42,7 @@ export function createDependents(plan: Plan, gone: Map<string, ApiObject>): void
   }
 }
 
-/** The fields that an object of this kind cannot come back with; undefined when it stays away. */
+/** Returns the fields to drop when an object of this kind is recreated, or undefined if it must not be recreated. */
 type Revival = (plan: Plan, step: Step, object: ApiObject) => Path[] | undefined
 
 const revivals: Record<string, Revival | undefined> = {
@@ -63,7 +65,7 @@ const revivals: Record<string, Revival | undefined> = {
     return spec?.manualSelector ? [] : jobSelection
   },
   pods(plan, { key }, { spec, status }) {
-    // The status of pods is not kept for long: one that was to run once may have.
+    // Pod status is not kept for long, so a pod that runs only once may have run already.
     if (spec?.restartPolicy !== 'Always' && status?.phase !== 'Running') return staysAway(plan, key)
     const hasNode = plan.present(keyOf('nodes', '', String(spec?.nodeName))) !== undefined
     return [['spec', 'ephemeralContainers'], ...(hasNode ? [] : [['spec', 'nodeName']])]
@@ -89,7 +91,7 @@ function staysAway(plan: Plan, key: string): undefined {
   return undefined
 }
 
-/** Makes what is to come back fit the cluster of now. */
+/** Adapts the objects that are recreated to the current cluster. */
 export function adaptRecreated(plan: Plan): void {
   for (const step of [...plan.steps.values()]) {
     const revival = revivals[step.name.resource]
@@ -100,7 +102,7 @@ export function adaptRecreated(plan: Plan): void {
   }
 }
 
-/** Without them a volume waits for whichever claim has that name. */
+/** Without these fields, a volume binds to any PVC of that name. */
 const claimIdentity: Path[] = [
   ['spec', 'claimRef', 'uid'],
   ['spec', 'claimRef', 'resourceVersion'],

@@ -7,7 +7,7 @@ import type { Plan, Step } from './plan/plan.ts'
 /** Every namespace gets one. */
 export const isDefaultAccount = ({ resource, name }: ObjectName) => resource === 'serviceaccounts' && name === 'default'
 
-/** Refuses deletions that would take a node or somebody's later work along. */
+/** Refuses deletions that would remove a node, or objects that users created later. */
 export function guardRemovals(plan: Plan): void {
   for (const step of plan.steps.values()) {
     if (step.wanted !== undefined) continue

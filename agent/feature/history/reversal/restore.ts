@@ -14,7 +14,9 @@ import { Plan } from './plan/plan.ts'
 import { bindingAnnotations, createDependents, jobSelection, serviceAddresses } from './recreation.ts'
 import { isDefaultAccount } from './removal.ts'
 
-/** What the cluster gave an object that is there stays: it may be another one of that name, or have got it later. */
+/**
+ * Fields that the cluster assigned keep their current values: the object may have been recreated, or got them later.
+ */
 const givenToAll: Path[] = [
   ['metadata', 'finalizers'],
   ['metadata', 'ownerReferences'],
@@ -30,7 +32,7 @@ const given: Record<string, Path[] | undefined> = {
   'jobs.batch': jobSelection,
 }
 
-/** Throws AdminRefusal for a state that is not kept, or in which the namespace was not. */
+/** Throws AdminRefusal if the revision is not kept, or the namespace did not exist then. */
 export async function planRestore(
   inquiry: QueryContext,
   to: Moment,
@@ -60,7 +62,7 @@ export async function planRestore(
       if (isNamed) plan.note(key, 'is left to the loop that makes it: restore its owner')
     } else if (before === 'unknown') plan.missUnknown(key)
     else if (!isNamed && controllerOf(known)) {
-      // Its controller decides what it is, as long as that is there.
+      // An existing owned object is left to its controller.
       if (!before || now) continue
       // But a controller can only create an empty PVC.
       if (name.resource === claims && isOfLivingController(plan, before)) plan.create(key, before)
@@ -81,7 +83,7 @@ function isOfLivingController(plan: Plan, object: ApiObject): boolean {
   return controller.kind !== 'Pod' && key !== undefined && living(plan.present(key)) !== undefined
 }
 
-/** A slip of the date must not delete a namespace. */
+/** A mistyped date must not delete a namespace. */
 async function assertWasThere(plan: Plan, namespace: string, revision: number): Promise<void> {
   const key = keyOf('namespaces', '', namespace)
   plan.inquiry.rights.name([key])

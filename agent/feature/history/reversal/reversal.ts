@@ -23,14 +23,14 @@ import { Staging } from './staging.ts'
 import { planUndo } from './undo.ts'
 import { authorize, inOrder, stage } from './writes.ts'
 
-/** Of a transaction whose objects got a new status while it was made. */
+/** A transaction is retried if the status of its objects changes while it is prepared. */
 const maxAttempts = 10
-/** For a kind to be served whose definition came back. */
+/** How long to wait for a restored CRD to be served. */
 const servedWithinMs = 30_000
 
 type Options = Pick<WriteContext, 'dryRun' | 'annotate'>
 
-/** Undoes or restores, as who asks. Throws AdminRefusal, ApiError, and StoreError without a majority. */
+/** Performs an undo or restore as the user. Throws AdminRefusal, ApiError, or StoreError without quorum. */
 export async function reverse(inquiry: QueryContext, spec: ReversalSpec, options: Options): Promise<ReversalStatus> {
   checkSpec(spec)
   await inquiry.registry.refresh()
@@ -108,8 +108,8 @@ async function diffsOf(plan: Plan, steps: readonly Step[]): Promise<ObjectDiff[]
 }
 
 /**
- * All is admitted before anything is written, and written as one transaction. Only what is more than one takes, or has to wait
- * for its kind to be served, follows in others, as one command. Says the first revision, if anything was written.
+ * Admits all steps first, then writes them in one transaction. Steps that do not fit, or whose kind is not served yet,
+ * follow in further transactions of the same command. Returns the first revision, if anything was written.
  */
 async function carryOut(
   plan: Plan,
@@ -147,13 +147,16 @@ async function carryOut(
   }
 }
 
-/** The next transaction, and how many of the steps it holds. `isFirst`: the others are admitted too. Refusals go to the plan. */
+/**
+ * Stages the next transaction and counts its steps. With `isFirst`, all later steps are admitted too. Refusals are
+ * added to the plan.
+ */
 async function staged(plan: Plan, steps: readonly Step[], context: WriteContext, isFirst: boolean) {
   const staging = new Staging(plan.inquiry.registry, context)
   let count = 0
   for (const [at, step] of steps.entries()) {
     if (staging.isFull && !isFirst) break
-    // Others have their turn.
+    // Yields to the event loop.
     if (at % 16 === 15) await new Promise(setImmediate)
     try {
       authorize(plan, step)

@@ -6,15 +6,15 @@ import type { Registry } from '../../../../api/resource/registry.ts'
 import { maxTransactionBytes } from '../../../../mesh/store/store.ts'
 import { nameOf, parsedObject } from '../model/stored-object.ts'
 
-/** What a change takes beside its value: its key, and its preconditions. */
+/** The overhead of a change, for its key and its preconditions. */
 const changeBytes = 600
 
 /**
- * Writes that go the whole way of the API but are not committed: each is admitted to a cluster in which those before it have
- * happened, and together they become one transaction.
+ * Runs writes through the API without committing them. Each is admitted as if the earlier ones had happened, and
+ * together they form one transaction.
  */
 export class Staging {
-  /** To be given to the API's verbs, with `context`. Each object may be written once. */
+  /** Pass it to the API's verbs together with `context`. Each object may be written once. */
   readonly registry: Registry
   readonly context: WriteContext
   /** More was written than `draft` holds. */
@@ -26,7 +26,7 @@ export class Staging {
   readonly #objects = new Map<string, Map<string, ApiObject | undefined>>()
 
   constructor(real: Registry, context: WriteContext) {
-    // The verbs stop short of their commit in a dry run: only admission, and so webhooks, are told that it is one.
+    // The verbs skip their commit in a dry run, which would stage nothing. So only admission and webhooks see the flag.
     this.context = { ...context, isStaged: true, dryRun: false }
     const view = this.#viewOver(real.view())
     const own: Partial<Record<string | symbol, unknown>> = {
@@ -43,7 +43,7 @@ export class Staging {
         validate: (request: AdmissionRequest) => real.admission.validate(request),
       },
     }
-    // A stand-in for the registry, so that ordinary writes have no question to ask about it.
+    // A proxy, so that the registry's normal write path needs no checks for staging.
     this.registry = new Proxy(real, {
       get(_, name) {
         const member = own[name] ?? Reflect.get(real, name)
@@ -52,7 +52,7 @@ export class Staging {
     })
   }
 
-  /** The writes from the first on, as many as a transaction takes. */
+  /** The first writes, as many as fit into one transaction. */
   get draft(): TransactionDraft {
     const preconditions = [...this.#preconditions].map(([key, revision]) => ({ key, revision }))
     return { preconditions, changes: [...this.#changes.values()] }
@@ -65,7 +65,7 @@ export class Staging {
     }
     this.isFull ||= this.#bytes > maxTransactionBytes
     if (this.isFull) return
-    // What an earlier write made is there by the transaction itself.
+    // A key that an earlier write of this transaction changed needs no precondition.
     for (const { key, revision } of preconditions) {
       if (!this.#changes.has(key) && !this.#preconditions.has(key)) this.#preconditions.set(key, revision)
     }

@@ -29,7 +29,7 @@ interface Change {
   after?: ApiObject
 }
 
-/** Throws AdminRefusal when there is nothing to take back, ApiError 403 when a part of it may not be read. */
+/** Throws AdminRefusal if there is nothing to undo, and ApiError 403 if the user may not read part of it. */
 export async function planUndo(inquiry: QueryContext, spec: ReversalSpec): Promise<Plan> {
   const named =
     spec.revision === undefined
@@ -66,7 +66,7 @@ export async function planUndo(inquiry: QueryContext, spec: ReversalSpec): Promi
   )
 }
 
-/** Without those that changed nothing that somebody wants. */
+/** The changes of these operations, except those that left the desired state the same. */
 async function* changesOf(plan: Plan, operations: readonly Outline[]): AsyncGenerator<Change> {
   const spans = new Map<string, Change>()
   for (const { revision, changes, class: kind } of operations) {
@@ -74,7 +74,7 @@ async function* changesOf(plan: Plan, operations: readonly Outline[]): AsyncGene
       if (nameOf(key) !== undefined) spans.set(key, { key, first: spans.get(key)?.first ?? revision, last: revision })
     }
   }
-  // A claim that comes back is named in its volume, and the binder goes on from there.
+  // Restoring a PVC edits its volume's claimRef, which the binder then changes again. That field is ignored.
   const passing = isReversal(operations[0]!) ? [['spec', 'claimRef']] : []
   const objectAt = async (key: string, revision: Revision) => (await plan.objectsAt([key], revision).next()).value![1]
   for (const span of spans.values()) {
@@ -107,7 +107,7 @@ async function takeBack(plan: Plan, { key, before, after, last }: Change): Promi
   else {
     const isSame = isSameContent((before ?? after)!, now, plan.definitionOf(key), [['metadata', 'finalizers']])
     const later = isSame ? undefined : await newestByPerson(plan.inquiry, key, last)
-    // What an undo brought back differs in what the cluster gives out anew, such as uids.
+    // An object that an undo recreated differs in the fields that the cluster assigns, such as uids.
     if (later && !(before && isReversal(later))) {
       const what = before ? 'made again' : 'changed'
       plan.refuse(key, `it was ${what} since, last by ${later.author.user} in revision ${later.revision}`)
@@ -127,11 +127,11 @@ async function newestByPerson(inquiry: QueryContext, key: string, after: Revisio
     if (!isByController(operation) && !isOfStatus(operation)) return operation
     oldest = operation
   }
-  // Among those that were not read there may be one.
+  // If the search hit its limit, a user's change may be among the unread operations.
   return places.length === maxReadOperations ? oldest : undefined
 }
 
-/** A namespace took what was in it, a definition the objects of its kind, an owner what it owned. */
+/** Recreates what was deleted by cascade: a namespace's contents, a CRD's objects, and an owner's dependents. */
 async function createWhatWentWith(plan: Plan, deleted: readonly Change[]): Promise<void> {
   const { past, store } = plan.inquiry
   const goneSince = async function* (ranges: Parameters<typeof changedObjects>[1], revision: Revision) {

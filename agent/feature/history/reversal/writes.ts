@@ -12,7 +12,7 @@ import { contentOf, isSameContent, revertedObject } from './plan/content.ts'
 import type { Plan, Step } from './plan/plan.ts'
 import type { Staging } from './staging.ts'
 
-/** What others are admitted by, or need when they start. */
+/** Resources that are written first, because other objects need them for admission or to start. */
 const first = [
   'namespaces',
   definitions,
@@ -30,7 +30,7 @@ const first = [
   'services',
 ]
 
-/** Owners before what they own, and deletions last; but a quota goes before anything is charged to it. */
+/** Orders owners before their dependents, and deletions last. A quota is deleted before anything is charged to it. */
 export function inOrder(plan: Plan): Step[] {
   const rankOf = ({ key, name: { resource }, wanted }: Step) => {
     if (!wanted && resource !== 'resourcequotas') return first.length + 2
@@ -58,7 +58,7 @@ export function authorize({ inquiry: { rights } }: Plan, { name, now, wanted }: 
   else if (!rights.may('patch', name)) rights.require('update', name)
 }
 
-/** Writes it by the API's own verb. Throws ApiError as that does. */
+/** Stages the step through the API's own verb, and throws its ApiError. */
 export async function stage(
   plan: Plan,
   { registry, context }: Staging,
@@ -68,7 +68,7 @@ export async function stage(
   const { key, name, now, wanted, managedFields } = step
   const warn = (text: string) => context.warn(`${nameText(name)}: ${text}`)
   const target = { definition, namespace: name.namespace, name: name.name, context: { ...context, warn } }
-  // Who applied a field then can apply it again without a conflict.
+  // Restoring managedFields lets the former field managers apply again without a conflict.
   const isApplied = managedFields !== undefined
   const managed = (object: ApiObject) => {
     if (isApplied) object.metadata.managedFields = copyJson(managedFields)

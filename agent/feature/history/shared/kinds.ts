@@ -1,13 +1,13 @@
-/** What clients send to the group history.skein.local, and get. It imports nothing: a page in a browser may use it. */
+/** The types of the API group history.skein.local. This file imports nothing, so that browser code can use it. */
 
 export const historyGroup = 'history.skein.local'
 export const historyApiVersion = `${historyGroup}/v1`
 export const historyPath = `/apis/${historyApiVersion}`
 
-/** A state of the past, as somebody names it. */
+/** A point in the history. */
 export type Moment = { revision: number } | { timeMs: number }
 
-/** What is asked for; without any of it, the whole cluster. */
+/** The objects that a query covers. An empty scope means the whole cluster. */
 export interface Scope {
   /** As `deployment/web` or `deployments.apps/web`. */
   objects?: string[]
@@ -32,7 +32,7 @@ export interface ObjectDiff extends ObjectName {
   change: 'created' | 'changed' | 'deleted'
   /** YAML; each line begins with `- `, `+ ` or two blanks. */
   lines: string[]
-  /** Why there are none. */
+  /** Why there are no lines. */
   note?: string
 }
 
@@ -40,21 +40,21 @@ export interface ShownOperation {
   revision: number
   time: string
   user: string
-  /** The node that took the request. */
+  /** The node that received the request. */
   node: string
   /** What was done: `scale deployments/scale shop/web`, `undo 4711`. */
   message: string
   /** Why, in its author's words. */
   reason?: string
-  /** What the client calls itself: `kubectl apply`, `helm`. */
+  /** The client's name, such as `kubectl apply` or `helm`. */
   tool?: string
   /** The same for all operations of one command. */
   session?: string
   /** What Flux or Argo CD was applying. */
   commit?: string
-  /** Absent when it is about several, or none. */
+  /** Absent if the operation is about several objects or none. */
   object?: ObjectName
-  /** The revision that made a loop do it. */
+  /** The revision that triggered this controller operation. */
   cause?: number
 }
 

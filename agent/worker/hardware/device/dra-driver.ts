@@ -96,6 +96,7 @@ export class DraDriver {
       }
       clearTimeout(accepted)
       this.expire(Number.POSITIVE_INFINITY)
+      // The sleep rejects only when the signal is aborted, which ends the loop.
       await sleep(retryMs, undefined, { signal }).catch(() => {})
     }
   }

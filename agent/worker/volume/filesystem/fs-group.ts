@@ -29,6 +29,7 @@ export async function applyFsGroup(directory: string, gid: number, policy?: stri
         const found = await lstat(join(pathOf(folder.fd), name)).catch(() => undefined)
         // Another mount is another volume.
         if (found === undefined || found.dev !== root.dev) continue
+        // A link may have vanished, and its group has no effect on access, so errors are ignored.
         if (found.isSymbolicLink()) await lchown(join(pathOf(folder.fd), name), found.uid, gid).catch(() => {})
         else if (found.isDirectory()) waiting.push({ path: join(current.path, name), stat: found })
         else if (found.gid !== gid || found.mode !== wantedMode(found.mode, false)) {

@@ -6,7 +6,7 @@ import { type ClusterState, claims, type Entry, volumes } from './cluster-state.
 import { Deletions } from './deletions.ts'
 import { setsOfClaim } from './workloads.ts'
 
-/** Data that will be deleted, and that no history brings back. */
+/** Data that will be deleted and that the history cannot restore. */
 export interface Loss {
   /** Of the object that stands for the data: a PV, a snapshot, or an object with a finalizer. */
   key: string

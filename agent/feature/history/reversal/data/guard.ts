@@ -36,7 +36,7 @@ export function guardData(plan: Plan, leavesOut: boolean): void {
       const deed = isDeletion(step) ? 'deleting it' : step?.now ? 'this change of it' : 'bringing it back'
       plan.refuse(key, `${deed} ${lossText(plan, loss)}: --discard-data allows that`)
     }
-    // This data is on its way out already, but the plan might remove what still holds it, such as the pod of a deleted PVC.
+    // This data is already being deleted, but the plan might remove what delays that, such as the pod of a deleted PVC.
     const isTouched = (key: string) => plan.steps.has(key) || plan.unfinished.has(key)
     for (const loss of after.filter((one) => !isAdded(one) && one.involved.some(isTouched))) retain(plan, loss)
     return

@@ -15,7 +15,7 @@ import { type Conflict, mapVersions, reverted, untyped, type Versions } from './
 
 export type Path = readonly string[]
 
-/** Of `deployments.apps`, in the version that is stored if that is served. */
+/** The definition of a resource such as `deployments.apps`, in its storage version if that is served. */
 export function crdOf({ resources }: Registry, qualified: string): ResourceDefinition | undefined {
   const { group, resource } = groupAndResource(qualified)
   const all = resources.filter(
@@ -40,7 +40,7 @@ const bookkeeping: Path[] = [
   ...['deployment.kubernetes.io/revision', 'deprecated.daemonset.template.generation'].map(annotation),
 ]
 
-/** A copy without these fields, and without the maps that are empty for it. */
+/** A copy without these fields, and without the maps that become empty. */
 export function without(object: ApiObject, paths: readonly Path[]): ApiObject {
   const drop = (from: JsonObject, [name = '', ...rest]: Path) => {
     const inner = from[name]
@@ -55,7 +55,7 @@ export function without(object: ApiObject, paths: readonly Path[]): ApiObject {
   return copy
 }
 
-/** A copy of what somebody wants of an object, without what the cluster notes in it. */
+/** A copy of the object's desired state, without status and the fields that the server maintains. */
 export function contentOf(
   object: ApiObject,
   definition: ResourceDefinition | undefined,
@@ -75,10 +75,10 @@ export function isSameContent(
   return isEqualJson(contentOf(a, definition, but), contentOf(b, definition, but))
 }
 
-/** They tell of the last change, whichever that is. */
+/** These annotations describe the latest change, so they never conflict. */
 const neverInConflict = new Set([appliedAnnotation, ...reasonAnnotations].map((name) => annotation(name).join('.')))
 
-/** The object of now without what a change did to its content. The fields `kept` stay as they are. */
+/** The current object with one change reverted. The fields in `kept` keep their current values. */
 export function revertedObject(
   versions: Versions<ApiObject>,
   definition: ResourceDefinition | undefined,
@@ -93,13 +93,13 @@ export function revertedObject(
   return { object, conflicts: conflicts.filter(({ path }) => !neverInConflict.has(path)) }
 }
 
-/** By what it applied last kubectl knows what to remove at the next apply: the change is taken out of that too. */
+/** Reverts the change in the last applied configuration too, which tells kubectl what to remove at the next apply. */
 function appliedTakenBack(texts: Versions, type: FieldType): string {
   try {
     const parsed = mapVersions(texts, (text) => parseExactJson(text as string))
     return `${JSON.stringify(reverted(parsed, type).value)}\n`
   } catch {
-    // One is absent, or no JSON, and so not kubectl's.
+    // A version is absent or is not JSON, so kubectl did not write it.
     return texts.now as string
   }
 }

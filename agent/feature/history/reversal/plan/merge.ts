@@ -8,7 +8,7 @@ export interface Versions<T = unknown> {
   now: T
 }
 
-/** A field that the change set, and somebody set otherwise since. */
+/** A field that the change set and that has been changed again since. */
 export interface Conflict extends Versions {
   /** `spec.containers[name=web].image`. */
   path: string
@@ -17,8 +17,8 @@ export interface Conflict extends Versions {
 export const untyped: FieldType = { kind: 'untyped' }
 
 /**
- * What is now, without what one change did: a three-way merge by field, with lists as server-side apply sees them. Where
- * there is a conflict it stays as it is now. The result shares parts with what is given.
+ * Reverts one change in the current value, by a three-way merge of fields that treats lists as server-side apply does.
+ * A conflicting field keeps its current value. The result shares structure with the input.
  */
 export function reverted(versions: Versions, type: FieldType): { value: unknown; conflicts: Conflict[] } {
   const conflicts: Conflict[] = []
@@ -65,14 +65,14 @@ function mergeItems(versions: Versions, type: FieldType, path: string, conflicts
   if (!before || !after || !now) return undefined
   return orderOf({ before, after, now }).flatMap((key) => {
     const item = mapVersions({ before, after, now }, (items) => items.get(key))
-    // An item comes and goes as a whole: half a container is none.
+    // An item is added or removed as a whole, because half a container would be invalid.
     const itemType = type.kind === 'keyed' && item.before && item.after && item.now ? type.element : whole
     const value = merge(item, itemType, `${path}[${key}]`, conflicts)
     return value === undefined ? [] : [value]
   })
 }
 
-/** Undefined for a list that is one value, or in which a key stands twice. */
+/** Undefined for an atomic list, or for one with a duplicate key. */
 export function itemsByKey(list: unknown, type: FieldType): Map<string, unknown> | undefined {
   if (!Array.isArray(list) || (type.kind !== 'set' && type.kind !== 'keyed')) return undefined
   const keyOf = (item: unknown) => {
@@ -83,7 +83,7 @@ export function itemsByKey(list: unknown, type: FieldType): Map<string, unknown>
   return items.size === list.length ? items : undefined
 }
 
-/** The order of now, unless the change made that; what comes back stands behind what it stood behind. */
+/** Keeps the current order, unless the change caused it. A restored item goes after its former predecessor. */
 function orderOf(lists: Versions<Map<string, unknown>>): string[] {
   const { before, after, now } = lists
   const isInAll = (key: string) => before.has(key) && after.has(key) && now.has(key)

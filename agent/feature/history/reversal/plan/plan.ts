@@ -11,13 +11,13 @@ import { nameText } from '../../shared/kinds.ts'
 import { crdOf, isSameContent, type Path, revertedObject } from './content.ts'
 import type { Conflict, Versions } from './merge.ts'
 
-/** One object that is to be made (no `now`), changed, or deleted (no `wanted`). */
+/** One object to create (no `now`), update, or delete (no `wanted`). */
 export interface Step {
   key: string
   name: ObjectName
   now?: ApiObject
   wanted?: ApiObject
-  /** Who managed which field then, where all of it is as it was then. */
+  /** The former managedFields, if the whole object returns to its former state. */
   managedFields?: unknown[]
 }
 
@@ -25,7 +25,7 @@ const maxSteps = 20_000
 const maxBytes = 100_000_000
 const maxShownLength = 80
 
-/** What an undo or a restore has to write, and what stands in its way. Nothing is changed by making it. */
+/** The writes of an undo or restore, and the obstacles to it. Building a plan changes nothing. */
 export class Plan {
   readonly steps = new Map<string, Step>()
   readonly obstacles: Obstacle[] = []
@@ -36,7 +36,7 @@ export class Plan {
   readonly unfinished = new Map<string, string>()
   #bytes = 0
 
-  /** `message`: what the log will call it. `command`: how the user asks for the same again. */
+  /** `message` describes the operation in the log. `command` is the command line that repeats it. */
   constructor(
     readonly inquiry: QueryContext,
     readonly message: string,
@@ -47,14 +47,14 @@ export class Plan {
     return crdOf(this.inquiry.registry, nameOf(key)!.resource)
   }
 
-  /** Also one that is being deleted. Shared: not to be changed. */
+  /** The current object, even if it is being deleted. It is shared and must not be modified. */
   present(key: string): ApiObject | undefined {
     return presentObject(this.inquiry.registry, key)
   }
 
   /**
-   * Each object as it was, in the form in which its kind is stored now: undefined when it was absent or going, `unknown`
-   * when that is no longer kept.
+   * Each object at a revision, converted to the current storage version. Undefined if it was absent or being deleted,
+   * and `unknown` if it is no longer kept.
    */
   async *objectsAt(
     keys: readonly string[],
@@ -84,7 +84,7 @@ export class Plan {
     this.add({ key, now, wanted, managedFields: isAsItWas ? before.metadata.managedFields : undefined })
   }
 
-  /** Throws AdminRefusal when it is more than can be held. */
+  /** Throws AdminRefusal if the plan grows too large. */
   add(step: Omit<Step, 'name'>): void {
     this.#bytes += JSON.stringify(step.wanted ?? step.now).length
     if (this.steps.size >= maxSteps || this.#bytes > maxBytes) {
@@ -103,7 +103,10 @@ export class Plan {
     this.refuse(key, 'what it was is no longer kept on this node')
   }
 
-  /** One of many in a namespace. A pod is nearly always made again by its owner, and must not keep the rest away. */
+  /**
+   * Handles an object of a namespace whose old state is not kept. A pod is skipped, since its owner usually recreates
+   * it.
+   */
   missUnknown(key: string): void {
     if (nameOf(key)!.resource === 'pods') this.note(key, 'is left out: what it was is no longer kept')
     else this.refuseUnknown(key)
@@ -113,7 +116,7 @@ export class Plan {
     this.notes.add(`${nameText(nameOf(key)!)} ${text}`)
   }
 
-  /** Those of the keys that who asks may read at that revision. */
+  /** The keys that the user may read at this revision. */
   async readable(keys: readonly string[], revision: Revision): Promise<string[]> {
     const found: string[] = []
     const { rights } = this.inquiry
@@ -138,7 +141,7 @@ function conflictText({ path, before, after, now }: Conflict, { resource }: Obje
   return `${path} was changed from ${valueText(before)} to ${valueText(after)}, and since then to ${valueText(now)}`
 }
 
-/** For a sentence: the beginning of a long one. */
+/** A value for a message, shortened if it is long. */
 export function valueText(value: unknown): string {
   if (value === undefined) return 'unset'
   const text = typeof value === 'string' && /^\S+$/.test(value) ? value : JSON.stringify(value)
