@@ -10,14 +10,14 @@ interface Needs {
   localApi: LocalApi
 }
 
-/** What was done to the cluster, told to root of this machine and by the API. */
+/** Serves the change history to root on this machine and through the API. */
 export async function start({ cluster: { store }, localApi: { registry } }: Needs): Promise<Started> {
   serveHistory({ store, registry })
   const kept = keptHistory(() => store.kept())
   return { admin: historyAdmin({ store, registry }), status: async () => ({ history: await kept() }) }
 }
 
-/** Undo and restore for root. Behind `api`: until then a write would not be admitted as others are. */
+/** Serves undo and restore to root. It starts after `api`, so that its writes pass the same admission as others. */
 export async function startReversal({ cluster: { store }, localApi: { registry } }: Needs): Promise<Started> {
   return { admin: reversalAdmin({ store, registry }) }
 }

@@ -8,9 +8,11 @@ import { gatewayclasses, gateways } from './model/gateway-kinds.ts'
 import type { IngressOptions, NodeProxy } from './node-proxy.ts'
 import { WatchedObjects } from './watch/watched-objects.ts'
 
-/** Waits for the first Ingress or Gateway that is ours; nothing else of the proxy is loaded or followed before. */
+/**
+ * Waits for the first Ingress or Gateway that Skein must serve. Until then the proxy is not loaded and watches nothing.
+ */
 export class IngressWatch {
-  /** Once it was asked for. */
+  /** Set once an Ingress or Gateway needs the proxy. */
   proxy: NodeProxy | undefined
   readonly #options: IngressOptions
   readonly #objects: WatchedObjects
@@ -36,7 +38,7 @@ export class IngressWatch {
     this.proxy?.lead(client)
   }
 
-  /** HAProxy goes on. */
+  /** HAProxy keeps running. */
   async stop(): Promise<void> {
     this.#isStopped = true
     const stopped = this.proxy?.stop()
@@ -63,7 +65,7 @@ export class IngressWatch {
       objects.list(ingresses).some((ingress) => isOurIngress(ingress, classes) || hasOurStatus(ingress)) ||
       objects.list(gatewayclasses).some(({ spec }) => spec?.controllerName === controllerName) ||
       objects.list(gateways).some(({ spec }) => spec?.gatewayClassName === ownClassName) ||
-      // The last route may have gone while the agent was away.
+      // The last route may have been deleted while the agent was down.
       existsSync(join(proxyDirectory(this.#options.directory.run), configurationName))
     )
   }

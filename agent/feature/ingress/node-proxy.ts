@@ -41,23 +41,23 @@ export interface IngressOptions {
   serviceCidr: string
   /** Where the node itself listens. */
   reservedPorts: readonly number[]
-  /** Of the node's data directory. */
+  /** Paths in the node's data directory. */
   directory: { run: string; network: string }
   payload?: { path(name: string): string }
-  /** A certificate that nobody trusts, with its key, as PEM. */
+  /** Creates an untrusted fallback certificate with its key, as PEM. */
   makeStandIn(): Promise<string>
   clock: Clock
   log: Logger
 }
 
 const maxThreads = 8
-/** A port has to be free at so many looks in a row, a second apart: its program may only be restarting. */
+/** A port must be free in this many consecutive checks, a second apart, since its program may only be restarting. */
 const freeLooks = 10
 /** Certificates expire, and events are forgotten, without a change of any object. */
 const replanMs = 10 * 60_000
 const pollMs = 1000
 
-/** Keeps this node's HAProxy as the cluster's Ingresses and Gateways ask. */
+/** Keeps this node's HAProxy in line with the cluster's Ingresses and Gateways. */
 export class NodeProxy {
   readonly #options: IngressOptions
   readonly #objects: WatchedObjects
@@ -67,7 +67,7 @@ export class NodeProxy {
   readonly #publisher: Reconciler
   readonly #endpoints: EndpointUpdates
   readonly #unloadable: Unloadable
-  /** Ports of other programs, with how often each was found free since. */
+  /** Ports that other programs use, with the number of consecutive checks that found each one free. */
   readonly #busy = new Map<number, number>()
   #machine: Machine | undefined
   #plan: Plan | undefined
@@ -77,7 +77,7 @@ export class NodeProxy {
   #failure: string | undefined
   #reporter: Reporter | undefined
   #passwords: { stop(): Promise<void> } | undefined
-  /** Of the plan before too, which is served until the reload is done. */
+  /** Includes those of the previous plan, which is served until the reload is done. */
   #passwordFiles: Plan['passwords'] = new Map()
   /** Runs only while the plan has ports. */
   readonly #poller = new Reconciler({
@@ -145,14 +145,14 @@ export class NodeProxy {
 
   lead(client: Client | undefined): void {
     if (this.#reconciler.isStopped) return
-    // What it still writes is refused: its term is over.
+    // Not awaited: its remaining writes are refused, because its term is over.
     void this.#reporter?.stop()
     this.#reporter = client && new Reporter({ ...this.#options, client }, this.#objects)
     this.#reporter?.report(this.#plan)
   }
 
   async stop(): Promise<void> {
-    // Writes are not waited for: without a majority they take long, and nothing depends on them.
+    // Writes are not awaited: without quorum they take long, and nothing depends on them.
     void this.#publisher.stop()
     void this.#reporter?.stop()
     await Promise.all([this.#reconciler.stop(), this.#endpoints.stop()])
@@ -168,7 +168,7 @@ export class NodeProxy {
     await this.#objects.synced()
     await readCertificates(this.#objects.list(secrets))
     for (;;) {
-      // A definition may have come meanwhile, whose objects would seem to be gone.
+      // A CRD may have been installed in the meantime. Its objects would seem to be missing until they are listed.
       await this.#objects.synced()
       if (this.#reconciler.isStopped) return
       const plan = this.#makePlan()
@@ -176,7 +176,7 @@ export class NodeProxy {
         if (!(await this.#serve(plan))) continue
       } catch (error) {
         if (error instanceof NotLoaded && (await this.#learn(error, plan))) continue
-        // The other nodes may serve it, whatever is wrong here.
+        // The plan is still reported, because the other nodes may be able to serve it.
         this.#plan = plan
         throw error
       }
@@ -204,7 +204,7 @@ export class NodeProxy {
     return plan
   }
 
-  /** False where HAProxy's complaint names nothing that the next try could leave out. */
+  /** Returns false if HAProxy's error names nothing that the next attempt could leave out. */
   async #learn({ ports, culprits }: NotLoaded, plan: Plan): Promise<boolean> {
     const hasNewPort = ports.some((port) => !this.#busy.has(port))
     for (const port of ports) this.#busy.set(port, 0)
@@ -238,7 +238,7 @@ export class NodeProxy {
       await this.#haproxy.load(configuration)
     }
     await this.#endpoints.loaded(plan, configuration)
-    // As NodePorts and load balancers do, which are forwarded.
+    // Opens these ports in the host firewall, so that they are reachable like NodePorts and load balancers.
     this.#options.network.admit(
       'proxy',
       [...ports.keys()].map((port) => ({ protocol: 'tcp', port })),
@@ -261,7 +261,7 @@ export class NodeProxy {
     }
   }
 
-  /** For what no event tells. */
+  /** Polls for changes that have no event: freed ports, expiry, and an HAProxy that has died. */
   async #look(): Promise<void> {
     for (const [port, looks] of this.#busy) {
       this.#busy.set(port, isFree(port) ? looks + 1 : 0)

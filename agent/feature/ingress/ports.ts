@@ -6,10 +6,10 @@ import type { Objects } from './model/sources.ts'
 
 export const hasIpv6 = (): boolean => existsSync('/proc/net/if_inet6')
 
-/** Pods of this node, beside `pods`, which are those of all nodes that live in their node's network. */
+/** A second reference to pods, for watching this node's pods. `pods` watches the hostNetwork pods of all nodes. */
 export const ownPods = { ...pods }
 
-/** Whether no program of this machine listens there. */
+/** Whether no program on this machine listens on the port. */
 export function isFree(port: number): boolean {
   try {
     Bun.listen({ hostname: hasIpv6() ? '::' : '0.0.0.0', port, socket: { data() {} } }).stop(true)
@@ -19,7 +19,10 @@ export function isFree(port: number): boolean {
   }
 }
 
-/** The ports that pods and Services have at this node's addresses, with who has each. Packets get to them before any socket. */
+/**
+ * The ports that pods and Services use at this node's addresses, with their owners. They intercept packets before a
+ * socket.
+ */
 export function claimedPorts(objects: Objects, nodeName: string): Map<number, string> {
   const claimed = new Map<number, string>()
   const outside = objects

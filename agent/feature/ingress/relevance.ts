@@ -8,8 +8,8 @@ import { metadataOf } from './model/model.ts'
 import { isReady } from './status/addresses.ts'
 
 /**
- * Whether a change may change the plan. Most in a cluster do not, and cost no more than this look.
- * @param used what the last plan asked for
+ * Whether an object's change can affect the plan. Most changes cannot, and cost only this check. `used` holds the
+ * objects that the last plan looked up.
  */
 export function changesPlan(
   used: ReadonlySet<string>,

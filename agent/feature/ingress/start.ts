@@ -17,7 +17,7 @@ interface Needs extends ComponentSources {
   networkAccess: NetworkAccess
 }
 
-/** The proxy for Ingresses and Gateways, from when the first one asks for it. Nothing waits for it. */
+/** Runs the proxy for Ingresses and Gateways once the first one needs it. The node's start does not wait for it. */
 export async function start({
   options,
   assignment,
@@ -55,7 +55,7 @@ export async function start({
   }
 }
 
-/** Of an authority that is thrown away: its key is worth nothing to who gets it out of the proxy. */
+/** Signed by a throwaway CA, so the key is worthless to an attacker who extracts it from the proxy. */
 async function standInCertificate(nowMs: number): Promise<string> {
   const [commonName, lifetimeMs] = ['Skein: no certificate for this host', 3650 * 86_400_000]
   const authority = await createCa('Skein stand-in', nowMs, lifetimeMs)

@@ -58,9 +58,9 @@ export interface ShownOperation {
   cause?: number
 }
 
-/** What somebody did, and how much of it loops did on that account. */
+/** A line of the log: an operation, and how much controllers did because of it. */
 export interface LoggedOperation extends ShownOperation {
-  /** Operations of loops that it led to, of those asked for. */
+  /** The number of matching controller operations that it caused. */
   loops: number
 }
 
@@ -93,9 +93,9 @@ export interface ExplanationSpec {
 
 export interface Sentence {
   text: string
-  /** 0: what happened. 1: a step of what led to the last sentence of depth 0. */
+  /** 0 for an event. 1 for a cause of the preceding sentence of depth 0. */
   depth: number
-  /** Of the operation that it tells of. */
+  /** The revision of the operation that it describes. */
   revision?: number
 }
 
@@ -109,7 +109,7 @@ export interface ReversalSpec {
   revision?: number
   /** With `revision`: and all others of the same command. */
   command?: boolean
-  /** Undo the last command of who asks, in `namespace` if there is one. */
+  /** Undo the user's last command, within `namespace` if that is given. */
   last?: boolean
   /** Restore `objects`, or else `namespace`, to this state. */
   to?: Moment
@@ -118,7 +118,7 @@ export interface ReversalSpec {
   /** The data of volumes and snapshots may be deleted, and so may objects with finalizers of other controllers. */
   discardData?: boolean
   reason?: string
-  /** The `digest` of a dry run: nothing is done if the changes would be others by now. */
+  /** The `digest` of a dry run. Nothing is done if the changes would now be different. */
   digest?: string
 }
 
@@ -127,16 +127,16 @@ export interface Obstacle extends ObjectName {
 }
 
 export interface ReversalStatus {
-  /** As the log has it: `undo 4711`. */
+  /** The operation's message in the log, such as `undo 4711`. */
   message: string
   changes: ObjectDiff[]
-  /** What cannot be merged, or is refused. With any, nothing was changed. */
+  /** Conflicts and refusals. If there are any, nothing was changed. */
   obstacles: Obstacle[]
-  /** What does not come back as it was, or stays, a sentence each. */
+  /** One message for each object that is not restored exactly, or is left in place. */
   notes: string[]
   /** Present when the changes are only a part of what was asked for: what is left, and what to do. Also in `notes`. */
   unfinished?: Obstacle[]
   digest: string
-  /** Of the operation that did it; absent after a dry run, and with obstacles. */
+  /** The revision that was written. Absent after a dry run or with obstacles. */
   revision?: number
 }

@@ -12,7 +12,7 @@ import { annotation, contentOf, crdOf, typeOf } from '../reversal/plan/content.t
 import { valueText } from '../reversal/plan/plan.ts'
 import { type ChangedField, changedFields } from './changed-fields.ts'
 
-/** What an operation did to one object, as far as people care. */
+/** What an operation did to one object, without the changes that do not interest users. */
 export interface ObjectChange {
   operation: Outline
   key: string
@@ -30,7 +30,7 @@ const untold = [
 ]
 const maxToldFields = 3
 
-/** Undefined for a report, or a step of a deletion that was asked for earlier. */
+/** Undefined for a status write, or for a step of a deletion that was requested earlier. */
 export async function changeOf(
   { past, registry }: QueryContext,
   operation: Outline,
@@ -53,7 +53,7 @@ export async function changeOf(
   return fields.length === 0 ? undefined : { ...deed, verb: 'changed', fields }
 }
 
-/** Of one object before a revision, newest first, back to its creation or as far as it may be read. */
+/** One object's changes before a revision, newest first, back to its creation or as far as the user may read. */
 export async function* objectChangesOf(
   inquiry: QueryContext,
   key: string,

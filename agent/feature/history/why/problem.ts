@@ -1,14 +1,14 @@
 import type { ApiObject } from '../../../../api/object/object.ts'
 import type { Container, ContainerStatus, Pod, PodSpec } from '../../../../api/schema/generated/types/core-v1.ts'
 
-/** What somebody wrote into a pod, or into the template that it was made from. */
+/** A field that a user set in a pod or in its template. */
 export interface Setting {
-  /** `the limit`. */
+  /** Its name in a sentence, such as `the limit`. */
   called: string
   in(spec: PodSpec): unknown
 }
 
-/** What is wrong with an object by its status, and the setting that most often is behind that. */
+/** A problem in an object's status, and the setting that most often causes it. */
 export interface ObjectProblem {
   text: string
   setting?: Setting
@@ -58,7 +58,7 @@ const badConditions = new Set([
   'Stalled True',
 ])
 
-/** Of any kind, whatever shape its status has. */
+/** Works for any kind, whatever the shape of its status. */
 export function conditionProblems({ status }: ApiObject): ObjectProblem[] {
   const conditions = Array.isArray(status?.conditions) ? status.conditions : []
   return conditions

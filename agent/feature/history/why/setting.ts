@@ -18,7 +18,7 @@ function podSpecOf(object: ApiObject | undefined): PodSpec | undefined {
   return specs.find((spec) => Array.isArray(spec?.containers))
 }
 
-/** The trouble of an object, with who gave the setting behind it its value, and when. */
+/** Describes a problem, with who last changed the setting behind it and when. */
 export async function problemSentence(
   inquiry: QueryContext,
   key: string,
@@ -37,7 +37,7 @@ export async function problemSentence(
   return { text: `${head} ${since}; ${by}.`, depth: 0, revision: operation.revision }
 }
 
-/** What an object had from its beginning it has from its owner's template, if that had it too. */
+/** Finds the change that gave the setting this value. A value set at creation is traced to the owner's template. */
 async function deedThatSet(
   inquiry: QueryContext,
   key: string,
@@ -53,7 +53,7 @@ async function deedThatSet(
     if (!has(deed.after) || has(deed.before)) continue
     if (deed.verb !== 'created') return deed.before && deed
     const owner = ownerKeyOf(inquiry, deed)
-    // One transaction may make both, as a restore does: then this is as far back as it goes.
+    // One transaction may create both, as a restore does. The search ends here then.
     return (owner && (await deedThatSet(inquiry, owner, deed.operation.revision, setting, value))) || deed
   }
   return undefined

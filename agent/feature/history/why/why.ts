@@ -9,11 +9,11 @@ import { changeOf, changeText, type ObjectChange, objectChangesOf, subjectText }
 import { conditionProblems, podProblems } from './problem.ts'
 import { ownerKeyOf, problemSentence } from './setting.ts'
 
-/** Of all chains of one answer; most steps are reports of status, which are not told. */
+/** The limit for all cause chains of one explanation. Most steps are status writes, which are not shown. */
 const maxSteps = 2000
 const maxLinks = 20
 
-/** Why an object is as it is, or is gone. Throws AdminRefusal for one of which nothing is known. */
+/** Explains an object's state or deletion. Throws AdminRefusal if the history has nothing about it. */
 export async function explain(
   inquiry: QueryContext,
   { object, namespace }: ExplanationSpec,
@@ -36,7 +36,7 @@ async function sentencesOf(inquiry: QueryContext, key: string): Promise<Sentence
     if (!newest.has(deed.verb)) newest.set(deed.verb, deed)
   }
   const present = presentObject(inquiry.registry, key)
-  // The request to delete a pod is kept for good, and with it the status of then.
+  // A pod's deletion request stays in the history, and includes its status at that time.
   const last = present ?? newest.get('deleted')?.after ?? newest.get('deleted')?.before
   const troubles = !last ? [] : isPod ? podProblems(last as unknown as Pod) : conditionProblems(last)
   const sentences: Sentence[] = []
@@ -58,12 +58,12 @@ async function sentencesOf(inquiry: QueryContext, key: string): Promise<Sentence
   return sentences
 }
 
-/** The deed, what made a loop do it, and so on back to what somebody did, as far as that may be read. */
+/** The change and its causes, back to a user's action or as far as the user may read. */
 async function chainOf(inquiry: QueryContext, origins: Origins, first: ObjectChange): Promise<ObjectChange[]> {
   const chain = [first]
   for (let deed = first; chain.length < maxLinks; ) {
     const cause = await reasonFor(inquiry, origins, deed)
-    // That is told with a chain of its own.
+    // The object's creation gets its own chain.
     if (cause === undefined || (cause.key === first.key && cause.verb === 'created')) break
     chain.push(cause)
     deed = cause
@@ -85,8 +85,8 @@ async function causeOf(inquiry: QueryContext, origins: Origins, deed: ObjectChan
 }
 
 /**
- * A loop records the last event that woke it, which may be a passing report, or lead to an old change. Where an owner's own
- * loop acted, what was last asked of that owner is the reason, unless somebody deleted one of its objects since.
+ * A controller records the last event that woke it, which may be a status update or lead to an old change. So when the
+ * owner's controller acted, the owner's last change is the reason, unless somebody deleted one of its objects since.
  */
 async function reasonFor(
   inquiry: QueryContext,

@@ -14,7 +14,7 @@ import * as schemas from './schemas.ts'
 interface Defined {
   ref: ResourceRef
   schema: { spec: schemas.Schema; status?: schemas.Schema }
-  /** The first is stored, as by the project's own definitions, which can so be applied over these. */
+  /** The first is the storage version, as in the upstream CRDs, so that those can be applied over these. */
   versions: string[]
   shortNames?: string[]
   columns?: Record<string, string>
@@ -49,9 +49,9 @@ const defined: Defined[] = [
   { ref: referencegrants, schema: schemas.referenceGrant, versions: both.toReversed(), shortNames: ['refgrant'] },
 ]
 
-/** Definitions of the kinds that the proxy serves, for a site that cannot fetch the project's own. */
+/** The CRDs of the kinds that the proxy serves, for a cluster that cannot download the upstream ones. */
 export function gatewayCrds(): CustomResourceDefinition[] {
-  // By way of JSON, which leaves out what is undefined.
+  // The round trip through JSON removes undefined values.
   return JSON.parse(JSON.stringify(defined.map(definitionOf)))
 }
 

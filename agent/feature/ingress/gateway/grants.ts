@@ -4,8 +4,8 @@ import { gatewayGroup, type Reference, referencegrants } from '../model/gateway-
 import type { Objects } from '../model/sources.ts'
 
 /**
- * `namespace/name` of the Service or Secret that a reference names. Refuses one of another namespace that no ReferenceGrant
- * there allows, without a word of whether it exists.
+ * `namespace/name` of the referenced Service or Secret. Refuses a reference to another namespace unless a
+ * ReferenceGrant there allows it, and does not reveal whether the object exists.
  */
 export function grantedKey(
   objects: Objects,

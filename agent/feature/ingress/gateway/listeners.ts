@@ -22,15 +22,15 @@ import { grantedKey } from './grants.ts'
 export interface PlannedListener {
   spec: Listener
   host: string
-  /** Of routes that it takes. */
+  /** The kinds of routes that it accepts. */
   kinds: string[]
   /** Why it is not accepted. */
   refusal?: ValidationError
-  /** Why not all that it names can be had. */
+  /** Why one of its references cannot be resolved. */
   unresolved?: ValidationError
   certificates: Certificate[]
   isServed: boolean
-  /** The oldest first, each with the hosts that both take. */
+  /** The attached routes, oldest first, each with the hosts that both the route and the listener match. */
   attached: Map<Route, { hosts: string[]; rules: Rule[] }>
 }
 
@@ -40,9 +40,9 @@ export interface PlannedGateway {
   listeners: PlannedListener[]
   /** It is served at the nodes' addresses. */
   isShared: boolean
-  /** The Gateway that has one of its ports and hosts there. */
+  /** The Gateway that already has one of its port and host pairs at the nodes' addresses. */
   rival?: Gateway
-  /** Holds its own addresses. */
+  /** The Service that holds its own addresses. */
   service?: Service
 }
 
@@ -54,10 +54,10 @@ const kindsByProtocol = new Map([
 
 export const usesTls = ({ protocol }: Listener): boolean => protocol !== 'HTTP'
 
-/** In kube-system. */
+/** The name of the Gateway's Service in kube-system. */
 export const serviceNameOf = ({ metadata }: Gateway): string => `gateway-${metadata!.uid}`
 
-/** The Gateways of our classes. They share the nodes' addresses as long as a port and a host tell them apart. */
+/** Plans the Gateways of Skein's classes. They share the nodes' addresses as long as their ports or hosts differ. */
 export function planGateways(sources: Sources): PlannedGateway[] {
   const { objects } = sources
   const serviceOf = (gateway: Gateway) => objects.get(services, `kube-system/${serviceNameOf(gateway)}`)
@@ -190,7 +190,7 @@ function checkListener(
       "clients' certificates are not checked here: remove tls.frontend, or pass TLS through to the pods",
     )
   }
-  // The proxy must not be first at the port of a daemon that restarts, such as sshd.
+  // The proxy must not take the port of a system daemon, such as sshd, while that daemon restarts.
   const isSystems = checkedNumber(port, 1, 65_535) < 1024 && !Object.values(ingressPorts).includes(port)
   if (isSystems || facts.reservedPorts.includes(port) || (port >= nodePorts.from && port <= nodePorts.to)) {
     throw new ValidationError(

@@ -2,7 +2,7 @@ import { type Demand, patternCost } from '../model/budget.ts'
 import { checkSize } from '../model/checks.ts'
 import type { Reference, Route, RouteMatch } from '../model/gateway-kinds.ts'
 
-/** What a route adds to the configuration when it is attached to so many listeners, with so many hosts among them. */
+/** What a route adds to the configuration when it is attached to this number of listeners and hosts. */
 export function routeDemand(route: Route, listeners: number, hosts: number) {
   const backends = new Map<string, string>()
   const demand = { routes: 0, conditions: 0, settingsBytes: 0, backends } satisfies Demand
@@ -15,7 +15,7 @@ export function routeDemand(route: Route, listeners: number, hosts: number) {
     ) as [number, number, number]
     demand.routes += hosts * times * targets
     demand.settingsBytes += hosts * ofMatches + listeners * times * (targets * ofFilters + ofBackends)
-    // Before anything is built for each combination.
+    // Checked before anything is built for each combination.
     checkSize(demand.routes, demand.settingsBytes)
     demand.conditions += hosts * matches.reduce((sum, match) => sum + conditionsOf(match), 0)
     for (const reference of backendRefs.length > 0 ? backendRefs : [undefined]) {

@@ -6,11 +6,11 @@ import type { Sources } from '../model/sources.ts'
 import type { PlannedGateway } from './listeners.ts'
 import { RouteRules } from './rules.ts'
 
-/** A route that names a Gateway of ours. */
+/** A route that refers to one of Skein's Gateways. */
 export interface PlannedRoute {
   route: Route
   parents: { reference: ParentReference; refusal?: ValidationError }[]
-  /** The first of what it names and cannot have. */
+  /** The first reference that cannot be resolved. */
   unresolved?: ValidationError
 }
 
@@ -33,7 +33,7 @@ export function attachRoute(
     return { reference, refusal }
   })
   if (parents.length === 0) return []
-  // Its references are judged even where no listener takes it.
+  // Its references are checked even if no listener accepts it.
   if (parents.every(({ refusal }) => refusal && refusal.reason !== 'OverBudget')) {
     attempt(() => {
       rules.reserve(1, 1, 0)

@@ -45,9 +45,9 @@ type Entrance = Pick<Listener, 'protocol' | 'port'>
 const knownFields = new Set(['name', 'matches', 'filters', 'backendRefs', 'timeouts'])
 const unitsMs: Record<string, number> = { h: 3600_000, m: 60_000, s: 1000, ms: 1 }
 
-/** The rules of an HTTPRoute, GRPCRoute or TLSRoute. A value that cannot be served throws a Refusal. */
+/** The rules of an HTTPRoute, GRPCRoute or TLSRoute. Throws ValidationError for a value that cannot be served. */
 export class RouteRules {
-  /** The first reference that led nowhere: requests that it would have got are answered with an error. */
+  /** The first unresolved reference. Requests for that backend get an error response. */
   unresolved: ValidationError | undefined
   readonly #route: Route
   readonly #sources: Sources
@@ -64,7 +64,7 @@ export class RouteRules {
     this.#failure = this.#isGrpc ? 503 : 500
   }
 
-  /** Before it is attached to further listeners, with so many hosts among them. */
+  /** Charges the budget before the route is attached to this number of further listeners and hosts. */
   reserve(listeners: number, hosts: number, tlsHosts: number): void {
     const demand = routeDemand(this.#route, listeners, hosts)
     this.#ways += demand.routes
@@ -121,7 +121,7 @@ export class RouteRules {
           value: isPattern ? this.#sources.pattern(value, 'whole') : checkedText(value),
         }
       })
-    // Of headers that differ in case alone the first counts.
+    // If header names differ only in case, the first one counts.
     const distinct = headers.filter(
       ({ name }, at) => headers.findIndex((one) => one.name.toLowerCase() === name.toLowerCase()) === at,
     )
@@ -143,7 +143,7 @@ export class RouteRules {
     const answerTimeoutMs = limitsMs.length > 0 ? Math.min(...limitsMs) : undefined
     const target = (to: Upstream | undefined, weight: number, own: Filter[]): Target => {
       const treatment: RequestPolicy = { answerTimeoutMs }
-      // A filter that is not known may be the one that protects: it is never skipped.
+      // An unknown filter may be an access control, so it is never skipped.
       const areKnown = [...filters, ...own].every((filter) => this.#apply(filter, treatment, path, entrance))
       return areKnown ? { weight, to: to ?? this.#failure, treatment } : { ...respondWith(this.#failure), weight }
     }

@@ -1,6 +1,6 @@
 /**
- * The fields, defaults and bounds of Gateway API 1.6's standard channel. What its own definitions refuse by rules across
- * fields is judged when a plan is made, and told in the object's status.
+ * The fields, defaults and bounds of Gateway API 1.6's standard channel. The upstream CRDs' cross-field rules are
+ * checked during planning instead, and reported in the object's status.
  */
 import { gatewayGroup } from '../model/gateway-kinds.ts'
 
@@ -23,7 +23,7 @@ const keyed = (key: string, schema: Schema): Schema => ({
   'x-kubernetes-list-map-keys': [key],
 })
 
-/** First the fields that have to be there. */
+/** An object schema with required and optional fields. */
 export function fields(required: Record<string, Schema>, optional: Record<string, Schema> = {}): Schema {
   const names = Object.keys(required)
   return { type: 'object', properties: { ...required, ...optional }, required: names.length > 0 ? names : undefined }

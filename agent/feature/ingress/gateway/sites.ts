@@ -9,7 +9,7 @@ import { byPrecedence, entryOf, type Ports, type Rule, type Site, siteOf } from 
 import type { Sources } from '../model/sources.ts'
 import { type PlannedGateway, type PlannedListener, usesTls } from './listeners.ts'
 
-/** What a pool has given to a Service. */
+/** The addresses that an IPAddressPool has assigned to a Service. */
 export const poolAddresses = (service: Service | undefined): string[] =>
   (service?.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? [])
 
@@ -31,7 +31,7 @@ export function addGateways(
         else if (service) sources.tell(gateway, { reason: 'HostConflict', message })
         else Object.assign(listener, { isServed: false, refusal: new ValidationError(message, 'HostConflict') })
       }
-      // An address that it has been given stays good when it moves to the nodes' too.
+      // A Gateway keeps its own address when it also gets the nodes' addresses.
       if (isShared && !service) continue
       const own = siteOf(ports, spec.port, usesTls(spec), keyOf(gateway))
       own.addresses = [...poolAddresses(service), service?.spec?.clusterIP ?? ''].filter(parseAddress)
@@ -42,7 +42,7 @@ export function addGateways(
     // A Gateway's own address serves only that Gateway, so no host can be taken from anybody there.
     const ownersHere = site.addresses ? undefined : owners
     for (const { gateway, listener } of listeners.values()) {
-      // A request is for the one listener whose host fits it best, of those that may serve the host.
+      // A request goes to the listener whose host matches best, among those that may serve the host.
       const takes = (wider: string, host: string) => {
         const other = listeners.get(wider)
         return other && (other.listener === listener || !ownersHere?.excludes(host, wider, other.gateway))

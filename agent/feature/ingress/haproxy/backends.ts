@@ -6,20 +6,20 @@ export interface Backend {
   /** Its section, without servers. */
   text: string
   upstream?: Upstream
-  /** What follows a server's address. */
+  /** The options that follow a server's address. */
   options(endpoint: string): string
 }
 
-/** What the choice by weight counts in. */
+/** The range of the random number for weighted choices. */
 const luckRange = 1_000_000
 export const drawRandom = `set-var(txn.luck) rand(${luckRange})`
 
 /** How long a client may be silent in the middle of a request. A route with a longer timeout raises it for its own requests. */
 export const clientTimeoutMs = 300_000
 const setClientTimeout = 'http-request set-timeout client'
-/** A stream of gRPC may be silent for long. */
+/** A gRPC stream may be idle for a long time. */
 const streamTimeoutMs = 3600_000
-/** A body has to fit one of HAProxy's buffers beside its headers to be sent twice. */
+/** To be mirrored, a body must fit into one HAProxy buffer together with its headers. */
 const maxMirroredBytes = 16_384
 
 /** As with ingress-nginx, a pod's certificate is not checked. */
@@ -41,7 +41,7 @@ export class Backends {
     return name
   }
 
-  /** Lines that choose among targets by their weights where the condition holds, after `drawRandom`. */
+  /** Rules that choose among the targets by weight when the condition holds. They must follow `drawRandom`. */
   choice(targets: readonly Target[], condition: string, mode: 'http' | 'tcp'): string[] {
     const total = targets.reduce((sum, { weight }) => sum + weight, 0)
     let below = 0

@@ -8,7 +8,9 @@ import { jailName } from './paths.ts'
 import { duration, section } from './syntax.ts'
 
 export interface Configuration {
-  /** All but the backends. It names the other files by their content, so that it changes when they do. */
+  /**
+   * Everything except the backends. Other files are named by a digest of their content, so this changes when they do.
+   */
   head: string
   backends: ReadonlyMap<string, Backend>
   files: ReadonlyMap<string, string>
@@ -17,7 +19,7 @@ export interface Configuration {
 export interface Machine {
   threads: number
   hasIpv6: boolean
-  /** For TLS hosts that nobody gave one. */
+  /** The fallback certificate for TLS hosts that have none. */
   standIn: Certificate
 }
 
@@ -67,14 +69,17 @@ export function configure(
   return { head, backends: backends.all, files }
 }
 
-/** The same, but that backends which HAProxy would not load serve nobody: a gap in the checks costs one route, not all. */
+/**
+ * A copy in which these backends, which HAProxy refused, have no servers. A gap in validation then breaks only one
+ * route.
+ */
 export function withClosed(configuration: Configuration, names: readonly string[]): Configuration {
   const backends = new Map(configuration.backends)
   for (const name of names) backends.set(name, { text: section(`backend ${name}`, []), options: () => '' })
   return { ...configuration, backends }
 }
 
-/** The same, but for the endpoints of these upstreams. */
+/** A copy with new endpoints for these upstreams. */
 export function withEndpoints(configuration: Configuration, changed: readonly Upstream[]): Configuration {
   const byName = new Map(changed.map((upstream) => [upstream.name, upstream]))
   const backends = new Map(configuration.backends)
@@ -111,10 +116,10 @@ function globalSection({ threads }: Machine, actionsFile: string): string {
     `gid ${userId}`,
     `nbthread ${threads}`,
     'fd-hard-limit 131072',
-    // A port is ours or somebody else's, never shared.
+    // Never share a port with another process.
     'noreuseport',
     'stats socket "unix@$ADMIN_SOCKET" mode 600 level admin expose-fd listeners',
-    // After a reload busy clients are asked to connect anew, rather than cut off between two requests.
+    // After a reload, active clients are asked to reconnect instead of being cut off between two requests.
     'close-spread-time 1s',
     // For normalize-uri.
     'expose-experimental-directives',
@@ -123,7 +128,7 @@ function globalSection({ threads }: Machine, actionsFile: string): string {
     'ssl-default-bind-options ssl-min-ver TLSv1.2',
     'ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20',
     'ssl-load-extra-files none',
-    // Its client is not used, and would read the machine's authorities at every start.
+    // HAProxy's HTTP client is unused, and would read the machine's CA certificates at every start.
     'httpclient.ssl.verify none',
     'httpclient.resolvers.disabled on',
     `lua-load-per-thread ${actionsFile}`,
@@ -134,7 +139,7 @@ function defaultsSection(): string {
   return section('defaults', [
     'mode http',
     'balance roundrobin',
-    // A pod whose node has lost its power stays an endpoint for a while: the next one is tried soon.
+    // A pod on a node that has lost power stays an endpoint for a while, so the next endpoint is tried quickly.
     'timeout connect 1s',
     'retries 3',
     'option redispatch 1',
@@ -144,7 +149,7 @@ function defaultsSection(): string {
     `timeout client ${duration(clientTimeoutMs)}`,
     'timeout client-fin 30s',
     'timeout server 60s',
-    // WebSockets may be silent; probes of TCP find the ends that are gone.
+    // WebSockets may be idle for long. TCP keep-alive detects dead peers.
     'timeout tunnel 24h',
     'option tcpka',
     'clitcpka-idle 60s',

@@ -8,17 +8,17 @@ import { type Lines, section, word } from './syntax.ts'
 /** What all ports of a configuration share. */
 export interface FrontendContext {
   backends: Backends
-  /** Adds a file, and gives its name. */
+  /** Adds a file and returns its name. */
   file(ending: string, lines: readonly string[]): string
   certificateFile(certificate: Certificate): string
   defaultCertificate: Certificate
   hasIpv6: boolean
 }
 
-/** Each site's hosts with what they lead to. */
+/** A site's hosts, each with its lookup result: a route table or a backend. */
 type Leads = (site: Site) => Iterable<[host: string, lead: string]>
 
-/** What clients say of themselves is replaced: pods believe these headers. */
+/** Pods trust these headers, so any values from the client are replaced. */
 const forwarding = (port: number, scheme: string) => [
   'http-request del-header forwarded',
   'http-request set-header x-forwarded-for %[src]',
@@ -28,7 +28,10 @@ const forwarding = (port: number, scheme: string) => [
   `http-request set-header x-forwarded-port ${port}`,
 ]
 
-/** Routes are chosen by the path as pods will read it: else `/a/../admin` or `/%61dmin` would get past the rules of `/admin`. */
+/**
+ * Routes match the path as pods will interpret it. Otherwise `/a/../admin` or `/%61dmin` would bypass the rules of
+ * `/admin`.
+ */
 const readingPath = [
   'http-request set-var(txn.odd) bool(1) if odd-path',
   'acl odd var(txn.odd) -m found',
@@ -77,14 +80,14 @@ export class Frontends {
     ]
   }
 
-  /** A certificate is shown for the hosts that it was given for, whichever names it has itself. */
+  /** A certificate is served for the hosts that it was configured for, regardless of the names in it. */
   #https({ certificates }: Site): string {
     const { certificateFile, defaultCertificate, file } = this.#workshop
     const lines = (certificates.get(anyHost) ?? [defaultCertificate])
       .slice(0, 1)
       .map((one) => `${certificateFile(one)} *`)
     for (const [host, given] of certificates) {
-      // Of several for one host, each is for those of its own names that lie there.
+      // If a wildcard host has several certificates, each also serves its own names below that wildcard.
       const namesOf = ({ names }: Certificate) =>
         names.filter((name) => !certificates.has(name) && host.startsWith('*') && name.endsWith(host.slice(1)))
       for (const one of given.length > 0 ? given : [defaultCertificate]) {
@@ -133,7 +136,7 @@ export class Frontends {
     ]
   }
 
-  /** Rules that set `txn.lead` by the address that was called and by `txn.host`: a name before a star, a longer star first. */
+  /** Rules that set `txn.lead` from the destination address and `txn.host`. Exact names win, then longer wildcards. */
   #lookUp(when: string, leads: Leads): Lines {
     const { file } = this.#workshop
     const maps = { name: [] as string[], label: [] as string[], star: [] as string[], any: [] as string[] }
@@ -167,7 +170,7 @@ export class Frontends {
     ]
   }
 
-  /** Reads the name in a client's hello, and hands the connection on. Gives the binds at which HTTPS arrives then. */
+  /** Adds a TCP frontend that routes connections by SNI. Returns the binds at which HTTPS then arrives. */
   #switch(): string[] {
     const binds: string[] = []
     const choices: string[] = []
@@ -218,8 +221,8 @@ export class Frontends {
   }
 
   /**
-   * From one frontend to another, with the client's address and what it may ask for. Named after its purpose, since the
-   * process before a reload may still connect to it.
+   * A socket between two frontends, which passes on the client's address and the host that it is restricted to. Its
+   * name is derived from its purpose, since the process from before a reload may still connect to it.
    */
   #innerSocket(purpose: unknown): { backend: string; bind: string } {
     const backend = `in-${digestOf(JSON.stringify([this.#number, purpose])).slice(0, 16)}`

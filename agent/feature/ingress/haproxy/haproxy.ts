@@ -15,9 +15,9 @@ export interface HaproxyOptions {
   log: Logger
 }
 
-/** HAProxy would not start with a configuration; the one before goes on. */
+/** HAProxy refused to start with a configuration. The previous process keeps running. */
 export class NotLoaded extends Error {
-  /** Somebody else listens there. */
+  /** Ports that another program listens on. */
   readonly ports: number[] = []
   /** Digests of patterns, ids of certificates, names of backends. */
   readonly culprits: string[] = []
@@ -27,7 +27,7 @@ export class NotLoaded extends Error {
     super(`HAProxy does not start: ${(alerts[0] ?? complaints).slice(0, 400)}`)
     const lines = text.split('\n')
     for (const alert of alerts) {
-      // The first place that it names: further on it may quote a pattern, and so say whatever its author likes.
+      // Only the first location counts. The rest may quote a pattern, and so contain text that a tenant chose.
       const number = Number(/haproxy\.cfg:(\d+)/.exec(alert)?.[1])
       const line = lines[number - 1] ?? ''
       const title = lines.findLast((one, index) => index < number && !one.startsWith(' '))
@@ -43,20 +43,20 @@ export class NotLoaded extends Error {
 const answers = (socket: string) => command(socket, ['show version']).then(Boolean, () => false)
 
 const pidName = 'haproxy.pid'
-/** Processes of earlier configurations that still carry connections; beyond it the one with the fewest is ended. */
+/** The limit of old processes that still have connections. Beyond it, the one with the fewest is terminated. */
 const maxRetired = 64
 
 /**
- * This node's HAProxy. A new configuration is a new process, which is handed the listening sockets of the one before; that
- * one carries its connections to their end. All go on while the agent is away. Calls other than
- * `setServers` must not overlap.
+ * This node's HAProxy. Each new configuration starts a new process, which takes over the listening sockets, while the
+ * old process finishes its connections. All keep running while the agent is down. Calls other than `setServers` must
+ * not overlap.
  */
 export class Haproxy {
   reloads = 0
   readonly #options: HaproxyOptions
   #command: string[] | undefined
   #loaded: { pid: number; head: string; servers: Servers } | undefined
-  /** Undefined until those of an earlier agent were looked for. */
+  /** Undefined until the processes of an earlier agent have been looked up. */
   #pids: number[] | undefined
   #written = new Set<string>()
   #isReloading = false
@@ -65,7 +65,7 @@ export class Haproxy {
     this.#options = options
   }
 
-  /** True once when the process has ended by itself. */
+  /** Returns true, once, if the process has exited unexpectedly. */
   async hasDied(): Promise<boolean> {
     const loaded = this.#loaded
     if (!loaded || (await proxyProcesses(this.#options.program, [loaded.pid])).length > 0) return false
@@ -79,8 +79,8 @@ export class Haproxy {
   }
 
   /**
-   * Resolves when new connections are served by it. If only endpoints differ, nothing is reloaded: see `setServers`.
-   * Rejects with NotLoaded, or with what the disk said.
+   * Resolves when new connections use this configuration. Does not reload if only endpoints differ: see `setServers`.
+   * Rejects with NotLoaded or a file system error.
    */
   async load(configuration: Configuration): Promise<void> {
     if (this.#loaded?.head === configuration.head) return
@@ -109,7 +109,7 @@ export class Haproxy {
     }
   }
 
-  /** Gives up all ports; open connections go on to their end. */
+  /** Releases all ports. Open connections are allowed to finish. */
   async close(): Promise<void> {
     await this.#retire()
     this.#loaded = undefined
@@ -126,7 +126,7 @@ export class Haproxy {
       this.#written.add(name)
     }
     await writeFile(join(directory, configurationName), text, { mode: 0o600 })
-    // Each process has its own, so that no command gets to the one before.
+    // Each process has its own admin socket, so that no command reaches the previous one.
     const adminSocket = `admin-${crypto.randomUUID().slice(0, 8)}.sock`
     const before = await this.#answeringSocket()
     const child = withUsualPriority(() =>
@@ -141,7 +141,7 @@ export class Haproxy {
     if (exitCode !== 0) throw new NotLoaded(complaints, text)
     const pid = Number(await readFile(join(directory, pidName), 'utf8'))
     await this.#retire()
-    // Until it has heard the signal, the one before takes connections too.
+    // The old process accepts connections until it has handled the signal.
     for (let tries = 0; before && tries < 500 && (await answers(join(directory, before))); tries++) await Bun.sleep(2)
     this.#pids.push(pid)
     this.#loaded = { pid, head: configuration.head, servers: new Servers(join(directory, adminSocket), configuration) }
@@ -149,7 +149,7 @@ export class Haproxy {
     await this.#keepOnly(new Set([...configuration.files.keys(), configurationName, adminSocket]), configuration.head)
   }
 
-  /** Makes the directories and unpacks the program, once; gives its command. */
+  /** Creates the directories and unpacks HAProxy, once. Returns the command that runs it. */
   async prepare(): Promise<string[]> {
     if (this.#command) return this.#command
     const { directory, program, payload } = this.#options
@@ -161,7 +161,7 @@ export class Haproxy {
     return this.#command
   }
 
-  /** Of the process that has the ports, whichever agent started it. */
+  /** The admin socket of the process that holds the ports, even if an earlier agent started it. */
   async #answeringSocket(): Promise<string | undefined> {
     const { directory } = this.#options
     for (const name of await readdir(directory)) {
@@ -181,11 +181,11 @@ export class Haproxy {
     signal([await leastBusy(this.#pids.slice(0, -1))], 'SIGTERM')
   }
 
-  /** A key lies on the disk no longer than it is served. */
+  /** Removes unused files, so that a private key stays on disk only while it is served. */
   async #keepOnly(names: Set<string>, head: string): Promise<void> {
     const { directory } = this.#options
     this.#written = names
-    // There is none before the first start.
+    // The directory does not exist before the first start.
     for (const name of await readdir(directory, { recursive: true }).catch(() => [])) {
       if (names.has(name) || name === jailName || name === passwordSocket || head.includes(`unix@${name} `)) continue
       await rm(join(directory, name), { force: true })

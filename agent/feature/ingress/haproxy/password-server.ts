@@ -2,7 +2,7 @@ import { chmodSync, rmSync } from 'node:fs'
 import { isPassword, namespaceOfFile } from '../model/password-file.ts'
 import type { Plan } from '../plan/plan.ts'
 
-/** For each password file; beyond it the answer is 503. */
+/** The limit of waiting checks for each password file. Beyond it the response is 503. */
 const maxWaiting = 32
 
 /**
@@ -16,7 +16,7 @@ export function servePasswords(unix: string, files: () => Plan['passwords']): { 
   const lastChecks = new Map<string, Promise<boolean>>()
   const inTurn = (check: () => Promise<boolean>) => {
     const checked = turn.then(check).catch(() => false)
-    // MD5 is computed on the main loop, which gets its turn between two.
+    // MD5 blocks the event loop, so there is a pause between two checks.
     turn = checked.then(() => Bun.sleep(5))
     return checked
   }
@@ -30,7 +30,7 @@ export function servePasswords(unix: string, files: () => Plan['passwords']): { 
     if (scheme?.toLowerCase() !== 'basic' || colon < 0) return 401
     const hash = hashes.get(given.toString('utf8', 0, colon))
     waiting.set(hashes, (waiting.get(hashes) ?? 0) + 1)
-    // A user who does not exist takes as long; a hash that bcrypt cannot read fits no password.
+    // An unknown user takes as long as a known one. A hash that bcrypt cannot read matches no password.
     const check = () => isPassword(given.subarray(colon + 1), hash ?? hashes.values().next().value!)
     const namespace = namespaceOfFile(id)
     const checked = Promise.resolve(lastChecks.get(namespace)).then(() => inTurn(check))
@@ -42,7 +42,7 @@ export function servePasswords(unix: string, files: () => Plan['passwords']): { 
   }
   rmSync(unix, { force: true })
   const server = Bun.serve({ unix, fetch: async (request) => new Response(null, { status: await statusFor(request) }) })
-  // For HAProxy's user; nobody else gets into the directories above.
+  // HAProxy's user needs access. The parent directories keep other users out.
   chmodSync(unix, 0o666)
   return { stop: () => server.stop(true) }
 }

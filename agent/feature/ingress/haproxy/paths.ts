@@ -6,18 +6,18 @@ export const proxyDirectory = (run: string): string => join(run, 'proxy')
 /** The unpacked program, below the node's `network`. */
 export const programDirectory = (network: string): string => join(network, 'proxy')
 
-/** In the proxy's directory: all that HAProxy sees of the machine's files once it runs. Only sockets lie there. */
+/** HAProxy's chroot, in the proxy's directory. It contains only sockets. */
 export const jailName = 'jail'
 
 export const passwordSocket = `${jailName}/passwords.sock`
 
-/** There for as long as something is served. */
+/** This file exists while any route is served. */
 export const configurationName = 'haproxy.cfg'
 
 export const entryName = (port: number): string => `entry-${port}.sock`
 
 /**
- * Takes connections for a port that came by another way, each after a header of the PROXY protocol. Where that names an
- * authority, requests for other hosts are refused.
+ * The socket for connections to a port that arrive through a tunnel. Each starts with a PROXY protocol header. If that
+ * header names an authority, requests for other hosts are refused.
  */
 export const entrySocket = (run: string, port: number): string => join(proxyDirectory(run), entryName(port))

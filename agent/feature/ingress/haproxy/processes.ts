@@ -1,18 +1,18 @@
-/** HAProxy's processes outlive the agent, so they are found by their program, which only root can get at. */
+/** HAProxy's processes outlive the agent, so they are found by their executable, which only root can run. */
 import { readdir, readlink, realpath } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 
-/** Those that run from this directory, or ran from it before it was unpacked anew. */
+/** The processes that run from this directory, including those from before it was last unpacked. */
 export async function proxyProcesses(program: string, among?: readonly number[]): Promise<number[]> {
   const parent = await realpath(dirname(program)).catch(() => undefined)
   if (parent === undefined) return []
   const pids = among ?? (await readdir('/proc')).map(Number).filter(Number.isInteger)
-  // One that has ended meanwhile has none.
+  // A process that has exited in the meantime has no executable.
   const programs = await Promise.all(pids.map((pid) => readlink(`/proc/${pid}/exe`).catch(() => '')))
   return pids.filter((_, index) => programs[index]!.startsWith(`${join(parent, basename(program))}/`))
 }
 
-/** SIGUSR1: it takes no more connections, and ends with its last one. SIGTERM: at once. */
+/** With SIGUSR1 a process stops accepting connections and exits after the last one. With SIGTERM it exits at once. */
 export function signal(pids: readonly number[], name: 'SIGUSR1' | 'SIGTERM'): void {
   for (const pid of pids) {
     try {
@@ -29,7 +29,7 @@ export async function leastBusy(pids: readonly number[]): Promise<number> {
   return pids[counts.indexOf(Math.min(...counts))]!
 }
 
-/** For a node that is removed. */
+/** Terminates all HAProxy processes, when the node is uninstalled. */
 export async function endProxy(program: string): Promise<void> {
   signal(await proxyProcesses(program), 'SIGTERM')
 }

@@ -1,9 +1,9 @@
-/** A Treatment as the rules of a backend. */
+/** Translates a RequestPolicy into the rules of an HAProxy backend. */
 import type { Cors, HeaderChanges } from '../model/gateway-kinds.ts'
 import type { PathChange, Redirect, RequestPolicy, StickyCookie } from '../model/model.ts'
 import { type Lines, literal, patternMark, regex, urlText, word } from './syntax.ts'
 
-/** @param refuse the action for clients that may not ask */
+/** @param refuse the action for clients that are not allowed */
 export function sourceRules({ allowFrom, denyFrom }: RequestPolicy, refuse: string): Lines {
   return [
     ...(allowFrom ?? []).map((range) => `acl allowed src ${range}`),
@@ -29,7 +29,7 @@ export function requestPolicyRules(treatment: RequestPolicy): Lines {
     forcesTls && 'http-request redirect location https://%[var(txn.host)]%[pathq] code 308 unless { ssl_fc }',
     ...(cors ? corsRules(cors) : []),
     ...(passwords ? passwordRules(passwords.id, passwords.realm) : []),
-    // HAProxy cannot end a body midway that comes without a length.
+    // Only Content-Length is checked, because HAProxy cannot cut off a body that has none.
     Boolean(maxBodyBytes) && `http-request deny status 413 if { req.hdr_val(content-length) gt ${maxBodyBytes} }`,
     ...(path ? pathRules(path) : []),
     redirect && `http-request redirect location ${location(redirect)} code ${redirect.status}`,
@@ -57,7 +57,8 @@ function passwordRules(id: string, realm: string): Lines {
 function pathRules(change: PathChange): Lines {
   const to = urlText(change.to)
   if (change.kind === 'whole') return [`http-request set-path ${literal(to.startsWith('/') ? to : `/${to}`)}`]
-  // The route was chosen by the decoded path. One that fits only so must not get to the pod unchanged.
+  // The route matched the decoded path. A path that matches only when decoded must not reach the pod without the
+  // rewrite.
   const replace = (pattern: string, by: string, mark = '') => [
     `http-request deny status 400 unless { path -m reg ${regex(pattern)} } ${mark}`,
     `http-request replace-path ${regex(pattern)} ${literal(by)} ${mark}`,
@@ -101,7 +102,7 @@ function corsRules({
           .join('[\\w.-]+')}$`
   const answer = (name: string, value: string, when = 'crossing') =>
     `http-after-response set-header access-control-${name} ${value} if ${when}`
-  /** A star means nothing to a browser that sends credentials: it is told what it asked for. */
+  /** Browsers do not accept `*` for requests with credentials, so the requested value is echoed. */
   const allow = (name: string, asked: string, allowed: string[]): Lines =>
     allowed.includes('*')
       ? [

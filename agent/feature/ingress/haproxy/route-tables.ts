@@ -2,7 +2,7 @@ import { entryOf, type PathMatch, type Rule, type ValueMatch } from '../model/mo
 import type { Backends } from './backends.ts'
 import { hex, patternMark, regex, word } from './syntax.ts'
 
-/** Follows a request's path in its key, so that "ends here" and "a segment ends here" are prefixes too. */
+/** Appended to a request's path key, so that exact matches and segment boundaries become prefix matches too. */
 export const keyEnd = '2F.'
 /** Ranks of fallback rules begin here. */
 const fallbackRank = 10_000_000
@@ -16,8 +16,8 @@ const fetches: Record<ValueMatch['of'], (name: string) => string> = {
 }
 
 /**
- * The rules of one port. Most ask for a path alone: those are lines of a map, in which the longest prefix is found at once
- * however many there are. The others are tried in turn for requests of their hosts, where they outrank what the map found.
+ * The routing rules of one port. Most match only a path, and become lines of a map with fast longest-prefix lookup. The
+ * others are tried in order for requests to their hosts, if they rank higher than the map's result.
  */
 export class RouteTables {
   /** `TABLE-KEY BACKEND:RANK` */
@@ -38,7 +38,7 @@ export class RouteTables {
     return [...declared, ...this.#choices.own, ...this.#choices.fallback]
   }
 
-  /** What a host leads to: `TABLE:FALLBACK`, and `:choose` where the map alone does not decide. */
+  /** Returns a host's lookup result: `TABLE:FALLBACK`, followed by `:choose` if the map alone cannot decide. */
   add(rules: Rule[], fallback: Rule[]): string {
     this.hasFallbacks ||= fallback.length > 0
     const tables = [this.#table(rules, 'own'), this.#table(fallback, 'fallback')]
@@ -53,7 +53,7 @@ export class RouteTables {
       for (const [index, rule] of rules.entries()) {
         const rank = index + (level === 'own' ? 0 : fallbackRank)
         const key = keyOf(rule.path)
-        // A rule before it takes all that it would; so among those that are left the longest key is the first.
+        // Skips a rule that an earlier one shadows. Among the remaining rules, the longest key then has the best rank.
         if (lengths.values().some((length) => keys.has(key.slice(0, length)))) continue
         if (rule.path.kind !== 'pattern' && rule.values.length === 0 && rule.targets.length === 1) {
           keys.add(key)
@@ -88,7 +88,7 @@ export class RouteTables {
   }
 }
 
-/** What the keys of all requests that match begin with: the decoded path, in hex. */
+/** The key prefix of all matching requests: the decoded path, in hex. */
 function keyOf({ kind, value }: PathMatch): string {
   if (kind === 'pattern') return ''
   const path = value.replace(/%2f/gi, '/').replace(/\/+/g, '/')

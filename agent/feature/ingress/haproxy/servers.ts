@@ -1,10 +1,10 @@
 import { connect } from 'node:net'
 import type { Configuration } from './configuration.ts'
 
-/** So many fit a buffer of HAProxy's. */
+/** This many commands fit into one HAProxy buffer. */
 const commandsAtOnce = 40
 
-/** Sends commands to a running HAProxy, and gives what it answered. */
+/** Sends commands to a running HAProxy and returns its response. */
 export function command(socketPath: string, commands: readonly string[]): Promise<string> {
   return new Promise((resolve, reject) => {
     let answer = ''
@@ -17,11 +17,11 @@ export function command(socketPath: string, commands: readonly string[]): Promis
   })
 }
 
-/** The servers of a running HAProxy: pods come and go without a reload. */
+/** Adds and removes the servers of a running HAProxy, so that pod changes need no reload. */
 export class Servers {
   readonly #socket: string
   #active: Map<string, string>
-  /** They get no new requests, and are removed once their last one has ended. */
+  /** Draining servers. They get no new requests, and are removed after their last one. */
   readonly #resting = new Set<string>()
   #changing = Promise.resolve()
 
@@ -30,7 +30,9 @@ export class Servers {
     this.#active = serversOf(loaded)
   }
 
-  /** For a configuration with the same backends. Calls take turns. Once HAProxy refused a command, all calls reject. */
+  /**
+   * The configuration must have the same backends. Calls are serialized. After one refused command, all calls reject.
+   */
   change(configuration: Configuration): Promise<void> {
     this.#changing = this.#changing.then(() => this.#change(configuration))
     return this.#changing

@@ -1,25 +1,25 @@
-/** The only ways by which people's text gets into HAProxy's files: as bytes that none of its parsers reads as syntax. */
+/** Escaping for all user text in HAProxy's files, so that none of its parsers can read that text as syntax. */
 import { digestOf } from '../model/model.ts'
 
 export const hex = (text: string): string => Buffer.from(text).toString('hex').toUpperCase()
 
 const escaped = (text: string, sign: string) => hex(text).replace(/../g, `${sign}$&`)
 
-/** One argument that is taken as it is: a name, or what an ACL compares with. */
+/** A literal argument, such as a name or the value of an ACL. */
 export const word = (text: string): string => text.replace(/[^\w./-]+/g, (part) => escaped(part, '\\x')) || '""'
 
-/** For where HAProxy expands `%[...]`, with which text could read other requests' data and the environment. */
+/** A literal for places where HAProxy expands `%[...]`, which could read other requests' data and the environment. */
 export const literal = (text: string): string => (text === '' ? '%[str()]' : `%[bin(${hex(text)})]`)
 
-/** With percent signs for all that has no place in the path of a URL. */
+/** Percent-encodes the characters that are not allowed in a URL path. */
 export const urlText = (text: string): string => text.replace(/[^\w!$%&'()*+,./:=?@~-]+/g, (part) => escaped(part, '%'))
 
-/** A pattern that would go back and forth for long does not match, and holds up nobody. */
+/** Limits backtracking: a pattern that would take too long fails to match instead of blocking other requests. */
 export const matchLimit = '(*LIMIT_MATCH=50000)'
 
 export const regex = (pattern: string): string => word(matchLimit + pattern)
 
-/** Ends a line that has somebody's pattern, so that it is known which one HAProxy would not load. */
+/** A comment for a line with a user's pattern, which identifies the pattern if HAProxy refuses the line. */
 export const patternMark = (pattern: string): string => `# ${digestOf(pattern)}`
 
 /** HAProxy counts milliseconds in 31 bits: 24 days. */

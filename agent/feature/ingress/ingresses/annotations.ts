@@ -26,7 +26,7 @@ export interface Canary {
 
 export interface IngressAnnotations {
   treatment: RequestPolicy
-  /** It asks for a protection that it cannot have: better nobody gets in than everybody. */
+  /** It asks for an access control that cannot be enforced, so all its requests are refused. */
   isClosed: boolean
   /** The key of such an annotation that its own controller applies to the whole host. */
   closesHosts?: string
@@ -55,7 +55,8 @@ export function readIngressAnnotations(ingress: Ingress, sources: Sources): Ingr
       allowFrom: access.allowFrom,
       denyFrom: access.denyFrom,
       forcesTls: forcesTls(reader) || passesTls,
-      // Of TLS that is passed through the proxy sees no request: the rest stays unread, and is named.
+      // With TLS passthrough the proxy sees no requests. These annotations then stay unread, and are reported as
+      // ignored.
       ...(passesTls ? {} : { ...requestTreatment(reader), passwords: passwords(reader, ingress, sources) }),
     },
     prefersTls: reader.read(`${nginx}ssl-redirect`, flag) ?? true,
@@ -81,7 +82,7 @@ function requestTreatment(reader: AnnotationReader): RequestPolicy {
     ([key, name]) =>
       reader.read(nginx + key, (text) => (text ? { name, value: withoutVariables(text) } : undefined)) ?? [],
   )
-  // What these ask for is so anyway.
+  // These values are already the proxy's behaviour.
   for (const key of ['proxy-buffering', 'proxy-request-buffering']) reader.read(nginx + key, oneOf('off'))
   reader.read(`${nginx}proxy-http-version`, oneOf('1.1'))
   return {
@@ -168,7 +169,7 @@ function cors(reader: AnnotationReader): Cors | undefined {
       'DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since,Cache-Control,Content-Type,Range,Authorization',
     ),
     exposeHeaders: listed('expose-headers', ''),
-    // There every origin is answered with a star, for which browsers show nothing that needed a cookie.
+    // ingress-nginx answers `*` with a literal `*`, which makes browsers reject requests with credentials.
     allowCredentials: (reader.read(`${nginx}cors-allow-credentials`, flag) ?? true) && !allowOrigins.includes('*'),
     maxAge: reader.read(`${nginx}cors-max-age`, count) ?? 1_728_000,
   }

@@ -7,7 +7,7 @@ import type { IngressAnnotations } from './annotations.ts'
 export const isPattern = (path: string, pathType: string | undefined): boolean =>
   pathType !== 'Exact' && /[$(*+?[\\^{|]/.test(path)
 
-/** What an Ingress would add to the configuration. Throws a Refusal if it is too large for any budget. */
+/** What an Ingress would add to the configuration. Throws ValidationError if it is too large for any budget. */
 export function ingressDemand({ metadata, spec }: Ingress, wishes: IngressAnnotations): Demand {
   const rules = spec?.rules ?? []
   const paths = rules.flatMap(({ http }) => http?.paths ?? [])

@@ -20,11 +20,11 @@ import { ingressDemand, isPattern } from './ingress-demand.ts'
 
 export const ingressPorts = { plain: 80, tls: 443 }
 
-/** All that Ingresses say of one host. */
+/** The rules of all Ingresses for one host. */
 interface Gathered {
-  /** By path, with who asked first. */
+  /** By path, with the Ingress that claimed it first. */
   paths: Map<string, { ingress: Ingress; rule: Rule; hasCanary?: boolean }>
-  /** Of canaries. */
+  /** The rules for the header and cookie switches of canaries. */
   switches: Rule[]
   fallback?: Rule[]
   fallbackOf?: Ingress
@@ -39,10 +39,10 @@ function tlsHosts(ingress: Ingress): string[] {
 const restrictsAccess = ({ isClosed, treatment }: IngressAnnotations) =>
   isClosed || Boolean(treatment.allowFrom ?? treatment.denyFrom ?? treatment.passwords)
 const starOf = (host: string) => widerHosts(host)[1] ?? anyHost
-/** An Ingress's star stands for one label. */
+/** An Ingress's wildcard matches exactly one label. */
 const patternOf = (host: string) => host.replace('*.', '?.')
 
-/** Puts Ingresses on ports 80 and 443 of the nodes' addresses, beside what Gateways have there. */
+/** Plans Ingresses on ports 80 and 443 of the nodes' addresses, alongside the Gateways there. */
 export class IngressPlanner {
   readonly #sources: Sources
   readonly #owners: HostOwners
@@ -84,7 +84,7 @@ export class IngressPlanner {
   addTo(ports: Ports): void {
     if (!this.#hasIngresses) return
     const [plain, secure] = [siteOf(ports, ingressPorts.plain, false), siteOf(ports, ingressPorts.tls, true)]
-    // A canary needs the Ingress that it takes from, whichever is older.
+    // Canaries come last, because each needs its main Ingress, whichever is older.
     const all = this.#admitted.toSorted((one, other) => Number(!!one.wishes.canary) - Number(!!other.wishes.canary))
     for (const { ingress, wishes } of all) {
       if (!wishes.passesTls) this.#addCertificates(ingress, secure)
@@ -96,7 +96,7 @@ export class IngressPlanner {
         })
       }
     }
-    // What no rule of a host takes does not go to the default backend of another Ingress, which may be another tenant's.
+    // Unmatched requests for a host do not go to another Ingress's default backend, which may be another tenant's.
     for (const [host, { paths, switches, fallback, fallbackOf }] of this.#hosts) {
       const own = [...switches, ...[...paths.values()].map(({ rule }) => rule)].sort(byPrecedence)
       const author = paths.values().next().value?.ingress ?? fallbackOf
@@ -148,7 +148,7 @@ export class IngressPlanner {
       const named = hosts?.length ? hosts : own
       if (named.length === 0)
         sources.tell(ingress, new ValidationError(`the Secret ${key} is for no host: name one in "hosts"`))
-      // A star's certificate is for this Ingress's own hosts, whoever else has one for the same star.
+      // A wildcard certificate serves this Ingress's own hosts, even if others have one for the same wildcard.
       for (const host of [...named, ...named.flatMap((star) => byStar.get(star)?.splice(0) ?? [])]) {
         if (host.startsWith('*') && this.#owners.refusal(host, ingress)) continue
         sources.orTell(ingress, () => {
@@ -227,10 +227,10 @@ export class IngressPlanner {
               ? { kind: 'pattern', pattern: path.value, to }
               : { kind: 'whole', to: to.replace(/\$\d/g, '') }
         }
-        // cert-manager's solver is asked before there is a certificate.
+        // cert-manager's HTTP-01 solver must be reachable before there is a certificate.
         if (given.path?.startsWith('/.well-known/acme-challenge')) target.treatment.forcesTls = false
         const { sticky } = target.treatment
-        // Else the cookies of two Services of one host would replace each other.
+        // Without a path, the cookies of two Services on one host would overwrite each other.
         if (sticky && path.kind !== 'pattern') target.treatment.sticky = { ...sticky, path: sticky.path ?? path.value }
         add(path, target, given.path || '/')
       })
@@ -241,7 +241,7 @@ export class IngressPlanner {
       const fallback = [{ path: everyPath, values: [], targets: [this.#target(ingress, wishes, host, backend)] }]
       gathered.fallback ??= fallback
       gathered.fallbackOf ??= ingress
-      // It is for requests that match no rule at all, too.
+      // The default backend also gets requests that match no host.
       entryOf(this.#hosts, anyHost, () => ({ paths: new Map(), switches: [] })).fallback ??= fallback
     }
     if (wishes.appRoot && wishes.appRoot !== '/') {

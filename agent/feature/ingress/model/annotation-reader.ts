@@ -5,17 +5,17 @@ import { attempt, checkedNumber, quoted, ValidationError } from './checks.ts'
 export const nginx = 'nginx.ingress.kubernetes.io/'
 export const traefik = 'traefik.ingress.kubernetes.io/'
 
-/** Reads an object's annotations, and knows afterwards which were bad and which nobody asked for. */
+/** Reads an object's annotations, and records which ones were invalid and which were never read. */
 export class AnnotationReader {
   readonly #unread: Map<string, string>
-  /** By key. */
+  /** The error message of each invalid annotation, by key. */
   readonly bad = new Map<string, string>()
 
   constructor({ metadata }: KubernetesObject) {
     this.#unread = new Map(Object.entries(metadata?.annotations ?? {}).filter(([key]) => isForIngressController(key)))
   }
 
-  /** Once for a key. Undefined where it is absent, or `parse` refuses it. */
+  /** Call it once for each key. Returns undefined if the annotation is absent or `parse` refuses it. */
   read<T>(key: string, parse: (text: string) => T): T | undefined {
     const text = this.#unread.get(key)
     if (text === undefined) return undefined

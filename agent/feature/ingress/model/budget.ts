@@ -66,7 +66,7 @@ export class Budget {
     this.#objects = objects
   }
 
-  /** Charges all of the demand to the object's namespace, or nothing of it and throws a Refusal. */
+  /** Charges the whole demand to the object's namespace, or charges nothing and throws ValidationError. */
   charge({ metadata }: KubernetesObject, { backends = new Map(), ...demand }: Demand): void {
     const namespace = metadata!.namespace!
     const account = entryOf(this.#accounts, namespace, () => ({

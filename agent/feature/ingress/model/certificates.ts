@@ -11,17 +11,20 @@ const maxChain = 10
 const begin = '-----BEGIN CERTIFICATE-----'
 const known = new WeakMap<Secret, ReadCertificate | string>()
 
-/** A key of a Secret as text, whichever editor saved it. */
+/** A Secret's value as text, without a byte order mark or carriage returns. */
 export const secretText = ({ data }: Secret, key: string): string =>
   new TextDecoder().decode(Buffer.from(data?.[key] ?? '', 'base64')).replaceAll('\r', '')
 
-/** The certificate of a Secret, or the end of a sentence that begins with the Secret's name. Read once for each version. */
+/**
+ * The Secret's certificate, or an error text that continues "the Secret NAME ...". Cached for each version of the
+ * Secret.
+ */
 export function certificateIn(secret: Secret): ReadCertificate | string {
   if (!known.has(secret)) known.set(secret, read(secret))
   return known.get(secret)!
 }
 
-/** Ahead of a plan, which would hold the main loop for a second with a thousand new ones. */
+/** Parses certificates ahead of a plan, in slices. A thousand new ones would block the event loop for a second. */
 export async function readCertificates(secrets: readonly Secret[]): Promise<void> {
   let sinceMs = performance.now()
   for (const secret of secrets) {
@@ -43,7 +46,7 @@ function read(secret: Secret): ReadCertificate | string {
   if (!parsed(() => leaf.checkPrivateKey(key))) {
     return 'has a certificate that does not fit its key: tls.crt has to begin with the certificate of tls.key'
   }
-  // Written anew, so that HAProxy reads nothing that was not understood here.
+  // Serialized again, so that HAProxy reads only what was parsed here.
   const pem = [...chain.map(String), key.export({ type: 'pkcs8', format: 'pem' })].join('\n')
   const names = (leaf.subjectAltName ?? '')
     .split(', ')
@@ -51,7 +54,7 @@ function read(secret: Secret): ReadCertificate | string {
   return { id: digestOf(pem), pem, names, leaf, expiresMs: Date.parse(leaf.validTo) }
 }
 
-/** The parser's own words help nobody, and might quote a key. */
+/** The parser's error is dropped: it is not helpful, and might quote a key. */
 function parsed<T>(parse: () => T): T | undefined {
   try {
     return parse()

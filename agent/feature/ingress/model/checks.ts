@@ -1,10 +1,10 @@
 /**
- * What people's text has to be like to get into a plan. The API has checked much of it, but annotations are any text, and
- * Gateway API's definitions are whichever somebody installed.
+ * Validates user text before it enters a plan. The API checks much of it, but annotations can be any text, and the
+ * installed Gateway API CRDs may be of any version.
  */
 import type { Cors, HeaderChanges } from './gateway-kinds.ts'
 
-/** Why something cannot be served: a sentence, and a reason as conditions and events have it. */
+/** Why something cannot be served, with a `reason` for conditions and events. */
 export class ValidationError extends Error {
   constructor(
     message: string,
@@ -14,7 +14,7 @@ export class ValidationError extends Error {
   }
 }
 
-/** What `make` gives, or why it refused. */
+/** Returns the result of `make`, or the ValidationError that it throws. */
 export function attempt<T>(make: () => T): T | ValidationError {
   try {
     return make()
@@ -31,7 +31,7 @@ export function checkedHost(host: string): string {
   throw new ValidationError(`${quoted(host)} is no host name`)
 }
 
-/** Of a header, a cookie or a query's parameter. */
+/** Checks the name of a header, cookie or query parameter. */
 export function checkedName(name: string): string {
   if (name.length <= 256 && /^\w[\w.-]*$/.test(name)) return name
   throw new ValidationError(`the name ${quoted(name)} may have letters, digits, "_", "." and "-" only`)
@@ -59,7 +59,7 @@ export function checkedRedirect(status: number): number {
   throw new ValidationError('the status of a redirect is 301, 302, 303, 307 or 308')
 }
 
-/** They say where a message ends: who changes them could put words into the next answer on a client's connection. */
+/** These headers frame a message. Changing them could inject data into the next response on a client's connection. */
 const framing = new Set(['content-length', 'transfer-encoding', 'connection', 'upgrade'])
 
 export function checkedHeaders(changes: HeaderChanges): HeaderChanges {
@@ -80,7 +80,7 @@ export function checkedOrigins(origins: string[]): string[] {
 const maxWays = 4096
 const maxSettingsBytes = 2 * 1024 * 1024
 
-/** A small object can multiply out to a configuration that would hold up every node. */
+/** A small object can expand into a configuration that would stall every node. */
 export function checkSize(ways: number, settingsBytes: number): void {
   const advice = 'it is too large to be served: divide it, since its hosts, paths and backends multiply to more than'
   if (ways > maxWays) throw new ValidationError(`${advice} ${maxWays} routes`)

@@ -1,10 +1,10 @@
 import type { Ingress, IngressClass } from '../../../../api/schema/generated/types/networking-v1.ts'
 
-/** What an IngressClass or a GatewayClass names to be served by the nodes' own proxy. */
+/** The controller name by which an IngressClass or GatewayClass selects the built-in proxy. */
 export const controllerName = 'skein.local/proxy'
-/** The class of either kind that is made when something first needs it. */
+/** The name of the IngressClass and the GatewayClass that are created on first use. */
 export const ownClassName = 'skein'
-/** Who writes statuses and events. */
+/** The field manager and event source of the proxy. */
 export const fieldManager = 'skein-proxy'
 
 /** Whether the addresses in its status are those that we wrote. */
@@ -15,8 +15,8 @@ export const hasOurStatus = ({ metadata, status }: Ingress): boolean =>
   )
 
 /**
- * One without a class is of the default class. Where there is none, it stays with whoever serves it, and a new one is ours
- * unless another controller is installed.
+ * An Ingress without a class belongs to the default class. Without a default class it stays with the controller that
+ * serves it, and a new one is Skein's unless another controller is installed.
  */
 export function isOurIngress(ingress: Ingress, classes: readonly IngressClass[]): boolean {
   const isOurs = ({ spec }: IngressClass) => spec?.controller === controllerName

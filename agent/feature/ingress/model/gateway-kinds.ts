@@ -1,4 +1,4 @@
-/** Gateway API's kinds, as far as they are read and written here. Defaults are set by their definitions. */
+/** The Gateway API kinds, with the fields that Skein reads and writes. Their CRDs set the defaults. */
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import type { Condition, LabelSelector } from '../../../../api/schema/generated/types/meta-v1.ts'
@@ -84,7 +84,7 @@ export interface Filter {
 
 export interface RouteMatch {
   path?: { type?: string; value?: string }
-  /** HTTP's, or gRPC's. */
+  /** An HTTP method, or a gRPC service and method. */
   method?: string | { type?: string; service?: string; method?: string }
   headers?: (NamedValue & { type?: string })[]
   queryParams?: (NamedValue & { type?: string })[]

@@ -1,6 +1,6 @@
 /**
- * Host patterns: a name; `*.example.org` for all names below (Gateway API); `?.example.org` for those one label below
- * (what an Ingress means by a star); `*` for any.
+ * A host pattern is a name, `*.example.org` for any depth of subdomains (Gateway API), `?.example.org` for exactly one
+ * label (an Ingress's wildcard), or `*` for any host.
  */
 import { keyOf } from '../../../../api/client/reflector.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
@@ -8,14 +8,14 @@ import { metadataOf } from './model.ts'
 
 export const anyHost = '*'
 
-/** The patterns that take all that this one takes, from itself to the widest. */
+/** The patterns that cover this host, from the host itself to the widest. */
 export function widerHosts(host: string): string[] {
   const wider = new Set([host])
   for (let dot = host.indexOf('.'); dot >= 0; dot = host.indexOf('.', dot + 1)) wider.add(`*${host.slice(dot)}`)
   return [...wider.add(anyHost)]
 }
 
-/** What both take. */
+/** The intersection of two patterns, or undefined if they do not overlap. */
 export function commonHost(one: string, other: string): string | undefined {
   if (widerHosts(one).includes(other)) return one
   return widerHosts(other).includes(one) ? other : undefined

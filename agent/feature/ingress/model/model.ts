@@ -1,4 +1,4 @@
-/** What the proxy shall do, whether an Ingress or a Gateway asked for it. All text in here has passed `checks.ts`. */
+/** The desired state of the proxy, for both Ingresses and Gateways. All text in it has passed `checks.ts`. */
 import type { KubernetesObject, ObjectMeta } from '../../../../api/object/object.ts'
 import type { Cors, HeaderChanges } from './gateway-kinds.ts'
 
@@ -9,9 +9,9 @@ export interface Upstream {
   /** `address:port` each. */
   endpoints: string[]
   protocol: 'http' | 'https' | 'h2c' | 'h2'
-  /** A client's address stays with one endpoint. */
+  /** ClientIP session affinity. */
   hasAffinity: boolean
-  /** What the Service itself asks for. */
+  /** The sticky cookie from the Service's annotations. */
   sticky?: StickyCookie
 }
 
@@ -31,7 +31,7 @@ export type PathChange =
 
 export type Redirect = { status: number } & ({ location: string } | { scheme: string; host?: string; port?: number })
 
-/** What is done to a request and its answer, in this order. */
+/** What is applied to a request and its response, in this order. */
 export interface RequestPolicy {
   allowFrom?: string[]
   denyFrom?: string[]
@@ -48,22 +48,22 @@ export interface RequestPolicy {
   mirrors?: { upstream: Upstream; share: number }[]
   sticky?: StickyCookie
   connectTimeoutMs?: number
-  /** How long the pod may be silent. */
+  /** How long to wait for the pod's response. */
   answerTimeoutMs?: number
 }
 
 export interface Target {
   weight: number
-  /** Or the status that the proxy answers with itself. */
+  /** An upstream, or the HTTP status with which the proxy responds itself. */
   to: Upstream | number
   treatment: RequestPolicy
 }
 
-/** `prefix` counts whole segments, `begin` characters. */
+/** `prefix` matches whole segments, and `begin` matches characters. */
 export interface PathMatch {
   kind: 'exact' | 'prefix' | 'begin' | 'pattern'
   value: string
-  /** As its author wrote it: the longer goes first. */
+  /** The length of the path as the user wrote it. Longer paths take precedence. */
   length: number
 }
 
@@ -77,30 +77,30 @@ export interface ValueMatch {
 export interface Rule {
   path: PathMatch
   values: ValueMatch[]
-  /** One at least, each of a weight above 0. */
+  /** At least one, each with a weight above 0. */
   targets: Target[]
 }
 
 /** Each list in the order of precedence. */
 export interface VirtualHost {
   rules: Rule[]
-  /** For requests that none of `rules` takes. Many hosts share one such list. */
+  /** For requests that match none of `rules`. Many hosts share one such list. */
   fallback: Rule[]
 }
 
 export interface Certificate {
-  /** Follows from the content. */
+  /** A digest of the content. */
   id: string
   /** The chain, then the key. */
   pem: string
-  /** The hosts that it is made out to. */
+  /** The DNS names in the certificate. */
   names: string[]
 }
 
-/** TLS connections that go to pods as bytes. No targets: refused. */
+/** TLS connections that are forwarded to pods as TCP. Without targets they are refused. */
 export interface Stream {
   targets: Target[]
-  /** None: TLS is passed through. */
+  /** Empty for TLS passthrough. */
   certificates: Certificate[]
 }
 
@@ -125,14 +125,14 @@ export interface Port {
 
 export type Ports = Map<number, Port>
 
-/** One sentence for an object's author. */
+/** A problem to report on an object. */
 export interface Problem {
   object: KubernetesObject
   reason: string
   message: string
 }
 
-/** Of an object that is stored. */
+/** A stored object always has metadata. */
 export const metadataOf = (object: KubernetesObject): ObjectMeta => object.metadata!
 
 export const sharedSite = 'nodes'
@@ -141,7 +141,7 @@ export const everyPath: PathMatch = { kind: 'prefix', value: '/', length: 1 }
 
 export const respondWith = (status: number): Target => ({ weight: 1, to: status, treatment: {} })
 
-/** Made where it is not there yet. */
+/** Returns the site, and creates it if it is missing. */
 export function siteOf(ports: Ports, number: number, isTls: boolean, name = sharedSite): Site {
   const { sites } = entryOf(ports, number, () => ({ isTls, sites: new Map() }))
   return entryOf(sites, name, () => ({
@@ -158,10 +158,10 @@ export function entryOf<K, V>(map: Map<K, V>, key: K, make: () => NoInfer<V>): V
   return map.get(key)!
 }
 
-/** A name for content, which nobody can make other content have. */
+/** A collision-resistant name for content. */
 export const digestOf = (text: string): string => Bun.SHA256.hash(text, 'hex').slice(0, 24)
 
-/** Gateway API's order, which suits Ingress too. Rules that tie stay as they are: the older object's first. */
+/** Gateway API's precedence, which suits Ingress too. Rules that tie keep their order, so the older object's wins. */
 export function byPrecedence(one: Rule, other: Rule): number {
   const more = (of: ValueMatch['of']) =>
     other.values.filter((value) => value.of === of).length - one.values.filter((value) => value.of === of).length

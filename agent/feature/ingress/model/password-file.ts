@@ -47,7 +47,7 @@ function read(secret: Secret, form: Form): PasswordFile {
   return { id: `${secret.metadata?.namespace}.${digestOf(lines.join('\n'))}`, hashes }
 }
 
-/** @param hash one that `passwordFile` has taken */
+/** @param hash a hash that `passwordFile` has accepted */
 export async function isPassword(password: Buffer, hash: string): Promise<boolean> {
   // bcrypt reads 72 bytes; Bun would hash a longer password first, which htpasswd does not.
   if (hash.startsWith('$2')) return Bun.password.verify(password.subarray(0, 72), hash)

@@ -3,7 +3,7 @@ import { AnnotationReader, count, flag, oneOf, sameSite, traefik } from './annot
 import { checkedName, ValidationError } from './checks.ts'
 import { digestOf, type StickyCookie } from './model.ts'
 
-/** What Traefik's users write on the Service, not on the Ingress. */
+/** Traefik's annotations that are set on the Service rather than on the Ingress. */
 export function serviceOptions(service: Service): {
   scheme?: string
   sticky?: StickyCookie

@@ -12,7 +12,7 @@ import { attempt, checkedText, quoted, ValidationError } from './checks.ts'
 import { type Certificate, digestOf, entryOf, type Problem, type Upstream } from './model.ts'
 import { serviceOptions } from './service-annotations.ts'
 
-/** The cluster as a plan is made of it. A kind that is not defined has no objects. */
+/** The cluster objects that a plan is built from. A kind whose CRD is not installed has no objects. */
 export interface Objects {
   list<T extends KubernetesObject>(ref: ResourceRef<T>, namespace?: string): T[]
   get<T extends KubernetesObject>(ref: ResourceRef<T>, key: string): T | undefined
@@ -22,7 +22,7 @@ export interface Objects {
 export interface PlanInput {
   nodeName: string
   serviceCidr: string
-  /** All that this machine has. */
+  /** All IP addresses of this machine. */
   hostAddresses: readonly string[]
   /** Where the node itself listens. */
   reservedPorts: readonly number[]
@@ -42,9 +42,9 @@ const protocols = new Map<string | undefined, Upstream['protocol']>([
   ['kubernetes.io/wss', 'https'],
 ])
 
-/** What routes refer to, looked up for one plan. What cannot be had throws a Refusal. */
+/** Resolves the references of routes for one plan. Throws ValidationError for a reference that cannot be resolved. */
 export class Sources {
-  /** `resource key` of the Services and Secrets that were asked for: changes of others change no plan. */
+  /** `resource key` of the Services and Secrets that were looked up. Changes to others cannot affect the plan. */
   readonly used = new Set<string>()
   /** Password files by their id: hashes by user. */
   readonly passwords = new Map<string, Map<string, string>>()
@@ -77,7 +77,7 @@ export class Sources {
     if (problems.size < maxProblems || isNewReason()) problems.set(message, { object, reason, message })
   }
 
-  /** What `make` gives; where it refuses, the object is told. */
+  /** Returns the result of `make`. A ValidationError is reported on the object instead. */
   orTell<T>(object: KubernetesObject, make: () => T): T | undefined {
     const made = attempt(make)
     if (!(made instanceof ValidationError)) return made
@@ -85,7 +85,7 @@ export class Sources {
     return undefined
   }
 
-  /** @param asker is told of what is wrong though the Service can be used */
+  /** @param asker gets the warnings about a Service that is still usable */
   upstream(asker: KubernetesObject, key: string, wanted: number | string | undefined): Upstream {
     this.used.add(`services ${key}`)
     const service = this.objects.get(services, key)
@@ -161,7 +161,7 @@ export class Sources {
     return secret
   }
 
-  /** @param asker is told when it has expired; it is served all the same */
+  /** @param asker gets a warning if the certificate has expired. It is served anyway. */
   certificate(key: string, asker?: KubernetesObject): ReadCertificate {
     const reason = 'InvalidCertificateRef'
     const certificate = certificateIn(this.secret(key, reason))
@@ -182,7 +182,7 @@ export class Sources {
     return certificate
   }
 
-  /** Somebody's regular expression, for the whole of a text or, in any case of letters, for its beginning. */
+  /** Anchors a user's regular expression: to the whole text, or case-insensitively to its beginning. */
   pattern(source: string, extent: 'whole' | 'begin'): string {
     checkedText(source, 1024)
     const pattern = extent === 'whole' ? `^(?:${source})$` : `(?i)^(?:${source})`

@@ -15,11 +15,11 @@ import { defaultCertificateName } from '../model/setting-names.ts'
 import { type Objects, type PlanInput, Sources } from '../model/sources.ts'
 import { excludeOwnedHosts } from './wildcard-gaps.ts'
 
-/** What the proxy shall do, and what to tell those who asked for it. */
+/** The desired state of the proxy, and the problems to report on its objects. */
 export interface Plan {
   ports: Ports
   challenges: [token: string, answer: string][]
-  /** For hosts that have none. */
+  /** The certificate for hosts that have none. */
   defaultCertificate?: Certificate
   passwords: Sources['passwords']
   patterns: ReadonlyMap<string, string>
@@ -32,7 +32,7 @@ export interface Plan {
   problems: Problem[]
 }
 
-/** Pure. What is wrong with one object costs that object alone. */
+/** Pure. A problem in one object affects only that object. */
 export function createPlan(objects: Objects, facts: PlanInput): Plan {
   const sources = new Sources(objects, facts)
   const owners = new HostOwners(objects)

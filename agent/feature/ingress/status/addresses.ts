@@ -6,7 +6,7 @@ import { poolAddresses } from '../gateway/sites.ts'
 import { ValidationError } from '../model/checks.ts'
 import type { Objects } from '../model/sources.ts'
 
-/** In kube-system: gets a pool's address, where there is a pool, for all that is served at the nodes' addresses. */
+/** The Service in kube-system that gets a pool address, if there is a pool, for all routes at the nodes' addresses. */
 export const sharedServiceName = 'skein-ingress'
 
 export const isReady = ({ status }: Node): boolean =>
@@ -18,7 +18,7 @@ function offeredAddresses(nodes: readonly Node[]): string[] {
   return [...all.filter(isIpv4), ...all.filter((address) => !isIpv4(address))]
 }
 
-/** Where the proxies of the ready nodes answer, as they tell it. */
+/** The ports and addresses of the ready nodes' proxies, as those nodes report them. */
 export class Proxies {
   readonly #nodes: ({ node: Node } & ProxyState)[]
   readonly #ofPool: string[]
@@ -35,7 +35,9 @@ export class Proxies {
     return this.#nodes.some(({ ports }) => ports.includes(port))
   }
 
-  /** The pool's one; else those of the nodes that serve most of these ports. */
+  /**
+   * The pool address if it serves all these ports. Otherwise the addresses of the nodes that serve the most of them.
+   */
   addresses(wanted: readonly number[]): string[] {
     if (this.#ofPool.length > 0 && wanted.every((port) => this.serves(port) && !this.obstacle(port)))
       return this.#ofPool
@@ -44,7 +46,7 @@ export class Proxies {
     return offeredAddresses(this.#nodes.filter((one) => served(one) === most).map(({ node }) => node))
   }
 
-  /** Who has the port on some node. */
+  /** An error if something else uses the port on any node. */
   obstacle(port: number): ValidationError | undefined {
     const found = this.#nodes.flatMap(({ node, taken }) =>
       taken.filter((one) => one.port === port).map(({ by }) => `${by} on ${node.metadata?.name}`),

@@ -1,4 +1,4 @@
-/** A plan as the conditions of Gateway API, and as sentences. Pure. */
+/** Derives Gateway API conditions and problem messages from a plan. Pure. */
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { PlannedGateway, PlannedListener } from '../gateway/listeners.ts'
 import type { PlannedRoute } from '../gateway/routes.ts'
@@ -10,7 +10,7 @@ import type { Problem } from '../model/model.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Proxies } from './addresses.ts'
 
-/** A condition, but for its time and generation. */
+/** A condition without its time and generation. */
 export interface ConditionResult {
   type: string
   status: 'True' | 'False'
@@ -18,7 +18,7 @@ export interface ConditionResult {
   message: string
 }
 
-/** @param remark what there is to say though it holds */
+/** @param remark the message for a condition that is true */
 export const conditionResult = (type: string, refusal: ValidationError | undefined, remark = ''): ConditionResult =>
   refusal
     ? { type, status: 'False', reason: refusal.reason, message: refusal.message }
@@ -61,7 +61,7 @@ export function gatewayAddresses(planned: PlannedGateway, proxies: Proxies): str
   const [asked] = gateway.spec.addresses ?? []
   if (asked) return ofPool.filter((address) => address === (asked.value || address))
   if (ofPool.length > 0) return ofPool
-  // A status has room for 16.
+  // A Gateway's status allows at most 16 addresses.
   if (isShared) return proxies.addresses(servedPorts(planned)).slice(0, 16)
   return service?.spec?.clusterIP ? [service.spec.clusterIP] : []
 }
@@ -86,7 +86,7 @@ function insideOnly({ rival, service }: PlannedGateway): ValidationError | undef
   )
 }
 
-/** @param remark of what else is wrong with it */
+/** @param remark a message about its other problems */
 export function gatewayConditions(planned: PlannedGateway, proxies: Proxies, remark?: string): ConditionResult[] {
   const refused = planned.listeners.flatMap((listener) => notAccepted(listener, proxies) ?? [])
   const accepted = conditionResult(

@@ -13,7 +13,7 @@ export interface Overview {
   /** With its namespace. */
   name: string
   hosts: string[]
-  /** None for a route: they are its Gateway's. */
+  /** Empty for a route, which uses its Gateway's addresses. */
   addresses: string[]
   problems: string[]
 }

@@ -1,4 +1,4 @@
-/** What the leader makes for the proxy: classes, and the Services that hold addresses. */
+/** The objects that the leader creates for the proxy: classes, and the Services that hold addresses. */
 import type { Client } from '../../../../api/client/client.ts'
 import { keyOf } from '../../../../api/client/reflector.ts'
 import { ingressclasses, services } from '../../../../api/schema/generated/resources.ts'
@@ -15,13 +15,13 @@ import { servedPorts } from './conditions.ts'
 export type Write = (client: Client) => Promise<unknown>
 
 const namespace = 'kube-system'
-/** Each node takes what comes to such a Service's addresses for itself. */
+/** Each node delivers traffic for such a Service's addresses to its own proxy. */
 const servedByNodes = 'skein.local/served-by-nodes'
 const gatewayAnnotation = 'skein.local/gateway'
 
 export function* classWrites(plan: Plan, objects: WatchedObjects): Generator<Write> {
   const metadata = { name: ownClassName }
-  // Not marked as the default: that is left to a controller that somebody installs.
+  // Not marked as the default class, which is left to any controller that the user installs.
   if (plan.ingresses.length > 0 && !objects.get(ingressclasses, ownClassName)) {
     yield (client) => client.resource(ingressclasses).create({ metadata, spec: { controller: controllerName } })
   }
@@ -39,12 +39,12 @@ export function* serviceWrites(plan: Plan, objects: WatchedObjects, proxies: Pro
   function* keep(name: string, wanted: number[], more: Service = {}): Generator<Write> {
     const service = objects.get(services, `${namespace}/${name}`)
     if (service && !service.metadata?.labels?.[servedByNodes]) return
-    // Never a port that another program has on some node: the Service would lead there.
+    // Leaves out a port that another program uses on some node, because the Service would expose that program.
     const numbers = wanted
       .filter((port) => proxies.serves(port) && !proxies.obstacle(port))
       .sort((one, other) => one - other)
     if (numbers.length === 0) {
-      // It keeps its address for the next route, unless that leads to somebody else by now.
+      // The Service stays, to keep its address for the next route, unless it now exposes another program.
       if (service?.spec?.ports?.some(({ port }) => proxies.obstacle(port))) yield remove(service)
       return
     }

@@ -19,7 +19,7 @@ const writesAtOnce = 16
 /** Events are kept for an hour. */
 const repeatMs = 45 * 60_000
 
-/** Writes what a plan means into statuses and events, for one term of this node as the leader, with that term's fenced client. */
+/** Writes a plan's statuses and events during one term of this node as the leader, with that term's fenced client. */
 export class Reporter {
   readonly #client: Client
   readonly #clock: Clock
@@ -27,7 +27,7 @@ export class Reporter {
   readonly #events: EventRecorder
   readonly #reconciler: Reconciler
   #plan: Plan | undefined
-  /** When each problem that there still is was last told. */
+  /** When each current problem was last recorded as an event. */
   #toldMs = new Map<string, number>()
 
   constructor({ client, clock, log }: { client: Client; clock: Clock; log: Logger }, objects: WatchedObjects) {
@@ -68,7 +68,7 @@ export class Reporter {
     const writes = [...classWrites(plan, objects), ...serviceWrites(plan, objects, proxies), ...statuses]
     let failure: unknown
     const note = (error: unknown) => {
-      // The change that was quicker brings the next round.
+      // The concurrent change that caused such an error triggers the next round.
       if (!(['Conflict', 'NotFound', 'AlreadyExists'] as const).some((reason) => isReason(error, reason)))
         failure = error
     }

@@ -20,7 +20,7 @@ import {
   routeConditions,
 } from './conditions.ts'
 
-/** In the words of Gateway API's conformance tests, which run for each. */
+/** The supported features, as Gateway API's conformance tests name them. Those tests run for each one. */
 const features = [
   'Gateway',
   'GatewayHTTPListenerIsolation',
@@ -66,7 +66,7 @@ export interface DesiredStatus {
   status: object
 }
 
-/** What a plan means for the statuses of objects. Pure. */
+/** Computes the statuses of objects from a plan. Pure. */
 export class Statuses {
   readonly #remarks: Map<KubernetesObject, string>
 
@@ -79,7 +79,7 @@ export class Statuses {
     this.#remarks = new Map(plan.problems.map(({ object, message }) => [object, message]))
   }
 
-  /** Those that are not as they should be. */
+  /** The objects whose status must be updated. */
   due(): DesiredStatus[] {
     return [...this.#ofClasses(), ...this.#ofGateways(), ...this.#ofRoutes(), ...this.#ofIngresses()].filter(
       ({ object, status }) => !Bun.deepEquals(object.status, status),
@@ -97,7 +97,7 @@ export class Statuses {
 
   *#ofIngresses(): Generator<DesiredStatus> {
     const ports = Object.values(ingressPorts)
-    // The one thing that an Ingress's status can say of errors.
+    // Port errors are the only errors that an Ingress's status can hold.
     const lacking = ports
       .filter((port) => !this.proxies.serves(port))
       .map((port) => ({ port, protocol: 'TCP', error: 'skein.local/PortUnavailable' }))
@@ -106,7 +106,7 @@ export class Statuses {
     const classes = this.objects.list(ingressclasses)
     for (const object of this.objects.list(ingresses)) {
       const isOurs = isOurIngress(object, classes)
-      // While no node is ready it keeps the addresses that it had: they are also what says whose it is.
+      // While no node is ready, an Ingress keeps its addresses. They also mark it as Skein's.
       if (isOurs && ingress.length > 0 && planned.has(object.metadata?.uid))
         yield { ref: ingresses, object, status: { loadBalancer: { ingress } } }
       else if (!isOurs && hasOurStatus(object)) yield { ref: ingresses, object, status: { loadBalancer: {} } }
@@ -151,7 +151,7 @@ export class Statuses {
     }
   }
 
-  /** What other controllers say of a route stays. */
+  /** The entries of other controllers in a route's status are kept. */
   *#ofRoutes(): Generator<DesiredStatus> {
     const byUid = new Map(this.plan.routes.map((planned) => [planned.route.metadata?.uid, planned]))
     for (const ref of routeKinds) {

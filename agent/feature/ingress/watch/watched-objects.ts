@@ -7,10 +7,10 @@ import { customresourcedefinitions } from '../../../../api/schema/generated/reso
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Objects } from '../model/sources.ts'
 
-/** `before` is absent where the object came or went. */
+/** `before` is absent when the object was added or deleted. */
 export type Changed = (ref: ResourceRef, object: KubernetesObject, before?: KubernetesObject) => void
 
-/** Informers by their kinds. Those of custom kinds run while their definitions are there. */
+/** An informer for each kind. Informers of custom kinds run while their CRDs are installed. */
 export class WatchedObjects implements Objects {
   changed: Changed = () => {}
   readonly #client: Client
@@ -38,7 +38,7 @@ export class WatchedObjects implements Objects {
     informer.addHandler({ added: tell, deleted: tell, updated: (before, object) => tell(object, before) })
   }
 
-  /** In the version that the definition stores: earlier releases of Gateway API have some kinds in no `v1`. */
+  /** Watches each kind in its storage version, because earlier Gateway API releases have no `v1` of some kinds. */
   followCustom(...more: ResourceRef[]): void {
     for (const ref of more) this.#custom.add(ref)
     for (const ref of this.#custom) {
@@ -57,14 +57,14 @@ export class WatchedObjects implements Objects {
     }
   }
 
-  /** By which a kind is written. */
+  /** The reference with the served version, for writing objects of this kind. */
   served<T extends KubernetesObject>(ref: ResourceRef<T>): ResourceRef<T> {
     return (this.#informers.get(ref)?.served ?? ref) as ResourceRef<T>
   }
 
-  /** Resolves when every informer has its first list, those that were started meanwhile too. */
+  /** Resolves when every informer has its first list, including informers started in the meantime. */
   async synced(): Promise<void> {
-    // The one that was stopped meanwhile is not waited for.
+    // An informer that is stopped in the meantime rejects, and is skipped.
     for (const { informer } of this.#informers.values()) await informer.synced().catch(() => {})
   }
 
