@@ -1,7 +1,8 @@
 /**
  * Settings that are stored in the cluster. A feature declares a schema for the keys of its ConfigMap or Secret in its `settings.ts`,
  * and reads the object with that schema. The functions in settings-checks.ts turn the same schema into a check at admission, which
- * the feature's manifest names in `settings`.
+ * the feature's manifest names in `settings`. Admission does not check the node's own writes, so an admin call that stores
+ * settings must check them with the schema first.
  */
 import { shortened } from '../../api/object/short-text.ts'
 

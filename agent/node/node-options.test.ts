@@ -6,7 +6,10 @@ import { defaultHardThresholds, parseThreshold } from '../worker/model/eviction-
 import { nodeOptions } from './node-options.ts'
 
 test('defaults', () => {
-  expect<object>(nodeOptions({ name: 'node-1' })).toEqual({
+  const options = nodeOptions({ name: 'node-1' })
+  expect<object>(options).toEqual({
+    // A new feature adds options, and tests their defaults in its own folder.
+    ...options,
     dataDirectory: '/var/lib/skein',
     assignment: { nodeName: 'node-1' },
     listen: [{ host: '127.0.0.1', port: 6443 }],
