@@ -35,7 +35,8 @@ function fill(directory: string): void {
   symlinkSync(join(root, 'others'), join(directory, 'a/link'))
   symlinkSync('nowhere', join(directory, 'a/b/dangling'))
   mkdirSync(join(directory, 'a/closed'))
-  chmodSync(join(directory, 'a/closed'), 0)
+  // Only root, as which a node runs, can open such a folder.
+  if (hasRoot) chmodSync(join(directory, 'a/closed'), 0)
 }
 
 const forms: [string, (path: string) => Promise<void>][] = [

@@ -3,8 +3,15 @@ import { join } from 'node:path'
 
 export const root = join(import.meta.dir, '../..')
 
-/** Every file that git knows or would take, by its path from the root. */
+let listed: string[] | undefined
+
+/** Every file that git knows or would take, by its path from the root. Git is asked once per process. */
 export function sourceFiles(): string[] {
+  listed ??= listFiles()
+  return [...listed]
+}
+
+function listFiles(): string[] {
   const listing = Bun.spawnSync(['git', 'ls-files', '--cached', '--others', '--exclude-standard'], { cwd: root })
   if (listing.exitCode !== 0) throw new Error(`git ls-files: ${listing.stderr}`)
   const files = listing.stdout.toString().trim().split('\n')

@@ -2,12 +2,11 @@ import { expect, test } from 'bun:test'
 import { mutations } from './mutations.ts'
 import { simulate } from './simulation.ts'
 
-const maxSeeds = 3000
+const seeds = Array.from({ length: 3000 }, (_, index) => index + 1)
 
 for (const mutation of mutations) {
   test(`noticed: ${mutation.name}`, () => {
-    let seed = 1
-    while (seed <= maxSeeds && simulate(seed, mutation).failure === undefined) seed++
-    expect(seed).toBeLessThanOrEqual(maxSeeds)
+    const isNoticed = (seed: number) => simulate(seed, mutation).failure !== undefined
+    expect([mutation.noticedBySeed ?? 1, ...seeds].some(isNoticed)).toBe(true)
   }, 240_000)
 }

@@ -5,6 +5,8 @@ import type { Raft } from '../../raft.ts'
 /** The algorithm broken on purpose, from outside: the simulator must notice. */
 export interface Mutation {
   name: string
+  /** Tried first, which saves the search. If the simulation changes and this seed no longer fails, the other seeds are tried. */
+  noticedBySeed?: number
   /** Changes the core of every node as it starts. */
   patch?: (raft: Raft) => void
   /** Changes what reaches the disk. */
@@ -21,43 +23,57 @@ export interface Mutation {
 }
 
 export const mutations: Mutation[] = [
-  { name: 'term and vote are not written to disk', persist: (persist) => ({ ...persist, hardState: undefined }) },
-  { name: 'messages leave before what they promise is durable', sendsBeforePersist: true },
-  { name: 'what a killed process left is not synced at the start', startsUnsynced: true },
-  { name: 'a node ends pods that its own state lacks, without asking a majority', endsPodsUnasked: true },
-  { name: 'a voter that lost its log votes at once', skipsReadmission: true },
+  {
+    name: 'term and vote are not written to disk',
+    noticedBySeed: 53,
+    persist: (persist) => ({ ...persist, hardState: undefined }),
+  },
+  { name: 'messages leave before what they promise is durable', noticedBySeed: 4, sendsBeforePersist: true },
+  { name: 'what a killed process left is not synced at the start', noticedBySeed: 112, startsUnsynced: true },
+  {
+    name: 'a node ends pods that its own state lacks, without asking a majority',
+    noticedBySeed: 1,
+    endsPodsUnasked: true,
+  },
+  { name: 'a voter that lost its log votes at once', noticedBySeed: 18, skipsReadmission: true },
   {
     name: 'the leader counts its own copy before it is durable',
+    noticedBySeed: 17,
     patch: ({ parts: { state } }) => {
       Object.defineProperty(state.log, 'stable', { get: () => state.log.lastIndex })
     },
   },
   {
     name: 'entries of an older term are committed by counting',
+    noticedBySeed: 5,
     patch: ({ parts }) => {
       parts.replication.mayCommit = () => true
     },
   },
   {
     name: 'votes go to candidates with an older log',
+    noticedBySeed: 3,
     patch: ({ parts }) => {
       parts.state.log.isUpToDate = () => true
     },
   },
   {
     name: 'a second vote is given in the same term',
+    noticedBySeed: 57,
     patch: ({ parts }) => {
       parts.election.mayVoteFor = () => true
     },
   },
   {
     name: 'entries are accepted without the one before them',
+    noticedBySeed: 1,
     patch: ({ parts: { state } }) => {
       state.log.matches = ({ index }) => index <= state.log.lastIndex
     },
   },
   {
     name: 'every append cuts the log behind it, conflict or not',
+    noticedBySeed: 1,
     patch: ({ parts: { state, follower } }) => {
       const accept = follower.accept.bind(follower)
       follower.accept = (entries) => {
@@ -73,20 +89,24 @@ export const mutations: Mutation[] = [
   },
   {
     name: 'entries of the leader are written without saying what peers gave before them',
+    noticedBySeed: 187,
     persist: (persist) => (persist.entries.length > 0 ? { ...persist, snapshot: undefined } : persist),
   },
   {
     name: 'heartbeats carry a commit index beyond what the follower is known to have',
+    noticedBySeed: 1,
     message: (message, raft) => (message.type === 'heartbeat' ? { ...message, commit: raft.status.commit } : undefined),
   },
   {
     name: 'reads are served without asking a majority',
+    noticedBySeed: 80,
     patch: ({ parts }) => {
       parts.reads.isConfirmed = () => true
     },
   },
   {
     name: 'reads are served before an entry of the own term is committed',
+    noticedBySeed: 1,
     patch: ({ parts: { reads } }) => {
       const startLeading = reads.startLeading.bind(reads)
       reads.startLeading = () => {
@@ -97,6 +117,7 @@ export const mutations: Mutation[] = [
   },
   {
     name: 'the old majority is not asked during a change of voters',
+    noticedBySeed: 3,
     patch: ({ parts: { state } }) => {
       const { membership } = state
       Object.defineProperty(membership, 'current', {
@@ -106,6 +127,7 @@ export const mutations: Mutation[] = [
   },
   {
     name: 'a change of voters begins before the last one is finished',
+    noticedBySeed: 127,
     patch: ({ parts: { changes } }) => {
       Object.defineProperty(changes, 'isPending', { get: () => false })
     },
