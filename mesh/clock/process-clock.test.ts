@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { processClockMs } from './process-clock.ts'
 
 const source = `
-import { threadsMs } from ${JSON.stringify(join(import.meta.dir, 'process-clock.ts'))}
-self.onmessage = () => postMessage(threadsMs())
+import { processClockMs } from ${JSON.stringify(join(import.meta.dir, 'process-clock.ts'))}
+self.onmessage = () => postMessage(processClockMs())
 postMessage('ready')
 `
 

@@ -1,17 +1,14 @@
 import { type Acknowledgement, bulkLane, controlLane, type DataFrame, decodeFrame, type Frame } from './frame.ts'
 import { encodeHello, type Hello, isSameEnd, linkFormat, parseHello, type SessionEndId } from './hello.ts'
-import { KeepAlive } from './keep-alive.ts'
 import type { LinkEffect } from './link-effect.ts'
 import type { PathKind, PeerKey, Priority } from './links.ts'
-import { isBetter, type OpenPath } from './open-path.ts'
+import { bestPath, createPath, helloDeadlineMs, type OpenPath, standbyDeadlineMs } from './open-path.ts'
 import type { Sender } from './send-lane.ts'
 import { Session, type Waiting } from './session.ts'
 import { LinkViolation } from './violation.ts'
 
-/** A connection whose peer says no hello in this time is closed. */
-const helloTimeoutMs = 5000
-/** Connections at a time; one more and the oldest that is not used is closed: its end may not have been heard of. */
-const maxWays = 8
+/** The most connections at a time. Beyond it the oldest unused one is closed, since it may have died unnoticed. */
+const maxPaths = 8
 
 interface LinkOptions {
   self: PeerKey
@@ -19,15 +16,15 @@ interface LinkOptions {
   /** Of this process: 16 random bytes in hex. */
   process: string
   protocols: readonly { name: string; priority: Priority }[]
-  /** A session that no way was found for in this time is given up. */
+  /** A session that no path was found for in this time is given up. */
   giveUpMs: number
 }
 
 /**
- * The link with one peer as a pure machine: connections that come and go, one of which is used, and a session above them.
- * The end with the smaller key chooses the way and closes the others, so that simultaneous dials end alike on both: it
- * says `use` on the way it takes, the other follows and says it back. A way is changed by sending all that was not
- * acknowledged again.
+ * The link with one peer as a pure state machine: connections (paths) that come and go, one of which is active, and a
+ * session above them. The end with the smaller key chooses the path and closes the others, so that simultaneous dials give
+ * the same result on both ends. It sends `use` on the chosen path, and the other end echoes it. After a path change,
+ * everything unacknowledged is sent again.
  */
 export class Link {
   readonly #options: LinkOptions
@@ -38,7 +35,7 @@ export class Link {
   #session: Session | undefined
   #isOpen = false
   #active: OpenPath | undefined
-  /** Ways chosen in this session so far. */
+  /** Paths chosen in this session so far. */
   #choice = 0
   #pathLostAtMs: number | undefined
   wayChanges = 0
@@ -59,7 +56,7 @@ export class Link {
     return this.#active?.keepAlive.rttMs
   }
 
-  /** Bytes that were sent and have not been on any way yet. */
+  /** Bytes that were sent and have not been on any path yet. */
   get waitingBytes(): number {
     return this.#session?.waitingBytes ?? 0
   }
@@ -84,17 +81,9 @@ export class Link {
   }
 
   /** A connection with the peer is there. */
-  open(id: number, path: PathKind, nowMs: number): void {
+  open(id: number, kind: PathKind, nowMs: number): void {
     this.#makeRoom()
-    const keepAlive = new KeepAlive(this.#isChooser, nowMs)
-    this.#paths.set(id, {
-      id,
-      pathKind: path,
-      openedAtMs: nowMs,
-      isAttached: false,
-      challengeToken: undefined,
-      keepAlive,
-    })
+    this.#paths.set(id, createPath(id, kind, this.#isChooser, nowMs))
     const hello: Hello = {
       format: linkFormat,
       self: this.#self,
@@ -124,16 +113,16 @@ export class Link {
     return this.#paths.get(id)?.isAttached ?? false
   }
 
-  /** The way in use may be dead: asks now. */
+  /** The path in use may be dead: asks now. */
   doubt(nowMs: number): void {
     if (this.#active !== undefined) this.#ping(this.#active, nowMs)
   }
 
-  /** A connection travels another way than it did. */
-  pathChanged(id: number, path: PathKind, nowMs: number): void {
+  /** A connection now uses another kind of path. */
+  pathChanged(id: number, kind: PathKind, nowMs: number): void {
     const open = this.#paths.get(id)
     if (open === undefined) return
-    open.pathKind = path
+    open.pathKind = kind
     this.#choose(nowMs)
     this.#effects.push({ kind: 'changed' })
   }
@@ -169,8 +158,8 @@ export class Link {
   }
 
   /**
-   * The next data frame for the way that is used; undefined when there is none or it is full. The effects so far must have
-   * been carried out: what they say on the way comes first.
+   * The next data frame for the path that is used; undefined when there is none or it is full. The effects so far must have
+   * been carried out: what they say on the path comes first.
    */
   take(waiting: Waiting, nowMs: number): DataFrame | undefined {
     if (this.#effects.length > 0) throw new Error('a data frame was asked for before the effects were carried out')
@@ -183,7 +172,7 @@ export class Link {
     for (const path of this.#paths.values()) {
       if (path === this.#active) this.#keepAlive(path, nowMs)
       else if (path.isAttached) this.#keepInReserve(path, nowMs)
-      else if (nowMs >= path.openedAtMs + helloTimeoutMs) this.#close(path, 'the peer said no hello')
+      else if (nowMs >= helloDeadlineMs(path)) this.#close(path, 'the peer said no hello')
     }
     if (this.#active !== undefined && this.#session!.isAcknowledgementDue(nowMs)) {
       this.#session!.acknowledgementSent()
@@ -198,9 +187,7 @@ export class Link {
   deadlineMs(): number {
     let atMs = this.#pathLostAtMs === undefined ? Number.POSITIVE_INFINITY : this.#pathLostAtMs + this.#options.giveUpMs
     for (const path of this.#paths.values()) {
-      if (path === this.#active) continue
-      const wayMs = path.isAttached ? path.keepAlive.reserveDeadlineMs() : path.openedAtMs + helloTimeoutMs
-      atMs = Math.min(atMs, wayMs)
+      if (path !== this.#active) atMs = Math.min(atMs, standbyDeadlineMs(path))
     }
     if (this.#active === undefined) return atMs
     const { isOutstanding, acknowledgeAtMs } = this.#session!
@@ -241,7 +228,7 @@ export class Link {
     path.isAttached = true
     this.#choose(nowMs)
     if (this.#isChooser && this.#active !== undefined && path !== this.#active) {
-      // It may be here because the peer knows that the way in use is dead.
+      // It may be here because the peer knows that the path in use is dead.
       path.challengeToken = this.#ping(this.#active, nowMs)
     }
   }
@@ -287,13 +274,10 @@ export class Link {
     else this.#close(path, this.lastError)
   }
 
-  /** At the end that chooses: takes the best way, unless the one in use is as good. */
+  /** At the end that chooses: takes the best path, unless the one in use is as good. */
   #choose(nowMs: number): void {
     if (!this.#isChooser) return
-    let best = this.#active
-    for (const path of this.#paths.values()) {
-      if (path.isAttached && (best === undefined || isBetter(path.pathKind, best.pathKind))) best = path
-    }
+    const best = bestPath(this.#paths.values(), this.#active)
     if (best === undefined || best === this.#active) return
     this.#use(best)
     this.#write(best, { kind: 'use', choice: ++this.#choice })
@@ -344,7 +328,7 @@ export class Link {
     return token
   }
 
-  /** The way in use answered a ping that was sent after they had come. */
+  /** The path in use answered a ping that was sent after they had come. */
   #closeChallengers(token: number): void {
     for (const path of this.#paths.values()) {
       if (path.challengeToken !== undefined && path.challengeToken <= token) this.#closeUnlessBetterLater(path)
@@ -365,7 +349,7 @@ export class Link {
   }
 
   #makeRoom(): void {
-    if (this.#paths.size < maxWays) return
+    if (this.#paths.size < maxPaths) return
     for (const path of this.#paths.values()) {
       if (path === this.#active) continue
       this.#close(path, 'there are newer connections')

@@ -2,6 +2,7 @@
 import { functionOf, type Overload } from './functions.ts'
 import { literalIssues } from './literal.ts'
 import { type CelIssue, CelSyntaxError, type Fold, issueText, type Node } from './node.ts'
+import { resolveOverloads } from './overloads.ts'
 import { parseCel } from './parser.ts'
 import {
   Bindings,
@@ -11,7 +12,6 @@ import {
   errorType,
   intType,
   isOptional,
-  isSameType,
   listType,
   mapType,
   mostGeneral,
@@ -20,7 +20,6 @@ import {
   shownType,
   simpleTypes,
   typeType,
-  withParams,
 } from './type.ts'
 
 /** What an expression may speak of. */
@@ -37,8 +36,8 @@ export interface CheckedCall {
   name: string
   /** With the one that it is called on, as the first. */
   args: Node[]
-  /** The ways to call it that fit: several where a type is only known when it runs. */
-  ways: Overload[]
+  /** The overloads that match. There are several if an argument's type is known only at run time. */
+  overloads: Overload[]
 }
 
 /** What is known of each part of an expression without faults. */
@@ -232,21 +231,9 @@ class Checker {
     return this.fail(at, `expected type '${text(wanted)}' but found '${text(type)}'`)
   }
 
-  /** Of several ways that fit, the result is one type, or nobody knows. */
   private overload(node: Node, name: string, args: Node[], types: CelType[], isMember = false): CelType {
-    let result: CelType | undefined
-    const ways: Overload[] = []
-    for (const way of this.functionOf(name)!) {
-      if (way.isMember !== isMember || way.args.length !== types.length) continue
-      const fresh = new Map(way.params.map((param) => [param, this.bindings.fresh()]))
-      const wanted = way.args.map((arg) => filled(arg, fresh))
-      if (!this.bindings.fits(types, wanted)) continue
-      ways.push(way)
-      const found = this.bindings.resolve(filled(way.result, fresh))
-      if (!result) result = found
-      else if (result.kind !== 'dyn' && !isSameType(result, found)) result = dynType
-    }
-    this.calls.set(node, { name: name.replace(/^\./, ''), args, ways })
+    const { overloads, result } = resolveOverloads(this.functionOf(name)!, types, isMember, this.bindings)
+    this.calls.set(node, { name: name.replace(/^\./, ''), args, overloads })
     if (result) return result
     const texts = types.map((type) => shownType(this.bindings.resolve(type, true)))
     const call = isMember ? `${texts[0]}.(${texts.slice(1).join(', ')})` : `(${texts.join(', ')})`
@@ -318,11 +305,6 @@ class Checker {
     }
     return [dynType, dynType]
   }
-}
-
-function filled(type: CelType, params: ReadonlyMap<string, CelType>): CelType {
-  if (type.kind === 'param') return params.get(type.name) ?? type
-  return withParams(type, (param) => filled(param, params))
 }
 
 /** `a.b.c`, when it is nothing but names. */

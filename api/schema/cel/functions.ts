@@ -201,8 +201,8 @@ export function functionOf(name: string, isPatch = false): readonly Overload[] |
 }
 
 function readFunction(line: string): [string, Overload[]] {
-  const [name, ...ways] = line.split(' ')
-  const overloads = ways.map((way) => {
+  const [name, ...signatures] = line.split(' ')
+  const overloads = signatures.map((way) => {
     const isMember = way.startsWith('.')
     const end = way.lastIndexOf('>')
     const args = partsOf(way.slice(isMember ? 1 : 0, end)).map(readType)

@@ -51,7 +51,7 @@ async function spoil(path: string, offset: number): Promise<void> {
 }
 
 /** Runs a program of test/ with test/shim.c below it. */
-async function runSpoiled<T>(
+async function runFailing<T>(
   program: string,
   settings: Record<string, string>,
   directory: string,
@@ -83,7 +83,7 @@ test('a directory in use is refused by the pid that holds it, and free after it 
 
 test('after a failed fsync every write fails with that cause, and what was acknowledged is there after a restart', async () => {
   const directory = await newDirectory()
-  const report = await runSpoiled<FailureReport>('spoiled-writer.ts', { SHIM_FAIL_SYNC: '60' }, directory, 1000)
+  const report = await runFailing<FailureReport>('failing-writer.ts', { SHIM_FAIL_SYNC: '60' }, directory, 1000)
   expect(report.acknowledged).toBeGreaterThan(5)
   expect(report.failures.map(({ code }) => code)).toEqual(['EIO', 'EIO'])
   expect(report.failures[1]!.message).toContain('takes no more writes: EIO: fdatasync of ')
@@ -98,7 +98,7 @@ test('after a failed fsync every write fails with that cause, and what was ackno
 
 test('on a full disk writes fail with ENOSPC, reads go on, and after room is made all that was acknowledged is there', async () => {
   const directory = await newDirectory()
-  const report = await runSpoiled<FailureReport>('spoiled-writer.ts', { SHIM_FULL_AFTER: '700000' }, directory, 1000)
+  const report = await runFailing<FailureReport>('failing-writer.ts', { SHIM_FULL_AFTER: '700000' }, directory, 1000)
   expect(report.acknowledged).toBeGreaterThan(50)
   expect(report.failures.map(({ code }) => code)).toEqual(['ENOSPC', 'ENOSPC'])
   expect(report.failures[1]!.message).toContain('make room on the disk and restart')
@@ -113,13 +113,13 @@ test('on a full disk writes fail with ENOSPC, reads go on, and after room is mad
 
 test('a store that is opened on a full disk can be read', async () => {
   const directory = await filled(40)
-  const report = await runSpoiled<FailureReport>('spoiled-writer.ts', { SHIM_FULL_AFTER: '1' }, directory, 41)
+  const report = await runFailing<FailureReport>('failing-writer.ts', { SHIM_FULL_AFTER: '1' }, directory, 41)
   expect(report).toMatchObject({ acknowledged: 0, readable: 40, failures: [{ code: 'ENOSPC' }, { code: 'ENOSPC' }] })
 })
 
 test('a store whose newest writes do not reach the disk is not opened: it would answer for them', async () => {
   const directory = await filled(40)
-  const opening = runSpoiled<FailureReport>('spoiled-writer.ts', { SHIM_FAIL_SYNC: '1' }, directory, 41)
+  const opening = runFailing<FailureReport>('failing-writer.ts', { SHIM_FAIL_SYNC: '1' }, directory, 41)
   const { message } = (await opening.catch((error) => error)) as Error
   expect(message).toContain(`${directory} cannot be opened, for what was written last does not reach the disk: EIO: `)
 })
@@ -127,7 +127,7 @@ test('a store whose newest writes do not reach the disk is not opened: it would 
 test('with fsyncs of 200 ms appends are acknowledged in order and the loop goes on', async () => {
   const settings = { SHIM_SLOW_SYNC_MS: '200' }
   const directory = await newDirectory()
-  const report = await runSpoiled<{ order: number[]; turns: number }>('slow-writer.ts', settings, directory, 21)
+  const report = await runFailing<{ order: number[]; turns: number }>('slow-writer.ts', settings, directory, 21)
   expect(report.order).toEqual(Array.from({ length: 20 }, (_, index) => index + 2))
   // Five syncs at least: were they on the loop, it would turn a few times only. scripts/bench gives the longest gap.
   expect(report.turns).toBeGreaterThan(100)

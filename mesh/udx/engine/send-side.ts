@@ -4,16 +4,13 @@ import { LossDetection } from './loss-detection.ts'
 import { Pacer } from './pacer.ts'
 import { allocatePacket, headerBytes, type Packet, PacketType } from './packet.ts'
 import { PathMtu } from './path-mtu.ts'
+import { RemoteWindow } from './remote-window.ts'
 import { RoundTrip } from './round-trip.ts'
 import { SendQueue } from './send-queue.ts'
 import { SendTimer } from './send-timer.ts'
 import { FlightList, SentPacket } from './sent-packet.ts'
 import { after, distance, type Seq } from './sequence.ts'
 
-/** libudx's receive window: what a peer takes that has not said otherwise. */
-const initialRemoteWindow = 4 * 1024 * 1024
-/** Whatever a peer says it takes: what is written and not acknowledged is ours to keep. */
-const maxRemoteWindow = 16 * 1024 * 1024
 /**
  * One more timeout of a packet than this ends the stream. libudx allows 6: at a loss of 25 % each way two streams in a
  * thousand then fail while they close.
@@ -63,9 +60,7 @@ export class SendSide {
   #sacked = 0
   /** Where acknowledged ranges ended that were walked already. */
   readonly #walked = new Map<Seq, Seq>()
-  #remoteWindow = initialRemoteWindow
-  #windowSeq: Seq
-  #windowAck: Seq
+  readonly #remoteWindow: RemoteWindow
   #isEnding = false
   #isRecovering = false
   #recoverySeq: Seq = 0
@@ -75,8 +70,7 @@ export class SendSide {
     this.#options = options
     this.next = options.seq
     this.unacked = options.seq
-    this.#windowSeq = 0
-    this.#windowAck = options.seq
+    this.#remoteWindow = new RemoteWindow(options.seq)
     this.congestion = new Bbr(options.random)
     this.#loss = new LossDetection(options.seq)
     this.#pacer = new Pacer(options.nowMs)
@@ -88,7 +82,7 @@ export class SendSide {
 
   /** More than this pending and the writer should wait. */
   get highWaterBytes(): number {
-    return 256 * 1024 + Math.min(this.congestion.window * this.segmentBytes, this.#remoteWindow)
+    return 256 * 1024 + Math.min(this.congestion.window * this.segmentBytes, this.#remoteWindow.bytes)
   }
 
   get isIdle(): boolean {
@@ -96,11 +90,11 @@ export class SendSide {
   }
 
   set windowSeq(seq: Seq) {
-    this.#windowSeq = seq
+    this.#remoteWindow.seq = seq
   }
 
   write(chunk: Uint8Array, nowMs: number): void {
-    if (this.pendingBytes === 0 && this.#remoteWindow === 0) this.#probeWindow(nowMs)
+    if (this.pendingBytes === 0 && this.#remoteWindow.bytes === 0) this.#probeWindow(nowMs)
     this.queue.push(chunk)
     this.pendingBytes += chunk.length
     this.writtenOffset += chunk.length
@@ -175,7 +169,7 @@ export class SendSide {
 
   #maySend(nowMs: number, isRetransmission: boolean): boolean {
     if (this.flight.packets >= this.congestion.window) return false
-    if (!isRetransmission && this.flight.bytes >= this.#remoteWindow) return false
+    if (!isRetransmission && this.flight.bytes >= this.#remoteWindow.bytes) return false
     if (this.#pacer.allows(nowMs, this.congestion.bytesPerMs, this.segmentBytes)) return true
     this.pacedUntilMs = nowMs + 1
     return false
@@ -217,12 +211,7 @@ export class SendSide {
   }
 
   #updateWindow(packet: Packet, nowMs: number): void {
-    if (distance(packet.ack, this.unacked) < 0) return
-    const bySeq = distance(packet.seq, this.#windowSeq)
-    if (bySeq < 0 || (bySeq === 0 && distance(packet.ack, this.#windowAck) < 0)) return
-    this.#windowSeq = packet.seq
-    this.#windowAck = packet.ack
-    this.#remoteWindow = Math.min(packet.rwnd, maxRemoteWindow)
+    if (distance(packet.ack, this.unacked) < 0 || !this.#remoteWindow.update(packet)) return
     if (packet.rwnd > 0) this.timer.stopWindowProbe()
     else if (this.isIdle && this.queue.bytes > 0) this.timer.armWindowProbe(nowMs, this.roundTrip)
   }
@@ -305,17 +294,14 @@ export class SendSide {
     this.flight.remove(packet)
     if (packet.paddingBytes > 0) {
       this.mtu.lost()
-      const bare = allocatePacket(packet.payloadBytes)
-      bare.set(packet.datagram.subarray(headerBytes + packet.paddingBytes), headerBytes)
-      packet.datagram = bare
-      packet.paddingBytes = 0
+      packet.removePadding()
     }
     this.#retransmissions.push(packet)
   }
 
   #rearm(nowMs: number): void {
     if (this.isIdle) {
-      if (this.#remoteWindow === 0 && this.queue.bytes > 0) this.timer.armWindowProbe(nowMs, this.roundTrip)
+      if (this.#remoteWindow.bytes === 0 && this.queue.bytes > 0) this.timer.armWindowProbe(nowMs, this.roundTrip)
       else this.timer.armKeepAlive(nowMs)
       return
     }
@@ -337,7 +323,7 @@ export class SendSide {
   /** RFC 8985, 7: new data if there is some, else the last packet again, so that its acknowledgement shows the losses. */
   #tailProbe(nowMs: number): void {
     if (this.timer.mayTailProbe) {
-      if (this.queue.bytes > 0 && this.flight.bytes < this.#remoteWindow) this.#sendNew(nowMs)
+      if (this.queue.bytes > 0 && this.flight.bytes < this.#remoteWindow.bytes) this.#sendNew(nowMs)
       else if (this.flight.last !== undefined) {
         const { last } = this.flight
         this.#markLost(last)

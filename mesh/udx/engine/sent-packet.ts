@@ -1,4 +1,4 @@
-import { headerBytes } from './packet.ts'
+import { allocatePacket, headerBytes } from './packet.ts'
 import type { Seq } from './sequence.ts'
 
 /** A DATA or END packet that the peer has not acknowledged yet. */
@@ -33,6 +33,14 @@ export class SentPacket {
   /** What it counts for in flight and in rates. */
   get sizeBytes(): number {
     return this.payloadBytes + headerBytes
+  }
+
+  /** Turns a lost MTU probe into an ordinary packet for retransmission. */
+  removePadding(): void {
+    const bare = allocatePacket(this.payloadBytes)
+    bare.set(this.datagram.subarray(headerBytes + this.paddingBytes), headerBytes)
+    this.datagram = bare
+    this.paddingBytes = 0
   }
 }
 

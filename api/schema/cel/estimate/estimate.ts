@@ -164,8 +164,8 @@ class Coster {
     if (name === '_?_:_') return this.conditional(node, call.args, costs)
     const given = call.args.map((arg) => this.argument(arg))
     let total: Estimate | undefined
-    for (const way of call.ways) {
-      const found = estimateCall(call.name, given, way)
+    for (const overload of call.overloads) {
+      const found = estimateCall(call.name, given, overload)
       const size = total?.size && found.size ? union(total.size, found.size) : (found.size ?? total?.size)
       total = { cost: total ? union(total.cost, found.cost) : found.cost, size }
     }

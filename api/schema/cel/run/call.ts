@@ -20,14 +20,14 @@ export interface Plan {
 const foldable = ['bool', 'bytes', 'double', 'duration', 'dyn', 'int', 'string', 'timestamp', 'type', 'uint']
 
 export function callRun(call: CheckedCall, args: Plan[], isGathering: boolean): Plan {
-  const { name, ways } = call
+  const { name, overloads } = call
   const runs = args.map(({ run }) => run)
   const special = specialCalls[name]
   if (special) return { run: special(runs) }
-  const cost = costOfCall(name, ways.length === 1)
+  const cost = costOfCall(name, overloads.length === 1)
   if (isGathering) return { run: gathering(runs) }
   const list = args[1]?.constant?.value
-  if (name === '@in' && ways.length === 1 && list instanceof ItemList && list.items.every(isPlain)) {
+  if (name === '@in' && overloads.length === 1 && list instanceof ItemList && list.items.every(isPlain)) {
     return { run: member(runs[0]!, list) }
   }
   const pattern = args[1]?.constant?.value
@@ -61,15 +61,15 @@ function member(item: Run, { items }: ItemList): Run {
 const isOperator = (name: string) => /^(?:[_!-]|size$|@in$)/.test(name)
 
 /** Types are looked at once more: what an expression knows of them before it runs is not all, and may be wrong. */
-function guarded({ name, ways, args }: CheckedCall): (...args: Value[]) => Value {
+function guarded({ name, overloads, args }: CheckedCall): (...args: Value[]) => Value {
   const plain = implementationOf(name)
-  const [way] = ways
+  const [overload] = overloads
   // The sum of nothing has a type too.
   const implementation: typeof plain =
-    name === 'sum' && ways.length === 1 ? (list) => plain(list!, way!.result.name) : plain
-  if (isOperator(name) || !ways.some((way) => way.args.some(isNamed))) return implementation
+    name === 'sum' && overloads.length === 1 ? (list) => plain(list!, overload!.result.name) : plain
+  if (isOperator(name) || !overloads.some((overload) => overload.args.some(isNamed))) return implementation
   return (...values) => {
-    const fits = ways.some((way) => args.every((_, i) => isOf(values[i]!, way.args[i]!)))
+    const fits = overloads.some((overload) => args.every((_, i) => isOf(values[i]!, overload.args[i]!)))
     if (fits) return implementation(...values)
     return new CelError(`no such overload: ${name}(${values.map(typeOf).join(', ')})`, 'no-such-overload')
   }

@@ -86,7 +86,7 @@ class Compiler {
       const key = index.attribute ? resolver(index.attribute) : index.run
       return fromAttribute(withStep(attributeOf(operand), { key, isOptional: name !== '_[_]' }))
     }
-    const checked = this.tree.calls.get(node) ?? { name, args, ways: [] }
+    const checked = this.tree.calls.get(node) ?? { name, args, overloads: [] }
     // Macros gather what they make in a list of their own: nobody else sees how it grows.
     const isGathering = name === '_+_' && args[0]!.kind === 'ident' && args[0]!.name === '@result'
     return callRun(

@@ -1,7 +1,7 @@
 /** Services. Upstream: ValidateService. */
 import type { Service, ServicePort, ServiceSpec } from '../../generated/types/core-v1.ts'
 import { validatePort } from '../pod/probe.ts'
-import { ipRange, validateEndpointIp } from '../rule/address.ts'
+import { ipRange, validateLoadBalancerIngress } from '../rule/address.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 import { dnsLabel, dnsSubdomain, portNumber, qualifiedName } from '../rule/format.ts'
 import { validateLabels } from '../rule/metadata.ts'
@@ -180,7 +180,7 @@ export function validateServiceStatus({ spec, status }: Service, errors: FieldEr
   }
   for (const [i, { ip, hostname, ipMode }] of ingress.entries()) {
     const at = `${path}[${i}]`
-    validateEndpointIp(ip, hostname, at, errors)
+    validateLoadBalancerIngress(ip, hostname, at, errors)
     if (ip && ipMode === undefined) errors.required(`${at}.ipMode`, 'must be specified when `ip` is set')
     else if (!ip && ipMode !== undefined) errors.forbidden(`${at}.ipMode`, 'may not be specified when `ip` is not set')
     else errors.supported(`${at}.ipMode`, ipMode, ['Proxy', 'VIP'])

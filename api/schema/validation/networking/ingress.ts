@@ -1,7 +1,7 @@
 /** Upstream: ValidateIngressCreate, ValidateIngressUpdate of pkg/apis/networking/validation. */
 import type { TypedLocalObjectReference } from '../../generated/types/core-v1.ts'
 import type * as networking from '../../generated/types/networking-v1.ts'
-import { familyOf, validateEndpointIp } from '../rule/address.ts'
+import { familyOf, validateLoadBalancerIngress } from '../rule/address.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 import { dnsLabel, dnsSubdomain, pathSegment, portName, portNumber, wildcardSubdomain } from '../rule/format.ts'
 import { validateReference } from '../rule/metadata.ts'
@@ -101,6 +101,6 @@ export function validateResource(
 /** What a controller says of where an ingress is reached. */
 export function validateIngressStatus({ status }: networking.Ingress, errors: FieldErrors): void {
   for (const [i, { ip, hostname }] of (status?.loadBalancer?.ingress ?? []).entries()) {
-    validateEndpointIp(ip, hostname, `status.loadBalancer.ingress[${i}]`, errors)
+    validateLoadBalancerIngress(ip, hostname, `status.loadBalancer.ingress[${i}]`, errors)
   }
 }

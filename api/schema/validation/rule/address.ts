@@ -211,7 +211,7 @@ export function endpointAddress(text: string): string[] {
 }
 
 /** The address or name by which a load balancer or an ingress is reached. */
-export function validateEndpointIp(
+export function validateLoadBalancerIngress(
   ip: string | undefined,
   hostname: string | undefined,
   at: string,
