@@ -76,6 +76,7 @@ async function reclaimAfterCut({ connection, containerd }: OpenRuntime, options:
 /** Rejects with the signal's reason. */
 function untilAborted(signal: AbortSignal | undefined): Promise<never> {
   const { promise, reject } = Promise.withResolvers<never>()
+  // Avoids an unhandled rejection if the signal is aborted when nobody waits any more.
   promise.catch(() => {})
   if (signal?.aborted) reject(signal.reason)
   signal?.addEventListener('abort', () => reject(signal.reason))

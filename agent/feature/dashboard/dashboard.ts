@@ -38,7 +38,10 @@ const defaultEndpoint = { host: '127.0.0.1', port: 6480 }
 const isLoopback = (host: string) => host.startsWith('127.') || host === '::1'
 const endpointText = ({ host, port }: Endpoint) => `${isIP(host) === 6 ? `[${host}]` : host}:${port}`
 
-/** The page of one node: served from the first `skein page` on, over restarts, until it is closed. One call at a time. */
+/**
+ * One node's dashboard. It is served from the first `skein dashboard` until it is closed, across restarts. Calls must
+ * not overlap.
+ */
 export class Dashboard {
   readonly #mesh: MeshWatch
   #serving: Serving | undefined
@@ -53,7 +56,7 @@ export class Dashboard {
     if (text !== undefined) this.#serving = await this.#serve(endpointOf(JSON.parse(text).listen))
   }
 
-  /** Throws AdminRefusal, and then serves where it did before. */
+  /** Throws AdminRefusal, and then keeps serving at the previous address. */
   async open({ listen, user, groups }: OpenRequest): Promise<OpenedPage> {
     if (user === '' || groups.includes('')) {
       throw new AdminRefusal('--user and --group take names that are not empty')
@@ -61,14 +64,14 @@ export class Dashboard {
     const wanted = listen === undefined ? (this.#serving?.endpoint ?? defaultEndpoint) : endpointOf(listen)
     if (!Bun.deepEquals(wanted, this.#serving?.endpoint)) await this.#moveTo(wanted)
     const { sessions, fingerprint } = this.#serving!
-    // Behind the #, which browsers send to nobody: no log has it, and no preview of a chat uses it up.
+    // The secret is in the fragment, which browsers do not send: no log records it, and no link preview uses it up.
     const path = `/#/link/${sessions.link({ name: user, groups })}`
     const scheme = fingerprint ? 'https' : 'http'
     const links = reachedAt(wanted.host).map((host) => `${scheme}://${endpointText({ ...wanted, host })}${path}`)
     return { links, fingerprint }
   }
 
-  /** For good: every session ends. */
+  /** Closes the dashboard permanently, and ends every session. */
   async close(): Promise<void> {
     await this.stop()
     await removeDurably(this.sources.directory.page)
@@ -90,7 +93,7 @@ export class Dashboard {
       throw error
     }
     const { directory, log } = this.sources
-    // With a full disk the page is wanted all the more.
+    // A failure is only logged, because the dashboard is most needed when the disk is full.
     await writePrivateFile(directory.page, `${JSON.stringify({ format: 1, listen: endpointText(endpoint) })}\n`).catch(
       (error) => log.warn("the page's address could not be stored for the next start", { error: String(error) }),
     )
@@ -152,7 +155,7 @@ function endpointOf(listen: unknown): Endpoint {
     if (host === 'localhost') return { ...defaultEndpoint, port }
     if (isIP(host) !== 0) return { host, port }
   } catch {
-    // Told below, in the flag's own words.
+    // Reported below, with the flag's name.
   }
   throw new AdminRefusal(`--listen ${listen}: expected ADDRESS or ADDRESS:PORT such as 0.0.0.0:6480; IPv6 in brackets`)
 }

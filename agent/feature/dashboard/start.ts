@@ -24,7 +24,7 @@ interface Needs {
   log: Logger
 }
 
-/** The page for browsers. Nothing of it is loaded, and no port open, before `skein page` has asked for it. */
+/** The web dashboard. Its code is not loaded and no port is open until `skein dashboard` enables it. */
 export async function start({
   directory,
   assignment,
@@ -57,12 +57,12 @@ export async function start({
       warnings = []
       return answer
     })
-    // Who asked is told what failed.
+    // The caller gets the error from `acting`.
     last = acting.catch(() => {})
     return acting
   }
   if (existsSync(directory.page)) {
-    // A node runs without its page.
+    // A failure becomes a warning, because the node can run without its dashboard.
     inTurn((page) => page.resume()).catch((error: Error) => {
       warnings = [dashboardNotServed(error.message)]
     })

@@ -15,7 +15,7 @@ function unlessThere(error: unknown): void {
   if (!isReason(error, 'AlreadyExists')) throw error
 }
 
-/** Has the cluster take pools and advertisements. Definitions that are there, such as MetalLB's own, stay as they are. */
+/** Installs the CRDs for pools and advertisements. Existing CRDs, such as MetalLB's own, are not changed. */
 export async function enablePools(client: Client): Promise<Record<string, never>> {
   await client
     .resource(namespaces)
@@ -51,7 +51,7 @@ export async function addPool(client: Client, { name, addresses }: NewPool): Pro
   if (fault) throw new AdminRefusal(fault)
   await enablePools(client)
   try {
-    // First, so that no service is warned that there is none.
+    // The advertisement comes first, so that no Service is warned that it is missing.
     await client
       .resource(advertisementsRef)
       .create({ metadata: pool.metadata, spec: { ipAddressPools: [name] } })

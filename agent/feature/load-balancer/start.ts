@@ -23,7 +23,7 @@ interface Needs extends ComponentSources {
   certifyApi(hosts: string[]): Promise<void>
 }
 
-/** Answers on the local network for addresses of the pools, and for that of the API. */
+/** Announces the pool addresses and the API's virtual IP on the local network. */
 export async function start(node: Needs): Promise<Started> {
   const log = node.log.child('addresses')
   const client = node.localApi.client('system:skein-addresses')

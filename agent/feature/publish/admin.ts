@@ -7,7 +7,7 @@ import { decodeStatus, publishAnnotation, statusAnnotation } from './annotations
 import { type Published, wantedOf } from './publication.ts'
 import type { PublishedList, PublishedState, PublishRequest } from './rpc.ts'
 
-/** Longer than an entrance may take not to answer. */
+/** Longer than the timeout for a tunnel server that does not respond. */
 const answerMs = 20_000
 
 function stateOf({ kind, object: { metadata = {} } }: Published): PublishedState {
@@ -25,7 +25,7 @@ export const listPublished = (all: Published[], seed: Buffer): PublishedList => 
   published: all.filter((one) => wantedOf(one).length > 0).map(stateOf),
 })
 
-/** Sets the annotation and waits for what comes of it; without `as` it removes it. */
+/** Sets the annotation and waits for the result. Without `as`, it removes the annotation. */
 export async function setPublished(client: Client, request: PublishRequest): Promise<PublishedState> {
   const { object, namespace = 'default', as } = request
   const [, ingress, name] = /^(?:(ing|ingress|ingresses)|svc|services?)\/(.+)$/i.exec(object) ?? []

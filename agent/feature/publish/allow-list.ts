@@ -3,13 +3,13 @@ import { isHostName, plainName } from '../../network/address/host-name.ts'
 /** What is published: a host name, for HTTP and TLS at ports 80 and 443; or a TCP port. */
 export type Route = string | number
 
-/** Where clients are told apart by the name that they ask for. */
+/** The ports at which clients are routed by host name. */
 export const namePorts = [80, 443]
 
-/** Of a cluster. */
+/** The limit for one cluster. */
 export const maxRoutes = 1024
 
-/** What an entrance lets one cluster publish. */
+/** What a tunnel server allows one cluster to publish. */
 export interface AllowList {
   /** `shop.example.com`, or `*.example.com` for all names below it. */
   names: string[]
@@ -21,7 +21,7 @@ export const isPort = (value: unknown): value is number =>
 
 export const routeText = (route: Route): string => (typeof route === 'number' ? `port ${route}` : route)
 
-/** The words of a list as people write one. */
+/** Splits a list at commas and white space. */
 export const wordsOf = (text = ''): string[] => text.split(/[\s,]+/).filter(Boolean)
 
 /** Names, ports and ranges of ports. Throws RangeError with one sentence. */

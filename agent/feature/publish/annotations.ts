@@ -1,12 +1,12 @@
 import type { KubernetesObject } from '../../../api/object/object.ts'
 
-/** Of an Ingress or a Service: `true`, or which names and ports. */
+/** On an Ingress or Service: `true`, or the names and ports to publish. */
 export const publishAnnotation = 'skein.local/publish'
-/** The nodes at which connections end; default: those that run its pods. */
+/** The nodes at which the tunnels end. By default, those that run the object's pods. */
 export const nodesAnnotation = 'skein.local/publish-nodes'
-/** Written by Skein: where it is reached, or why not. An Ingress has no place for that in its status. */
+/** Written by Skein: where the object is reachable, or why not. An Ingress's status has no field for that. */
 export const statusAnnotation = 'skein.local/publish-status'
-/** Of a Node that is an entrance: `host:port` inside the cluster, where the others offer what they publish. */
+/** On a Node that runs a tunnel server: its `host:port` inside the cluster, to which other nodes connect. */
 export const entranceAnnotation = 'skein.local/entrance'
 
 /** What `statusAnnotation` holds. */
@@ -29,7 +29,7 @@ export function decodeStatus(stored: string): PublishStatus {
 
 export const notReached = (detail: string): PublishStatus => ({ isReached: false, detail })
 
-/** It is to be published, or still says that it is. */
+/** Whether the object has any annotation of this feature. */
 export const isOfPublishing = (object: KubernetesObject | undefined): boolean =>
   [publishAnnotation, statusAnnotation, entranceAnnotation].some(
     (name) => object?.metadata?.annotations?.[name] !== undefined,

@@ -7,24 +7,24 @@ import type { ClientStream } from './tunnel-connection.ts'
 /** Further ones are closed. */
 const maxClients = 16_384
 const maxClientsAnAddress = 512
-/** A client has named whom it wants within so much and so long. */
+/** A client must send its host name within these limits of bytes, reads and time. */
 const maxFirstBytes = 32 * 1024
 const maxFirstReads = 256
 const namingMs = 10_000
-/** One that was told all, and neither ends nor speaks, would keep its place for ever. */
+/** After the whole response is sent, a client that stays idle is closed, or it would keep its slot forever. */
 const halfOpenMs = 60_000
 
 export interface Listener {
   port: number
   isByName: boolean
-  /** Where it listens: on a member the kernel leads the proxy's ports to others. */
+  /** Where it listens. On a member, the kernel redirects the proxy's ports to this other port. */
   at: { host: string; port: number }
 }
 
-/** `first`: what was read of the client, which is paused now. */
+/** `first` holds the bytes already read from the client, whose socket is now paused. */
 export type AcceptedClient = (client: Socket, visit: ClientStream, first: Buffer) => void
 
-/** The ports of an entrance at which clients arrive. */
+/** The public ports of a tunnel server. */
 export class Listeners {
   readonly #arrived: AcceptedClient
   readonly #open = new Map<number, Listener & { server: Server }>()
@@ -35,7 +35,7 @@ export class Listeners {
     this.#arrived = arrived
   }
 
-  /** Those that listen at another port than clients ask for, with that port. */
+  /** The ports that must be redirected, each with the port on which its listener really is. */
   get led(): [port: number, to: number][] {
     return [...this.#open.values()]
       .filter(({ at }) => at.port === 0)
@@ -47,7 +47,10 @@ export class Listeners {
     return [...this.#open.values()].flatMap(({ port, isByName }) => (isByName ? [] : port))
   }
 
-  /** Has these open and no others; clients that are in stay. Gives why, of each that is not. One call at a time. */
+  /**
+   * Opens these listeners and closes all others. Connected clients stay. Returns why any failed. Calls must not
+   * overlap.
+   */
   async set(doors: readonly Listener[]): Promise<Map<Listener, string>> {
     for (const [port, { isByName, server }] of this.#open) {
       if (doors.some((door) => door.port === port && door.isByName === isByName)) continue
@@ -82,7 +85,7 @@ export class Listeners {
   }
 
   #accept(client: Socket, { port, isByName }: Listener): void {
-    // 'close' follows.
+    // The 'close' event follows every error, and does the cleanup.
     client.on('error', () => {})
     const { remoteAddress: address, remotePort: clientPort = 0 } = client
     if (!address || this.#clients.size >= maxClients || (this.#counts.get(address) ?? 0) >= maxClientsAnAddress) {

@@ -4,7 +4,10 @@ import type { ClientStream } from './tunnel-connection.ts'
 
 const signature = Buffer.from('\r\n\r\n\0\r\nQUIT\n', 'latin1')
 
-/** Tells the node's proxy who the client is (PROXY protocol, version 2), and with a name, that it may ask for no other host. */
+/**
+ * The PROXY protocol v2 header for the node's proxy. It has the client's address, and any name restricts it to that
+ * host.
+ */
 export function proxyHeader({ client, clientPort, port, name }: ClientStream): Buffer {
   const [proxied, tcp4, tcp6, authority] = [0x21, 0x11, 0x21, 0x02]
   const source = addressOf(client)

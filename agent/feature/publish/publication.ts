@@ -25,18 +25,18 @@ export type Published = { kind: 'Service'; object: Service } | { kind: 'Ingress'
 
 interface Wanted {
   route: Route
-  /** Of a port: the service's, to which it leads. */
+  /** For a published port: the Service port that it forwards to. */
   to?: ServicePort
 }
 
 export type Publication = Published & {
   routes: Wanted[]
-  /** Those that offer it, sorted. */
+  /** The nodes that offer it, sorted. */
   nodes: string[]
   faults: string[]
 }
 
-/** Of one object. */
+/** The most names and ports of one object. */
 const maxWords = 100
 
 const hostsOf = ({ spec }: Ingress): string[] => [...new Set(spec?.rules?.flatMap(({ host }) => host || []))]
@@ -50,7 +50,7 @@ export function servicesOf({ kind, object }: Published): string[] {
   )
 }
 
-/** Who has a port of the entrances, beside the Services that publish it: an older Service or pod on a member that is one. */
+/** An older Service or pod that already uses this port on a member that runs a tunnel server. */
 function olderHolder(
   port: number,
   service: Service,
@@ -117,8 +117,8 @@ export function readPublications(
 }
 
 /**
- * The entrance's sockets at ports that the publishing Service also has as a LoadBalancer, external IP or NodePort.
- * `open` must be the ports that the entrance really has, or an annotation could claim another program's socket.
+ * The tunnel server's sockets at ports that the publishing Service also has as a LoadBalancer, external IP or NodePort.
+ * `open` must be the ports that the server really has, or an annotation could claim another program's socket.
  */
 export function sharedListeners(
   publications: readonly Publication[],
@@ -140,7 +140,7 @@ export function sharedListeners(
   return [...shared, ...closing]
 }
 
-/** Each, or what is wrong with it. */
+/** The routes that the object's annotation requests, with an error message in place of each invalid one. */
 export function wantedOf({ kind, object }: Published): (Wanted | string)[] {
   const text = (object.metadata?.annotations?.[publishAnnotation] ?? 'false').trim().toLowerCase()
   if (text === 'false') return []
@@ -164,7 +164,7 @@ export function wantedOf({ kind, object }: Published): (Wanted | string)[] {
   })
 }
 
-/** A pod that ends goes on serving its clients. */
+/** The nodes that serve the object. A terminating pod counts while it is still serving. */
 function nodesOf(one: Published, access: Pick<NetworkAccess, 'slices'>): string[] {
   const named = wordsOf(one.object.metadata?.annotations?.[nodesAnnotation])
   const endpoints = servicesOf(one)
@@ -174,7 +174,7 @@ function nodesOf(one: Published, access: Pick<NetworkAccess, 'slices'>): string[
   return [...new Set(named.length > 0 ? named : serving.flatMap(({ nodeName }) => nodeName ?? []))].sort()
 }
 
-/** By what people call each entrance. Undefined while one that matters has not answered. */
+/** `answers` is keyed by each tunnel server's display name. Undefined while a relevant server has not responded. */
 export function statusOf(
   routes: readonly Route[],
   answers: ReadonlyMap<string, OfferResponse | undefined>,

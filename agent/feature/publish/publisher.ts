@@ -49,11 +49,11 @@ export interface PublisherOptions {
   nodeAddress: string
   serviceCidr: string
   runDirectory: string
-  /** Of the cluster's key for publishing. */
+  /** The seed of the cluster's key pair for publishing. */
   seed: Uint8Array
-  /** Where this node is an entrance. */
+  /** Set if this node runs a tunnel server. */
   allowance?: AllowList
-  /** `host:port` of the cluster's rendezvous that are no members. */
+  /** `host:port` of the cluster's rendezvous servers that are not members. */
   rendezvous(): string[]
   /** Every Ingress, and the Services that are annotated. */
   objects(): Published[]
@@ -62,16 +62,19 @@ export interface PublisherOptions {
   log: Logger
 }
 
-/** Nodes and rendezvous are looked at so often; changes of objects are gathered for so long. */
+/** The polling interval for nodes and rendezvous servers, and the delay that batches object changes. */
 const [lookMs, gatherMs] = [2000, 50]
 const publishedCondition = 'skein.local/Published'
 
-/** The change that came between is looked at next. */
+/** The concurrent change triggers another round. */
 const isOvertaken = (error: unknown) => isReason(error, 'NotFound') || isReason(error, 'Conflict')
 const nameOf = ({ metadata }: Node): string => metadata!.name!
 const isReady = ({ status }: Node) => status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True')
 
-/** Offers at each entrance what this node publishes, is one where it is allowed to, and tells objects how they stand. */
+/**
+ * Offers this node's published routes to every tunnel server, runs one itself if allowed, and writes the objects'
+ * status.
+ */
 export class Publisher {
   readonly #options: PublisherOptions
   readonly #thread: OrderedThread<TunnelsCommand, TunnelsReport>
@@ -91,7 +94,7 @@ export class Publisher {
       log,
     )
     this.#hostPods = createInformer(options.client, pods, { log, fieldSelector: 'spec.hostNetwork=true' })
-    // Two keys: writes wait for a majority, and lines do not wait for writes.
+    // Two keys, because writes wait for quorum and the tunnels must not wait for writes.
     const work = (key: string) => (key === 'look' ? this.#look() : this.#write())
     this.#queue = createWorkQueue({ work, log, concurrency: 2, maxDelayMs: 10_000 })
     access.followServices((key) => this.#services.has(key) && this.changed())
@@ -101,12 +104,12 @@ export class Publisher {
     this.#queue.addAfter('look', gatherMs)
   }
 
-  /** The proxy has its ports back. */
+  /** Returns the redirected ports to the proxy. */
   async stop(): Promise<void> {
     this.#isStopped = true
     void this.#queue.stop()
     this.#hostPods.stop()
-    // Rules that cannot be applied are tried for ever.
+    // The wait is limited, because rules that cannot be applied are retried forever.
     await Promise.race([this.#options.access.leadHere('publish', []), Bun.sleep(lookMs)])
     await this.#thread.stop()
   }
@@ -119,7 +122,7 @@ export class Publisher {
     return namePorts.filter((port) => proxyStateOf(this.#node ?? {}).ports.includes(port))
   }
 
-  /** By where they are dialled, what people call them. */
+  /** The display names of the tunnel servers, by their `host:port`. */
   get #entrances(): Map<string, string> {
     const entrances = new Map(
       this.#options
@@ -201,7 +204,7 @@ export class Publisher {
     const ready = access.nodes().filter(isReady).map(nameOf).sort()
     const results = await Promise.allSettled(
       this.#publications.map(async (publication) => {
-        // One node speaks for all.
+        // Only one node writes each object's status.
         const serving = publication.nodes.find((name) => ready.includes(name))
         if ((serving ?? ready[0]) === nodeName)
           await this.#tell(publication, this.#statusOf(publication, serving !== undefined))
@@ -236,7 +239,7 @@ export class Publisher {
     const { client, events, clock, nodeName } = this.#options
     const { name = '', namespace, annotations = {} } = object.metadata!
     if ((message || undefined) === annotations[statusAnnotation]) return
-    // It is the answer to this state of the object, and to no later one.
+    // The status applies to this version of the object, and must not be written to a later one.
     let { resourceVersion } = object.metadata!
     const { isReached } = status
     const reason = isReached ? 'Published' : 'NotPublished'

@@ -1,4 +1,4 @@
-/** Whom a client asks for, by its first bytes. Undefined: more must come; '': it names nobody. */
+/** The Host header in a client's first bytes. Undefined if more bytes are needed, and '' if there is none. */
 import { plainName } from '../../network/address/host-name.ts'
 
 export function hostOfRequest(bytes: Buffer): string | undefined {
@@ -24,7 +24,7 @@ export function nameOfHello(bytes: Buffer): string | undefined {
   try {
     return plainName(serverName(hello))
   } catch {
-    // Read past its end: it has no such extension.
+    // The read went past the end, so there is no such extension.
     return ''
   }
 }

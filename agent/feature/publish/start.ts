@@ -26,7 +26,7 @@ interface Needs extends ComponentSources {
   networkAccess: NetworkAccess
 }
 
-/** Has applications behind NAT reached through public hosts. Until something asks for that, it only looks at annotations. */
+/** Exposes applications behind NAT through public hosts. Until one is published, it only watches annotations. */
 export async function start(node: Needs): Promise<Started> {
   const { networkAccess: access, options, mesh } = node
   const { clock } = mesh.consensus
@@ -93,7 +93,7 @@ export async function start(node: Needs): Promise<Started> {
   }
 }
 
-/** Those that this node or any other was given. Public members are rendezvous too, but entrances by a flag of their own. */
+/** The rendezvous servers of any node, except public members, which announce a tunnel server by annotation instead. */
 function rendezvousOf({ options, mesh: { membership, remembered } }: Needs): string[] {
   const keys = membership?.members.map(({ key }) => key) ?? []
   const ofMembers = new Set(

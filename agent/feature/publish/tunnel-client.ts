@@ -11,7 +11,7 @@ import { type ClientStream, type Offer, type OfferResponse, TunnelConnection } f
 /** Where the clients of a route go on this node: those of a name to its proxy, those of a port to one of `endpoints`. */
 export interface Target {
   endpoints: { address: string; port: number }[]
-  /** Networks of the clients; absent: everybody. */
+  /** The allowed source ranges. Absent: all clients are allowed. */
   allowedFrom?: string[]
 }
 
@@ -23,7 +23,7 @@ export interface Offered {
 
 const offerMs = 5000
 const redialBackoff = { firstMs: 250, maxMs: 10_000 }
-/** Of what an entrance says, which ends up in events. */
+/** The length limit for a tunnel server's messages, which end up in events. */
 const maxSentence = 300
 
 const sentenceOf = (said: unknown): string =>
@@ -31,9 +31,9 @@ const sentenceOf = (said: unknown): string =>
     .slice(0, maxSentence)
     .replace(/[^ -~]/g, '?')
 
-/** Keeps a node's line to one entrance. The entrance is trusted with nothing: it gets to what is published, as anybody does. */
+/** Keeps a node's connection to one tunnel server. The server is untrusted: it can reach only what is published. */
 export class TunnelClient {
-  /** The entrance's last, or why there is none. */
+  /** The server's last response, or why there is none. */
   answer: OfferResponse = { routes: [] }
   readonly #to: { host: string; port: number }
   readonly #keyPair: NoiseKeyPair

@@ -1,6 +1,7 @@
 /**
- * The one TCP connection that a node makes to an entrance, sealed by Noise, whose handshake proves its cluster. Each message
- * begins with its kind: words (JSON) or a frame of the tunnels, one of which the entrance opens for each client.
+ * The single TCP connection from a node to a tunnel server, encrypted by Noise, whose handshake authenticates the
+ * cluster. Each message starts with its kind: JSON, or a frame of a tunnel. The server opens one tunnel for each
+ * client.
  */
 import type { Socket } from 'node:net'
 import NoiseSecretStream, { type NoiseKeyPair } from '@hyperswarm/secret-stream'
@@ -9,30 +10,35 @@ import { type SessionStream, TunnelSession } from '../../../mesh/tunnel/session.
 import { TunnelStream } from '../../../mesh/tunnel/tunnel-stream.ts'
 import type { Route } from './allow-list.ts'
 
-/** A node's, once the entrance has spoken: at each change, and every few seconds, so that what was refused is tried again. */
+/**
+ * Sent by a node after the server's greeting: at each change, and every few seconds so that refused routes are retried.
+ */
 export interface Offer {
   routes: Route[]
 }
 
-/** The entrance's: at first, and to each offer. */
+/** Sent by the server as a greeting, and in response to each offer. */
 export interface OfferResponse {
   /** Why the cluster may publish nothing. */
   refusal?: string
-  /** Each with why it is not served, or ''. */
+  /** Each route, with why it is not served, or ''. */
   routes: [Route, string][]
 }
 
-/** A client of the entrance. */
+/** A client connection at the tunnel server. */
 export interface ClientStream {
   client: string
   clientPort: number
-  /** The entrance's. */
+  /** The server's port to which the client connected. */
   port: number
   /** Absent where the port itself is published. */
   name?: string
 }
 
-/** What the other end sends is unchecked. A throw refuses a visit; of `said` it ends the line. */
+/**
+ * Data from the other end is not validated. If `visited` throws, the client is refused. If `said` throws, the
+ * connection ends.
+ */
 export interface TunnelConnectionEvents<Heard> {
   opened?(remoteKey: string): void
   said(words: Heard): void
@@ -43,9 +49,9 @@ export interface TunnelConnectionEvents<Heard> {
 const kinds = { words: 1, frame: 2 }
 const keepAliveMs = 2000
 const silenceMs = 15_000
-/** More than a handshake has. */
+/** The most bytes accepted before authentication. A handshake needs fewer. */
 const maxStrangerBytes = 1024
-/** Clients' bytes wait while the line is full; answers and refusals do not. */
+/** Client data is subject to backpressure, but responses and refusals are not, so their backlog has a limit. */
 const maxUnreadBytes = 4 * 1024 * 1024
 
 export class TunnelConnection<Said, Heard> {
@@ -94,7 +100,7 @@ export class TunnelConnection<Said, Heard> {
     this.#send(kinds.words, Buffer.from(JSON.stringify(words)))
   }
 
-  /** Rejects when the node refuses, has its fill, or does not answer in time. */
+  /** Opens a tunnel for a client. Rejects if the node refuses, is at its limit, or does not respond in time. */
   visit(visit: ClientStream, timeoutMs: number): Promise<Duplex> {
     return new Promise((resolve, reject) => {
       const stream = this.#session.open(JSON.stringify(visit), { data() {}, ended() {}, reset() {} })
@@ -150,6 +156,6 @@ function tunnelOf(stream: SessionStream, accepted?: () => void): TunnelStream {
     ended: () => tunnel.ended(),
     reset: (why) => tunnel.wasReset(why),
   }
-  // 'close' follows.
+  // The 'close' event follows every error, and does the cleanup.
   return tunnel.on('error', () => {})
 }

@@ -11,15 +11,18 @@ import { proxyHeader } from './proxy-header.ts'
 import { type ClientStream, type Offer, type OfferResponse, TunnelConnection } from './tunnel-connection.ts'
 
 export interface TunnelServerOptions {
-  /** Where nodes come to. */
+  /** Where nodes connect. */
   listen: { host: string; port: number }
-  /** Where clients come to. */
+  /** Where clients connect. */
   publicHost: string
-  /** By the clusters' keys. What several are allowed is the first one's alone. */
+  /** Allow lists by cluster key. A route that several lists allow belongs to the first. */
   allowed: [key: string, AllowList][]
-  /** Of a member: where its own proxy takes what comes to a port, if it serves that. It gets the names that are not published. */
+  /**
+   * On a member: its own proxy's socket for a port, if it serves that port. The proxy gets the names that are not
+   * published.
+   */
   proxyEntry?(port: number): string | undefined
-  /** Told when `led` may have changed. */
+  /** Called when `led` may have changed. */
   changed?(): void
   log: Logger
 }
@@ -30,20 +33,22 @@ interface Site {
   key: string
   offered: Route[]
   isAnswerDue: boolean
-  /** It has let a client wait, and said nothing since. */
+  /** It failed to take a client and has sent nothing since, so it is tried last. */
   isDoubted: boolean
 }
 
-/** Of those that have not proved their cluster yet the oldest gives way. */
+/** The limit of unauthenticated connections. Beyond it the oldest is closed. */
 const maxStrangers = 256
 const maxSitesACluster = 1024
-/** Until another node is tried, and for the last. */
+/** The timeout before the next node is tried, and the timeout for the last node. */
 const [hasteMs, patienceMs] = [1000, 15_000]
 
 const nobodyThere =
   'HTTP/1.1 503 Service Unavailable\r\nconnection: close\r\ncontent-type: text/plain\r\n\r\nNo site answers for this name.\n'
 
-/** A public host's part: hands each client, byte by byte, to a node that has offered what it asks for. It ends no TLS. */
+/**
+ * Runs on a public host, and forwards each client's bytes to a node that offers its route. It does not terminate TLS.
+ */
 export class TunnelServer {
   readonly #options: TunnelServerOptions
   readonly #keyPair = NoiseSecretStream.keyPair()
@@ -74,7 +79,7 @@ export class TunnelServer {
     return (this.#server.address() as AddressInfo).port
   }
 
-  /** Of a member: ports of its proxy, and where the kernel has to lead them. */
+  /** On a member: the proxy's ports, and where the kernel must redirect them. */
   get led(): Listeners['led'] {
     return this.#doors.led
   }
@@ -98,7 +103,7 @@ export class TunnelServer {
       opened: (key) => {
         const refusal = this.#refusalOf(key)
         line.say({ routes: [], refusal })
-        // Whoever has read that has nothing more to say.
+        // A refused node has nothing more to send.
         if (refusal) return void socket.on('data', () => line.close())
         this.#strangers.delete(line)
         site = { line, key, offered: [], isAnswerDue: false, isDoubted: false }

@@ -1,4 +1,6 @@
-/** A node's lines, and its entrance if it is one, in a thread of their own: the Internet's traffic stays off the main loop. */
+/**
+ * Runs a node's tunnel clients and any tunnel server in their own thread, to keep Internet traffic off the main loop.
+ */
 import NoiseSecretStream from '@hyperswarm/secret-stream'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { splitPort } from '../../network/address/host-name.ts'
@@ -10,21 +12,21 @@ import { TunnelServer } from './tunnel-server.ts'
 declare const self: Worker
 
 export interface TunnelsCommand extends Offered {
-  /** Of the cluster's key for publishing. */
+  /** The seed of the cluster's key pair for publishing. */
   seed: Uint8Array
   /** `host:port` each. */
   entrances: string[]
-  /** Where this node is an entrance itself: its address in the mesh. */
+  /** Set if this node runs a tunnel server. `host` is its address in the mesh. */
   own?: { host: string; allowance: AllowList }
 }
 
 export interface TunnelsReport {
-  /** By entrance. */
+  /** By the tunnel server's `host:port`. */
   answers: Map<string, OfferResponse>
   own?: Pick<TunnelServer, 'port' | 'led' | 'publishedPorts'>
 }
 
-/** The same at each start where it is free, so that nodes find it again while nobody can write it down. */
+/** A fixed port if it is free, so that nodes find the server after a restart even without quorum to record it. */
 const preferredPort = 28473
 
 const lines = new Map<string, TunnelClient>()

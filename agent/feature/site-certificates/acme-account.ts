@@ -12,18 +12,18 @@ interface Directory {
 export interface Registration {
   email?: string
   agreesToTerms: boolean
-  /** What commercial authorities give their customers; the key is base64url. */
+  /** The external account binding that commercial CAs issue. The key is base64url. */
   binding?: { id: string; key: string }
 }
 
 export interface AcmeResponse {
   text: string
   location: string
-  /** What the server asks for before the next request; 0 for nothing. */
+  /** The delay that the server requests before the next request, or 0. */
   retryAfterMs: number
 }
 
-/** The server has said no. */
+/** An error response of the ACME server. */
 export class AcmeError extends Error {
   override readonly name = 'AcmeRefusal'
   constructor(
@@ -58,7 +58,7 @@ export class Account {
     this.#jwk = createPublicKey(this.#key).export({ format: 'jwk' }) as JWK
   }
 
-  /** Finds the account of the issuer's key; with a registration, makes it. */
+  /** Finds the account of the issuer's key, or creates it if a registration is given. */
   static async open(issuer: Issuer, signal: AbortSignal, registration?: Registration): Promise<Account> {
     const account = new Account(issuer, signal)
     const directory = parsed<Directory>((await account.#fetch(issuer.server, {})).text)
@@ -74,7 +74,7 @@ export class Account {
     return this.#directory.newOrder
   }
 
-  /** What proves that who serves the token has this account. */
+  /** The key authorization, which proves that whoever serves the token holds this account. */
   async keyAuthorization(token: string): Promise<string> {
     return `${token}.${await calculateJwkThumbprint(this.#jwk)}`
   }
@@ -136,7 +136,7 @@ export class Account {
   }
 }
 
-/** Nothing of what is no JSON, such as the page of a proxy. */
+/** Returns an empty object for text that is not JSON, such as a proxy's error page. */
 export function parsed<T>(text: string): Partial<T> {
   try {
     return JSON.parse(text) ?? {}

@@ -6,12 +6,12 @@ import { challengesName as name } from '../ingress/index.ts'
 import type { Publish } from './acme-order.ts'
 import type { CertificateOptions } from './options.ts'
 
-/** For a node that runs no proxy, or has another program on port 80, and so never answers. */
+/** A node without a proxy, or with another program on port 80, never responds, so the wait is limited. */
 const patienceMs = 30_000
 
 /**
- * The proxy of every node answers from one ConfigMap, so it does not matter which the authority asks. Each write has all answers of this
- * leader, so that those of one that was lost go.
+ * Every node's proxy serves challenges from one ConfigMap, so the CA may reach any node. Each write contains all of
+ * this leader's challenges, which also removes those of a lost leader.
  */
 export function publisher({ client, linkedAddresses }: CertificateOptions, signal: AbortSignal): Publish {
   const shown = new Set<Record<string, string>>()
@@ -35,12 +35,12 @@ export function publisher({ client, linkedAddresses }: CertificateOptions, signa
     shown.add(answers)
     try {
       await write()
-      // An authority asks only once, and a proxy may only just be starting.
+      // The CA checks only once, and a proxy may still be starting.
       await Promise.all(linkedAddresses().map((address) => untilAnswered(address, Object.entries(answers)[0]!, signal)))
       await work()
     } finally {
       shown.delete(answers)
-      // What is left does no harm, and goes with the next write.
+      // A leftover challenge is harmless, and the next write removes it.
       await write().catch(() => {})
     }
   }
@@ -51,7 +51,7 @@ async function untilAnswered(host: string, [token, answer]: [string, string], si
   for (const endMs = performance.now() + patienceMs; performance.now() < endMs; ) {
     await sleep(500, undefined, { signal })
     const { promise, resolve } = Promise.withResolvers<unknown>()
-    // Not by fetch, which obeys HTTP_PROXY. An answer is short, and comes in one piece.
+    // Avoids fetch, which obeys HTTP_PROXY. The response is short and arrives in one chunk.
     const request = get({ host, path, agent: false }, (response) =>
       response.once('data', resolve).on('end', resolve).on('error', resolve),
     )

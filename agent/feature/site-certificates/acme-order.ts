@@ -5,7 +5,7 @@ import type { Issued } from './secret.ts'
 import type { Issuer } from './settings.ts'
 import type { SiteKey } from './site-key.ts'
 
-/** Where answers to HTTP-01 are put up, by token, for as long as `work` takes. */
+/** Serves these HTTP-01 responses, by token, while `work` runs. */
 export type Publish = (answers: Record<string, string>, work: () => Promise<void>) => Promise<void>
 
 interface Order {
@@ -24,7 +24,7 @@ interface Authorization {
 
 const patienceMs = 3 * 60_000
 
-/** One order, from its begin to the certificate (RFC 8555, sections 7.4, 7.5 and 8.3). Throws with the server's reason. */
+/** Runs one ACME order (RFC 8555, sections 7.4, 7.5 and 8.3). Throws with the server's reason. */
 export async function orderCertificate(
   issuer: Issuer,
   key: SiteKey,
@@ -62,7 +62,7 @@ async function prove(
   const toBegin: string[] = []
   for (const url of authorizations) {
     const { status, challenges = [], identifier } = parsed<Authorization>((await account.post(url)).text)
-    // Servers remember for some days what an account has proved.
+    // Servers reuse an account's valid authorizations for some days.
     if (status === 'valid') continue
     const challenge = challenges.find(({ type, token }) => type === 'http-01' && /^[\w-]{1,200}$/.test(token))
     if (challenge === undefined) throw new Error(`the server offers no HTTP-01 for ${identifier?.value}`)
@@ -83,7 +83,7 @@ async function prove(
   })
 }
 
-/** Reads an order or an authorization until the server has made up its mind. */
+/** Polls an order or an authorization until it has a final status. */
 async function settled<T extends { status: string }>(
   account: Account,
   url: string,

@@ -1,24 +1,24 @@
 import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 
 const hourMs = 3600_000
-/** Let's Encrypt bears five failed proofs of a name in an hour: these are at minutes 0, 2, 6, 14 and 30. */
+/** Let's Encrypt allows five failed validations of a name in an hour. These are at minutes 0, 2, 6, 14 and 30. */
 const firstPauseMs = 2 * 60_000
 const longestPauseMs = 4 * hourMs
-/** All namespaces share an account, and what the authority allows it. */
+/** The limit for each namespace, because all namespaces share one account and its rate limits. */
 const ordersPerHour = 20
 
-/** When an authority may be asked again. Times are monotonic. Pure. */
+/** Decides when a CA may be asked again. Times are monotonic. Pure. */
 export class RateLimit {
   readonly #failures = new Map<string, { asked: string; pauseMs: number; untilMs: number }>()
   #orders: { namespace: string; atMs: number }[] = []
 
-  /** @param asked names and issuer: who has changed them may have mended it, and does not wait */
+  /** @param asked the names and the issuer. A change to them may be the fix, so it ends the wait. */
   afterFailureMs(key: string, asked: string, nowMs: number): number {
     const failure = this.#failures.get(key)
     return failure?.asked === asked ? Math.max(0, failure.untilMs - nowMs) : 0
   }
 
-  /** Counts an order and gives 0, or gives how long the namespace has to wait. */
+  /** Counts an order and returns 0, or returns how long the namespace must wait. */
   admit(namespace: string, nowMs: number): number {
     this.#orders = this.#orders.filter(({ atMs }) => atMs > nowMs - hourMs)
     const own = this.#orders.filter((order) => order.namespace === namespace)

@@ -12,10 +12,10 @@ import { authoritySettings, domainsIn, issuerOf, issuerSecretOf, issuerSecrets }
 import { SiteCa } from './site-ca.ts'
 import { SiteKey } from './site-key.ts'
 
-/** Whatever this node has: these answer without a majority too. */
+/** Reads from this node's cache, which works without quorum. */
 const asKnownHere = { resourceVersion: '0' }
 
-/** What `skein certificate` asks of a node. Each throws with one sentence. */
+/** Serves `skein certificate`. Each method throws an error with a message for the user. */
 export class Administration {
   readonly #options: CertificateOptions
 
@@ -62,7 +62,7 @@ export class Administration {
     return { domains }
   }
 
-  /** Makes the account at once, so that what is wrong is said to who can mend it. */
+  /** Registers the account at once, so that the administrator sees any error. */
   async addIssuer(asked: NewIssuer, signal: AbortSignal): Promise<void> {
     const { name } = asked
     if (!isDnsName(name) || name === ownIssuer)

@@ -1,20 +1,20 @@
 /** cert-manager's annotations of Ingresses and Gateways. Pure. */
 import { parseDuration } from '../../../api/schema/form.ts'
 
-/** Issuers that need no setting up: the cluster's own authority, and the one for who names none that is there. */
+/** Special issuer names: the cluster's own CA, and the issuer that is used if the named one does not exist. */
 export const ownIssuer = 'skein'
 export const defaultIssuer = 'default'
 
 const keyKinds = ['ECDSA 256', 'ECDSA 384', 'RSA 2048', 'RSA 3072', 'RSA 4096'] as const
 export type KeyKind = (typeof keyKinds)[number]
 
-/** What is asked of a certificate beside the hosts. */
+/** The requested properties of a certificate, other than its hosts. */
 export interface Terms {
   issuer: string
   key: KeyKind
   /** Its names beside the hosts, the common name first. */
   moreNames: string[]
-  /** With the cluster's own authority; an ACME server decides itself. */
+  /** Applies to the cluster's own CA. An ACME server chooses the lifetime itself. */
   lifetimeMs: number
   renewBeforeMs?: number
   renewBeforePercent?: number
@@ -71,7 +71,7 @@ export function termsOf(annotations: Annotations): Terms {
       .split(',')
       .map((name) => name.trim())
       .filter(Boolean),
-    // Nothing revokes one, so none lives longer than a year.
+    // Certificates cannot be revoked, so none lives longer than a year.
     lifetimeMs: number('duration', inMs, hourMs, 8784 * hourMs, 'from 1h to 8784h') ?? 2160 * hourMs,
     renewBeforeMs: number('renew-before', inMs, 5 * 60_000, Number.POSITIVE_INFINITY, '5m or more, such as 360h'),
     renewBeforePercent: number('renew-before-percentage', Number, 1, 99, 'a number from 1 to 99'),

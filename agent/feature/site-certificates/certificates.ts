@@ -5,7 +5,7 @@ import type { CertificateController } from './controller.ts'
 import type { CertificateOptions } from './options.ts'
 
 export interface Certificates {
-  /** Once there is anything for it to look at. */
+  /** Set once any object may need a certificate. */
   readonly controller: CertificateController | undefined
   stop(): Promise<void>
 }

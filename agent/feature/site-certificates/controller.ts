@@ -22,15 +22,15 @@ import { SiteKey } from './site-key.ts'
 import { followSources, type Sources } from './sources.ts'
 import { certificateNotRenewed, moreCertificatesNotRenewed } from './warnings.ts'
 
-/** Events last an hour, and clocks are set: what is wrong is said again, and what rests is looked at. */
+/** Events expire after an hour and clocks can jump, so problems are reported again and certificates rechecked. */
 const lookAgainMs = 50 * 60_000
-/** Changes that come together are worked out once. */
+/** The delay that batches changes. */
 const gatherMs = 100
 const maxWarnings = 5
 
 /** At the leader: fills and renews the Secrets that Ingresses and Gateways ask for. */
 export class CertificateController {
-  /** When each certificate that is kept up ends, by `namespace/name` of its Secret. */
+  /** The expiry of each managed certificate, by `namespace/name` of its Secret. */
   readonly endsMs = new Map<string, number>()
   readonly #options: CertificateOptions
   readonly #stopped = new AbortController()
@@ -41,7 +41,7 @@ export class CertificateController {
   readonly #publish: Publish
   readonly #pace = new RateLimit()
   readonly #problems = new Map<string, string>()
-  /** With all that its step follows from, but time. */
+  /** `inputs` holds everything that the next step depends on, except time. */
   #wishes = new Map<string, DesiredCertificate & { inputs: string }>()
   #warnedMs = new Map<string, number>()
 
@@ -61,7 +61,7 @@ export class CertificateController {
     this.#sources = followSources(options, () => this.#planning.addAfter('', gatherMs))
   }
 
-  /** Sites that have a certificate and will lose it. One that never got any is its author's matter, who has an event. */
+  /** Warns about existing certificates that cannot be renewed. One that was never issued only gets an event. */
   get warnings(): Warning[] {
     const failing = [...this.#problems.keys()]
       .filter((key) => this.endsMs.has(key))
@@ -123,7 +123,7 @@ export class CertificateController {
     }
   }
 
-  /** Gives the time until the next look. A Secret that is written brings one by itself. */
+  /** Returns the delay until the next check. Writing the Secret triggers a check anyway. */
   async #step(key: string, wish: DesiredCertificate): Promise<number> {
     const { clock, authority, clusterDomain, nodeNames } = this.#options
     const secret = await this.#read(wish)
@@ -169,7 +169,8 @@ export class CertificateController {
       this.#fail(key, wish, this.#problems.get(key) ?? 'the last order has failed')
       return waitMs
     }
-    // A certificate that a quota or a policy keeps out of its Secret would count with the authority all the same.
+    // A dry run first: a certificate that a quota or policy keeps out of its Secret would still count against rate
+    // limits.
     await this.#write(wish, issuer.server, { chain: '', key: '' }, true)
     const turnMs = this.#pace.admit(wish.namespace, clock.monotonicMs())
     if (turnMs > 0) {
@@ -184,7 +185,7 @@ export class CertificateController {
         this.#stopped.signal,
       )
       const held = storedCertificateIn(await this.#write(wish, issuer.server, issued))
-      // Else it would be ordered again at once, and again.
+      // Otherwise it would be ordered again in an endless loop.
       if (held === undefined || !isAsDesired(held, wish, clock.nowMs()))
         throw new Error("the new one is due already, or has other names: look at the cluster's time")
       this.#pace.forget(key)
@@ -201,7 +202,7 @@ export class CertificateController {
     }
   }
 
-  /** Not from the informer, which may lack the last write: that would cost an order. */
+  /** Bypasses the informer, which may lack the last write. That would cause an unnecessary order. */
   async #read({ namespace, secretName }: DesiredCertificate): Promise<Secret | undefined> {
     try {
       return await this.#options.client.resource(secrets, namespace).get(secretName)

@@ -11,7 +11,7 @@ export interface DesiredCertificate {
   namespace: string
   secretName: string
   names: string[]
-  /** Of the oldest object that asks. */
+  /** The terms of the oldest object that requests it. */
   terms: Terms
   objects: KubernetesObject[]
 }
@@ -25,9 +25,9 @@ export interface Site {
 export interface ClusterContext {
   /** Skein's proxy serves it. */
   isOurs: boolean
-  /** Its annotations are cert-manager's own then. */
+  /** cert-manager is installed, so the annotations are left to it. */
   hasCertManager: boolean
-  /** An administrator has given one for all that name no Secret. */
+  /** An administrator has provided a default certificate for entries that name no Secret. */
   hasDefaultCertificate: boolean
 }
 
@@ -43,7 +43,7 @@ function isAnnotated({ metadata }: KubernetesObject, { hasCertManager }: Cluster
   return !hasCertManager && issuerNamedBy(metadata?.annotations ?? {}) !== undefined
 }
 
-/** A Secret that is named without an annotation is one that somebody is going to bring. */
+/** A Secret that is named without an issuer annotation is left for the user to provide. */
 export function ingressSite(ingress: Ingress, surroundings: ClusterContext): Site {
   const { rules = [], tls = [] } = ingress.spec ?? {}
   const routed = rules.flatMap(({ host }) => host || [])

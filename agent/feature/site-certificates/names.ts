@@ -1,11 +1,11 @@
-/** Which names get a certificate from whom. Pure. */
+/** Decides which issuer may sign which names. Pure. */
 
-/** Endings that no public authority signs for: reserved (RFC 2606, 6762, 8375), or in common use on local networks. */
+/** Suffixes that no public CA signs: reserved ones (RFC 2606, 6762, 8375), and those common on local networks. */
 export const privateDomains = ['internal', 'home.arpa', 'local', 'lan', 'home', 'corp', 'test', 'example']
 
-/** What the cluster's own authority may sign. */
+/** What the cluster's own CA may sign. */
 export interface NamePolicy {
-  /** Beside the private ones. */
+  /** Domains in addition to `privateDomains`. */
   domains: readonly string[]
   clusterDomain: string
   nodeNames: readonly string[]
@@ -41,7 +41,10 @@ export function acmeObstacle(name: string, domains: readonly string[]): string |
   return isPrivate ? `${name} is no public name` : undefined
 }
 
-/** Why the cluster's own authority does not sign this name. Browsers trust it, and whoever may write an Ingress asks it. */
+/**
+ * Why the cluster's own CA does not sign this name. Browsers trust that CA, and anyone who can write an Ingress can use
+ * it.
+ */
 export function ownObstacle(name: string, { domains, clusterDomain, nodeNames }: NamePolicy): string | undefined {
   const base = withoutWildcard(name)
   const ofCluster = ['kubernetes', 'kubernetes.default', 'localhost', ...nodeNames]

@@ -5,11 +5,11 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 
 export interface CertificateOptions {
   client: Client
-  /** The cluster's own; that of sites follows from it. */
+  /** The cluster CA, from which the CA for sites is derived. */
   authority: KeyedCertificate
   clusterDomain: string
   nodeNames(): string[]
-  /** In the mesh, of this node and those that it has a link with. */
+  /** The mesh addresses of this node and of the nodes linked to it. */
   linkedAddresses(): string[]
   clock: Clock
   log: Logger

@@ -1,4 +1,4 @@
-/** What is to be done for one wish. Pure. */
+/** The next step for one desired certificate. Pure. */
 import { defaultIssuer, ownIssuer } from './annotations.ts'
 import type { DesiredCertificate } from './desired-certificates.ts'
 import { acmeObstacle, type NamePolicy, ownObstacle } from './names.ts'
@@ -7,7 +7,7 @@ import type { Issuer } from './settings.ts'
 
 export type Step =
   | { kind: 'rest'; untilMs: number }
-  /** By the cluster's own authority; `why` not by the issuer that was asked for. */
+  /** Sign with the cluster's own CA. `why` says why the requested issuer is not used. */
   | { kind: 'sign'; why?: string }
   | { kind: 'order'; issuer: Issuer }
   | { kind: 'refuse'; why: string }
@@ -18,7 +18,7 @@ export interface PlanInput {
   nowMs: number
 }
 
-/** At two thirds of its life unless asked otherwise, and never in the first third: authorities count orders. */
+/** After two thirds of the lifetime by default, and never in the first third, because CAs limit orders. */
 function renewalMs({ beginMs, endMs }: StoredCertificate, { terms }: DesiredCertificate): number {
   const lifeMs = endMs - beginMs
   const beforeMs = terms.renewBeforeMs ?? (lifeMs * (terms.renewBeforePercent ?? 100 / 3)) / 100
@@ -40,7 +40,7 @@ export function nextStep(
   const isFrom = (signer: string) =>
     held?.signer === signer &&
     isAsDesired(held, wish, nowMs) &&
-    // Made while cluster time was ahead.
+    // A certificate that was issued while cluster time was ahead is not valid yet.
     (signer !== ownIssuer || held.beginMs <= nowMs)
   const rest = (): Step => ({ kind: 'rest', untilMs: renewalMs(held!, wish) })
   const first = (obstacleTo: (name: string) => string | undefined) => names.map(obstacleTo).find(Boolean)
@@ -54,7 +54,7 @@ export function nextStep(
   const issuer = issuers.find(({ name }) => name === terms.issuer) ?? issuers.find(({ name }) => name === defaultIssuer)
   const notAcme =
     issuer === undefined ? 'no ACME issuer is set up for it' : first((name) => acmeObstacle(name, issuer.domains))
-  // What every browser trusts is never given up for what few do, while it is good for anything.
+  // A publicly trusted certificate is never replaced by a private one while it is still valid for any of the names.
   const isWorthKeeping =
     held !== undefined &&
     held.signer !== ownIssuer &&

@@ -8,7 +8,10 @@ export const issuedLabel = 'skein.local/certificate'
 const signerAnnotation = 'skein.local/certificate-signer'
 /** The terms that it was made by. */
 const termsAnnotation = 'skein.local/certificate-terms'
-/** Of `tls.crt`: who applies a certificate of their own over ours leaves the label, and has the Secret from then on. */
+/**
+ * The digest of `tls.crt`. A user who applies their own certificate leaves the label in place, but owns the Secret
+ * then.
+ */
 const digestAnnotation = 'skein.local/certificate-sha256'
 
 /** All PEM. */
@@ -29,7 +32,7 @@ export interface StoredCertificate {
 
 const digestOf = (base64 = '') => createHash('sha256').update(base64, 'base64').digest('hex')
 
-/** What of a wish's terms needs a new certificate when it changes. */
+/** The terms whose change requires a new certificate. */
 export function termsText({ terms }: DesiredCertificate): string {
   return `${terms.key}, ${terms.lifetimeMs / 3600_000}h`
 }

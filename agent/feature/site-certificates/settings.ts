@@ -8,7 +8,9 @@ import { configMapSettings, secretSettings, warningAbout } from '../../framework
 import { ignoredAmong, issuerNamedBy, termsOf } from './annotations.ts'
 import { isDnsName } from './names.ts'
 
-/** A ConfigMap: its key `domains` has those that the cluster's own authority signs beside the private ones. */
+/**
+ * A ConfigMap whose key `domains` lists the domains that the cluster's own CA signs in addition to the private ones.
+ */
 export const authoritySettings = 'skein-site-authority'
 export const issuerSecrets = { type: 'skein.local/acme-issuer', prefix: 'skein-issuer-' }
 
@@ -19,9 +21,9 @@ export interface Issuer {
   server: string
   /** P-256, PEM. Secret. */
   accountKey: string
-  /** Of the server's own certificate, where that is no public one. */
+  /** The CA certificate for the server's TLS certificate, if that is not publicly trusted. */
   caPem?: string
-  /** What it is asked for; none: every public name. */
+  /** The domains that it is used for. If empty, every public name. */
   domains: string[]
 }
 

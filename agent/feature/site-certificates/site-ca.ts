@@ -17,8 +17,8 @@ import type { SiteKey } from './site-key.ts'
 const backdateMs = 10 * 60_000
 
 /**
- * The authority for sites. Its key follows from that of the cluster's, so it is stored nowhere and comes back with a restore; but it is a
- * root of its own, which no kubeconfig, pod or node trusts.
+ * The CA for sites. Its key is derived from the cluster CA's, so it is not stored and survives a restore. It is a
+ * separate root, which no kubeconfig, pod or node trusts.
  */
 export class SiteCa {
   readonly #root: x509.X509Certificate
@@ -29,7 +29,7 @@ export class SiteCa {
     this.#key = key
   }
 
-  /** Its certificate names the domains that it is good for: who trusts it does not hand the cluster their bank. */
+  /** Its certificate has name constraints, so that trusting it does not let the cluster impersonate other sites. */
   static async of(cluster: KeyedCertificate, policy: Omit<NamePolicy, 'nodeNames'>, nowMs: number): Promise<SiteCa> {
     const derived = await deriveCa(await validCa(cluster, nowMs), 'skein-sites')
     const { publicKey, notBefore, notAfter } = new x509.X509Certificate(derived.certificatePem)
@@ -61,7 +61,7 @@ export class SiteCa {
     return `${this.#root.toString('pem')}\n`
   }
 
-  /** For a server, never a client. It signs what it is given: `ownObstacle` is the policy. */
+  /** Issues a server certificate. It does not check the names: callers must use `ownObstacle`. */
   async sign(key: SiteKey, nowMs: number, lifetimeMs: number): Promise<Issued> {
     const { publicKey } = key.pair
     const { digitalSignature, keyEncipherment } = x509.KeyUsageFlags

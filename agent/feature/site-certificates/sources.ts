@@ -30,7 +30,7 @@ interface Selection {
   labelSelector?: string
 }
 
-/** All objects that certificates follow from. */
+/** Watches all objects that certificates depend on. */
 export function followSources({ client, log }: CertificateOptions, changed: () => void) {
   const followed = new Set<Pick<Informer<KubernetesObject>, 'stop' | 'synced'>>()
   let unsynced = 0
@@ -73,7 +73,7 @@ export function followSources({ client, log }: CertificateOptions, changed: () =
     return (custom.get(ref)?.list() ?? []) as T[]
   }
   return {
-    /** Undefined until all is known: a host may be that of an object which was not listed yet. */
+    /** Undefined until all informers have synced, because a host may belong to an object that is not listed yet. */
     sites(): { sites: Site[]; owners: HostOwners } | undefined {
       const ourClasses = listCustom(gatewayclasses).filter(({ spec }) => spec?.controllerName === controllerName)
       const allGateways = listCustom(gateways)

@@ -20,7 +20,7 @@ interface Needs {
   log: Logger
 }
 
-/** Certificates for Ingresses and Gateways, got and renewed by the leader. */
+/** Certificates for Ingresses and Gateways, which the leader obtains and renews. */
 export async function start({ keyring: { authority }, assignment, mesh, localApi, ...node }: Needs): Promise<Started> {
   const log = node.log.child('certificates')
   const client = localApi.client('system:skein:certificates')

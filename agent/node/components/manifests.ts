@@ -12,7 +12,7 @@ export const payloadSpace = defineFeature({
 })
 
 export const entry = defineFeature({
-  name: 'entry',
+  name: 'identity',
   readiness: 'mesh',
   load: () => import('./entry.ts'),
 })

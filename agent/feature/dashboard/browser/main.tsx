@@ -14,7 +14,7 @@ async function firstView() {
       history.replaceState(null, '', '#/')
       route.set([])
       await signIn({ link }).catch((error) => {
-        // Who opens their link a second time is signed in still.
+        // A user who opens the link a second time is still signed in.
         if (!sessionSecret.value) throw error
       })
     }
@@ -31,7 +31,7 @@ async function firstView() {
 document.documentElement.lang = texts.language
 void firstView().then((view) => {
   render(view, document.body)
-  // Nothing that one session has seen is left for the next.
+  // Reloads, so that no data of one session is left for the next.
   sessionSecret.follow(() => {
     chosenNamespace.set('')
     location.reload()

@@ -6,13 +6,16 @@ export interface ReceivedReport {
   name: string
   /** The newest; absent where none has come. */
   report?: NodeReport
-  /** It has told of itself, and then stopped to. */
+  /** The node has sent reports and then stopped. */
   isSilent?: boolean
 }
 
 const linkOf = (from: ReceivedReport, to: ReceivedReport) => from.report?.links.find(({ node }) => node === to.name)
 
-/** The whole mesh, of what its nodes tell. Who leads and who answers is as this node sees it. Pure. */
+/**
+ * Builds the view of the whole mesh from the nodes' reports. Leadership and reachability are as this node sees them.
+ * Pure.
+ */
 export function meshView(own: ReceivedReport, others: readonly ReceivedReport[]): MeshView {
   const all = [own, ...others].sort((a, b) => (a.name < b.name ? -1 : 1))
   const answering = new Set(all.filter((node) => node === own || (!node.isSilent && linkOf(own, node)?.way)))
@@ -28,7 +31,7 @@ export function meshView(own: ReceivedReport, others: readonly ReceivedReport[])
   return { nodes, links, warnings: meshWarnings(reporters, own.report?.expectedSilent ?? []) }
 }
 
-/** Undefined where neither end tells. */
+/** Undefined if neither end reports the link. */
 function between(from: ReceivedReport, to: ReceivedReport, answering: Set<ReceivedReport>): MeshLink | undefined {
   const told = (answering.has(from) && linkOf(from, to)) || (answering.has(to) && linkOf(to, from))
   if (!told) return undefined

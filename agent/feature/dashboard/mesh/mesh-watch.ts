@@ -16,16 +16,16 @@ interface Peer {
   dropped: AbortController
   isAsked: boolean
   report?: NodeReport
-  /** Counted in looks and not in time: where this node itself stood still, the others were not silent. */
+  /** Counted in polls rather than time, so that a pause of this node does not make the others seem silent. */
   quietLooks: number
 }
 
 /** Two seconds. */
 const silentLooks = 4
-/** For a node that is away, or of a release that does not tell. */
+/** The retry delay for a node that is down, or whose release sends no reports. */
 const retryMs = 2000
 
-/** Hears all nodes for as long as some browser looks, once for all of them. */
+/** Collects the reports of all nodes while any browser watches, once for all browsers. */
 export class MeshWatch {
   readonly #peers = new Map<string, Peer>()
   #watchers = 0
@@ -35,7 +35,7 @@ export class MeshWatch {
 
   constructor(private readonly sources: MeshSources) {}
 
-  /** A `MeshView` now and at each change. A slow reader misses those between. */
+  /** Yields a `MeshView` now and at each change. A slow reader skips intermediate views. */
   async *lines(signal: AbortSignal): AsyncGenerator<Uint8Array> {
     this.#watchers++
     try {
@@ -74,7 +74,7 @@ export class MeshWatch {
       return { name, report: peer.report, isSilent: peer.report !== undefined && peer.quietLooks >= silentLooks }
     })
     const view = meshView({ name: nodeName, report: await ownReport() }, heard)
-    // Figures change all the time, and links grow with the square of the nodes: of many they are told less often.
+    // Measurements change constantly and links grow quadratically, so larger clusters send such updates less often.
     const shape = JSON.stringify([view.nodes, view.warnings, view.links.map(({ way }) => way)])
     if (this.#newest && shape === this.#told.shape && ++this.#told.looksAgo < others.length / 2) return this.#newest
     this.#told = { shape, looksAgo: 0 }
@@ -98,7 +98,7 @@ export class MeshWatch {
         peer.report = report ?? peer.report
       }
     } catch {
-      // Of a node that does not tell, the state of this node's link to it is shown.
+      // For a node that sends no reports, the state of this node's link to it is shown.
     }
     peer.report = undefined
     await Bun.sleep(retryMs)

@@ -6,7 +6,7 @@ import { networkTransportsCall } from '../../../network/rpc.ts'
 
 export const heartbeatMs = 500
 
-/** What a node tells of itself while somebody looks at the page of another. */
+/** What a node reports about itself while somebody views another node's dashboard. */
 export interface NodeReport {
   version: string
   /** For older releases, which do not read `warnings`. */
@@ -16,7 +16,7 @@ export interface NodeReport {
   /** The nodes whose silence is acknowledged. */
   expectedSilent?: string[]
   quorum?: Pick<QuorumStatus, 'leader' | 'voters'>
-  /** Of its own devices: a node that is seen at another one is behind NAT. */
+  /** The addresses of its interfaces. A node that is seen at any other address is behind NAT. */
   addresses: string[]
   links: (Pick<NamedLink, 'node' | 'way' | 'via' | 'host' | 'rttMs' | 'lastError'> & { loss?: number })[]
 }
@@ -24,7 +24,7 @@ export interface NodeReport {
 export async function ownReport(running: RunningNode): Promise<NodeReport> {
   const status = await running.status()
   const ways = (await running.admin.call(networkTransportsCall)) ?? []
-  // The network's probes go all the time; a busy link has no need to ping, so its own round trip may be old.
+  // The network's probes run constantly, while a busy link does not ping, so the link's own round trip may be stale.
   const probed = new Map(ways.map((way) => [way.node, way]))
   const unready = status.parts
     .filter(({ state }) => state !== 'ready')
@@ -50,7 +50,7 @@ export async function ownReport(running: RunningNode): Promise<NodeReport> {
 export async function* reportsAndHeartbeats(read: () => Promise<NodeReport>): AsyncGenerator<[NodeReport | undefined]> {
   for (;;) {
     const report = await read()
-    // All reports together grow with the square of the nodes: of many they come less often.
+    // The total size of all reports grows quadratically, so larger clusters send them less often.
     const beats = Math.max(4, report.links.length / 2)
     for (let beat = 0; beat < beats; beat++) {
       yield [beat === 0 ? report : undefined]

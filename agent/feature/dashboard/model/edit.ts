@@ -1,10 +1,10 @@
-/** An object as people edit it, and their edit laid over what has become of the object meanwhile. Pure. */
+/** The editable form of an object, and the merge of an edit with concurrent changes. Pure. */
 import { parseDocument, type ScalarTag, stringify } from 'yaml'
 import { getKey, isEqualJson, isObject, type JsonObject } from '../../../../api/object/json-value.ts'
 import { exactNumber, LongNumber } from '../../../../api/object/long-number.ts'
 import { readableAnnotations } from './annotations.ts'
 
-/** Without what the server and kubectl keep for themselves. */
+/** Removes the fields that the server and kubectl maintain. */
 export function editable(object: object): JsonObject {
   const { apiVersion, kind, metadata, status: _status, ...rest } = object as JsonObject
   const ofServer = ['managedFields', 'resourceVersion', 'generation', 'uid', 'creationTimestamp']

@@ -1,4 +1,4 @@
-/** Where in a text of YAML a field is, and which field is at a place. Pure. */
+/** Maps between fields and their positions in YAML text. Pure. */
 import { type Document, isMap, isNode, isScalar, isSeq } from 'yaml'
 
 export interface FieldError {
@@ -7,7 +7,7 @@ export interface FieldError {
   message: string
 }
 
-/** The fields that a refusal of the API is about. Those of decoding stand in its message alone. */
+/** The fields that an API error is about. Decoding errors name their fields only in the message. */
 export function fieldErrorsOf(message: string, causes: Partial<FieldError>[] = []): FieldError[] {
   const told = causes.flatMap(({ field, message }) => (message ? [{ field: field ?? '', message }] : []))
   if (told.length > 0) return told
@@ -17,7 +17,7 @@ export function fieldErrorsOf(message: string, causes: Partial<FieldError>[] = [
   return [{ field: mistyped.slice(mistyped.indexOf('.') + 1), message }]
 }
 
-/** Of a field that is missing: the nearest around it that is there. */
+/** For a missing field, the position of its nearest existing ancestor. */
 export function positionOf(document: Document, field: string): { from: number; to: number } {
   let place = { from: 0, to: 0 }
   let node: unknown = document.contents

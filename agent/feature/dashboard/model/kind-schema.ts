@@ -34,12 +34,12 @@ export class KindSchema {
     )
   }
 
-  /** Lists are passed through without an index. */
+  /** The schema of a field. `keys` contains no list indexes. */
   at(keys: readonly string[]): Schema | undefined {
     return keys.reduce((schema, key) => schema && this.#field(this.entryOf(schema), key), this.#root)
   }
 
-  /** Of a list its entries', else itself. */
+  /** The item schema of a list, or else the schema itself. */
   entryOf(schema: Schema): Schema {
     return schema.items ? this.#resolved(schema.items) : schema
   }

@@ -22,7 +22,7 @@ export function credentialsIn(file: Uint8Array): Credentials | KubeconfigError {
     if (certificate && key) return { certificate: atob(certificate), keyPem: atob(key) }
     return token ? { token } : 'noCredentials'
   } catch {
-    // The parser's words would quote the file, key and all.
+    // The parser's error is dropped, because it would quote the file, including the key.
     return 'noKubeconfig'
   }
 }

@@ -1,5 +1,5 @@
 export interface LogLine {
-  /** RFC 3339 with all nine digits, so that the order of texts is that of times. */
+  /** RFC 3339 with nine fractional digits, so that sorting the text sorts by time. */
   time: string
   source: string
   text: string
@@ -27,12 +27,12 @@ export class LogBuffer {
   #count = 0
   readonly #newest = new Map<string, string>()
 
-  /** From when a log that broke off has to be read again. */
+  /** The time from which an interrupted log must be read again. */
   newestOf(source: string): string | undefined {
     return this.#newest.get(source)
   }
 
-  /** Takes one reading of a log with timestamps, piece by piece. What an earlier reading has brought is left out. */
+  /** Returns a function that consumes one read of a timestamped log in chunks. Lines from earlier reads are skipped. */
   reader(source: string): (piece: string) => void {
     const known = this.#newest.get(source) ?? ''
     let time = known

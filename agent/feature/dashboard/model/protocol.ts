@@ -1,8 +1,13 @@
-/** What the page and its node say to each other. Both come from one executable, so no other release has to read it. */
+/**
+ * The protocol between the dashboard and its node. Both come from one executable, so it need not be compatible across
+ * releases.
+ */
 
 /** The session's secret goes in this header, never in a cookie: browsers send those to every port of a host. */
 export const sessionHeader = 'x-skein-session'
-/** Of the WebSocket, which can have no headers: the secret is offered as a second protocol. */
+/**
+ * The WebSocket subprotocol. A browser cannot set WebSocket headers, so the secret is offered as a second subprotocol.
+ */
 export const streamsProtocol = 'skein-page'
 /** The WebSocket's close code when its session is over. */
 export const sessionEnded = 4401
@@ -15,11 +20,11 @@ export interface CertificateProof {
   /** PEM. */
   certificate: string
   challenge: string
-  /** Of `provenText`, in base64. */
+  /** The signature of `provenText`, in base64. */
   signature: string
 }
 
-/** With the origin in it, a signature that was made for another site is worth nothing here. */
+/** Includes the origin, so that a signature made for another site cannot be used here. */
 export const provenText = (origin: string, challenge: string): string => `skein page sign-in\n${origin}\n${challenge}`
 
 export interface SessionInfo {
@@ -55,9 +60,9 @@ export interface ForwardTarget {
 }
 
 export interface ForwardLink extends ForwardTarget {
-  /** On the page's host. */
+  /** The forward's port on the dashboard's host. */
   ownPort: number
-  /** Lets a browser in. */
+  /** The secret path that admits a browser. */
   path: string
 }
 
@@ -65,7 +70,7 @@ export interface MeshNode {
   name: string
   role: 'leader' | 'voter' | 'learner'
   answers: boolean
-  /** Absent for a node that has not told of itself: it is away, or of an earlier release. */
+  /** Absent if the node has not reported, because it is down or runs an earlier release. */
   version?: string
 }
 
@@ -90,7 +95,7 @@ export interface MeshLink {
   roundTripMs?: number
   /** Share of probes without an answer in the last minute. */
   loss?: number
-  /** The other end's address, the relay, or why there is no way. */
+  /** The other end's address, the relay, or why the link is down. */
   detail?: string
 }
 

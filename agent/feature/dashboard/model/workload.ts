@@ -34,7 +34,7 @@ export interface Condition {
   lastTransitionTime?: string
 }
 
-/** Of custom resources anything may stand there. */
+/** Tolerates any shape, because a custom resource's status is arbitrary. */
 export function conditionsOf({ status }: ApiObject): Condition[] {
   return Array.isArray(status?.conditions) ? status.conditions.filter((entry) => typeof entry?.type === 'string') : []
 }
@@ -68,7 +68,7 @@ export function rolloutOf(workload: ApiObject): Rollout {
   return { state: stateOf(), wanted, ready, updated }
 }
 
-/** Of a pod, or of what makes pods. */
+/** The pod spec of a pod or of a workload's template. */
 export function podSpecOf({ spec }: Pick<ApiObject, 'spec'>): PodSpec | undefined {
   if (Array.isArray(spec?.containers)) return spec as unknown as PodSpec
   const inner = spec?.template ?? spec?.jobTemplate
@@ -107,7 +107,7 @@ export function requestsOf(spec: PodSpec | undefined): Amounts {
   return sumOf([{ ...ofContainers, ...spec?.resources?.requests }])
 }
 
-/** Of a word in the column Status. */
+/** The tone for a value of the Status column. */
 export function toneOf(status: string): Tone {
   if (/Err|BackOff|Fail|OOM|Invalid|NotReady|Unknown|Lost|Evicted|Cannot|ExitCode|Exceeded/.test(status)) return 'bad'
   if (/Pending|Disabled|Warning/.test(status)) return 'warn'
@@ -120,7 +120,7 @@ export function drainAction({ metadata, spec, status }: Pod): 'stays' | 'moves' 
   const owner = metadata?.ownerReferences?.find(({ controller }) => controller)
   const isOver = status?.phase === 'Succeeded' || status?.phase === 'Failed'
   if (owner?.kind === 'DaemonSet' || metadata?.annotations?.['kubernetes.io/config.mirror']) return 'stays'
-  // One that was evicted is over a while before it is gone, and is waited for.
+  // An evicted pod finishes a while before it is removed, and the drain waits for that.
   if (metadata?.deletionTimestamp) return 'moves'
   if (isOver) return 'stays'
   if (!owner) return 'isLost'

@@ -8,7 +8,7 @@ const mediaTypes: Record<string, string> = {
   '.svg': 'image/svg+xml',
 }
 
-/** Nothing from another host, no script but our files, and no way for a script to make markup of a text. */
+/** The Content Security Policy: no other hosts, only Skein's own scripts, and no way to turn text into markup. */
 function policy(nonce: string): string {
   return [
     "default-src 'none'",
@@ -41,7 +41,9 @@ function documentText(names: string[], nonce: string): string {
 `
 }
 
-/** The page itself, for anybody: it knows nothing of the cluster. `files` are compressed by gzip. */
+/**
+ * Serves the dashboard's files without authentication: they contain no cluster data. `files` are compressed with gzip.
+ */
 export function assetRoutes(files: Record<string, Blob>) {
   return new Elysia()
     .get('/', ({ set }) => {

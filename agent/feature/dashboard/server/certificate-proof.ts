@@ -5,8 +5,9 @@ import { type CertificateProof, provenText } from '../model/protocol.ts'
 const clientAuthentication = '1.3.6.1.5.5.7.3.2'
 
 /**
- * What TLS does with a client certificate, for browsers, into which nobody likes to import one: the cluster's authority
- * has signed it for a client, and its key has signed our challenge. Else undefined. Its dates are judged at each request.
+ * Verifies a client certificate as TLS would, without the user importing it into the browser: the cluster CA signed it
+ * for client authentication, and its key signed the challenge. Returns undefined otherwise. Its validity period is
+ * checked at each request.
  */
 export function provenCertificate(
   proof: CertificateProof,
@@ -27,7 +28,7 @@ export function provenCertificate(
     const user = certificateUser(fields)
     return user && { user, fromMs: Date.parse(fields.valid_from), toMs: Date.parse(fields.valid_to) }
   } catch {
-    // What is no certificate or no signature proves nothing either.
+    // A malformed certificate or signature is simply an invalid proof.
     return undefined
   }
 }

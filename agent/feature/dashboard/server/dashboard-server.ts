@@ -18,7 +18,7 @@ export interface DashboardServer {
   stop(): Promise<void>
 }
 
-/** Of every answer. The page's document alone has a policy that lets something run. */
+/** Set on every response. Only the dashboard's HTML document has a policy that allows scripts. */
 const guardHeaders = {
   'content-security-policy': "default-src 'none'; frame-ancestors 'none'; sandbox",
   'x-content-type-options': 'nosniff',
@@ -29,7 +29,7 @@ const guardHeaders = {
   'cache-control': 'no-store',
 }
 
-/** A little more than the API takes, so that it is the one to say so. */
+/** Slightly above the API's limit, so that the API reports that error. */
 const maxRequestBytes = 4 * 1024 * 1024
 /** For the dashboard's own routes, which read a body before they know who sends it. */
 const maxOwnBodyBytes = 64 * 1024
@@ -57,7 +57,7 @@ export function startDashboardServer(options: DashboardServerOptions): Dashboard
         const message = `the request must have a Content-Length of at most ${maxOwnBodyBytes} bytes`
         return refusal(new ApiError(413, 'RequestEntityTooLarge', message))
       }
-      // Others may link to the page: it does nothing by being opened.
+      // Other sites may link to the dashboard, because opening it changes nothing.
       const isLinked = request.method === 'GET' && pathname === '/'
       if (isLinked || !isCrossSite(request.headers)) return undefined
       return refusal(new ApiError(403, 'Forbidden', 'a request that another site has made is not served'))
@@ -65,7 +65,7 @@ export function startDashboardServer(options: DashboardServerOptions): Dashboard
     .onError(({ error, code }) => {
       if (error instanceof ApiError) return refusal(error)
       if (code === 'NOT_FOUND') return refusal(new ApiError(404, 'NotFound', 'the page has nothing at this path'))
-      // Elysia's own words would repeat what was sent, which may be a secret.
+      // Elysia's own message would repeat the request, which may contain a secret.
       if (code === 'VALIDATION' || code === 'PARSE') return refusal(badRequest('this is not what the page sends'))
       log.error('a request of the page failed', { error: String(error) })
       return refusal(new ApiError(500, 'InternalError', "the request failed: the node's log says why"))

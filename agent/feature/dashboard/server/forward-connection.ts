@@ -6,7 +6,7 @@ import { authorizeForward, type Gate, plainResponse } from './forward-gate.ts'
 
 const headTimeoutMs = 30_000
 
-/** Carries one request of a browser to the pod and its answer back, each as fast as the other side reads. */
+/** Proxies one browser request to the pod and the response back, with backpressure. */
 export async function proxyConnection(socket: Socket, gate: Gate, connect: () => Promise<ByteStream>): Promise<void> {
   const left = new AbortController()
   socket.on('close', () => left.abort(new Error('the browser has left')))
@@ -42,8 +42,8 @@ async function readHead(chunks: AsyncIterator<Buffer>): Promise<{ text: string; 
 }
 
 /**
- * Head and body. Where a pod keeps the connection although it was asked not to, a second request may follow, which has
- * not passed the gate: the connection is cut, and the browser sends it on a new one.
+ * The request's head and body. If the pod keeps the connection open although asked not to, a second request could
+ * follow without authorization. The connection is cut then, and the browser retries on a new one.
  */
 function requestBytes(
   { head, bodyBytes }: { head: string; bodyBytes: number },

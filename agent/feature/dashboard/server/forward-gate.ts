@@ -1,4 +1,4 @@
-/** Who gets through a port-forward link, and what the pod sees of their request. Pure. */
+/** Authorizes requests to a port-forward link, and rewrites them for the pod. Pure. */
 import { headText, parseHead } from '../../../../api/codec/http-head.ts'
 import { digestOf } from './secrets.ts'
 
@@ -11,7 +11,7 @@ export interface Gate {
   isSecure: boolean
 }
 
-/** Our own answer; or the head for the pod, and how many bytes may follow it. */
+/** Either Skein's own response, or the head for the pod and the number of bytes that may follow it. */
 export type Verdict = { answer: string } | { head: string; bodyBytes: number }
 
 export function plainResponse(status: string, text: string, own: string[] = []): string {
@@ -36,14 +36,14 @@ export function authorizeForward(text: string, { secret, ownPort, isSecure }: Ga
   const ownCookie = `${cookiePrefix}${ownPort}=${secret}`
   if (digestOf(first) === digestOf(`GET ${entryPath}${secret} HTTP/1.1`)) {
     const cookie = `set-cookie: ${ownCookie}; Path=/; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`
-    // No redirect: after one the next request would still count as coming from the page.
+    // Not a redirect, because the next request would then still count as coming from the dashboard.
     return { answer: plainResponse('200 OK', '\n', [cookie, 'refresh: 0; url=/']) }
   }
   const cookies = (headers.get('cookie') ?? '').split(';').map((cookie) => cookie.trim())
   const hasCookie = cookies.map(digestOf).includes(digestOf(ownCookie))
-  // Cookies know no ports: what another forward's pod has the browser send comes with this one's cookie too.
+  // Cookies ignore ports, so a request that another forward's pod triggers carries this cookie too.
   if (!hasCookie || isCrossSite(headers)) return refuse('403 Forbidden', "Open this by its link on Skein's page.")
-  // One would outlive the forward, and see what is served on this port later.
+  // A service worker would outlive the forward, and see whatever is served on this port later.
   if (headers.has('service-worker')) return refuse('403 Forbidden', 'A forwarded port installs no service worker.')
   const length = headers.get('content-length') ?? '0'
   if (headers.has('transfer-encoding') || !/^\d+$/.test(length)) {
@@ -54,7 +54,7 @@ export function authorizeForward(text: string, { secret, ownPort, isSecure }: Ga
   else headers.delete('cookie')
   headers.set('x-forwarded-proto', isSecure ? 'https' : 'http')
   const isWebSocket = headers.get('upgrade')?.toLowerCase() === 'websocket'
-  // One request a connection, so that each passes here.
+  // One request for each connection, so that every request is authorized here.
   if (!isWebSocket) headers.set('connection', 'close')
   return { head: headText(first, headers, []), bodyBytes: isWebSocket ? Number.POSITIVE_INFINITY : Number(length) }
 }

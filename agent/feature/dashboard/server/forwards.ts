@@ -15,7 +15,7 @@ const maxConnections = 64
 export interface ForwardSources {
   gateway: Gateway
   sessions: Sessions
-  /** Those of the page. */
+  /** The dashboard's own host and certificate. */
   host: string
   tls?: { cert: string; key: string }
 }
@@ -27,8 +27,8 @@ interface Forward {
 }
 
 /**
- * Ports of pods, each on a port of its own beside the page's. So what a pod serves is another origin to the browser, and
- * gets neither at the page nor at its session. A forward lasts as long as its session and the right to it.
+ * Forwards each pod port on a separate port of the dashboard's host. A pod's content is thus another origin for the
+ * browser, with no access to the dashboard or its session. A forward ends with its session or its permission.
  */
 export class Forwards {
   readonly #open = new Set<Forward>()
@@ -85,21 +85,21 @@ export class Forwards {
     for (const forward of this.#open) forward.stop()
   }
 
-  /** For one address alone: the cookie also goes to whatever else the browser visits on this host. */
+  /** Accepts only this client address, because the browser sends the cookie to every other port of this host too. */
   async #listen(address: string, serve: (socket: Socket) => Promise<void>) {
     const { host, tls } = this.sources
     const sockets = new Set<Socket>()
     const take = (socket: Socket) => {
       sockets.add(socket)
       socket.on('close', () => sockets.delete(socket))
-      // A connection that breaks concerns nobody but its browser, which sees it.
+      // Only the browser is affected by a broken connection, and it notices.
       socket.on('error', () => socket.destroy())
       if (socket.remoteAddress === address) serve(socket).catch(() => socket.destroy())
       else socket.destroy()
     }
     const server = tls ? createTlsServer(tls, take) : createServer(take)
     server.maxConnections = maxConnections
-    // Any free port: a fixed one would give the next pod what this one has left in the browser.
+    // A random port, because with a fixed one the next pod would inherit this pod's browser storage.
     await once(server.listen(0, host), 'listening')
     const stop = () => {
       server.close()

@@ -4,14 +4,14 @@ import { FairSlots } from '../../../../mesh/concurrency/fair-slots.ts'
 
 export const newSecret = (): string => randomBytes(32).toString('base64url')
 
-/** Secrets are looked up and compared by this, so that the time it takes tells nothing of them. */
+/** Secrets are looked up and compared by digest, so that timing reveals nothing about them. */
 export const digestOf = (secret: string): string => createHash('sha256').update(secret).digest('base64')
 
-/** Beyond these the oldest of the owner with the most is forgotten. */
+/** Beyond this number, the owner with the most secrets loses the oldest one. */
 const maxWaiting = 1024
 const maxOfOneOwner = 256
 
-/** Secrets that are good once, and for a while. */
+/** Secrets that can be used once, within a time limit. */
 export class SingleUse<Value> {
   readonly #waiting = new Map<string, { value: Value; endMs: number }>()
   readonly #slots = new FairSlots<string>(maxWaiting, maxOfOneOwner, () => true)
@@ -21,7 +21,7 @@ export class SingleUse<Value> {
     private readonly lifetimeMs: number,
   ) {}
 
-  /** `owner` is who asks for it: a source address, or a user. */
+  /** `owner` is the requester: a source address or a user. */
   issue(value: Value, owner: string): string {
     const forget = (digest: string) => this.#forget(digest)
     // No room: every owner has a single one.

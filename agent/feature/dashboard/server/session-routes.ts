@@ -35,7 +35,9 @@ const browserMessage = t.Union([
   t.Object({ id, kind: t.Literal('close') }),
 ])
 
-/** For Bun's WebSockets. Each stream waits with one piece at most; who has more waiting does not read at all. */
+/**
+ * The limits of Bun's WebSockets. Each stream buffers at most one chunk, so a client with more is not reading at all.
+ */
 export const socketLimits = {
   maxPayloadLength: 128 * 1024,
   backpressureLimit: (32 + maxStreams) * 64 * 1024,
@@ -43,7 +45,7 @@ export const socketLimits = {
   idleTimeout: 60,
 }
 
-/** Signing in, and all that is for those who have. */
+/** The routes for signing in, and all routes that need a session. */
 export function sessionRoutes(sources: SessionSources) {
   const { sessions, gateway, forwards, names, addressOf } = sources
   const tabs = new Map<unknown, Streams>()
@@ -89,7 +91,10 @@ function only(headers: Headers, names: string[]): Record<string, string> {
   return Object.fromEntries([...headers].filter(([name]) => names.includes(name)))
 }
 
-/** Asks the API in the visitor's name. Few headers cross: extensions, which are pods, answer some of these requests. */
+/**
+ * Proxies a request to the API as the user. Few headers pass, because extension API servers, which are pods, answer
+ * some requests.
+ */
 export async function proxyRequest(
   gateway: Gateway,
   visitor: GatewayCaller,
@@ -101,12 +106,12 @@ export async function proxyRequest(
   const path = `${pathname.slice(prefix.length)}${search}`
   const info = parseRequest(method, path)
   if (info.proxy) throw badRequest("what a pod serves is not shown at the page's address: forward its port")
-  // There they end with their session.
+  // Watches and logs must use /streams, where they end with their session.
   if (info.verb === 'watch' || info.query.has('follow')) throw badRequest('what is followed goes by /streams')
   const headers = { ...only(request.headers, ['accept', 'content-type', 'content-length']), 'user-agent': 'skein-page' }
   const answer = await gateway.fetch(visitor, path, { method, body, signal, headers })
   const told = only(answer.headers, ['content-type', 'warning', 'retry-after'])
-  // Lists are most of what goes to a phone, and their rows are much alike.
+  // Lists are most of the traffic to a phone, and they compress well.
   const isCompressed = info.verb === 'list' && request.headers.get('accept-encoding')?.includes('gzip')
   if (isCompressed) told['content-encoding'] = 'gzip'
   return new Response(isCompressed ? answer.body?.pipeThrough(new CompressionStream('gzip')) : answer.body, {

@@ -11,13 +11,13 @@ import { digestOf, newSecret, SingleUse } from './secrets.ts'
 const linkLifetimeMs = 5 * 60_000
 const challengeLifetimeMs = 60_000
 const sessionLifetimeMs = 12 * 3600_000
-/** One more ends that user's oldest. */
+/** A further session ends that user's oldest one. */
 const maxOfOneUser = 16
 /** The same for all service accounts of one namespace. */
 const maxOfOneTenant = 64
 /** One more ends the oldest of the tenant with the most. If each has only one, only links sign in: root is never locked out. */
 const maxSessions = 1024
-/** What stays open is asked this often whether it still may. */
+/** The interval at which open streams and forwards are authorized again. */
 export const reviewMs = 1000
 
 export interface Session {
@@ -37,7 +37,9 @@ export interface SignedIn {
 const refused = (message: string) => new ApiError(401, 'Unauthorized', message)
 const over = () => refused('the session is over: sign in again')
 
-/** Who is signed in at this node. In memory alone: nothing that was shown is ever stored. Refusals are ApiErrors. */
+/**
+ * The sessions of this node. They are kept in memory only, so credentials are never stored. Throws ApiError on refusal.
+ */
 export class Sessions {
   readonly #open = new Map<string, Session>()
   readonly #slots = new FairSlots<Session>(maxSessions, maxOfOneTenant, () => true)
@@ -92,7 +94,7 @@ export class Sessions {
     return { session, visitor: { ...session.credentials, address } }
   }
 
-  /** A session is worth what it was begun with: it ends when that token or certificate does. */
+  /** A session ends when the token or certificate that started it is no longer valid. */
   async isLive(session: Session): Promise<boolean> {
     if (session.endMs < this.clock.monotonicMs()) this.end(session)
     await this.gateway.identify({ ...session.credentials, address: '' }).catch(() => this.end(session))
@@ -109,7 +111,7 @@ export class Sessions {
     if ('link' in shown) {
       const user = this.#links.take(shown.link)
       if (!user) throw refused('this link was used already, or is older than five minutes: skein page prints a new one')
-      // Root of a node can make a certificate for anybody; the link stands for one.
+      // Root on a node can issue a certificate for any user, so the link is treated as one.
       return { certificate: { user, fromMs: 0, toMs: Number.POSITIVE_INFINITY } }
     }
     if (!this.#challenges.take(shown.challenge)) throw refused('signing in took too long: try again')

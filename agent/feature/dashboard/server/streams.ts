@@ -25,20 +25,20 @@ export interface StreamSources {
 export type BrowserSocket = ConstructorParameters<typeof MessageSender>[0]
 
 interface Stream {
-  /** The request of the API that its owner must be allowed for as long as it lasts. */
+  /** The API request that the user must stay authorized for while the stream lasts. */
   path: string
   ending: AbortController
   terminal?: Terminal
 }
 
-/** The mesh is shown to who may list the nodes. */
+/** Viewing the mesh needs permission to list nodes. */
 const meshRight = '/api/v1/nodes'
 /** Streams take turns in pieces of this size. */
 const pieceBytes = 64 * 1024
 
 /**
- * All watches, logs and terminals of one browser tab, over one WebSocket: of HTTP/1.1 a browser has six connections for
- * all its tabs. Sources are read no faster than the browser takes them.
+ * Multiplexes a browser tab's watches, logs and terminals over one WebSocket, with backpressure. With HTTP/1.1 a
+ * browser has only six connections to a host for all its tabs.
  */
 export class Streams {
   readonly #open = new Map<number, Stream>()
@@ -117,7 +117,7 @@ export class Streams {
     this.#tell({ kind: 'taken', id })
   }
 
-  /** The API judges a stream at its beginning alone; a tab stays open for days. */
+  /** The API authorizes a stream only when it starts, but a tab may stay open for days. */
   async #review(): Promise<void> {
     const { sessions, gateway, clock } = this.sources
     const { session } = this.owner

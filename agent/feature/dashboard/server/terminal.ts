@@ -1,10 +1,10 @@
 import { badRequest } from '../../../../api/object/status.ts'
 import type { ExecSession } from '../../../../api/server/pod/pod-streams.ts'
 
-/** Sent and not drawn yet. Little, so that Ctrl-C soon ends a flood. */
+/** The limit of output that is sent but not yet drawn. It is small, so that Ctrl-C stops a flood quickly. */
 const maxUnshownBytes = 128 * 1024
 
-/** A command in a pod for a browser, until the signal. Each side waits for the other. */
+/** Connects a browser to a command in a pod until the signal is aborted, with flow control in both directions. */
 export class Terminal {
   readonly #input: WritableStreamDefaultWriter<Uint8Array> | undefined
   #isInputWaiting = false
@@ -17,7 +17,7 @@ export class Terminal {
     private readonly signal: AbortSignal,
   ) {
     this.#input = command.stdin?.getWriter()
-    // Why it could not be run is told behind its output; where the browser has left before, to nobody.
+    // `output` reports this error after the command's output. It does not matter if the browser has left by then.
     command.exit.catch(() => {})
     const close = () => {
       command.close()

@@ -14,11 +14,11 @@ import type { Announcer, AnnouncerOptions } from './announcer.ts'
 export interface AnnouncedAddressesOptions extends AnnouncerOptions {
   /** What this node was given by `--api-address`. */
   ownApiAddresses: readonly ApiAddress[]
-  /** Resolves once the API's certificate is good for these too. */
+  /** Resolves once the API's certificate covers these hosts too. */
   certify(hosts: string[]): Promise<void>
 }
 
-/** Follows which addresses the cluster has of its own. All that announces them is loaded with the first. */
+/** Watches the cluster's pool and API addresses. The announcer is loaded when there is a first address. */
 export class AnnouncedAddresses {
   plan = readPlan(undefined)
   announcer: Announcer | undefined
@@ -46,7 +46,7 @@ export class AnnouncedAddresses {
     this.#apiChanged(this.#stored)
   }
 
-  /** This node's flag holds here before the cluster can be told of it. */
+  /** Includes this node's own flag even before it is stored in the cluster. */
   get api(): ApiAddress[] {
     return apiAddressesOf({ ...this.#stored?.data, [this.#options.nodeName]: this.#ownText })
   }
@@ -54,7 +54,7 @@ export class AnnouncedAddresses {
   async stop(): Promise<void> {
     this.#isStopped = true
     for (const informer of this.#informers) informer.stop()
-    // Not waited for: without a majority a write takes seconds to fail.
+    // Not awaited, because without quorum a write takes seconds to fail.
     void this.#queue.stop()
     await this.announcer?.stop()
   }

@@ -32,17 +32,17 @@ export interface AnnouncerOptions {
   nodeName: string
   /** Where this node's API listens. */
   apiEndpoint: ApiAddress
-  /** The cluster's, for bids. */
+  /** The cluster's key for authenticating bids. */
   key: Uint8Array
   log: Logger
 }
 
-/** How often the host's devices are read. One that loses its carrier is noticed by the others, at once. */
+/** The interval for reading the host's interfaces. Other nodes notice a lost carrier at once. */
 const lookMs = 3000
 
 type Fault = [address: string, warning: Warning]
 
-/** Has this node answer for its share of the pools' addresses and the API's. */
+/** Announces this node's share of the pool and API addresses. */
 export class Announcer {
   readonly #options: AnnouncerOptions
   readonly #netlink = new RouteNetlink()
@@ -86,7 +86,7 @@ export class Announcer {
     this.#reconciler.wake()
   }
 
-  /** By address, the node that answers; known of those for which this node would. */
+  /** The announcing node of each address for which this node is a candidate. */
   get holders(): Map<string, string> {
     return new Map(this.#wires.report?.holders)
   }
@@ -162,7 +162,7 @@ export class Announcer {
     return [...this.#refused, ...strangers, ...relays]
   }
 
-  /** What is new, to the log and as events of the services. */
+  /** Reports new announcements and failures in the log and as events on the Services. */
   #tell(): void {
     const { access, events, nodeName, log } = this.#options
     const before = this.#told

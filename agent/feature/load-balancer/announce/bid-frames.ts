@@ -1,6 +1,6 @@
 /**
- * Bids on the wire: a format number, the length of the text, a tag, and the text (JSON). They have an EtherType of their own,
- * so that they get as far as ARP does, and past the same firewalls.
+ * A bid frame has a format number, the text's length, an authentication tag, and the JSON text. Bids have their own
+ * EtherType, so that they reach as far as ARP and pass the same firewalls.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { uint16BigEndian } from '../../../network/netlink/message.ts'
@@ -36,7 +36,7 @@ export function bidFrames({ node, hardware }: Bidder, bids: readonly Bid[], key:
   return frames
 }
 
-/** Undefined for what no node of this cluster has said. */
+/** Returns undefined for a frame that no node of this cluster sent. */
 export function readBidFrame(frame: Buffer, key: Uint8Array): { from: Bidder; bids: Bid[] } | undefined {
   if (frame.length < textAt || frame[ethernetBytes] !== format) return undefined
   const text = frame.subarray(textAt, textAt + frame.readUInt16BE(ethernetBytes + 1))

@@ -10,7 +10,7 @@ export interface HostNetwork {
   addresses: LinkAddress[]
 }
 
-/** `devices` absent: the one that is on the address's network. */
+/** Without `devices`, the interface on the address's network is used. */
 export type DeviceCandidacy = Candidacy & { devices?: string[] }
 
 export interface DeviceCandidacies {
@@ -36,7 +36,7 @@ function localRoutes({ links, routes }: HostNetwork): Route[] {
 export const localNetworks = (host: HostNetwork): string[] =>
   [...new Set(localRoutes(host).map(({ destination }) => formatCidr(destination)))].sort()
 
-/** Whose addresses are, as far as this host knows: to answer for one of them would cut the site off. */
+/** The addresses of known routers and of this node, with their owners. Announcing one would cut the site off. */
 export function takenAddresses({ links, routes, addresses }: HostNetwork): Map<string, string> {
   const loopback = links.find(({ name }) => name === 'lo')?.index
   const taken = new Map<string, string>()
@@ -45,7 +45,7 @@ export function takenAddresses({ links, routes, addresses }: HostNetwork): Map<s
   return taken
 }
 
-/** On which devices to bid for what. An address of another site is on none. */
+/** Decides on which interfaces to bid for each address. An address of another site gets none. */
 export function assignToDevices(wishes: readonly DeviceCandidacy[], host: HostNetwork): DeviceCandidacies[] {
   const routes = localRoutes(host)
   const linkTo = (address: string) => routes.find(({ destination }) => contains(destination, addressOf(address)))?.link

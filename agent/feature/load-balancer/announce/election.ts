@@ -1,14 +1,14 @@
-/** Who answers for each address on one wire, as one node sees it. Pure: time and what others say come in. */
+/** Elects the node that announces each address on one network segment. Pure: time and received bids are inputs. */
 
-/** How often bids are said. */
+/** The interval between bids. */
 export const heartbeatMs = 125
 /** Four bids in a row may be lost. */
 export const silenceMs = 5 * heartbeatMs
-/** Who begins to bid listens this long for a better one. */
+/** A new bidder waits this long for a better bid. */
 const settleMs = 2 * heartbeatMs
-/** After an address is taken, when the neighbours are told so: the first may be lost, or a switch's port not open yet. */
+/** When to send announcements after taking an address. The first may be lost, or a switch port may not forward yet. */
 const tellingMs = [0, 250, 1000, 3000, 10_000]
-/** Only the best so many say their bids, the holder and who stands by: the wire carries no more with 50 nodes than with 3. */
+/** Only the two best candidates send bids, the holder and a standby, so traffic is the same with 50 nodes as with 3. */
 const speakers = 2
 /** Above the hash, which decides between equal weights. */
 const weightUnit = 2 ** 32
@@ -16,7 +16,7 @@ const weightUnit = 2 ** 32
 export interface Candidacy {
   address: string
   weight: number
-  /** It stays with its holder when a better node comes. */
+  /** The address stays with its holder when a better node appears. */
   stays?: boolean
 }
 
@@ -26,7 +26,7 @@ export interface Bid {
   state: 'waits' | 'holds' | 'leaves'
 }
 
-/** A node's device: one with two on the same wire bids against itself. */
+/** A node's interface. A node with two interfaces on one segment bids against itself. */
 export interface Bidder {
   node: string
   hardware: string
@@ -54,7 +54,7 @@ export class Election {
     this.#self = self
   }
 
-  /** Replaces what this node would answer for. */
+  /** Replaces the addresses for which this node is a candidate. */
   wish(wishes: readonly Candidacy[]): void {
     const wished = new Set(wishes.map(({ address }) => address))
     for (const address of this.#seats.keys()) {
@@ -81,12 +81,13 @@ export class Election {
       const seat = this.#seats.get(bid.address)
       if (bid.state === 'leaves') seat?.rivals.delete(from.hardware)
       else seat?.rivals.set(from.hardware, { ...bid, ...from, heardMs: nowMs })
-      // The wire was cut in two, or this node stood still: neighbours may have learnt the other.
+      // The segment was partitioned or this node was paused, so neighbours may have learnt the other node's MAC
+      // address.
       if (seat?.isHeld && bid.state === 'holds') seat.tellAtMs = tellingMs.map((ms) => nowMs + ms)
     }
   }
 
-  /** What to say to the other nodes now, and the addresses of which to tell all neighbours that they are here. */
+  /** Returns the bids to send now, and the addresses to announce to all neighbours. */
   step(nowMs: number): { bids: Bid[]; tell: string[] } {
     const isBeat = nowMs >= this.#nextBeatMs
     if (isBeat) this.#nextBeatMs = nowMs + heartbeatMs
@@ -96,7 +97,8 @@ export class Election {
       const before = stateOf(seat)
       this.#decide(seat, nowMs)
       const state = stateOf(seat)
-      // Who gives way says once more that it held: the winner may not have heard so, and has neighbours to set right.
+      // A node that yields repeats that it held the address. The winner may not know, and must correct the neighbours'
+      // caches.
       if (before === 'holds' && state !== 'holds') bids.push({ address, score: 0, state: 'holds' })
       if (state !== before || (isBeat && state !== 'leaves')) bids.push({ address, score: scoreOf(seat), state })
       if (!seat.isHeld || !seat.tellAtMs.some((atMs) => atMs <= nowMs)) continue
@@ -110,7 +112,7 @@ export class Election {
     return this.#seats.get(address)?.isHeld ?? false
   }
 
-  /** The node that answers for each address that this one would. */
+  /** The announcing node of each address for which this node is a candidate. */
   holders(): [address: string, node: string][] {
     return [...this.#seats].flatMap(([address, { isHeld, rivals }]): [string, string][] => {
       const holder = isHeld ? this.#self : rivals.values().find(({ state }) => state === 'holds')
@@ -123,7 +125,7 @@ export class Election {
     const own = scoreOf(seat)
     const isBetter = ({ score, hardware }: Rival) => score > own || (score === own && hardware > this.#self.hardware)
     const better = [...seat.rivals.values()].filter(isBetter)
-    // Not before the other answers: there is no gap.
+    // Yields only once the better node announces the address, so that there is no gap.
     if (better.some(({ state }) => state === 'holds')) seat.isHeld = false
     if (seat.isHeld) return
     seat.biddingSinceMs = better.length < speakers ? (seat.biddingSinceMs ?? nowMs) : undefined

@@ -1,4 +1,7 @@
-/** Pods have IPv4 alone, and the kernel translates nothing between the families: what comes to an IPv6 address is passed on here. */
+/**
+ * Relays traffic from an IPv6 address to a Service. Pods have only IPv4, and the kernel does not translate between the
+ * two.
+ */
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { sourceTest } from '../../../network/services/source-ranges.ts'
@@ -9,15 +12,15 @@ export interface Ipv6Relay {
   protocol: 'tcp' | 'udp'
   port: number
   to: { host: string; port: number }
-  /** Networks of the clients; absent: everybody. */
+  /** The allowed source ranges. Absent: all clients are allowed. */
   allowedFrom?: string[]
 }
 
-/** Of one port; further ones are closed, or dropped. */
+/** The limit for each port. Further connections are closed, and further UDP flows dropped. */
 const maxClients = 4096
 const udpIdleMs = 60_000
 
-/** Gives what closes it. Rejects when the port is somebody else's. */
+/** Returns a function that closes the relay. Rejects if the port is in use. */
 export const openRelay = (relay: Ipv6Relay): Promise<() => void> =>
   relay.protocol === 'tcp' ? openTcp(relay) : openUdp(relay)
 
@@ -42,7 +45,7 @@ interface Flow {
   idle: ReturnType<typeof setTimeout>
 }
 
-/** A datagram that cannot be sent, or that nobody takes, is lost. */
+/** Errors are ignored, because UDP may lose any datagram. */
 const lose = () => {}
 
 async function openUdp({ address, port, to, allowedFrom }: Ipv6Relay): Promise<() => void> {

@@ -8,7 +8,10 @@ declare const self: Worker
 /** The relays that could not be opened. */
 export type RelayErrors = [address: string, endpoint: string, reason: string][]
 
-/** The addresses are on `lo`, where the kernel answers no neighbour for them. An agent that was killed leaves them no longer than this. */
+/**
+ * The addresses are on `lo`, so the kernel answers no neighbour solicitation for them. They expire after this time if
+ * the agent is killed.
+ */
 const lifetimeSeconds = 60
 const loopback = 1
 
@@ -19,7 +22,7 @@ let last = Promise.resolve()
 
 const onLoopback = (address: string) => ({ link: loopback, address: addressOf(address), prefixLength: 128 })
 
-/** Orders are repeated every few seconds. */
+/** The main thread repeats its command every few seconds. */
 self.onmessage = ({ data }: MessageEvent<Ipv6Relay[] | 'stop'>) => {
   last = last.then(async () => {
     const faults = await serve(data === 'stop' ? [] : data)

@@ -13,7 +13,7 @@ export const advertisement = 136
 const arpBeginning = Buffer.of(0, 1, 8, 0, 6, 4, 0)
 const [request, reply] = [1, 2]
 const allNodes = { hardware: Uint8Array.of(0x33, 0x33, 0, 0, 0, 1), address: addressOf('ff02::1') }
-/** What has passed a router has less. */
+/** A packet that has crossed a router has a lower hop limit. */
 const hopLimit = 255
 
 export interface Station {
@@ -21,7 +21,7 @@ export interface Station {
   address: Address
 }
 
-/** What a neighbour says of itself, and the address that it asks for, if it does. */
+/** A neighbour's own addresses, and the address that it asks for, if any. */
 export interface NeighbourMessage {
   from: Station
   asked?: Address
@@ -30,7 +30,7 @@ export interface NeighbourMessage {
 export const ethernetFrame = (to: Uint8Array, from: Uint8Array, type: number, ...body: Uint8Array[]): Buffer =>
   Buffer.concat([to, from, uint16BigEndian(type), ...body])
 
-/** Undefined for any other frame. The answer's bytes are the frame's. */
+/** Returns undefined for any other frame. The result shares the frame's bytes. */
 export function readNeighbourFrame(frame: Buffer): NeighbourMessage | undefined {
   const body = frame.subarray(ethernetBytes)
   if (body.length < 28) return undefined
@@ -47,14 +47,14 @@ export function readNeighbourFrame(frame: Buffer): NeighbourMessage | undefined 
   return body[40] === advertisement ? { from: { hardware, address: target } } : undefined
 }
 
-/** Tells who asked that the address is here. */
+/** The ARP reply or neighbour advertisement for a request. */
 export function replyFrame(own: Station, asker: Station): Buffer {
   if (own.address.length === 4) return arpFrame(asker.hardware, reply, own, asker)
-  // One that tries whether the address is free has none to be answered at.
+  // Duplicate address detection has no source address, so the reply goes to all nodes.
   return advertisementFrame(own, asker.address.some(Boolean) ? asker : allNodes)
 }
 
-/** Tells all that the address is here now, and asks whether somebody else has it. */
+/** Announces the address to all neighbours. For IPv4 it also probes for another device that uses it. */
 export function announcementFrames(own: Station): Buffer[] {
   if (own.address.length === 16) return [advertisementFrame(own, allNodes)]
   const target = { hardware: new Uint8Array(6), address: own.address }

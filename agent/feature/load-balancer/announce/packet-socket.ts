@@ -24,7 +24,7 @@ export function openPacketSocket(device: number, type: number): number {
   })
 }
 
-/** While this socket is open, the device and switches that look at MLD let the group's frames come here. */
+/** While this socket is open, the interface and switches with MLD snooping deliver the group's frames. */
 export function joinGroup(device: number, group: Address): number {
   const [ipv6Level, addMembership] = [41, 20]
   return prepared(openSocket(domains.ipv6, datagram | closeOnExec, 0), (fd) =>
@@ -42,7 +42,9 @@ function prepared(fd: number, prepare: (fd: number) => void): number {
   }
 }
 
-/** Classic BPF. A socket would also get what is for other hosts and for VLANs of its device; of IPv6, all traffic. */
+/**
+ * A classic BPF filter. Without it the socket would also get frames for other hosts and VLANs, and all IPv6 traffic.
+ */
 function filterOf(device: number, type: number): Uint8Array {
   const [loadWord, loadByte, ifAbove, ifAtLeast, keep] = [0x20, 0x30, 0x25, 0x35, 0x06]
   const [packetType, deviceIndex, multicast] = [0xfffff004, 0xfffff008, 2]

@@ -5,14 +5,14 @@ import { type Bidder, type Candidacy, Election } from './election.ts'
 import { announcementFrames, etherTypes, readNeighbourFrame, replyFrame, solicitedGroup } from './neighbour-frames.ts'
 import { joinGroup, openPacketSocket } from './packet-socket.ts'
 
-/** Read from a socket at a time: a storm of ARP does not keep this node from saying its bids. */
+/** The most frames read from a socket in one step, so that an ARP storm cannot delay this node's bids. */
 const framesATurn = 256
-/** So long it is told that a stranger has used an address. */
+/** How long an address conflict with another device is reported. */
 const strangerMs = 300_000
-/** Another node's bid, by which it is known for one, may be read after its ARP. */
+/** A conflict is reported only after this delay, because another node's bid may arrive after its ARP frame. */
 const strangerDoubtMs = 1000
 
-/** This node on one device: bids for addresses, and answers for those that it holds. */
+/** Bids for addresses on one interface, and answers ARP and neighbour discovery for those that it holds. */
 export class Responder {
   readonly election: Election
   readonly #device: number
@@ -54,7 +54,7 @@ export class Responder {
     for (const address of sixes) this.#groups.set(address, joinGroup(this.#device, solicitedGroup(addressOf(address))))
   }
 
-  /** Reads first: after this node has stood still, the others have not been silent. */
+  /** Reads before it decides, so that a pause of this node does not make the others seem silent. */
   step(nowMs: number): void {
     for (const [type, fd] of this.#sockets) {
       for (let count = 0; count < framesATurn; count++) {
@@ -69,7 +69,7 @@ export class Responder {
     for (const address of tell) this.#send(announcementFrames(this.#station(address)))
   }
 
-  /** Who else uses an address that this node holds. */
+  /** Other devices that use an address that this node holds. */
   strangers(nowMs: number): [address: string, hardware: string][] {
     for (const [address, { hardware, lastMs }] of this.#strangers)
       if (this.#members.has(hardware) || nowMs - lastMs > strangerMs || !this.election.holds(address))
@@ -78,7 +78,7 @@ export class Responder {
     return certain.map(([address, { hardware }]) => [address, hardware])
   }
 
-  /** Tells the others, who take over at once. */
+  /** Withdraws all bids, so that other nodes take over at once. */
   close(nowMs: number): void {
     this.election.wish([])
     this.step(nowMs)
@@ -112,7 +112,7 @@ export class Responder {
   }
 }
 
-/** A device that is down, gone or full loses frames, as any wire may. */
+/** Errors of an interface that is down, gone or full count as lost frames. */
 function whileUp<T>(call: () => T): T | undefined {
   try {
     return call()

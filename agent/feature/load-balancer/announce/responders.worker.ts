@@ -1,4 +1,4 @@
-/** The wires in a thread of their own: a main loop that is busy for a second loses no address. */
+/** Runs the responders in their own thread, so that a blocked main loop does not lose an address. */
 import { waitForInput } from '../../../network/netlink/libc.ts'
 import type { DeviceCandidacies } from './devices.ts'
 import { heartbeatMs } from './election.ts'
@@ -18,7 +18,7 @@ export interface RespondersReport {
   faults: [device: string, reason: string][]
 }
 
-/** Two steps to a beat. */
+/** Two steps for each heartbeat. */
 const stepMs = Math.ceil(heartbeatMs / 2)
 
 const wires = new Map<string, Responder>()
@@ -46,7 +46,7 @@ self.onmessage = ({ data }: MessageEvent<RespondersCommand | 'stop'>) => {
   nextTurn ??= setImmediate(turn)
 }
 
-/** Bun cannot wait for such sockets; orders come in between two turns. */
+/** Blocks on the sockets, which Bun's event loop cannot poll. Commands are handled between two turns. */
 function turn(): void {
   const all = [...wires.values()]
   const nowMs = performance.now()

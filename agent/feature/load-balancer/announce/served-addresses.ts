@@ -9,13 +9,13 @@ import { sourceRangesOf } from '../../../network/services/source-ranges.ts'
 import type { DeviceCandidacy } from './devices.ts'
 import type { Ipv6Relay } from './ipv6-relay.ts'
 
-/** An address that this node would answer for, with what it takes to serve there if it is of IPv6. */
+/** An address for which this node is a candidate, with the relays that it needs if it is IPv6. */
 export interface Served {
   wish: DeviceCandidacy
   relays: Ipv6Relay[]
 }
 
-/** Of the plan's addresses those at which this node serves every service. */
+/** The plan's addresses at which this node can serve every Service. */
 export function servedOfPlan(
   plan: Plan,
   nodeName: string,
@@ -45,7 +45,9 @@ function relaysOf(address: string, service: Service | undefined): Ipv6Relay[] {
   })
 }
 
-/** Every node serves the API. Its address stays where it is when a node returns: watches and shells would be cut for nothing. */
+/**
+ * Every node serves the API. Its address does not move back to a returning node, which would cut watches and shells.
+ */
 export function servedOfApi(addresses: readonly ApiAddress[], to: ApiAddress): Served[] {
   return addresses
     .filter(({ host }) => parseAddress(host))

@@ -1,4 +1,4 @@
-/** From who has which address to who may announce it. Pure. */
+/** Derives from the allocations which nodes may announce each address. Pure. */
 import type { Node, Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import { keyOf, nameOf } from '../../../control/object/meta.ts'
 import { addressOf, contains } from '../../../network/address/address.ts'
@@ -10,7 +10,10 @@ import type { Pool } from './pool.ts'
 
 type Spec = NonNullable<L2Advertisement['spec']>
 
-/** `unheard`: by address, why nobody answers for it. Whether nodes are ready is not asked: the wire tells sooner. */
+/**
+ * `unheard` says for each unannounced address why. Node readiness is ignored, because the election notices failures
+ * sooner.
+ */
 export function planOf(
   allocations: ReadonlyMap<Service, Allocation>,
   advertisements: readonly L2Advertisement[],

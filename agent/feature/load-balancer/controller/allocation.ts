@@ -1,4 +1,4 @@
-/** Which service has which address of the pools. Pure; the rules are those that MetalLB documents. */
+/** Allocates pool addresses to Services by the rules that MetalLB documents. Pure. */
 import { isEqualJson } from '../../../../api/object/json-value.ts'
 import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { LabelSelector } from '../../../../api/schema/generated/types/meta-v1.ts'
@@ -13,9 +13,9 @@ import { addressesOf, hasAddress, type Pool } from './pool.ts'
 export interface AllocationInput {
   services: readonly Service[]
   pools: readonly Pool[]
-  /** By address: whose it is, though it may lie in a pool. */
+  /** Addresses that are in use elsewhere, even if they are in a pool, with their owners. */
   reserved: ReadonlyMap<string, string>
-  /** What was given out last. It outlasts a leader of an earlier release, which writes over the status of services. */
+  /** The previous allocations. They survive a leader of an earlier release, which overwrites the status of Services. */
   planned: readonly PlannedAddress[]
   namespaceLabels(name: string): Labels | undefined
 }
@@ -25,22 +25,25 @@ export interface Grant {
   addresses: string[]
 }
 
-/** Of a service that no pool is for there is none. */
+/** A Service that no pool applies to has no Allocation. */
 export type Allocation = Grant | { refusal: string }
 
-/** What a service may have: of one of these pools, the best first; these very addresses, if it names some. */
+/** The pools that a Service may use, best first, and the specific addresses that it requests, if any. */
 type Claim = { pools: Pool[]; asked: string[] }
 
 export const anyMatches = (selectors: readonly LabelSelector[] | undefined, labels: Labels | undefined): boolean =>
   selectors?.some((selector) => labelPredicate(selector)(labels)) ?? false
 
-/** No selectors choose everything. */
+/** An empty list of selectors matches everything. */
 export const isChosen = (selectors: readonly LabelSelector[] | undefined, labels: Labels | undefined): boolean =>
   !selectors?.length || anyMatches(selectors, labels)
 
 export const familyOfText = (address: string): Family => (address.includes(':') ? 'IPv6' : 'IPv4')
 
-/** Who has an address keeps it; then come those who name one; then the rest. Among equals the older claim goes first. */
+/**
+ * Services keep their addresses. Then those that request one are served, then the rest. Among equals the older claim
+ * wins.
+ */
 export function allocate(input: AllocationInput): Map<Service, Allocation> {
   const ledger = new Ledger(input)
   const result = new Map<Service, Allocation>()
@@ -72,7 +75,7 @@ class Ledger {
     this.#input = input
   }
 
-  /** Or why it can have nothing. */
+  /** The Service's claim, or why it can have no address. */
   claimOf(service: Service): Claim | string {
     const asked = askedAddresses(service)
     if (typeof asked === 'string') return asked
@@ -86,13 +89,13 @@ class Ledger {
     const pools = fitting.filter((pool) => this.#isFor(pool, service))
     if (pools.length === 0 && (named !== '' || asked.length > 0))
       return `the pool ${fitting[0]!.name} is kept for other services by its serviceAllocation: choose another`
-    // Pods have IPv4: a pool without it is for those who ask for it.
+    // Pods have only IPv4, so an IPv6-only pool is used only on request.
     const isUsable = ({ ranges }: Pool) =>
       named || asked.length || !ranges.length || ranges.some(({ family }) => family === 'IPv4')
     return { asked, pools: pools.filter((pool) => isUsable(pool) || pool.fault).sort((a, b) => rankOf(a) - rankOf(b)) }
   }
 
-  /** Takes for the service what it had, as far as it may still have it. */
+  /** Gives the Service its previous addresses, as far as it may still have them. */
   keep(service: Service, { pools, asked }: Claim): Grant | undefined {
     const key = keyOf(service)
     const planned = this.#input.planned.filter(({ services }) => services.includes(key)).map(({ address }) => address)
@@ -122,7 +125,7 @@ class Ledger {
       const found = familiesOf(service, pool).map((family) => {
         const fits = (address: string) =>
           familyOfText(address) === family && isFree(address) && hasAddress(pool, address)
-        // Those who would share do so before another address is used up.
+        // A Service that may share an address does so before a new one is used.
         return kept.find(fits) ?? this.#users.keys().find(fits) ?? addressesOf(pool, family).find(isFree)
       })
       if (found[0]) return this.#take(service, { pool, addresses: found.filter((address) => address !== undefined) })
@@ -138,7 +141,7 @@ class Ledger {
     return grant
   }
 
-  /** A slip in a pool's addresses takes none from the services that have them. */
+  /** A typo in a pool's ranges does not take addresses away from the Services that have them. */
   #isIn(pool: Pool, address: string): boolean {
     if (hasAddress(pool, address)) return true
     return !!pool.fault && this.#input.planned.some((one) => one.address === address && one.pool === pool.name)
@@ -197,7 +200,7 @@ export function askedAddresses(service: Service): string[] | string {
 
 const allFamilies: Family[] = ['IPv4', 'IPv6']
 
-/** The first it must have, a second where one is free. */
+/** The first family is required. A second is allocated if an address is free. */
 function familiesOf({ spec }: Service, { ranges }: Pool): Family[] {
   const offered = allFamilies.filter((family) => ranges.some((range) => range.family === family))
   return spec?.ipFamilyPolicy === 'PreferDualStack' ? offered : offered.slice(0, 1)

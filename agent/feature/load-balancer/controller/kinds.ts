@@ -1,4 +1,4 @@
-/** MetalLB's kinds and annotations, as far as they are about a local network. */
+/** MetalLB's kinds and annotations for layer 2 mode. */
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
@@ -38,15 +38,15 @@ export const advertisementsRef: ResourceRef<L2Advertisement> = {
   kind: 'L2Advertisement',
 }
 
-/** Where they count. Who may make anything in a namespace of their own must not hand out the site's addresses. */
+/** The only namespaces whose pools count, so that tenants cannot hand out the site's addresses. */
 export const poolNamespaces = ['metallb-system', 'metallb', 'kube-system']
 
-/** `loadBalancerClass`: an address of a pool or none. */
+/** With this `loadBalancerClass` a Service gets a pool address or none, never the nodes' addresses. */
 export const poolClass = 'skein.local/pool'
 
 export const fromPoolAnnotation = 'metallb.io/ip-allocated-from-pool'
 
-/** By its present name or its former. */
+/** Reads an annotation under MetalLB's current or former prefix. */
 export function annotationOf(
   { metadata }: Service,
   name: 'address-pool' | 'loadBalancerIPs' | 'allow-shared-ip',

@@ -11,7 +11,7 @@ import { nameOf, namespaceOf } from '../../../control/object/meta.ts'
 import { advertisementsRef, poolNamespaces, poolsRef } from './kinds.ts'
 import { nodeAddressController } from './node-addresses.ts'
 
-/** Whether pools are ours to give out, and the class of the services that are left to MetalLB itself. */
+/** Whether Skein allocates from the pools, and the class of the Services that are left to an installed MetalLB. */
 interface Duty {
   hasPools: boolean
   othersClass?: string
@@ -81,7 +81,7 @@ export class LoadBalancers implements Runnable {
     this.#changing = this.#changing.then(() => this.#run(duty))
   }
 
-  /** Anybody can label a Deployment of their own, which must not take the addresses from all. */
+  /** Any tenant can label a Deployment as MetalLB, which must not disable allocation for everybody. */
   #isOfAdministrator(deployment: Deployment): boolean {
     const namespace = namespaceOf(deployment)
     const name = deployment.spec?.template.spec?.serviceAccountName
@@ -97,7 +97,8 @@ export class LoadBalancers implements Runnable {
     const define = hasPools ? (await import('./pool-controller.ts')).poolController : nodeAddressController
     if (this.#isStopped) return
     this.#controller = new Controller(this.#context, define(this.#context, othersClass))
-    // It rejects when the leader's informers are stopped, and waits for ever for a kind that is deleted meanwhile.
+    // Not awaited: it rejects when the leader's informers stop, and never resolves if a kind is deleted in the
+    // meantime.
     this.#controller.start().catch(() => {})
   }
 }

@@ -55,7 +55,10 @@ export function outcomeAtNodes(service: Service, owners: PortOwners): Outcome {
   return addresses.length === 0 && refusal ? waiting(waitingReasons.port, refusal) : { addresses }
 }
 
-/** Where there are no pools, or they are MetalLB's own. `othersClass`: that of its services, '' for those without one. */
+/**
+ * The controller for clusters without pools, or with MetalLB. `othersClass` is MetalLB's class, or '' for Services
+ * without one.
+ */
 export function nodeAddressController(
   { informers, clock }: ControlContext,
   othersClass?: string,
@@ -75,7 +78,7 @@ export function nodeAddressController(
       const outcomeOf = (service: Service): Outcome | undefined => {
         if (!isOfOthers(service))
           return mayUseNodeAddresses(service) || isAddressed(service) ? outcomeAtNodes(service, owners) : undefined
-        // MetalLB finds the addresses that Services had of its pools, and leaves them.
+        // The addresses stay in the status, where MetalLB finds and keeps those from its pools.
         return isAddressed(service) ? { addresses: statusAddresses(service) } : undefined
       }
       const services = informers.of(servicesRef).list().filter(isConcerned)

@@ -29,7 +29,7 @@ export function portOwners(informers: Informers, isAtNodes: (service: Service) =
   })
 }
 
-/** Gives these keys whenever something changes that decides which Service has which address and port. */
+/** Watches that enqueue these keys whenever something changes that affects the ownership of addresses and ports. */
 export function watchOwnership(keys: () => string[], isConcerned: (service: Service) => boolean): Watch[] {
   const faceOf = (node: Node) =>
     JSON.stringify([ownershipFieldsOf(node), isReady(node), node.metadata?.annotations?.[networksAnnotation]])

@@ -34,9 +34,12 @@ const mayHavePool = ({ spec }: Service): boolean =>
   spec?.type === 'LoadBalancer' &&
   (!spec.loadBalancerClass || spec.loadBalancerClass === poolClass || /^metallb\b/.test(spec.loadBalancerClass))
 
-/** Gives services addresses of the pools, and the nodes' where no pool is for them; tells the nodes what to announce. */
+/**
+ * Gives Services pool addresses, or the nodes' addresses if no pool applies, and writes the plan that the nodes
+ * announce.
+ */
 export function poolController({ informers, clock }: ControlContext): ControllerDefinition {
-  /** By uid, what pools were told: MetalLB's own definitions keep a part of it, older ones nothing. */
+  /** The status last written to each pool, by uid. MetalLB's own CRDs store only part of it, and older ones none. */
   let told = new Map<string, string>()
   return {
     name: 'service-controller',
@@ -46,7 +49,7 @@ export function poolController({ informers, clock }: ControlContext): Controller
       const nodes = informers.of(nodesRef).list()
       const services = informers.of(servicesRef).list().filter(isConcerned)
       const { pools, allocations, plan, unheard } = decide(informers, services, nodes)
-      // First: it is what the next leader goes by, however few services this one gets to tell.
+      // The plan is written first, because the next leader relies on it even if few Services were updated.
       await writePlan(plan, informers, writer)
       const failures: unknown[] = []
       const note = (error: unknown) => isReason(error, 'NotFound') || failures.push(error)

@@ -10,7 +10,7 @@ import {
 import { isAssignable } from '../../../network/address/private.ts'
 import { type IPAddressPool, poolNamespaces } from './kinds.ts'
 
-/** Both ends belong to it. */
+/** An inclusive range of addresses. */
 export interface Range {
   family: Family
   first: bigint
@@ -21,9 +21,9 @@ export interface Pool {
   name: string
   object: IPAddressPool
   ranges: Range[]
-  /** What is left out of it, and what to do. */
+  /** What is wrong with the pool, and what to do. */
   fault?: string
-  /** It counts for nothing. */
+  /** The whole pool is ignored. */
   isIgnored?: boolean
 }
 
@@ -57,7 +57,10 @@ export const noRange = (text: string): string =>
 const overlap = (one: Range, other: Range): boolean =>
   one.family === other.family && one.first <= other.last && other.first <= one.last
 
-/** Oldest first; of two with the same name or addresses the older has them. `inner`: the networks of pods and services. */
+/**
+ * Parses pools, oldest first. The older pool wins a conflict of names or addresses. `inner` holds the pod and Service
+ * ranges.
+ */
 export function readPools(objects: readonly IPAddressPool[], inner: readonly string[]): Pool[] {
   const taken = inner
     .flatMap((text) => parseRange(text) ?? [])
@@ -97,14 +100,14 @@ export function hasAddress(pool: Pool, address: string): boolean {
   )
 }
 
-/** In the order in which they were written; there may be more than anybody can count. */
+/** Yields the addresses in the order of the ranges. Lazy, because an IPv6 range can be huge. */
 export function* addressesOf(pool: Pool, family: Family): Generator<string> {
   for (const { first, last } of pool.ranges.filter((range) => range.family === family))
     for (let number = first; number <= last; number++)
       if (!isAvoided(pool, family, number)) yield formatAddress(addressAt(family, number))
 }
 
-/** At most what a number holds. */
+/** The number of addresses, capped at Number.MAX_SAFE_INTEGER. */
 export function sizeOf(pool: Pool, family: Family): number {
   const avoidedUpTo = (number: bigint) => (isAvoided(pool, family, 0n) ? number / 256n + (number + 1n) / 256n : 0n)
   let size = 0n

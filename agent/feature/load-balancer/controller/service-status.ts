@@ -11,7 +11,7 @@ import { waitingReasons } from '../../../network/ownership/claims.ts'
 import type { PortOwners } from '../../../network/ownership/port-owners.ts'
 import { fromPoolAnnotation } from './kinds.ts'
 
-/** Cloud load balancers hold services by it until they have let go of them; here there is nothing to let go of. */
+/** Cloud load balancers use this finalizer for their cleanup. Skein has nothing to clean up, and removes it. */
 const cleanupFinalizer = 'service.kubernetes.io/load-balancer-cleanup'
 
 /** Present, and false, while a port or address that the Service asks for is not served everywhere. */
@@ -22,14 +22,14 @@ export const hasRefusal = ({ status }: Service): boolean =>
 
 export type Verdict = Pick<Condition, 'status' | 'reason' | 'message'>
 
-/** What a service is told. One at the nodes' addresses has neither pool nor verdict. */
+/** The status to write to a Service. A Service at the nodes' addresses has neither a pool nor a condition. */
 export interface Outcome {
   addresses: string[]
   pool?: string
   verdict?: Verdict
 }
 
-/** With this one set, in its place, or without it. */
+/** The conditions with this one set in place, or removed if it is undefined. */
 export function withCondition(
   all: Condition[] = [],
   type: string,

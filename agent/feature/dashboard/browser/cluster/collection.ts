@@ -11,14 +11,14 @@ export interface Selection {
   namespace?: string
   labelSelector?: string
   fieldSelector?: string
-  /** The server's columns, and of each object the metadata alone. */
+  /** Requests the server's Table columns, with only the metadata of each object. */
   asTable?: boolean
 }
 
 export interface ServerColumn {
   name: string
   type: string
-  /** Above 0: what `kubectl get` shows only when it is wide. */
+  /** A column above 0 appears only in `kubectl get -o wide`. */
   priority: number
 }
 
@@ -44,12 +44,12 @@ interface Listed {
   rows?: { cells: unknown[]; object: ApiObject }[]
 }
 
-/** A screenful comes at once, and does not hold up what else the view asks for. */
+/** A small first page arrives quickly and does not delay the view's other requests. */
 const firstPageSize = 50
 const pageSize = 500
 const showEveryMs = 200
 const retryMs = 1000
-/** For what has no watch, was refused, or has times in its columns, which go on without an event. */
+/** The relist interval for kinds that cannot be watched, and for columns whose times change without an event. */
 const relistSeconds = 15
 const tableForm = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json'
 
@@ -59,7 +59,7 @@ const isAging = ({ name, type }: ServerColumn) =>
 class Follower {
   #rows = new Map<string, Row>()
   #columns: ServerColumn[] = []
-  /** Where the watch goes on; undefined: it has to be listed first. */
+  /** The resourceVersion at which the watch resumes. Undefined if a list is needed first. */
   #version: string | undefined
   #isLoading = true
   #error: RequestError | undefined
@@ -85,13 +85,13 @@ class Follower {
   }
 
   async #fail(refusal: RequestError): Promise<void> {
-    // The frame tells of a lost connection, and the watch goes on where it was.
+    // The shell reports a lost connection, and the watch resumes where it was.
     if (refusal.code === 0) return
     const wasWatching = this.#version !== undefined
     this.#version = undefined
     if (refusal.code === 410) return
     const isLasting = refusal.code === 403 || refusal.code === 404
-    // Who may list and not watch is shown the list now and then.
+    // A user who may list but not watch gets periodic lists instead.
     if (isLasting && wasWatching) return pause(2 * retryMs)
     if (isLasting) this.#rows.clear()
     this.#error = refusal
@@ -166,7 +166,7 @@ class Follower {
   }
 }
 
-/** Without a selection: nothing, and nothing is asked. */
+/** Without a selection, the collection is empty and no request is made. */
 export function useCollection(kind: Kind, selection: Selection | undefined): Collection {
   const key = selection && withQuery(kind.id, { ...selection })
   const first = { rows: [], columns: [], isLoading: selection !== undefined }

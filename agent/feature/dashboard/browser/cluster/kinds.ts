@@ -22,7 +22,7 @@ export function kindAt(apiVersion: string, resource: string, kind: string, own: 
   return { id, group, apiVersion, resource, kind, isNamespaced: true, verbs: ['list', 'watch'], ...own }
 }
 
-// What the first views show is known without discovery.
+// The kinds of the first views, which are known without discovery.
 export const pods = kindAt('v1', 'pods', 'Pod')
 export const events = kindAt('v1', 'events', 'Event')
 export const nodes = kindAt('v1', 'nodes', 'Node', { isNamespaced: false })

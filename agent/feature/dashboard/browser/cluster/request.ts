@@ -4,12 +4,12 @@ import { sessionHeader } from '../../model/protocol.ts'
 import { remembered } from '../state/live.ts'
 import { texts } from '../text/texts.ts'
 
-/** Empty: nobody is signed in. Storage belongs to the origin with its port, which a cookie would not. */
+/** Empty if nobody is signed in. Local storage is scoped to the origin including its port, unlike a cookie. */
 export const sessionSecret = remembered('session')
 
 export class RequestError extends Error {
   constructor(
-    /** Of HTTP; 0 when the node was not reached. */
+    /** The HTTP status, or 0 if the node was not reached. */
     readonly code: number,
     message: string,
     readonly causes: Partial<FieldError>[] = [],
@@ -27,7 +27,7 @@ export interface RequestOptions {
   warn?(warning: string): void
 }
 
-/** Asks the page's own server. Rejects with a Refusal. */
+/** Sends a request to the dashboard's own server. Rejects with RequestError. */
 export async function requestNode<Answer>(path: string, asking: RequestOptions = {}): Promise<Answer> {
   const { body, method = body ? 'POST' : 'GET', contentType = 'application/json', accept = 'application/json' } = asking
   const headers = { [sessionHeader]: sessionSecret.value, accept, ...(body ? { 'content-type': contentType } : {}) }
@@ -45,7 +45,7 @@ export async function requestNode<Answer>(path: string, asking: RequestOptions =
   throw new RequestError(response.status, status?.message ?? (text || response.statusText), status?.details?.causes)
 }
 
-/** Asks the Kubernetes API, with the rights of who has signed in. */
+/** Sends a request to the Kubernetes API, with the permissions of the signed-in user. */
 export const requestApi = <Answer>(path: string, asking?: RequestOptions) =>
   requestNode<Answer>(`/kubernetes${path}`, asking)
 

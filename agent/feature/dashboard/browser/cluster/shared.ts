@@ -8,11 +8,11 @@ interface Feed {
   timer?: number
 }
 
-/** The next view often wants the same. */
+/** A feed stays open for this long after its last use, because the next view often needs it too. */
 const lingerMs = 5000
 const feeds = new Map<string, Feed>()
 
-/** What `run` keeps current, once for all views that name it by this key. Without a key nothing runs. */
+/** The value that `run` keeps current, shared by all views that use this key. Without a key nothing runs. */
 export function useShared<Value>(
   key: string | undefined,
   first: Value,

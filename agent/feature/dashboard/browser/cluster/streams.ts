@@ -10,9 +10,9 @@ import { Live } from '../state/live.ts'
 import { texts } from '../text/texts.ts'
 import { forgetIfOver, RequestError, requestNode, sessionSecret } from './request.ts'
 
-/** Why what is shown may be old; empty while the node is heard. */
+/** Why the data may be stale. Empty while the node is connected. */
 export const disconnection = new Live('')
-/** The cluster's time, each second: that of the browser's machine may be wrong. */
+/** Cluster time, updated every second. The browser's own clock may be wrong. */
 export const clusterNowMs = new Live(Date.now())
 
 export interface StreamCalls {
@@ -21,7 +21,7 @@ export interface StreamCalls {
   taken?(): void
 }
 
-/** The node says something every second. */
+/** The node sends a heartbeat every second. */
 const silentMs = 2500
 const lostMs = 20_000
 const retryMs = 1000
@@ -48,7 +48,7 @@ export function connect(): void {
     own.close()
     disconnection.set(reason || texts.shell.disconnected)
     for (const stream of streams.values()) stream.end(new RequestError(0, texts.shell.unreachable))
-    // Why a WebSocket was refused a browser does not tell.
+    // A browser does not reveal why a WebSocket was refused, so the session is checked separately.
     setTimeout(() => requestNode('/session').catch(forgetIfOver).then(connect), retryMs)
   }
   own.onopen = () => {
@@ -78,7 +78,7 @@ function receive(message: NodeMessage): void {
   else stream?.[message.kind]?.(message.id)
 }
 
-/** Resolves at the stream's end or at the signal; rejects with a Refusal. */
+/** Resolves when the stream ends or the signal is aborted. Rejects with RequestError. */
 export function follow(request: StreamRequest, signal: AbortSignal, calls: StreamCalls): Promise<void> {
   if (signal.aborted) return Promise.resolve()
   const id = ++lastId

@@ -14,7 +14,7 @@ export interface Subject {
 export type Action = Subject & { close(): void }
 export type ActionName = keyof typeof texts.deeds
 
-/** The words of the dialog that asks before `act`. */
+/** The props of the dialog that confirms `act`. */
 export function framed(name: ActionName, { object, close }: Action, act?: () => Promise<unknown>) {
   const { verb, done } = texts.deeds[name]
   const named = object.metadata.name!

@@ -5,7 +5,7 @@ import { type Kind, kindAt } from './kinds.ts'
 
 type Measured = { usage?: Record<string, string> }
 
-/** What pods or nodes use, by the keys of their rows. Empty for who may not read it. */
+/** The resource usage of pods or nodes, by row key. Empty if the user may not read it. */
 export function useUsage({ resource, isNamespaced }: Kind, selection: Selection | undefined): Map<string, Amounts> {
   const metrics = kindAt('metrics.k8s.io/v1beta1', resource, '', { isNamespaced, verbs: ['list'] })
   const { rows } = useCollection(metrics, selection)

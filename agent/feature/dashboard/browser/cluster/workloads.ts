@@ -12,7 +12,7 @@ export interface Workload {
   pods: Row[]
 }
 
-/** What makes pods, each with the rows of its own. */
+/** The workloads of a namespace, each with the rows of its pods. */
 export function useWorkloads(namespace: string) {
   const lists = workloadKinds.map((kind) => useCollection(kind, { namespace }))
   const podList = useCollection(pods, { namespace, asTable: true })

@@ -17,11 +17,11 @@ import { openEditor, showDiagnostics } from './yaml-editor.ts'
 
 const words = texts.editor
 
-/** Edits that are not applied yet, by the uids of their objects: a look at another view does not lose them. */
+/** Unapplied edits by object uid, so that switching to another view does not lose them. */
 const drafts = new Map<string, { text: string; base?: ApiObject }>()
 addEventListener('beforeunload', (event) => drafts.size > 0 && sessionSecret.value && event.preventDefault())
 
-/** What is wrong is written at its place, and thrown. */
+/** Proposes the editor's manifest. Errors are shown at their lines, and thrown. */
 async function review(view: EditorView, propose: (manifest: object) => Promise<Proposal>): Promise<Proposal> {
   const document = yamlDocument(view.state.doc.toString())
   const unread = document.errors.map(({ pos, code, message }) => ({
@@ -68,7 +68,7 @@ function Review({ proposal, applied, close }: { proposal: Proposal; applied(): v
   )
 }
 
-/** Follows the object until somebody types. Without one, it makes a new one. */
+/** Follows the object until the user types. Without an object, it creates a new one. */
 function Editor({ kind, object }: Partial<Subject>) {
   const id = object?.metadata.uid ?? ''
   const stored = useMemo(() => (object ? yamlText(editable(object)) : ''), [object])
@@ -85,7 +85,7 @@ function Editor({ kind, object }: Partial<Subject>) {
     else drafts.set(id, { text, base: base() })
     setEdited(drafts.has(id))
   }
-  // The editor is made once, and calls what the newest rendering has made.
+  // The editor is created once, and calls the callbacks of the latest render.
   const calls = Object.assign(useRef({}).current, { submit, changed })
   useLayoutEffect(() => {
     const editor = openEditor(parent.current!, drafts.get(id)?.text ?? stored, calls)

@@ -1,4 +1,4 @@
-/** What the server would make of a manifest, asked by a dry run; and the way to do just that. */
+/** The result of a dry run of a manifest, and a function that applies it. */
 import { structuredPatch } from 'diff'
 import { isEqualJson } from '../../../../../api/object/json-value.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
@@ -34,7 +34,7 @@ export async function proposeEdit(kind: Kind, base: ApiObject, edited: object): 
   const warnings = [...clashes.map(words.clash), ...('status' in edited ? [words.statusIgnored] : [])]
   const result = await write(path, { method: 'PUT', body: merged, warn: (text) => warnings.push(text) }, 'All')
   const apply = async () => {
-    // Its status may have moved on during the review, but nothing that was reviewed.
+    // The status may have changed during the review, but the reviewed fields must not have.
     const newest = await requestApi<ApiObject>(path)
     if (!isEqualJson(editable(newest), editable(reviewed))) throw new Error(words.changedMeanwhile)
     return write(path, { method: 'PUT', body: overlay(newest).merged })

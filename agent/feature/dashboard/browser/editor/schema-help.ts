@@ -1,4 +1,4 @@
-/** What the editor knows by the server's schema: completions, what a field means, and what does not fit. */
+/** Editor help from the server's schema: completions, field descriptions and validation. */
 import { autocompletion, type CompletionContext, type CompletionResult } from '@codemirror/autocomplete'
 import { type Diagnostic, linter } from '@codemirror/lint'
 import type { EditorState, Extension } from '@codemirror/state'
@@ -12,7 +12,9 @@ import { texts } from '../text/texts.ts'
 
 const documents = new Map<string, Promise<{ components: { schemas: Record<string, Schema> } }>>()
 
-/** Of the kind that the text names. Without one the editor is a plain one, and the dry run still tells. */
+/**
+ * The schema of the kind that the text names. Without it the editor offers no help, but the dry run still validates.
+ */
 async function schemaOf({ doc }: EditorState): Promise<KindSchema | undefined> {
   const lines = doc.toJSON()
   const told = (field: string) =>

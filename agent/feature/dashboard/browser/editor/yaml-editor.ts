@@ -16,18 +16,18 @@ export interface Diagnostic {
 
 const setNotes = StateEffect.define<DecorationSet>()
 
-/** They move with their lines while these are mended, and stay until the server is asked again. */
+/** The diagnostics move with their lines during editing, and stay until the next dry run. */
 const notes = StateField.define<DecorationSet>({
   create: () => Decoration.none,
   update: (shown, { effects, changes }) => effects.find((effect) => effect.is(setNotes))?.value ?? shown.map(changes),
   provide: (field) => EditorView.decorations.from(field),
 })
 
-/** Writes each refusal below its line, and goes to the first. */
+/** Shows each error below its line, and moves the cursor to the first one. */
 export function showDiagnostics(view: EditorView, faults: Diagnostic[]): void {
   const { doc } = view.state
   const byLine = Map.groupBy(faults, ({ from }) => doc.lineAt(Math.min(from, doc.length)).from)
-  // Drawn by the style sheet: the key End would go past a widget of the editor, into the next line.
+  // Drawn by the style sheet, because the End key would jump past an editor widget into the next line.
   const ranges = [...byLine].map(([from, own]) =>
     Decoration.line({ attributes: { 'data-fault': own.map(({ message }) => message).join('\n') } }).range(from),
   )
@@ -38,7 +38,7 @@ export function showDiagnostics(view: EditorView, faults: Diagnostic[]): void {
   view.focus()
 }
 
-/** Tab is left to the browser, so that a keyboard gets out again. */
+/** Tab is left to the browser, so that keyboard users can leave the editor. */
 export function openEditor(parent: Element, doc: string, calls: { changed(text: string): void; submit(): void }) {
   const run = () => {
     calls.submit()

@@ -13,7 +13,7 @@ import { Drain } from './drain.tsx'
 import { RollBack } from './roll-back.tsx'
 
 const words = texts.actions
-/** What takes other things with it: its name has to be typed. */
+/** Deleting these kinds deletes other things too, so the user must type the name. */
 const weighty = [
   'namespaces',
   'nodes',
@@ -53,7 +53,7 @@ const cordoning = (name: 'cordon' | 'uncordon') => (deed: Action) => (
 )
 
 function Delete(deed: Action) {
-  // The one that was seen when the question was put, and not another that has taken its name since.
+  // Deletes the object that was shown when the dialog opened, not a later one with the same name.
   const [{ uid, name = '' }] = useState(deed.object.metadata)
   const [typed, setTyped] = useState('')
   const isWeighty = weighty.includes(deed.kind.id)
@@ -91,7 +91,7 @@ async function may({ kind: { group, resource }, object }: Subject, verb: string,
     .status.allowed
 }
 
-/** What can be done to it, as far as the rights of who has signed in go. */
+/** Buttons for the actions that the signed-in user is allowed to perform. */
 export function Actions(subject: Subject) {
   const { kind, object } = subject
   const [open, setOpen] = useState<ActionName>()

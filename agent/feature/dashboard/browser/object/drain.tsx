@@ -18,7 +18,7 @@ const roundMs = 2000
 const hasToLeave = (pod: Pod) => drainAction(pod) !== 'stays'
 const isLoss = (pod: Pod) => drainAction(pod) !== 'moves'
 
-/** By eviction, which disruption budgets may refuse for a while: then it gives their words. */
+/** Evicts a pod. Returns the server's message if a PodDisruptionBudget refuses it for now. */
 async function evict(
   { metadata: { name, namespace, uid } }: ApiObject,
   signal: AbortSignal,
@@ -40,7 +40,9 @@ async function evict(
   return undefined
 }
 
-/** Until the node is empty; rejects at the signal. `held`: why pods have not left, by their uids. */
+/**
+ * Runs until the node is empty, and rejects if the signal is aborted. `held` gets the reasons why pods remain, by uid.
+ */
 async function drain(node: Subject, mayLose: boolean, signal: AbortSignal, held: (why: Map<unknown, unknown>) => void) {
   await patch(pathOf(node.kind, node.object.metadata), { spec: { unschedulable: true } })
   for (; ; await pause(roundMs)) {

@@ -6,7 +6,7 @@ import { batched, pause } from '../state/live.ts'
 
 export interface LogSource {
   name: string
-  /** Of the pod. */
+  /** The pod's API path. */
   path: string
   container: string
   isRunning: boolean
@@ -62,7 +62,7 @@ class LogFeed {
       const opened = () => failures.delete(name) && changed()
       try {
         await follow({ kind: 'read', path: withQuery(`${path}/log`, query) }, signal, { opened, data })
-        // Last words often lack their line's end.
+        // A container's last output often lacks its newline.
         if (!signal.aborted) take('\n')
         if (previous || !isRunning) return
       } catch (error) {

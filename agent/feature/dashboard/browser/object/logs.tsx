@@ -11,7 +11,7 @@ import { type LogSource, tailLines, useLogFeed } from './log-feed.ts'
 
 const words = texts.logs
 const maxSources = 50
-/** Drawn at a time; all that are kept are searched. */
+/** The number of lines that are rendered at a time. A search covers all buffered lines. */
 const pageLines = 300
 
 function sourcesOf(pod: Pod, previous: boolean, withNamespace: boolean): LogSource[] {
@@ -58,7 +58,7 @@ export function Logs(subject: Subject) {
   const [container, setContainer] = useState('')
   const [previous, setPrevious] = useState(false)
   const [typed, setTyped] = useState('')
-  /** What is shown stands still while somebody reads. */
+  /** Freezes the displayed lines while the user reads. */
   const [held, hold] = useState<{ lines: LogLine[]; count: number }>()
   const all = list.pods.flatMap((pod) => sourcesOf(pod, previous, subject.kind.id === 'nodes'))
   const sources = all.filter((source) => container === '' || source.container === container)

@@ -78,7 +78,7 @@ export function ObjectView({
   tab?: string
 }) {
   const list = useCollection(kind, { namespace, fieldSelector: fieldIs('metadata.name', name) })
-  // Some may get an object that they may not list; they see it anew at each refused try.
+  // A user may be allowed to get an object but not to list it. It is then fetched after each refused list.
   const got = useResponse(
     async () => list.error && requestApi<ApiObject>(pathOf(kind, { namespace, name })),
     [list.error],

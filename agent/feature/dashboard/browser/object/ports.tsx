@@ -11,7 +11,7 @@ import { Card, Empty, Failure } from '../widget/layout.tsx'
 const words = texts.ports
 const isOnLoopback = ['127.0.0.1', 'localhost', '[::1]'].includes(location.hostname)
 
-/** The one that a service leads to, else the pod's first. */
+/** The Service's target port, or else the pod's first port. */
 function likelyPort({ object }: Subject, pod?: Pod): number {
   const target = (object.spec?.ports as ServicePort[] | undefined)?.[0]?.targetPort
   if (typeof target === 'number') return target

@@ -18,7 +18,7 @@ import { Containers } from './containers.tsx'
 const words = texts.object
 const { common } = texts
 
-/** What people look for first is what the server prints of the kind. */
+/** The most useful facts are the columns that the server prints for this kind. */
 function useServerFacts({ kind, object }: Subject): Fact[] {
   const { namespace, name } = object.metadata
   const [row] = useCollection(kind, { namespace, fieldSelector: fieldIs('metadata.name', name), asTable: true }).rows
@@ -63,7 +63,7 @@ function Essentials(subject: Subject) {
   )
 }
 
-/** The rollout, and what is used: of a node against what it has, of pods against what they request. */
+/** The rollout and the resource usage: against capacity for a node, and against requests for pods. */
 function Gauges(subject: Subject) {
   const { kind, object } = subject
   const isNode = kind.id === nodes.id

@@ -15,14 +15,14 @@ const words = texts.terminal
 const shell = ['sh', '-c', 'export TERM=xterm-256color; command -v bash >/dev/null && exec bash; exec sh']
 const inputLength = 8192
 
-/** Joins the screen with a command, until that ends. Neither is sent more than it has taken. */
+/** Connects the terminal to a command until that ends, with flow control in both directions. */
 function join(terminal: Terminal, path: string, signal: AbortSignal): Promise<void> {
   let id = 0
   let typed = ''
   let isWaiting = true
   const flush = () => {
     isWaiting = typed !== ''
-    // Not between the halves of one letter.
+    // Never splits a surrogate pair.
     const length = typed.slice(0, inputLength).isWellFormed() ? inputLength : inputLength - 1
     if (isWaiting) send({ id, kind: 'input', text: typed.slice(0, length) })
     typed = typed.slice(length)
@@ -57,7 +57,7 @@ function Screen({ path, isRead }: { path: string; isRead: boolean }) {
     const [fit, closing] = [new FitAddon(), new AbortController()]
     terminal.loadAddon(fit)
     terminal.open(element.current!)
-    // Tab is the shell's; Shift-Tab is the keyboard's way out.
+    // Tab goes to the shell. Shift+Tab moves the focus out of the terminal.
     terminal.attachCustomKeyEventHandler(({ key, shiftKey }) => !(key === 'Tab' && shiftKey))
     const sizes = new ResizeObserver(() => fit.fit())
     sizes.observe(element.current!)
@@ -86,7 +86,7 @@ function Screen({ path, isRead }: { path: string; isRead: boolean }) {
   )
 }
 
-/** It starts at a button and not by being shown: a link from elsewhere must not run anything. */
+/** The shell starts only on a button press, because following a link must not run anything. */
 export function PodTerminal(subject: Subject) {
   const list = usePodsOf(subject)
   const options = list.pods

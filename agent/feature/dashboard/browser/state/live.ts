@@ -24,7 +24,7 @@ export function useLive<Value>(live: Live<Value>): Value {
   return live.value
 }
 
-/** A text that the browser keeps, and all its tabs share. */
+/** A string in local storage, shared by all tabs. */
 export function remembered(name: string): Live<string> {
   const live = new Live(localStorage.getItem(name) ?? '')
   live.follow(() => (live.value === '' ? localStorage.removeItem(name) : localStorage.setItem(name, live.value)))
@@ -32,7 +32,7 @@ export function remembered(name: string): Live<string> {
   return live
 }
 
-/** Asks anew whenever one of `inputs` changes; the answer before stands until then. */
+/** Repeats the request whenever one of `inputs` changes. The previous response stays until the new one arrives. */
 export function useResponse<Value>(ask: () => Promise<Value>, inputs: unknown[]): { value?: Value; error?: Error } {
   const [answer, setAnswer] = useState({})
   useEffect(() => {
@@ -48,7 +48,7 @@ export function useResponse<Value>(ask: () => Promise<Value>, inputs: unknown[])
   return answer
 }
 
-/** What a button starts: one at a time, with what went wrong. */
+/** Runs a button's action, one at a time, and keeps its error. */
 export function useAttempt() {
   const [state, setState] = useState<{ isBusy?: boolean; error?: Error }>({})
   const attempt = (act: () => Promise<unknown>) => {
@@ -62,7 +62,7 @@ export function useAttempt() {
   return { ...state, attempt }
 }
 
-/** Many calls within the time become one at its end. */
+/** Merges all calls within the interval into one call at its end. */
 export function batched(act: () => void, withinMs: number): () => void {
   let timer: number | undefined
   return () => {

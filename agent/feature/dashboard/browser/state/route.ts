@@ -9,7 +9,7 @@ function readRoute(): string[] {
   }
 }
 
-/** The parts of the address behind `#/`. Anybody can send a browser to one, so none does more than show. */
+/** The URL's segments after `#/`. Anyone can send a browser to a URL, so a route must never change anything. */
 export const route = new Live(readRoute())
 addEventListener('hashchange', () => route.set(readRoute()))
 

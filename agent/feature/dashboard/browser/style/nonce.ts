@@ -1,4 +1,4 @@
-/** What the page's policy wants of a style sheet that a script writes. */
+/** The nonce that the Content Security Policy requires on style sheets created by scripts. */
 export const styleNonce = document.querySelector<HTMLLinkElement>('link[rel=stylesheet]')!.nonce ?? ''
 
 /**

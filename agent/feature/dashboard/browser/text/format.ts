@@ -4,7 +4,7 @@ const numbers = new Intl.NumberFormat(texts.language, { maximumFractionDigits: 1
 
 export const numberText = (value: number): string => numbers.format(value)
 
-/** The format is made at its first use: that takes long, and the first view needs none. */
+/** The formatter is created on first use, because that is slow and the first view needs none. */
 function timeText(options: Intl.DateTimeFormatOptions, language?: string): (time: string) => string {
   let form: Intl.DateTimeFormat | undefined
   return (time) => {

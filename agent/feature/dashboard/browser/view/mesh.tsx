@@ -9,7 +9,7 @@ import { type Column, Table } from '../widget/table.tsx'
 import { NodeTable } from './node-table.tsx'
 
 const words = texts.mesh
-/** With more nodes, figures stand only at the links of the one that is pointed at. */
+/** With more nodes, only the links of the node under the pointer are labelled. */
 const maxLabelled = 4
 /** With more, nodes are drawn small. */
 const maxLarge = 10
@@ -18,7 +18,7 @@ const latency = ({ roundTripMs }: MeshLink) => (roundTripMs === undefined ? '' :
 const loss = (link: MeshLink) => (link.loss === undefined ? '' : `${numberText(link.loss * 100)} %`)
 const Way = ({ way }: Pick<MeshLink, 'way'>) => <span class={`way ${way}`}>{words.ways[way]}</span>
 
-/** On a ring in the order of their names, so that each keeps its place. In hundredths of the map. */
+/** Places the nodes on a ring in name order, so that positions are stable. In percent of the map. */
 function placesOf(nodes: MeshNode[]): Map<string, { x: number; y: number }> {
   const angles = nodes.map((_, index) => (2 * Math.PI * index) / nodes.length)
   const lowest = Math.max(...angles.map((angle) => 1 - Math.cos(angle)))

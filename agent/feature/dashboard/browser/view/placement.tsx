@@ -23,7 +23,7 @@ function PodChip(pod: Row) {
   )
 }
 
-/** What runs where: each node with its pods, those that are not well first. */
+/** Each node with its pods, unhealthy ones first. */
 export function Placement({ pods }: { pods: Row[] }) {
   const going = pods
     .filter(({ cells }) => cells.Status !== 'Completed')

@@ -1,4 +1,4 @@
-/** What hurts, and what to do. Pure. */
+/** A problem and its remedy, for the overview. Pure. */
 
 import type { MeshNode, MeshWarning } from '../../model/protocol.ts'
 import { conditionsOf, holds, toneOf } from '../../model/workload.ts'
@@ -13,7 +13,7 @@ export interface Problem {
   what: string
   advice: string
   link: string
-  /** Of a health warning: its code, its severity and who reports it. */
+  /** For a health warning: its code, its severity and the nodes that report it. */
   details?: string
 }
 
@@ -59,7 +59,7 @@ export function nodeProblems(members: MeshNode[], nodes: Row[]): Problem[] {
 const statusOf = ({ cells }: Row) => cells.Status ?? ''
 const isAiling = (pod: Row) => toneOf(statusOf(pod)) === 'bad' || statusOf(pod) === 'Pending'
 
-/** Leads to where the reason can be read. */
+/** Advice about a pod, with a link to where the reason can be read. */
 function adviceOn(pod: Row): Pick<Problem, 'advice' | 'link'> {
   const status = statusOf(pod)
   const at = (advice: string, ...tab: string[]) => ({

@@ -32,7 +32,7 @@ export function SignInView({ failure }: { failure?: Error }) {
   const choose = (input: HTMLInputElement) => {
     const file = input.files?.[0]
     if (file) attempt(() => signInByKubeconfig(file))
-    // So that the same file can be chosen again, once it is mended.
+    // Lets the user choose the same file again after correcting it.
     input.value = ''
   }
   return (

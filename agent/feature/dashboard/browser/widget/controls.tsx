@@ -30,7 +30,7 @@ interface Field<Value> {
   set(value: Value): void
 }
 
-/** The key `/` leads here. */
+/** The `/` key focuses this field. */
 export function Search({ label, value, set }: Field<string>) {
   return (
     <span class="search">

@@ -16,7 +16,7 @@ export function announce(text: string): void {
 
 type DialogProps = Parent<{ title: string; isWide?: boolean; close(): void }>
 
-/** The browser's own: it holds the focus, closes at Escape, and gives the focus back. */
+/** A native dialog: it traps the focus, closes on Escape, and restores the focus. */
 export function Dialog({ title, isWide, close, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null)
   useLayoutEffect(() => {
@@ -35,11 +35,11 @@ export function Dialog({ title, isWide, close, children }: DialogProps) {
 interface Deed {
   verb: string
   look?: Look
-  /** Gives what is announced. Absent: there is nothing to do, or not yet. */
+  /** Returns the message to announce. Absent if there is nothing to do yet. */
   act?(): Promise<string>
 }
 
-/** Asks before something is changed, and stays open with the server's words if that is refused. */
+/** Asks for confirmation of a change, and stays open with the server's error if it is refused. */
 export function Confirm({ verb, look = 'primary', act, children, ...dialog }: DialogProps & Deed) {
   const { isBusy, error, attempt } = useAttempt()
   return (

@@ -1,4 +1,4 @@
-/** Lines of a unified diff. Each keeps its sign, so that colour is not all that tells. */
+/** Lines of a unified diff. Each keeps its sign, so that colour is not the only cue. */
 export function Diff({ lines }: { lines: string[] }) {
   const shown = (line: string) => {
     if (line.startsWith('+')) return <ins class="good">{line}</ins>

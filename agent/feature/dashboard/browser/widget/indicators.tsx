@@ -18,7 +18,7 @@ export function Age({ time }: { time?: string }) {
   ) : null
 }
 
-/** A figure in words, with a bar for the eye. */
+/** A value as text, with a bar. */
 export function Meter({ share, tone, children }: Parent<{ share?: number; tone: Tone }>) {
   return (
     <span class="meter">
@@ -40,7 +40,7 @@ export function Progress({ count, rollout: { wanted, state } }: { count: number;
   ) : null
 }
 
-/** What is used, against what was requested or what there is. */
+/** Resource usage, compared with the request or the capacity. */
 export function Use({ name, used, of }: { name: keyof Amounts; used?: Amounts; of: Amounts }) {
   const share = of[name] > 0 ? (used?.[name] ?? 0) / of[name] : undefined
   return (

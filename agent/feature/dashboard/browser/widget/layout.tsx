@@ -5,7 +5,7 @@ import { texts } from '../text/texts.ts'
 
 export type Parent<Props = unknown> = Props & { children?: ComponentChildren }
 
-/** A view's title, which is the tab's too; its children stand at the right. */
+/** A view's heading, which also sets the tab's title. Its children appear on the right. */
 export function Heading({ title, above, children }: Parent<{ title: string; above?: ComponentChildren }>) {
   useEffect(() => {
     document.title = texts.shell.tabTitle(title)
@@ -59,7 +59,7 @@ export function Empty({ isLoading, children }: Parent<{ isLoading?: boolean }>) 
   return <p class="empty">{isLoading ? texts.common.loading : (children ?? texts.common.nothing)}</p>
 }
 
-/** An object of a shape that nobody foresaw costs its own view, and not the page. */
+/** An error boundary, so that an object of an unexpected shape breaks only its own view. */
 export function Contained({ children }: Parent) {
   const [error] = useErrorBoundary()
   return error ? <Failure error={{ message: texts.shell.cannotShow(String(error)) }} /> : children

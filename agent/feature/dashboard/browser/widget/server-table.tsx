@@ -16,7 +16,7 @@ interface Props {
   isWide?: boolean
 }
 
-/** Widths follow the first rows, so that they stand still while the rest is scrolled. */
+/** Widths are computed from the first rows, so that they stay fixed during scrolling. */
 function textColumn(title: string, value: (row: Row) => string, rows: Row[]): Column<Row> {
   const longest = Math.max(title.length, ...rows.slice(0, 100).map((row) => value(row).length))
   return { title, value, width: Math.min(44, longest) + 5 }

@@ -6,10 +6,10 @@ import { Empty } from './layout.tsx'
 
 export interface Column<Item> {
   title: string
-  /** What it is sorted and filtered by; and shown, without `show`. */
+  /** The value for sorting and filtering. It is also displayed unless there is a `show`. */
   value(item: Item): string | number
   show?(item: Item): ComponentChildren
-  /** In letters, where there is room. */
+  /** In characters, if there is room. */
   width: number
   /** Left out on a phone. */
   isMinor?: boolean
@@ -29,7 +29,7 @@ type Order = { title: string; sign: 1 | -1 }
 
 /** As in the style sheet. */
 const rowPx = 48
-/** Above and below those in sight. */
+/** Extra rows that are rendered above and below the visible ones. */
 const spareRows = 8
 const collator = new Intl.Collator(texts.language, { numeric: true })
 const steps: Record<string, number> = {
@@ -52,7 +52,7 @@ function arranged<Item>({ items, columns, filter }: TableProps<Item>, order?: Or
   return kept.toSorted((a, b) => order.sign * compare(by.value(a), by.value(b)))
 }
 
-/** Which rows are in the document, and which of them is the table's one stop for Tab; arrows move that. */
+/** Tracks which rows are rendered, and which row is the table's only tab stop. The arrow keys move that stop. */
 function useWindow(count: number) {
   const scroller = useRef<HTMLDivElement>(null)
   const [top, setTop] = useState(0)
@@ -81,7 +81,7 @@ function Gap({ rows }: { rows: number }) {
   return <tbody aria-hidden="true">{rows > 0 && <tr style={{ height: `${rows * rowPx}px` }} />}</tbody>
 }
 
-/** Any number of rows, of which only those in sight are drawn. */
+/** A table that renders only its visible rows. */
 export function Table<Item extends { key: string }>(props: TableProps<Item>) {
   const { label, columns, link, filter, isLoading } = props
   const [order, setOrder] = useState<Order>()
