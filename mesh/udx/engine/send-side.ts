@@ -6,6 +6,7 @@ import { allocatePacket, headerBytes, type Packet, PacketType } from './packet.t
 import { PathMtu } from './path-mtu.ts'
 import { RemoteWindow } from './remote-window.ts'
 import { RoundTrip } from './round-trip.ts'
+import { SackRanges } from './sack-ranges.ts'
 import { SendQueue } from './send-queue.ts'
 import { SendTimer } from './send-timer.ts'
 import { FlightList, SentPacket } from './sent-packet.ts'
@@ -58,8 +59,7 @@ export class SendSide {
   readonly #pacer: Pacer
   #retransmissions: SentPacket[] = []
   #sacked = 0
-  /** Where acknowledged ranges ended that were walked already. */
-  readonly #walked = new Map<Seq, Seq>()
+  readonly #sackRanges = new SackRanges()
   readonly #remoteWindow: RemoteWindow
   #isEnding = false
   #isRecovering = false
@@ -227,24 +227,20 @@ export class SendSide {
       this.ackedOffset = packet.endOffset
     }
     if (this.#isRecovering && distance(ack, this.#recoverySeq) >= 0) this.#isRecovering = false
-    this.#walked.clear()
+    this.#sackRanges.clear()
     this.timer.tailProbeAnswered(this.unacked)
     return true
   }
 
-  /** Ranges grow at their end: what was walked before is not walked again. How far it went. */
+  /** Acknowledges the new part of a SACK range and returns that part's length. */
   #sack(start: Seq, end: Seq, acked: (packet: SentPacket) => void): number {
-    const isSane = distance(end, this.next) <= 0 && distance(start, end) < 0 && distance(start, this.unacked) >= 0
-    if (!isSane) return 0
-    const walked = this.#walked.get(start)
-    const from = walked !== undefined && distance(walked, end) <= 0 ? walked : start
+    const from = this.#sackRanges.record(start, end, this.unacked, this.next)
     for (let seq = from; seq !== end; seq = after(seq)) {
       const packet = this.#outstanding.get(seq)
       if (packet === undefined || packet.isAcked) continue
       this.#sacked++
       acked(packet)
     }
-    this.#walked.set(start, end)
     return distance(end, from)
   }
 
