@@ -55,7 +55,7 @@ export function adminHandlers(sources: AdminSources): AdminHandler[] {
 }
 
 /** The voters by name, and whether this node has a link to each. A lost link is detected within seconds. */
-export async function whoAnswers({
+export async function voterReachability({
   mesh: { links, consensus },
   cluster: { membership },
 }: Pick<AdminSources, 'mesh' | 'cluster'>) {
@@ -71,7 +71,7 @@ export async function whoAnswers({
 
 /** Throws AdminRefusal without quorum: a write would block, and its outcome would be unknown. */
 async function assertWritable(sources: AdminSources): Promise<void> {
-  const voters = await whoAnswers(sources)
+  const voters = await voterReachability(sources)
   const silent = voters.filter(({ answers }) => !answers).map(({ name }) => name)
   if (silent.length < voters.length / 2) return
   throw new AdminRefusal(

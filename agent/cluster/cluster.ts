@@ -9,7 +9,7 @@ import { knownFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
 import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
 import { nodeName } from './assignment/flags.ts'
 import type { ClusterSettings } from './assignment/node-assignment.ts'
-import { hadLog, recordEntry } from './first-start.ts'
+import { hadLog, recordMembership } from './first-start.ts'
 import { leaveCluster } from './leave.ts'
 import type { Mesh, MeshSources } from './mesh.ts'
 import { PeerSync } from './peer-sync.ts'
@@ -66,7 +66,7 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
       log.info('the feature level is not raised yet', { error: error.message })
     })
   }
-  await recordEntry(options, true)
+  await recordMembership(options, true)
   consensus.keepVoters({
     members: () => membership.members.map(({ key, joinedMs }) => ({ id: key, joinedMs })),
     wantedVoters: () => voterCounts.find((count) => count === membership.wantedVoters) ?? voterRules.wantedVoters,

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { formatToken, newToken } from '../../mesh/identity/token.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
-import { placeOf } from '../feature/backup/test/place.ts'
+import { assignmentOf } from '../feature/backup/test/assignment.ts'
 import { dataDirectoryAt } from '../framework/data-directory.ts'
-import { plannedEntry, recordEntry } from './first-start.ts'
+import { plannedStartMode, recordMembership } from './first-start.ts'
 import { forgetNode, releaseConfiguration } from './node-record.ts'
 
 const configDirectory = process.env.SKEIN_CONFIG_DIRECTORY
@@ -38,15 +38,15 @@ function fill(name: string, ...files: string[]): void {
 async function enter(options: ReturnType<typeof optionsFor>): Promise<void> {
   const directory = dataDirectoryAt(options.dataDirectory)
   fill(directory.root.slice(root.length), 'node.json', 'keyring.json', 'place.json')
-  await recordEntry({ options, directory, assignment: placeOf('shop', 1, false), log: silentLogger })
+  await recordMembership({ options, directory, assignment: assignmentOf('shop', 1, false), log: silentLogger })
 }
 
 test('an interrupted first start or join goes on', async () => {
   fill('a', 'node.json', 'keyring.json')
-  expect(await plannedEntry(optionsFor('a'))).toBe('creates')
+  expect(await plannedStartMode(optionsFor('a'))).toBe('creates')
   fill('b', 'node.json', 'place.json')
-  expect(await plannedEntry(optionsFor('b', { token: freshToken() }))).toBe('joins')
-  await expect(plannedEntry(optionsFor('b'))).rejects.toThrow('identity/keyring.json is missing')
+  expect(await plannedStartMode(optionsFor('b', { token: freshToken() }))).toBe('joins')
+  await expect(plannedStartMode(optionsFor('b'))).rejects.toThrow('identity/keyring.json is missing')
 })
 
 test('a joined node without its disk neither creates a cluster nor joins again, unless it gets a new token', async () => {
@@ -54,11 +54,11 @@ test('a joined node without its disk neither creates a cluster nor joins again, 
   await enter(optionsFor('a', { token }))
   rmSync(join(root, 'a'), { recursive: true })
   for (const usual of [undefined, token, '/deleted/token-file']) {
-    await expect(plannedEntry(optionsFor('a', { token: usual }))).rejects.toThrow('held node shop of cluster home')
+    await expect(plannedStartMode(optionsFor('a', { token: usual }))).rejects.toThrow('held node shop of cluster home')
   }
-  expect(await plannedEntry(optionsFor('a', { token: freshToken() }))).toBe('joins')
+  expect(await plannedStartMode(optionsFor('a', { token: freshToken() }))).toBe('joins')
   expect(await forgetNode(join(root, 'a'))).toBe(true)
-  expect(await plannedEntry(optionsFor('a'))).toBe('creates')
+  expect(await plannedStartMode(optionsFor('a'))).toBe('creates')
 })
 
 test('a directory is recognized under a link to it', async () => {
@@ -66,18 +66,19 @@ test('a directory is recognized under a link to it', async () => {
   symlinkSync(join(root, 'disk'), join(root, 'link'))
   await enter(optionsFor('link'))
   rmSync(join(root, 'disk'), { recursive: true })
-  for (const name of ['link', 'disk']) await expect(plannedEntry(optionsFor(name))).rejects.toThrow('held node shop')
+  for (const name of ['link', 'disk'])
+    await expect(plannedStartMode(optionsFor(name))).rejects.toThrow('held node shop')
 })
 
 test('a configuration that leads elsewhere creates no cluster; a second node beside it and a move are fine', async () => {
   const configured = { configFile: '/etc/skein/config.yaml' }
   await enter(optionsFor('a', configured))
-  await expect(plannedEntry(optionsFor('typo', configured))).rejects.toThrow(`with its data in ${root}/a,`)
-  expect(await plannedEntry(optionsFor('second'))).toBe('creates')
+  await expect(plannedStartMode(optionsFor('typo', configured))).rejects.toThrow(`with its data in ${root}/a,`)
+  expect(await plannedStartMode(optionsFor('second'))).toBe('creates')
   renameSync(join(root, 'a'), join(root, 'moved'))
-  expect(await plannedEntry(optionsFor('moved', configured))).toBe('resumes')
+  expect(await plannedStartMode(optionsFor('moved', configured))).toBe('resumes')
   await enter(optionsFor('moved', configured))
-  await expect(plannedEntry(optionsFor('typo', configured))).rejects.toThrow(`with its data in ${root}/moved,`)
+  await expect(plannedStartMode(optionsFor('typo', configured))).rejects.toThrow(`with its data in ${root}/moved,`)
   await releaseConfiguration(join(root, 'moved'))
-  expect(await plannedEntry(optionsFor('typo', configured))).toBe('creates')
+  expect(await plannedStartMode(optionsFor('typo', configured))).toBe('creates')
 })

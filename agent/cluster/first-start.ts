@@ -12,7 +12,7 @@ import { digestOf, innerRecord, type NodeRecord, outerRecords, outerRecordsOf, r
 import { findToken } from './token-source.ts'
 
 /** Whether a start resumes its cluster, joins one or creates one. */
-export type Entry = 'resumes' | 'joins' | 'creates'
+export type StartMode = 'resumes' | 'joins' | 'creates'
 
 type EntryOptions = Pick<MemberOptions, 'dataDirectory' | 'join' | 'configFile'>
 
@@ -31,7 +31,7 @@ export function storedState({ operationsLog, view }: DataDirectory): string[] {
  * What a start with these options would do. Throws, with advice, where it would mistake lost state for a first start. Writes
  * nothing, since the directory may be an empty mount point. A lost log is noticed later, when it is opened: see `hadLog`.
  */
-export async function plannedEntry(options: EntryOptions): Promise<Entry> {
+export async function plannedStartMode(options: EntryOptions): Promise<StartMode> {
   const directory = dataDirectoryAt(options.dataDirectory)
   const { root, nodeKey, keyring, assignment } = directory
   // A restore or recovery that was interrupted brings its own keys.
@@ -100,7 +100,7 @@ export interface RecordSources {
 }
 
 /** Records that the node is in its cluster. A full or read-only disk is a warning: it must not keep the node from running. */
-export async function recordEntry(
+export async function recordMembership(
   { options, directory, assignment, log }: RecordSources,
   hasLog?: true,
 ): Promise<void> {

@@ -14,7 +14,7 @@ import {
   type ValueOf,
   wholeNumber,
 } from '../framework/flags.ts'
-import { placeFlags } from './assignment/flags.ts'
+import { assignmentFlags } from './assignment/flags.ts'
 
 const dayMs = 86_400_000
 
@@ -57,7 +57,7 @@ export type MeshOptions = ValueOf<typeof meshFlags>
 
 /** The flags of a node as a member of its cluster. */
 export const memberFlags = flagGroup({
-  assignment: placeFlags,
+  assignment: assignmentFlags,
   dataDirectory: flag('--data-dir <directory>', {
     help: 'directory in which the node stores its data',
     default: defaultDataDirectory,

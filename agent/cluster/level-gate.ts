@@ -4,7 +4,10 @@ import type { Lagging } from '../../mesh/consensus/voter-controller.ts'
  * Explains why custom resources are not served yet, and what to do. A leader of an earlier release would treat custom
  * objects as deleted, and garbage-collect their dependents.
  */
-export function customObjectsWait(lagging: readonly Lagging[], nameOf: (key: string) => string): string | undefined {
+export function customResourcesBlockedReason(
+  lagging: readonly Lagging[],
+  nameOf: (key: string) => string,
+): string | undefined {
   if (lagging.length === 0) return undefined
   const named = (isOlder: boolean) =>
     lagging

@@ -32,14 +32,14 @@ import type { Tunnels } from '../../mesh/tunnel/tunnels.ts'
 import { WebSocketTransport } from '../../mesh/websocket/websocket-transport.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { isPodLink } from '../network/netlink/device-names.ts'
-import type { Entered } from './enter.ts'
 import type { MemberOptions, MeshOptions } from './flags.ts'
+import type { ClusterIdentity } from './join-or-create.ts'
 import { type KnownPeers, mergedAddresses, readKnownPeers } from './known-peers.ts'
 import { LeadershipFeed } from './leadership-feed.ts'
 import { MeshAddresses } from './mesh-addresses.ts'
 import { hostAddresses } from './own-addresses.ts'
 
-export interface MeshSources extends Entered {
+export interface MeshSources extends ClusterIdentity {
   options: MemberOptions
   directory: DataDirectory
   nodeKey: NodeKey

@@ -34,7 +34,7 @@ export function mergeEntries(entries: readonly ConfigEntry[]): Settings {
  * Prefixes an error about a flag, such as `--listen 6443: expected ...`, with the file and line that set the value.
  * Returns undefined if none of the flags in the message comes from these entries.
  */
-export function locateComplaint(message: string, entries: readonly ConfigEntry[]): string | undefined {
+export function locateFlagError(message: string, entries: readonly ConfigEntry[]): string | undefined {
   for (const [, key] of message.matchAll(/--([a-z][a-z0-9-]*)/g)) {
     const setting = entries.filter((entry) => entry.key === key)
     if (setting.length === 0) continue

@@ -104,7 +104,7 @@ export async function unpackArchive(archive: ArchiveLocation, directory: string)
 }
 
 /** The result of verifying an unpacked copy. */
-export type Verdict =
+export type CopyState =
   | { state: 'good'; manifest: PayloadManifest }
   | { state: 'absent' }
   | { state: 'damaged'; path: string; reason: string }
@@ -134,7 +134,7 @@ export async function verifyCopy(
   directory: string,
   checksum: string,
   written?: ReadonlyMap<string, FileFacts>,
-): Promise<Verdict> {
+): Promise<CopyState> {
   const manifestFile = join(directory, manifestPath)
   if (!(await Bun.file(manifestFile).exists())) return { state: 'absent' }
   const text = await Bun.file(manifestFile).bytes()

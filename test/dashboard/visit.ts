@@ -1,12 +1,12 @@
 import axe from 'axe-core'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
-import type { OpenedPage } from '../../agent/feature/dashboard/rpc.ts'
+import type { OpenedDashboard } from '../../agent/feature/dashboard/rpc.ts'
 import type { Server } from '../lab/server.ts'
 
 export const phone = { viewport: { width: 375, height: 740 }, isMobile: true, hasTouch: true }
 
 export async function pageLink(server: Server, ...flags: string[]): Promise<string> {
-  return (JSON.parse(await server.ask('page', '--output', 'json', ...flags)) as OpenedPage).links[0]!
+  return (JSON.parse(await server.ask('page', '--output', 'json', ...flags)) as OpenedDashboard).links[0]!
 }
 
 /** One person at the page, in a browser profile of their own. */

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { existsSync } from 'node:fs'
 import { copyFile, mkdir, readdir, rm, truncate } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { recoveryOutlookCall } from '../../agent/cluster/recovery/rpc.ts'
+import { recoveryPreviewCall } from '../../agent/cluster/recovery/rpc.ts'
 import { askAdmin } from '../../agent/framework/admin-socket/client.ts'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import { nativeNode } from '../../mesh/hypercore-store/test/native-peer/native-peer.ts'
@@ -110,7 +110,7 @@ describe('a restored cluster of three', () => {
   const recover = (server: Server) => server.ask('recover', '--from-this-node', '--cluster-name', 'skein')
   const noMajority = (server: Server) =>
     until('the node knows that it is alone', async () => {
-      const outlook = await askAdmin(dataOf(server).adminSocket, recoveryOutlookCall)
+      const outlook = await askAdmin(dataOf(server).adminSocket, recoveryPreviewCall)
       return !outlook.majorityAnswers
     })
 

@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { resolve } from 'node:path'
-import type { Finding } from '../../agent/host/check/finding.ts'
+import type { RequirementResult } from '../../agent/host/check/result.ts'
 import { makeImages } from '../fixtures/images/make.ts'
 import { Machine } from '../lab/machine.ts'
 
@@ -44,9 +44,9 @@ const objects = [
 ]
 
 /** The rows of `skein check` that are not ok. */
-async function complaintsOfCheck(): Promise<Finding[]> {
+async function complaintsOfCheck(): Promise<RequirementResult[]> {
   const { exitCode, stdout } = await machine.run('skein check --output json 2>/dev/null', 900_000)
-  const findings = JSON.parse(stdout) as Finding[]
+  const findings = JSON.parse(stdout) as RequirementResult[]
   expect(exitCode).toBe(findings.some(({ state }) => state === 'fail') ? 1 : 0)
   return findings.filter(({ state }) => state !== 'ok')
 }

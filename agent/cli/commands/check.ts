@@ -4,10 +4,10 @@ import { readAssignment } from '../../cluster/assignment/node-assignment.ts'
 import { CommandError, type CommandModule } from '../../framework/command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
 import { checkFirewall } from '../../host/check/firewall.ts'
-import { judgeMachine } from '../../host/check/machine.ts'
+import { checkMachine } from '../../host/check/machine.ts'
 import { checkPayload } from '../../host/check/payload.ts'
 import { probeMachine } from '../../host/check/probe.ts'
-import { findingsTable } from '../../host/check/table.ts'
+import { resultsTable } from '../../host/check/table.ts'
 
 /** The pod range of this node's cluster, or the default one before the node is in any. */
 async function clusterCidrOf(assignmentFile: string): Promise<string> {
@@ -33,10 +33,10 @@ export const command: CommandModule<{ dataDir: string }> = {
     }
     const parts = await checkPayload(directories.root, directories.payload, context.log)
     const firewall = await checkFirewall(parts.payload, await clusterCidrOf(directories.assignment))
-    const machine = judgeMachine(await probeMachine(directories.root, parts.payload))
+    const machine = checkMachine(await probeMachine(directories.root, parts.payload))
     const findings = [...parts.findings, ...machine, ...firewall]
     if (context.output === 'json') context.print(JSON.stringify(findings, undefined, 2))
-    else context.print(findingsTable(findings, context.color))
+    else context.print(resultsTable(findings, context.color))
     return findings.some(({ state }) => state === 'fail') ? 1 : 0
   },
 }

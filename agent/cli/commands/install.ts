@@ -5,16 +5,16 @@ import { parseToken } from '../../../mesh/identity/token.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { readAssignment } from '../../cluster/assignment/node-assignment.ts'
 import { assertAgrees } from '../../cluster/assignment/requested-assignment.ts'
-import { assertSameCluster } from '../../cluster/enter.ts'
 import {
-  type Entry,
   hasUnusedToken,
   isMember,
   otherNode,
   otherNodeReason,
-  plannedEntry,
-  recordEntry,
+  plannedStartMode,
+  recordMembership,
+  type StartMode,
 } from '../../cluster/first-start.ts'
+import { assertSameCluster } from '../../cluster/join-or-create.ts'
 import { removedReason } from '../../cluster/leave.ts'
 import { tokenOfFlag } from '../../cluster/token-source.ts'
 import { defaultConfigFile, hasOwnConfigDirectory } from '../../config/location.ts'
@@ -158,8 +158,8 @@ function assertDropInAgrees(
 }
 
 /** Whether the node will resume, join or create a cluster. Throws any error that would stop its start. */
-async function checkedEntry(options: NodeOptions, givenToken: string | undefined): Promise<Entry> {
-  const entry = await plannedEntry(options)
+async function checkedEntry(options: NodeOptions, givenToken: string | undefined): Promise<StartMode> {
+  const entry = await plannedStartMode(options)
   const assignment =
     entry === 'resumes' ? await readAssignment(dataDirectoryAt(options.dataDirectory).assignment) : undefined
   if (assignment?.removed === 'gone') throw new CommandError(removedReason)
@@ -185,7 +185,7 @@ async function recordMember(dataDirectory: string, configFile: string, log: Logg
   // The node reports a damaged assignment when it starts. It is no reason to refuse other settings.
   const assignment = isMember(directory) ? await readAssignment(directory.assignment).catch(() => undefined) : undefined
   const options = { dataDirectory, configFile, join: { replace: false } }
-  if (assignment !== undefined) await recordEntry({ options, directory, assignment, log })
+  if (assignment !== undefined) await recordMembership({ options, directory, assignment, log })
 }
 
 function checkNewCluster(options: NodeOptions, previous: string, isDirectoryGiven: boolean, log: Logger): void {

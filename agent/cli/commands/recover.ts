@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline/promises'
 import { assertNoQuorum } from '../../cluster/recovery/recover.ts'
-import { type RecoveryOutlook, recoverCall, recoveryOutlookCall } from '../../cluster/recovery/rpc.ts'
+import { type RecoveryPreview, recoverCall, recoveryPreviewCall } from '../../cluster/recovery/rpc.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 
@@ -26,7 +26,7 @@ export const command: CommandModule<RecoverFlags> = {
         usageStatus,
       )
     }
-    const outlook = await askNode(flags, recoveryOutlookCall)
+    const outlook = await askNode(flags, recoveryPreviewCall)
     assertNoQuorum(outlook)
     context.print(warning(outlook))
     const clusterName = flags.clusterName ?? (await askForName())
@@ -38,7 +38,7 @@ export const command: CommandModule<RecoverFlags> = {
   },
 }
 
-function warning({ clusterName, voters, revision }: RecoveryOutlook): string {
+function warning({ clusterName, voters, revision }: RecoveryPreview): string {
   const gone = voters.filter(({ answers }) => !answers).map(({ name }) => name)
   return [
     `cluster ${clusterName}: ${voters.length - gone.length} of ${voters.length} voters answer; these do not: ${gone.join(', ')}`,

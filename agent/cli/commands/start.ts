@@ -1,5 +1,5 @@
 import { raisePriority } from '../../../mesh/thread/priority.ts'
-import { isMember, otherNode, otherNodeReason, plannedEntry } from '../../cluster/first-start.ts'
+import { isMember, otherNode, otherNodeReason, plannedStartMode } from '../../cluster/first-start.ts'
 import { NodeRemovedError } from '../../cluster/leave.ts'
 import { settingsOf } from '../../config/setting.ts'
 import { untilSignal } from '../../framework/command/signal.ts'
@@ -76,7 +76,7 @@ async function startOptions(flags: NodeFlags, context: CommandContext): Promise<
   const isConfigured = flags.dataDir === undefined || isSameDirectory(configured, options.dataDirectory)
   if (isConfigured) options.configFile = file
   const isDirectoryGiven = flags.dataDir !== undefined || settings.has('data-dir')
-  const other = (await plannedEntry(options)) === 'creates' && !isDirectoryGiven ? otherNode(configured) : undefined
+  const other = (await plannedStartMode(options)) === 'creates' && !isDirectoryGiven ? otherNode(configured) : undefined
   if (other !== undefined) throw new CommandError(otherNodeReason(options.dataDirectory, other))
   return options
 }

@@ -3,7 +3,7 @@
 import { resolve } from 'node:path'
 import { Command, CommanderError, Option } from 'commander'
 import { realPathOf } from '../../cluster/node-record.ts'
-import { locateComplaint, mergeEntries, readConfig } from '../../config/config-files.ts'
+import { locateFlagError, mergeEntries, readConfig } from '../../config/config-files.ts'
 import { defaultConfigFile, hasOwnConfigDirectory } from '../../config/location.ts'
 import type { ConfigEntry } from '../../config/parse-config.ts'
 import { flagsOf, isPathFlag, type SettingKeys, type Settings, settingsOf } from '../../config/setting.ts'
@@ -103,6 +103,6 @@ export function checkedOptions(entries: readonly ConfigEntry[], flags: Settings,
   } catch (error) {
     if (!(error instanceof CommandError)) throw error
     const inEffect = entries.filter(({ key }) => !flags.has(key))
-    throw new CommandError(locateComplaint(error.message, inEffect) ?? error.message, usageStatus)
+    throw new CommandError(locateFlagError(error.message, inEffect) ?? error.message, usageStatus)
   }
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { commandsBelow, namesOf } from '../../framework/command/command-tree.ts'
-import { flagsOf, pathOf, type Taken, takenByArgument, takenByFlag, wordsBelow } from './taken.ts'
+import { type CompletionValue, flagsOf, pathOf, valueOfArgument, valueOfFlag, wordsBelow } from './completion-values.ts'
 
 /**
  * A script for bash 4 with nothing else installed. Its tables are `case` statements on a command's path, such as `/token/add`;
@@ -10,7 +10,7 @@ import { flagsOf, pathOf, type Taken, takenByArgument, takenByFlag, wordsBelow }
 export function bashCompletion(program: Command): string {
   const commands = commandsBelow(program)
   const patterns = new Map<string, Set<string>>()
-  const add = (pattern: string, taken: Taken | undefined) => {
+  const add = (pattern: string, taken: CompletionValue | undefined) => {
     if (taken === undefined) return
     const text = 'words' in taken ? taken.words.join(' ') : `/${taken.kind}`
     patterns.set(text, (patterns.get(text) ?? new Set()).add(pattern))
@@ -20,10 +20,10 @@ export function bashCompletion(program: Command): string {
     if (command.commands.length > 0) add(`'${path} 0'`, { words: wordsBelow(command) })
     for (const flag of flagsOf(command)) {
       const prefix = command === program ? "*'" : `'${path}`
-      for (const name of [flag.short, flag.long]) if (name) add(`${prefix} ${name}'`, takenByFlag(flag))
+      for (const name of [flag.short, flag.long]) if (name) add(`${prefix} ${name}'`, valueOfFlag(flag))
     }
     for (const [place, argument] of command.registeredArguments.entries()) {
-      add(`'${path} '${argument.variadic ? `[${place}-9]*` : place}`, takenByArgument(argument))
+      add(`'${path} '${argument.variadic ? `[${place}-9]*` : place}`, valueOfArgument(argument))
     }
   }
   const taken = [...patterns].map(([text, all]) => `    ${[...all].join(' | ')}) taken='${text}' ;;`)

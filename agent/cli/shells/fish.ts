@@ -1,6 +1,6 @@
 import type { Command, Option } from 'commander'
 import { commandsBelow, namesOf } from '../../framework/command/command-tree.ts'
-import { flagsOf, pathOf, type Taken, takenByArgument, takenByFlag } from './taken.ts'
+import { type CompletionValue, flagsOf, pathOf, valueOfArgument, valueOfFlag } from './completion-values.ts'
 
 /**
  * One `complete` line for each command, flag and argument. Their conditions match the position on the command line, which is a
@@ -18,13 +18,13 @@ export function fishCompletion(program: Command): string {
     add(`${pathOf(command.parent!)} 0`, `-a ${quoted(namesOf(command).join(' '))} -d ${quoted(command.summary())}`)
     for (const flag of flagsOf(command)) add(`${path} `, flagWords(flag))
     for (const [place, argument] of command.registeredArguments.entries()) {
-      add(`${path} ${argument.variadic ? `[${place}-9]` : place}`, takenWords(takenByArgument(argument)))
+      add(`${path} ${argument.variadic ? `[${place}-9]` : place}`, takenWords(valueOfArgument(argument)))
     }
   }
   const valued = new Set(
     [program, ...commands]
       .flatMap(({ options }) => options)
-      .filter((flag) => takenByFlag(flag) !== undefined)
+      .filter((flag) => valueOfFlag(flag) !== undefined)
       .flatMap(({ short, long }) => (short === undefined ? [long] : [short, long])),
   )
   const paths = commands.map((command) => {
@@ -74,12 +74,12 @@ ${lines.join('\n')}
 
 function flagWords(flag: Option): string {
   const short = flag.short === undefined ? '' : `-s ${flag.short.slice(1)} `
-  const taken = takenByFlag(flag)
+  const taken = valueOfFlag(flag)
   const value = taken === undefined ? '' : `-r ${takenWords(taken)} `
   return `${short}-l ${flag.long!.slice(2)} ${value}-d ${quoted(flag.description)}`
 }
 
-function takenWords(taken: Taken): string {
+function takenWords(taken: CompletionValue): string {
   if ('words' in taken) return `-f -a ${quoted(taken.words.join(' '))}`
   return { file: '-F', directory: "-f -a '(__fish_complete_directories)'", text: '-f' }[taken.kind]
 }

@@ -1,6 +1,6 @@
 import type { Command, Option } from 'commander'
 import { commandsBelow, namesOf } from '../../framework/command/command-tree.ts'
-import { flagsOf, pathOf, type Taken, takenByArgument, takenByFlag } from './taken.ts'
+import { type CompletionValue, flagsOf, pathOf, valueOfArgument, valueOfFlag } from './completion-values.ts'
 
 /**
  * A script that works both as a file `_skein` in `fpath` and when it is sourced after `compinit`. It has one function for each
@@ -32,7 +32,7 @@ function functionName(command: Command): string {
 
 function leafFunction(command: Command): string {
   const places = command.registeredArguments.map((argument) =>
-    quoted(`${argument.variadic ? '*' : ''}:${argument.name()}:${action(takenByArgument(argument))}`),
+    quoted(`${argument.variadic ? '*' : ''}:${argument.name()}:${action(valueOfArgument(argument))}`),
   )
   const specs = ['$global_flags', ...flagsOf(command).flatMap(flagSpecs), ...places]
   return `${functionName(command)}() {\n  _arguments ${specs.join(' ')}\n}`
@@ -66,7 +66,7 @@ function groupFunction(group: Command, program: Command): string {
 
 /** As _arguments of zshcompsys(1) takes them, one for each name. */
 function flagSpecs(flag: Option): string[] {
-  const taken = takenByFlag(flag)
+  const taken = valueOfFlag(flag)
   const names = [flag.short, flag.long].filter((name) => name !== undefined)
   const others = flag.variadic ? '*' : `(${names.join(' ')})`
   const about = `[${flag.description.replace(/[[\]\\]/g, '\\$&')}]`
@@ -77,7 +77,7 @@ function flagSpecs(flag: Option): string[] {
   })
 }
 
-function action(taken: Taken): string {
+function action(taken: CompletionValue): string {
   if ('words' in taken) return `(${taken.words.join(' ')})`
   return { file: '_files', directory: '_files -/', text: ' ' }[taken.kind]
 }

@@ -11,7 +11,7 @@ export const defaultClusterSettings: ClusterSettings = {
 }
 
 /** What identifies the node and its cluster. None of these can change once the node is in a cluster. */
-export const placeFlags = flagGroup({
+export const assignmentFlags = flagGroup({
   nodeName: flag('--name <name>', {
     help: 'name of this node',
     defaultHelp: 'the host name',
@@ -53,7 +53,7 @@ export const placeFlags = flagGroup({
   }),
 })
 
-export type PlaceOptions = ValueOf<typeof placeFlags>
+export type AssignmentOptions = ValueOf<typeof assignmentFlags>
 
 const label = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/
 

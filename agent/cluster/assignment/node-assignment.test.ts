@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { GivenFlags } from '../../framework/flags.ts'
-import { placeFlags } from './flags.ts'
+import { assignmentFlags } from './flags.ts'
 import { readAssignment, writeAssignment } from './node-assignment.ts'
 import { assertAgrees, firstAssignment } from './requested-assignment.ts'
 
-const nodeOptions = (given: GivenFlags) => ({ assignment: placeFlags.parse(given) })
+const nodeOptions = (given: GivenFlags) => ({ assignment: assignmentFlags.parse(given) })
 
 test('the first node takes the defaults where nothing was asked for', () => {
   expect(firstAssignment(nodeOptions({ name: 'node-1', clusterCidr: '10.50.0.0/16' }))).toEqual({

@@ -1,11 +1,11 @@
 import { hostname } from 'node:os'
 import { OptionError } from '../../framework/flags.ts'
 import { firstNodeNumber } from './cluster-addresses.ts'
-import { defaultClusterSettings, nodeName, type PlaceOptions } from './flags.ts'
+import { type AssignmentOptions, defaultClusterSettings, nodeName } from './flags.ts'
 import type { ClusterSettings, NodeAssignment } from './node-assignment.ts'
 
 interface WithAssignment {
-  assignment: PlaceOptions
+  assignment: AssignmentOptions
 }
 
 const flags: Record<keyof ClusterSettings | 'nodeName', string> = {

@@ -16,18 +16,18 @@ import { revisionGap } from '../../../mesh/store/image/import-image.ts'
 import { ReplicatedStore } from '../../../mesh/store/replicated/replicated.ts'
 import { put } from '../../../mesh/store/test/put.ts'
 import { messageOf } from '../../../test/lab/failure.ts'
-import { placeOf } from '../../feature/backup/test/place.ts'
+import { assignmentOf } from '../../feature/backup/test/assignment.ts'
 import { AdminRegistry } from '../../framework/admin-rpc.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../framework/data-directory.ts'
 import { readAssignment } from '../assignment/node-assignment.ts'
 import { recoverIfRequested, recoveryHandlers } from './recover.ts'
-import { recoverCall, type VoterAnswer } from './rpc.ts'
+import { recoverCall, type VoterReachability } from './rpc.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-recover-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 const shared = { clock: systemClock, logger: silentLogger, seed: new Uint8Array(32).fill(7), cluster: 'k' }
-const assignment = placeOf('server-2', 1, false)
+const assignment = assignmentOf('server-2', 1, false)
 let directory: DataDirectory
 let keyring: Keyring
 let cases = 0
@@ -60,7 +60,7 @@ const handlers = (answers: boolean[]) =>
     keyring,
     log: silentLogger,
     revision: () => 5,
-    whoAnswers: async () => answers.map((one, at): VoterAnswer => ({ name: `server-${at + 1}`, answers: one })),
+    whoAnswers: async () => answers.map((one, at): VoterReachability => ({ name: `server-${at + 1}`, answers: one })),
   })
 const ask = async (answers: boolean[], clusterName: string) =>
   new AdminRegistry(handlers(answers)).call(recoverCall, { clusterName })

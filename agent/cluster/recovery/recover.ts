@@ -17,14 +17,14 @@ import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { NodeAssignment } from '../assignment/node-assignment.ts'
 import { readKnownPeers } from '../known-peers.ts'
 import { activateNextState, type NextGeneration, prepareNextState } from './next-state.ts'
-import { type RecoveryOutlook, recoverCall, recoveryOutlookCall, type VoterAnswer } from './rpc.ts'
+import { type RecoveryPreview, recoverCall, recoveryPreviewCall, type VoterReachability } from './rpc.ts'
 
 export interface RecoverySources {
   directory: DataDirectory
   assignment: NodeAssignment
   keyring: Keyring
   /** Asks each voter, waiting a few seconds at most. */
-  whoAnswers(): Promise<VoterAnswer[]>
+  whoAnswers(): Promise<VoterReachability[]>
   revision(): number
   log: Logger
 }
@@ -38,13 +38,13 @@ interface RecoveryOrder {
 
 export function recoveryHandlers(sources: RecoverySources): AdminHandler[] {
   const { directory, assignment, keyring, whoAnswers, revision, log } = sources
-  const outlook = async (): Promise<RecoveryOutlook> => {
+  const outlook = async (): Promise<RecoveryPreview> => {
     const voters = await whoAnswers()
     const majorityAnswers = voters.filter(({ answers }) => answers).length > voters.length / 2
     return { clusterName: assignment.clusterName, voters, majorityAnswers, revision: revision() }
   }
   return [
-    handle(recoveryOutlookCall, outlook),
+    handle(recoveryPreviewCall, outlook),
     handle(recoverCall, async ({ clusterName }) => {
       if (clusterName !== assignment.clusterName)
         throw new AdminRefusal('the cluster is not called that: nothing was done')
@@ -60,7 +60,7 @@ export function recoveryHandlers(sources: RecoverySources): AdminHandler[] {
 const lookMs = 1000
 
 /** Cancels a pending recovery when quorum returns. Otherwise the next start would create a second cluster. */
-async function withdraw(path: string, outlook: () => Promise<RecoveryOutlook>, log: Logger): Promise<void> {
+async function withdraw(path: string, outlook: () => Promise<RecoveryPreview>, log: Logger): Promise<void> {
   while (existsSync(path)) {
     try {
       if ((await outlook()).majorityAnswers) {
@@ -81,7 +81,7 @@ const majorityIsBack = 'most voters answer'
 const maxOrderMs = 3600_000
 
 /** Throws AdminRefusal if the cluster has quorum: a recovery would then create a second cluster with the same name. */
-export function assertNoQuorum({ voters, majorityAnswers }: RecoveryOutlook): void {
+export function assertNoQuorum({ voters, majorityAnswers }: RecoveryPreview): void {
   if (!majorityAnswers) return
   const answering = voters.filter(({ answers }) => answers).map(({ name }) => name)
   throw new AdminRefusal(

@@ -2,20 +2,20 @@ import { adminCall } from '../../framework/admin-rpc.ts'
 import { field } from '../../framework/request-schema.ts'
 
 /** A voter, and whether it has just responded. This node always responds. */
-export interface VoterAnswer {
+export interface VoterReachability {
   name: string
   answers: boolean
 }
 
 /** What `skein recover` shows before it asks for confirmation. */
-export interface RecoveryOutlook {
+export interface RecoveryPreview {
   clusterName: string
-  voters: VoterAnswer[]
+  voters: VoterReachability[]
   majorityAnswers: boolean
   revision: number
 }
 
-export const recoveryOutlookCall = adminCall('recovery-outlook').returns<RecoveryOutlook>()
+export const recoveryPreviewCall = adminCall('recovery-outlook').returns<RecoveryPreview>()
 
 /** Schedules the recovery for the node's next start. `clusterName` is the user's confirmation. */
 export const recoverCall = adminCall('recover', { clusterName: field.string }).returns<void>()

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { hasRoot } from '../../../test/lab/root.ts'
 import { AuditFiles } from './audit-files.ts'
-import { ownEvents, type TimedLine, upToNow } from './own-events.ts'
+import { caughtUp, ownEvents, type TimedLine } from './own-events.ts'
 
 let directory: string
 let files: AuditFiles
@@ -85,7 +85,7 @@ test('who follows gets all that is written, also through rotations', async () =>
   const over = new AbortController()
   const following = ownEvents(files, { follow: true }, over.signal)
   expect(secondOf((await following.next()).value as TimedLine)).toBe(0)
-  expect((await following.next()).value).toBe(upToNow)
+  expect((await following.next()).value).toBe(caughtUp)
   const writing = (async () => {
     for (let second = 1; second <= 25; second++) await files.write(event(second))
   })()

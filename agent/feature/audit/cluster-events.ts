@@ -5,7 +5,7 @@ import type { Tunnels } from '../../../mesh/tunnel/tunnels.ts'
 import type { AuditFiles } from './audit-files.ts'
 import type { EventQuery } from './event-query.ts'
 import { merge, type NodeEvent, type Source } from './merge.ts'
-import { ownEvents, type TimedLine, upToNow } from './own-events.ts'
+import { caughtUp, ownEvents, type TimedLine } from './own-events.ts'
 import { eventStream } from './peer-rpc.ts'
 
 /** Stored events are sent in batches of about this many characters, and new events at once. */
@@ -21,12 +21,12 @@ interface Cluster {
 /** Serves this node's events to other nodes. Call it before any link is established. */
 export function serveEvents(tunnels: Tunnels, files: AuditFiles): void {
   eventStream.serve(tunnels, async function* (query, signal) {
-    let batch: (TimedLine | typeof upToNow)[] = []
+    let batch: (TimedLine | typeof caughtUp)[] = []
     let length = 0
     let isNew = false
     for await (const event of ownEvents(files, query, signal)) {
       batch.push(event)
-      if (event === upToNow) isNew = true
+      if (event === caughtUp) isNew = true
       else length += event.line.length
       if (!isNew && length < batchLength) continue
       yield batch
@@ -67,7 +67,7 @@ async function* eventsOf(
   peer: PeerKey,
   query: EventQuery,
   signal: AbortSignal,
-): AsyncGenerator<TimedLine | typeof upToNow, void> {
+): AsyncGenerator<TimedLine | typeof caughtUp, void> {
   try {
     yield* eventStream.ask(tunnels, peer, query, signal)
   } catch (error) {

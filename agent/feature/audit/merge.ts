@@ -1,9 +1,9 @@
-import { type TimedLine, upToNow } from './own-events.ts'
+import { caughtUp, type TimedLine } from './own-events.ts'
 
 /** The events of one node. A read error ends them, and is reported as a problem. */
 export interface Source {
   node: string
-  events: AsyncIterator<TimedLine | typeof upToNow, void>
+  events: AsyncIterator<TimedLine | typeof caughtUp, void>
 }
 
 /** An event, or the reason why a node's remaining events are missing. */
@@ -11,7 +11,7 @@ export type NodeEvent = { node: string; line: string } | { node: string; problem
 
 interface Head {
   source: Source
-  next: Promise<{ head: Head; value: TimedLine | typeof upToNow | { problem: string } | undefined }>
+  next: Promise<{ head: Head; value: TimedLine | typeof caughtUp | { problem: string } | undefined }>
 }
 
 /** Yields the stored events in time order, then new events in the order of their arrival. */
@@ -22,7 +22,7 @@ export async function* merge(sources: readonly Source[]): AsyncGenerator<NodeEve
     const waiting: typeof known = []
     for (const one of known) {
       const { head, value } = one
-      if (value === upToNow) goingOn.push(headOf(head.source))
+      if (value === caughtUp) goingOn.push(headOf(head.source))
       else if (value && 'problem' in value) yield { node: head.source.node, ...value }
       else if (value) waiting.push(one)
     }
@@ -44,8 +44,8 @@ async function* asTheyCome(heads: Set<Head>): AsyncGenerator<NodeEvent, void> {
     heads.delete(head)
     if (!value) continue
     const { node } = head.source
-    if (value !== upToNow) yield 'problem' in value ? { node, ...value } : { node, line: value.line }
-    if (value === upToNow || !('problem' in value)) heads.add(headOf(head.source))
+    if (value !== caughtUp) yield 'problem' in value ? { node, ...value } : { node, line: value.line }
+    if (value === caughtUp || !('problem' in value)) heads.add(headOf(head.source))
   }
 }
 

@@ -9,20 +9,20 @@ export interface TimedLine {
 }
 
 /** The marker that separates stored events from new ones in a followed stream. */
-export const upToNow = 'up to now'
+export const caughtUp = 'up to now'
 
 const chunkBytes = 64 * 1024
 const newline = 0x0a
 
 /**
- * This node's matching events, oldest first, with backpressure. With `follow`, `upToNow` comes after the stored events,
+ * This node's matching events, oldest first, with backpressure. With `follow`, `caughtUp` comes after the stored events,
  * and new events follow until the signal is aborted.
  */
 export async function* ownEvents(
   files: AuditFiles,
   query: EventQuery,
   signal: AbortSignal,
-): AsyncGenerator<TimedLine | typeof upToNow, void> {
+): AsyncGenerator<TimedLine | typeof caughtUp, void> {
   let read: OpenFile | undefined
   let isNew = false
   try {
@@ -41,7 +41,7 @@ export async function* ownEvents(
         continue
       }
       if (!query.follow) return
-      if (!isNew) yield upToNow
+      if (!isNew) yield caughtUp
       isNew = true
       await grown
     }

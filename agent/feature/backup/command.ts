@@ -4,7 +4,7 @@ import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { Damaged } from '../../../mesh/log/codec/damaged.ts'
 import { nodeName } from '../../cluster/assignment/flags.ts'
-import { recordEntry } from '../../cluster/first-start.ts'
+import { recordMembership } from '../../cluster/first-start.ts'
 import { streamAdmin } from '../../framework/admin-socket/client.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
@@ -225,7 +225,7 @@ async function restoreCluster(source: string, flags: RestoreFlags, context: Comm
   })
   const { assignment, revision, generation, file } = restored
   const options = { dataDirectory, join: { replace: false } }
-  await recordEntry({ options, directory: dataDirectoryAt(dataDirectory), assignment, log: context.log })
+  await recordMembership({ options, directory: dataDirectoryAt(dataDirectory), assignment, log: context.log })
   context.print(
     context.output === 'json'
       ? JSON.stringify({ dataDirectory, cluster: assignment.clusterName, revision, generation, file })

@@ -6,7 +6,7 @@ import {
   type Subcommand,
   usageStatus,
 } from '../../framework/command.ts'
-import { closeDashboardCall, type OpenedPage, openDashboardCall } from './rpc.ts'
+import { closeDashboardCall, type OpenedDashboard, openDashboardCall } from './rpc.ts'
 
 interface Flags extends RunningNodeFlags {
   listen?: string
@@ -66,7 +66,7 @@ async function closeDashboard(flags: RunningNodeFlags, context: CommandContext):
   return 0
 }
 
-function pageText({ links, fingerprint }: OpenedPage, user: string): string {
+function pageText({ links, fingerprint }: OpenedDashboard, user: string): string {
   const { hostname, port } = new URL(links[0]!)
   const advice = fingerprint
     ? `Its certificate is the cluster's own, so the browser asks. Compare its SHA-256:\n${fingerprint}`

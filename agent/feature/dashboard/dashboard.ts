@@ -13,7 +13,7 @@ import { AdminRefusal } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import { pageFiles } from './assets/embedded.ts'
 import { type MeshSources, MeshWatch } from './mesh/mesh-watch.ts'
-import type { OpenedPage, OpenRequest } from './rpc.ts'
+import type { OpenedDashboard, OpenRequest } from './rpc.ts'
 import { type DashboardServer, startDashboardServer } from './server/dashboard-server.ts'
 import { Sessions } from './server/sessions.ts'
 
@@ -57,7 +57,7 @@ export class Dashboard {
   }
 
   /** Throws AdminRefusal, and then keeps serving at the previous address. */
-  async open({ listen, user, groups }: OpenRequest): Promise<OpenedPage> {
+  async open({ listen, user, groups }: OpenRequest): Promise<OpenedDashboard> {
     if (user === '' || groups.includes('')) {
       throw new AdminRefusal('--user and --group take names that are not empty')
     }

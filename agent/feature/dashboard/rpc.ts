@@ -1,7 +1,7 @@
 import { adminCall, type RequestOf } from '../../framework/admin-rpc.ts'
 import { field } from '../../framework/request-schema.ts'
 
-export interface OpenedPage {
+export interface OpenedDashboard {
   /** One link for each address at which the dashboard is served. They share one sign-in. */
   links: string[]
   /** SHA-256 of the certificate. Absent on loopback, where there is no TLS. */
@@ -13,7 +13,7 @@ export const openDashboardCall = adminCall('page-open', {
   listen: field.optional(field.string),
   user: field.string,
   groups: field.array(field.string),
-}).returns<OpenedPage>()
+}).returns<OpenedDashboard>()
 
 export type OpenRequest = RequestOf<typeof openDashboardCall>
 

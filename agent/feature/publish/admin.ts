@@ -4,7 +4,7 @@ import { isReason } from '../../../api/object/api-error.ts'
 import { ingresses, services } from '../../../api/schema/generated/resources.ts'
 import { AdminRefusal } from '../../framework/admin-rpc.ts'
 import { decodeStatus, publishAnnotation, statusAnnotation } from './annotations.ts'
-import { type Published, wantedOf } from './publication.ts'
+import { type Published, requestedRoutes } from './publication.ts'
 import type { PublishedList, PublishedState, PublishRequest } from './rpc.ts'
 
 /** Longer than the timeout for a tunnel server that does not respond. */
@@ -22,7 +22,7 @@ function stateOf({ kind, object: { metadata = {} } }: Published): PublishedState
 
 export const listPublished = (all: Published[], seed: Buffer): PublishedList => ({
   key: NoiseSecretStream.keyPair(seed).publicKey.toString('hex'),
-  published: all.filter((one) => wantedOf(one).length > 0).map(stateOf),
+  published: all.filter((one) => requestedRoutes(one).length > 0).map(stateOf),
 })
 
 /** Sets the annotation and waits for the result. Without `as`, it removes the annotation. */
@@ -42,7 +42,7 @@ export async function setPublished(client: Client, request: PublishRequest): Pro
     return { ...stateOf(before), isReached: false, status: 'not published' }
   }
   const metadata = { annotations: { [publishAnnotation]: as, [statusAnnotation]: '' } }
-  const fault = wantedOf({ ...before, object: { ...before.object, metadata } } as Published).find(
+  const fault = requestedRoutes({ ...before, object: { ...before.object, metadata } } as Published).find(
     (one) => typeof one === 'string',
   )
   if (fault) throw new AdminRefusal(fault)

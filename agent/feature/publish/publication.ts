@@ -72,7 +72,7 @@ function portHolders(sorted: readonly Published[], owners: PortOwners | undefine
   const claims = sorted.flatMap((one) => {
     if (one.kind !== 'Service') return []
     const stamps = new ClaimStamps(one.object)
-    const ports = wantedOf(one).flatMap((wanted) =>
+    const ports = requestedRoutes(one).flatMap((wanted) =>
       typeof wanted !== 'string' && isPort(wanted.route) ? wanted.route : [],
     )
     return ports.map((port) => ({ port, service: one.object, sinceMs: stamps.of(claimNames.published(port)).sinceMs }))
@@ -105,7 +105,7 @@ export function readPublications(
     .filter(({ object }) => isOfPublishing(object))
     .map((one) => {
       const publication: Publication = { ...one, routes: [], nodes: nodesOf(one, access), faults: [] }
-      for (const wanted of wantedOf(one)) {
+      for (const wanted of requestedRoutes(one)) {
         const fault = typeof wanted === 'string' ? wanted : claim(wanted.route, one)
         if (fault) publication.faults.push(fault)
         else if (++count > maxRoutes)
@@ -141,7 +141,7 @@ export function sharedListeners(
 }
 
 /** The routes that the object's annotation requests, with an error message in place of each invalid one. */
-export function wantedOf({ kind, object }: Published): (Wanted | string)[] {
+export function requestedRoutes({ kind, object }: Published): (Wanted | string)[] {
   const text = (object.metadata?.annotations?.[publishAnnotation] ?? 'false').trim().toLowerCase()
   if (text === 'false') return []
   const ports =

@@ -9,8 +9,10 @@ import type { Published } from './publication.ts'
 function publishAnnotations(resource: ResourceRef): ObjectCheck {
   return metadataSettings([resource], 'annotations', {
     async [publishAnnotation](_, object) {
-      const { wantedOf } = await import('./publication.ts')
-      return wantedOf({ kind: resource.kind, object } as Published).filter((wanted) => typeof wanted === 'string')
+      const { requestedRoutes } = await import('./publication.ts')
+      return requestedRoutes({ kind: resource.kind, object } as Published).filter(
+        (wanted) => typeof wanted === 'string',
+      )
     },
     [nodesAnnotation]: (text, _, exists) =>
       wordsOf(text)

@@ -32,7 +32,7 @@ function isWithin(name: string, domain: string): boolean {
 }
 
 /** Why HTTP-01 cannot prove this name; `domains` are those that an issuer of the site's own serves. */
-export function acmeObstacle(name: string, domains: readonly string[]): string | undefined {
+export function acmeRefusal(name: string, domains: readonly string[]): string | undefined {
   if (name.startsWith('*.')) return `${name} is a wildcard, which HTTP-01 cannot prove`
   if (domains.length > 0)
     return domains.some((domain) => isWithin(name, domain)) ? undefined : `${name} is not among the issuer's domains`
@@ -45,7 +45,7 @@ export function acmeObstacle(name: string, domains: readonly string[]): string |
  * Why the cluster's own CA does not sign this name. Browsers trust that CA, and anyone who can write an Ingress can use
  * it.
  */
-export function ownObstacle(name: string, { domains, clusterDomain, nodeNames }: NamePolicy): string | undefined {
+export function siteCaRefusal(name: string, { domains, clusterDomain, nodeNames }: NamePolicy): string | undefined {
   const base = withoutWildcard(name)
   const ofCluster = ['kubernetes', 'kubernetes.default', 'localhost', ...nodeNames]
   if (

@@ -1,7 +1,7 @@
 /** The next step for one desired certificate. Pure. */
 import { defaultIssuer, ownIssuer } from './annotations.ts'
 import type { DesiredCertificate } from './desired-certificates.ts'
-import { acmeObstacle, type NamePolicy, ownObstacle } from './names.ts'
+import { acmeRefusal, type NamePolicy, siteCaRefusal } from './names.ts'
 import { type StoredCertificate, termsText } from './secret.ts'
 import type { Issuer } from './settings.ts'
 
@@ -44,7 +44,7 @@ export function nextStep(
     (signer !== ownIssuer || held.beginMs <= nowMs)
   const rest = (): Step => ({ kind: 'rest', untilMs: renewalMs(held!, wish) })
   const first = (obstacleTo: (name: string) => string | undefined) => names.map(obstacleTo).find(Boolean)
-  const notOwn = first((name) => ownObstacle(name, policy))
+  const notOwn = first((name) => siteCaRefusal(name, policy))
   const byOwn = (why?: string): Step => {
     if (notOwn !== undefined) return { kind: 'refuse', why: why ? `${why}, and ${notOwn}` : notOwn }
     return isFrom(ownIssuer) ? rest() : { kind: 'sign', why }
@@ -53,7 +53,7 @@ export function nextStep(
 
   const issuer = issuers.find(({ name }) => name === terms.issuer) ?? issuers.find(({ name }) => name === defaultIssuer)
   const notAcme =
-    issuer === undefined ? 'no ACME issuer is set up for it' : first((name) => acmeObstacle(name, issuer.domains))
+    issuer === undefined ? 'no ACME issuer is set up for it' : first((name) => acmeRefusal(name, issuer.domains))
   // A publicly trusted certificate is never replaced by a private one while it is still valid for any of the names.
   const isWorthKeeping =
     held !== undefined &&

@@ -61,7 +61,7 @@ export class SiteCa {
     return `${this.#root.toString('pem')}\n`
   }
 
-  /** Issues a server certificate. It does not check the names: callers must use `ownObstacle`. */
+  /** Issues a server certificate. It does not check the names: callers must use `siteCaRefusal`. */
   async sign(key: SiteKey, nowMs: number, lifetimeMs: number): Promise<Issued> {
     const { publicKey } = key.pair
     const { digitalSignature, keyEncipherment } = x509.KeyUsageFlags

@@ -19,7 +19,7 @@ import { isLoaded } from '../../network/host-firewall/firewalld-policy.ts'
 import { ownedTableRemedy } from '../../network/host-firewall/host-firewall.ts'
 import { NftProgram, packedNft } from '../../network/nftables/nft-program.ts'
 import type { Payload } from '../../payload/payload.ts'
-import { type Finding, fail, lack, ok } from './finding.ts'
+import { degraded, fail, ok, type RequirementResult } from './result.ts'
 
 const item = 'firewall'
 
@@ -27,10 +27,10 @@ const item = 'firewall'
  * Checks whether the host's firewall drops forwarded packets, as with Docker and ufw, and whether a node can allow pod
  * traffic. Changes nothing. It must run before `probeMachine`, which leaves the host's network namespace.
  */
-export async function checkFirewall(payload: Payload | undefined, clusterCidr: string): Promise<Finding[]> {
+export async function checkFirewall(payload: Payload | undefined, clusterCidr: string): Promise<RequirementResult[]> {
   const unreadable = (reason: string) => {
     const cost = `if it refuses what is forwarded, pods reach nothing: allow ${clusterCidr} in its FORWARD chain`
-    return lack(item, `cannot be read: ${reason.split('\n')[0]}`, cost)
+    return degraded(item, `cannot be read: ${reason.split('\n')[0]}`, cost)
   }
   try {
     const nft = new NftProgram(payload && packedNft(payload))
@@ -57,7 +57,7 @@ const refusesForwarded = ({ hook, chain, others }: FoundChain): boolean =>
   hook === 'forward' && placementIn(chain, others, [{}]).add.length > 0
 
 /** firewalld must already have Skein's policies, or have no unsaved settings so that a node can reload it. */
-async function checkFirewalld(chains: NftablesChain[], clusterCidr: string): Promise<Finding[]> {
+async function checkFirewalld(chains: NftablesChain[], clusterCidr: string): Promise<RequirementResult[]> {
   const table = firewalldTable(chains)
   if (table === undefined || isLoaded(table, 'skein-', clusterCidr)) return []
   try {
@@ -71,7 +71,7 @@ async function checkFirewalld(chains: NftablesChain[], clusterCidr: string): Pro
 }
 
 /** Checks forward chains only. `skein status` checks input chains, since the API and DNS ports are chosen at start. */
-function checkOwned(chains: NftablesChain[], clusterCidr: string): Finding[] {
+function checkOwned(chains: NftablesChain[], clusterCidr: string): RequirementResult[] {
   const pods: AllowRule[] = [{ source: clusterCidr }, { destination: clusterCidr }]
   return chains.flatMap(({ hook, name, chain, others, owner }) => {
     const refused = owner === 'another program' && hook === 'forward' ? refusedBy(chain, others, pods) : []

@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
-import { judgeMachine, type MachineFacts } from './machine.ts'
-import { findingsTable } from './table.ts'
+import { checkMachine, type MachineFacts } from './machine.ts'
+import { resultsTable } from './table.ts'
 
 const good: MachineFacts = {
   kernelRelease: '6.1.0-18-amd64',
@@ -16,7 +16,7 @@ const good: MachineFacts = {
 }
 
 const states = (facts: Partial<MachineFacts>) =>
-  judgeMachine({ ...good, ...facts })
+  checkMachine({ ...good, ...facts })
     .filter(({ state }) => state !== 'ok')
     .map(({ item, state }) => `${item} ${state}`)
 
@@ -54,17 +54,17 @@ test.each<[string, Partial<MachineFacts>, string]>([
   ['no /etc/hosts', { missingFiles: ['/etc/hosts'] }, 'host files fail'],
 ])('%s: told, with its cost', (_name, facts, line) => {
   expect(states(facts)).toEqual([line])
-  for (const { state, cost } of judgeMachine({ ...good, ...facts })) expect(cost === '').toBe(state === 'ok')
+  for (const { state, cost } of checkMachine({ ...good, ...facts })) expect(cost === '').toBe(state === 'ok')
 })
 
 test('the table aligns its columns and puts the cost below', () => {
-  const findings = judgeMachine({ ...good, hasTunDevice: false }).filter(({ item }) => /tun|kernel/.test(item))
-  expect(findingsTable(findings, false)).toBe(
+  const findings = checkMachine({ ...good, hasTunDevice: false }).filter(({ item }) => /tun|kernel/.test(item))
+  expect(resultsTable(findings, false)).toBe(
     [
       'kernel  ok    6.1.0-18-amd64',
       'tun     lack  no /dev/net/tun',
       '              -> no pod network across NAT; nodes on one network reach each other without',
     ].join('\n'),
   )
-  expect(findingsTable(findings, true)).toContain('\x1b[33mlack\x1b[0m')
+  expect(resultsTable(findings, true)).toContain('\x1b[33mlack\x1b[0m')
 })

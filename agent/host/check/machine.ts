@@ -1,7 +1,7 @@
 /** Evaluates facts about a machine against Skein's requirements. Pure, so that tests can describe any machine. */
 
 import { type CgroupControllerInfo, missingControllers } from '../../worker/runtime/cgroup-controllers.ts'
-import { type Finding, fail, lack, ok } from './finding.ts'
+import { degraded, fail, ok, type RequirementResult } from './result.ts'
 
 /** What was read from a machine. */
 export interface MachineFacts {
@@ -41,13 +41,13 @@ function isAtLeast(version: string, major: number, minor: number): boolean {
   return foundMajor > major || (foundMajor === major && foundMinor >= minor)
 }
 
-function judgeCgroups(mounts: string): Finding {
+function judgeCgroups(mounts: string): RequirementResult {
   const lines = mounts.split('\n').map((line) => line.split(' '))
   const unified = lines.find((line) => line[2] === 'cgroup2')
   if (unified?.[1] === '/sys/fs/cgroup') return ok('cgroups', 'version 2')
   if (lines.some((line) => line[2] === 'cgroup')) {
     const found = unified ? 'version 1 with a version 2 beside it (hybrid)' : 'version 1'
-    return lack(
+    return degraded(
       'cgroups',
       found,
       'no memory.high and no pressure figures; boot with systemd.unified_cgroup_hierarchy=1',
@@ -56,16 +56,16 @@ function judgeCgroups(mounts: string): Finding {
   return fail('cgroups', 'none mounted', 'no container can run; mount cgroup2 at /sys/fs/cgroup')
 }
 
-function judgeControllers(facts: CgroupControllerInfo): Finding[] {
+function judgeControllers(facts: CgroupControllerInfo): RequirementResult[] {
   const item = 'cgroup controllers'
   const missing = missingControllers(facts)
   if (missing.length === 0) return [ok(item, 'cpu, memory, pids')]
   return missing.map(({ name, cost, remedy }) =>
-    (name === 'cpu' ? fail : lack)(item, `no ${name} controller`, `${cost}; ${remedy}`),
+    (name === 'cpu' ? fail : degraded)(item, `no ${name} controller`, `${cost}; ${remedy}`),
   )
 }
 
-function judgeRoot(facts: MachineFacts): Finding {
+function judgeRoot(facts: MachineFacts): RequirementResult {
   const missing = [
     ...(has(facts, capSysAdmin) ? [] : ['CAP_SYS_ADMIN']),
     ...(has(facts, capNetAdmin) ? [] : ['CAP_NET_ADMIN']),
@@ -75,13 +75,13 @@ function judgeRoot(facts: MachineFacts): Finding {
 }
 
 /** The table's rows for the machine, the kernel first. */
-export function judgeMachine(facts: MachineFacts): Finding[] {
+export function checkMachine(facts: MachineFacts): RequirementResult[] {
   const { glibcVersion, kernelRelease } = facts
   const cgroups = judgeCgroups(facts.mounts)
   return [
     isAtLeast(kernelRelease, 5, 4)
       ? ok('kernel', kernelRelease)
-      : lack('kernel', kernelRelease, 'untested below 5.4: pod network and services may not work'),
+      : degraded('kernel', kernelRelease, 'untested below 5.4: pod network and services may not work'),
     glibcVersion !== undefined && isAtLeast(glibcVersion, 2, 34)
       ? ok('glibc', glibcVersion)
       : fail('glibc', glibcVersion ?? 'none', 'containerd needs 2.34; use Debian 12, Ubuntu 22.04 or newer'),
@@ -90,7 +90,7 @@ export function judgeMachine(facts: MachineFacts): Finding[] {
     ...(cgroups.state === 'fail' ? [] : judgeControllers(facts.controllers)),
     facts.overlay.works
       ? ok('overlayfs', 'works')
-      : lack('overlayfs', facts.overlay.reason, "each container copies its image's files: slow, and takes disk"),
+      : degraded('overlayfs', facts.overlay.reason, "each container copies its image's files: slow, and takes disk"),
     facts.nftables.works
       ? ok('nftables', 'works')
       : fail(
@@ -100,10 +100,10 @@ export function judgeMachine(facts: MachineFacts): Finding[] {
         ),
     facts.hasTunDevice
       ? ok('tun', '/dev/net/tun')
-      : lack('tun', 'no /dev/net/tun', 'no pod network across NAT; nodes on one network reach each other without'),
+      : degraded('tun', 'no /dev/net/tun', 'no pod network across NAT; nodes on one network reach each other without'),
     has(facts, capSysResource)
       ? ok('CAP_SYS_RESOURCE', 'granted')
-      : lack(
+      : degraded(
           'CAP_SYS_RESOURCE',
           'not granted',
           'pods get no OOM score of their own: under memory pressure any may die',

@@ -6,9 +6,9 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { embeddedPayload } from '../../payload/embedded.ts'
 import { openPayload, type Payload } from '../../payload/payload.ts'
-import { type Finding, fail, lack, ok } from './finding.ts'
+import { degraded, fail, ok, type RequirementResult } from './result.ts'
 
-async function checkPart(item: string, cost: string, part: () => Promise<string>): Promise<Finding> {
+async function checkPart(item: string, cost: string, part: () => Promise<string>): Promise<RequirementResult> {
   try {
     return ok(item, await part())
   } catch (error) {
@@ -64,7 +64,7 @@ function programVersion(payload: Payload, program: string): string {
 }
 
 export interface PayloadCheck {
-  findings: Finding[]
+  findings: RequirementResult[]
   /** Undefined when there is none, or it could not be opened. */
   payload: Payload | undefined
 }
@@ -78,7 +78,7 @@ export async function checkPayload(directory: string, payloadDirectory: string, 
   ]
   if (embeddedPayload() === undefined) {
     const cost = 'built with SKEIN_PAYLOAD=none: name your own by --container-runtime-endpoint'
-    return { findings: [...findings, lack('payload', 'none', cost)], payload }
+    return { findings: [...findings, degraded('payload', 'none', cost)], payload }
   }
   const cost = 'no containers run'
   findings.push(

@@ -18,7 +18,7 @@ import { openPayload, type Payload } from '../../payload/payload.ts'
 import { removeWorker } from '../../worker/remove.ts'
 import { hasNode, localVolumes, removeData, removeState, wasReset } from './data-removal.ts'
 
-export interface UninstallWishes {
+export interface UninstallOptions {
   /** Also remove the keys and the cluster state. Images and the audit log stay for the next node. */
   state: boolean
   /** Also remove the node's data: keys, state, images and logs. */
@@ -33,7 +33,7 @@ export interface UninstallWishes {
  * Removes what a stopped node left for its pods: containers, mounts, network links, the nftables table and cgroups. On
  * request it removes the node's data too. Idempotent. Returns a message for each piece of data that stays.
  */
-export async function uninstall(options: CoreOptions, wishes: UninstallWishes, log: Logger): Promise<string[]> {
+export async function uninstall(options: CoreOptions, wishes: UninstallOptions, log: Logger): Promise<string[]> {
   const directory = dataDirectoryAt(nameInUse(options.dataDirectory))
   const removesState = wishes.state || wishes.data
   const volumes = localVolumes(directory)

@@ -7,7 +7,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { ClusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
 import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import { bootstrapCluster } from '../../cluster/bootstrap.ts'
-import { customObjectsWait } from '../../cluster/level-gate.ts'
+import { customResourcesBlockedReason } from '../../cluster/level-gate.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import { clusterAuthority } from '../../cluster/signer.ts'
@@ -36,7 +36,7 @@ export async function start(node: Needs): Promise<Started> {
   const authority = clusterAuthority(keyring.authority, localApi, podStreams, consensus.clock)
   const heard = () => new Map([...consensus.alive].map(([key, atMs]) => [mesh.nameOf(key) ?? key, atMs]))
   const readyForCustomObjects = async () =>
-    customObjectsWait(await consensus.requireLevel(customObjectsLevel), (key) => mesh.nameOf(key) ?? key)
+    customResourcesBlockedReason(await consensus.requireLevel(customObjectsLevel), (key) => mesh.nameOf(key) ?? key)
   const start: OnLeader['start'] = ({ client, term }) => {
     const apiServer = client.as('system:apiserver')
     const bootstrapped = bootstrapCluster(apiServer, addresses)

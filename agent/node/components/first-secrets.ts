@@ -1,8 +1,8 @@
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import { createJoinToken } from '../../cluster/admin.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
-import type { CreatedCluster } from '../../cluster/enter.ts'
 import type { MemberOptions } from '../../cluster/flags.ts'
+import type { CreatedCluster } from '../../cluster/join-or-create.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 

@@ -14,7 +14,7 @@ export const payloadSpace = defineFeature({
 export const entry = defineFeature({
   name: 'identity',
   readiness: 'mesh',
-  load: () => import('./entry.ts'),
+  load: () => import('./identity.ts'),
 })
 
 export const upkeep = defineFeature({

@@ -1,6 +1,6 @@
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { whoAnswers } from '../../cluster/admin.ts'
+import { voterReachability } from '../../cluster/admin.ts'
 import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
@@ -20,6 +20,6 @@ interface Needs {
 /** Serves `skein recover`, which continues from this node's data after quorum is permanently lost. */
 export async function start(node: Needs): Promise<Started> {
   const { store } = node.cluster
-  const asked = { ...node, whoAnswers: () => whoAnswers(node), revision: () => store.revision }
+  const asked = { ...node, whoAnswers: () => voterReachability(node), revision: () => store.revision }
   return { admin: recoveryHandlers(asked) }
 }

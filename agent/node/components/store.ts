@@ -1,4 +1,4 @@
-import { adminHandlers, whoAnswers } from '../../cluster/admin.ts'
+import { adminHandlers, voterReachability } from '../../cluster/admin.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import { openCluster } from '../../cluster/cluster.ts'
 import { NodeRemovedError } from '../../cluster/leave.ts'
@@ -32,9 +32,10 @@ export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster
     gives: { cluster },
     stop: () => cluster.stop(),
     status: async () => ({
-      quorum: quorumStatus(consensus.status, cluster.membership, await whoAnswers({ mesh, cluster })),
+      quorum: quorumStatus(consensus.status, cluster.membership, await voterReachability({ mesh, cluster })),
     }),
-    warnings: async () => clusterWarningsOf(consensus.status, cluster.membership, await whoAnswers({ mesh, cluster })),
+    warnings: async () =>
+      clusterWarningsOf(consensus.status, cluster.membership, await voterReachability({ mesh, cluster })),
     admin: [...adminHandlers({ ...node, cluster }), ...timeHandlers({ mesh, cluster })],
     metrics: () => storeMetrics(links.self, consensus.status, consensus.durations, cluster.store.durations),
   }

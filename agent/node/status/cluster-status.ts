@@ -2,7 +2,7 @@ import { skewWarningMs } from '../../../mesh/clock/cluster-clock.ts'
 import type { ConsensusStatus } from '../../../mesh/consensus/consensus.ts'
 import type { Membership } from '../../../mesh/identity/membership.ts'
 import { describeSinglePointOfFailure, singlePointsOfFailure } from '../../../mesh/link/single-points-of-failure.ts'
-import type { VoterAnswer } from '../../cluster/recovery/rpc.ts'
+import type { VoterReachability } from '../../cluster/recovery/rpc.ts'
 import type { QuorumStatus } from '../../framework/status.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { clockSkew, memberRefused, noLeader, quorumLost, singlePointOfFailure, votersUnreachable } from './warnings.ts'
@@ -10,7 +10,11 @@ import { clockSkew, memberRefused, noLeader, quorumLost, singlePointOfFailure, v
 type Members = Pick<Membership, 'member' | 'members' | 'finding'>
 
 /** The leader, voters and learners, by name. Pure. */
-export function quorumStatus(status: ConsensusStatus, members: Members, voters: readonly VoterAnswer[]): QuorumStatus {
+export function quorumStatus(
+  status: ConsensusStatus,
+  members: Members,
+  voters: readonly VoterReachability[],
+): QuorumStatus {
   const { role, term, leader, configuration, heldBack } = status
   return {
     role,
@@ -23,7 +27,7 @@ export function quorumStatus(status: ConsensusStatus, members: Members, voters: 
   }
 }
 
-function voterWarning(voters: readonly VoterAnswer[]): Warning | undefined {
+function voterWarning(voters: readonly VoterReachability[]): Warning | undefined {
   const silent = voters.filter(({ answers }) => !answers).map(({ name }) => name)
   if (silent.length === 0) return undefined
   const answering = voters.length - silent.length
@@ -37,7 +41,7 @@ function voterWarning(voters: readonly VoterAnswer[]): Warning | undefined {
 export function clusterWarningsOf(
   { leader, skewMs, refused }: Pick<ConsensusStatus, 'leader' | 'skewMs' | 'refused'>,
   members: Members,
-  voters: readonly VoterAnswer[],
+  voters: readonly VoterReachability[],
 ): Warning[] {
   const ofQuorum = voterWarning(voters) ?? (leader === null ? noLeader() : undefined)
   const findable = members.members.flatMap(({ key, name }) => {

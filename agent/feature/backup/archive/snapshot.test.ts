@@ -18,12 +18,12 @@ import { serveAdmin } from '../../../framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../../../framework/data-directory.ts'
 import { saveSnapshotCall } from '../rpc.ts'
 import { snapshotHandlers } from '../save.ts'
+import { assignmentOf } from '../test/assignment.ts'
 import { type Opened, openStore } from '../test/open-store.ts'
-import { placeOf } from '../test/place.ts'
 import { restoreSnapshot, writeSnapshot } from './snapshot.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-snapshot-'))
-const assignment = placeOf('server-7', 7, true)
+const assignment = assignmentOf('server-7', 7, true)
 let keyring: Keyring
 let recoveryKey: RecoveryKey
 let old: Opened

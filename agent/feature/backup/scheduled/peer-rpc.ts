@@ -3,7 +3,7 @@ import { PeerCall } from '../../../framework/peer-rpc.ts'
 import type { StoredSnapshot } from './name.ts'
 
 /** A node's report of the snapshots on its disk and in its destinations. */
-export interface Holdings {
+export interface SnapshotInventory {
   node: string
   /** Newest first. */
   own: StoredSnapshot[]
@@ -22,24 +22,24 @@ export interface DestinationState {
 }
 
 /** With `afresh` the destinations are listed again. Otherwise their cached state is returned. */
-export const holdingsCall = new PeerCall<{ afresh?: boolean }, Holdings>('snapshot-holdings', 45_000)
+export const inventoryCall = new PeerCall<{ afresh?: boolean }, SnapshotInventory>('snapshot-holdings', 45_000)
 export const fileCall = new PeerCall<{ name: string }>('snapshot-file', 120_000)
 /**
  * Announces a new snapshot. The node responds once it has fetched it, if it should, and copied it to its destinations.
  */
-export const newsCall = new PeerCall<object, void>('snapshot-news', 120_000)
+export const newSnapshotCall = new PeerCall<object, void>('snapshot-news', 120_000)
 /** Answered when the node has removed all snapshots that exceed `keep`. */
 export const pruneCall = new PeerCall<object, void>('snapshot-prune', 120_000)
 
 interface Answering {
-  stock: { holdings(afresh?: boolean): Promise<Holdings>; read(name: string): AsyncIterable<Uint8Array> }
+  stock: { holdings(afresh?: boolean): Promise<SnapshotInventory>; read(name: string): AsyncIterable<Uint8Array> }
   tend(): Promise<unknown>
   pruneAll(): Promise<void>
 }
 
 export function servePeerCalls(tunnels: Tunnels, open: () => Promise<Answering>): void {
-  holdingsCall.serve(tunnels, async ({ afresh }) => (await open()).stock.holdings(afresh))
-  newsCall.serve(tunnels, async () => void (await (await open()).tend()))
+  inventoryCall.serve(tunnels, async ({ afresh }) => (await open()).stock.holdings(afresh))
+  newSnapshotCall.serve(tunnels, async () => void (await (await open()).tend()))
   pruneCall.serve(tunnels, async () => (await open()).pruneAll())
   fileCall.serveBytes(tunnels, async function* ({ name }) {
     yield* (await open()).stock.read(name)

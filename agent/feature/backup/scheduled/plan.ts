@@ -4,7 +4,7 @@
  */
 import { finalName, type StoredFile } from '../destination/destination.ts'
 import { type StoredSnapshot, snapshotsAmong, takenMsOf } from './name.ts'
-import type { Holdings } from './peer-rpc.ts'
+import type { SnapshotInventory } from './peer-rpc.ts'
 import type { Schedule } from './settings.ts'
 
 /** The node that takes a snapshot, and two others. */
@@ -13,7 +13,7 @@ export const hourMs = 3600_000
 
 export interface PlanInput {
   /** The reports of the nodes that responded, including this one, by member number. */
-  all: readonly Holdings[]
+  all: readonly SnapshotInventory[]
   /** A member with a lower number than this node's has no link with it. */
   lacksElder: boolean
   schedule: Schedule
@@ -32,11 +32,11 @@ export function wanted({ all, schedule, nowMs }: PlanInput): StoredSnapshot[] {
   return upTo(nowMs, snapshotsAmong(all.flatMap(({ own }) => own))).slice(0, schedule.keep)
 }
 
-export function holdersOf(all: readonly Holdings[], name: string): string[] {
+export function holdersOf(all: readonly SnapshotInventory[], name: string): string[] {
   return all.filter(({ own }) => own.some((kept) => kept.name === name)).map(({ node }) => node)
 }
 
-function keepers(all: readonly Holdings[]): Holdings[] {
+function keepers(all: readonly SnapshotInventory[]): SnapshotInventory[] {
   return all.filter(({ hasRoom }) => hasRoom).slice(0, copiesWanted)
 }
 
@@ -56,7 +56,7 @@ export function dueMs(situation: PlanInput): number {
  * How long this node waits for earlier nodes to take a snapshot that is due. It also waits for unreachable ones: after
  * a power cut each node is briefly alone, and a snapshot from each would displace all older snapshots.
  */
-export function deferenceMs({ all, lacksElder, schedule }: PlanInput, self: Holdings): number {
+export function takeoverDelayMs({ all, lacksElder, schedule }: PlanInput, self: SnapshotInventory): number {
   const rank = keepers(all).indexOf(self)
   return rank < 0
     ? Number.POSITIVE_INFINITY
@@ -64,13 +64,13 @@ export function deferenceMs({ all, lacksElder, schedule }: PlanInput, self: Hold
 }
 
 /** What a node has to fetch from the others. */
-export function missingSnapshots(situation: PlanInput, self: Holdings): StoredSnapshot[] {
+export function missingSnapshots(situation: PlanInput, self: SnapshotInventory): StoredSnapshot[] {
   const isToHold = keepers(situation.all).includes(self) || (self.hasRoom && self.destinations.length > 0)
   return isToHold ? wanted(situation).filter(({ name }) => holdersOf([self], name).length === 0) : []
 }
 
 /** The snapshots on a node that is no longer a keeper and that are older than all those that the cluster keeps. */
-export function leftOver(situation: PlanInput, self: Holdings): string[] {
+export function leftOver(situation: PlanInput, self: SnapshotInventory): string[] {
   if (keepers(situation.all).includes(self)) return []
   const oldestMs = wanted(situation).at(-1)?.takenMs ?? 0
   return self.own.filter(({ takenMs }) => takenMs < oldestMs).map(({ name }) => name)

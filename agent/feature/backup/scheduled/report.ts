@@ -2,7 +2,7 @@
 
 import type { Warning } from '../../../framework/warning.ts'
 import { snapshotsAmong } from './name.ts'
-import type { Holdings } from './peer-rpc.ts'
+import type { SnapshotInventory } from './peer-rpc.ts'
 import { copiesWanted, holdersOf, hourMs, type PlanInput, upTo, wanted } from './plan.ts'
 import { snapshotCopiesMissing, snapshotOverdue } from './warnings.ts'
 
@@ -39,7 +39,7 @@ export interface Listing {
   problems: string[]
 }
 
-export function listingOf(all: readonly Holdings[]): Listing {
+export function listingOf(all: readonly SnapshotInventory[]): Listing {
   // A folder belongs to one node, so it gets the node's name. A server is the same for all nodes.
   const outside = all.flatMap(({ node, destinations }) =>
     destinations.map((state) => ({

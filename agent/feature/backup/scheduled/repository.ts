@@ -13,7 +13,7 @@ import type { Destination, StoredFile } from '../destination/destination.ts'
 import { folderAt } from '../destination/folder.ts'
 import { withDestination } from '../destination/open.ts'
 import { clusterFingerprint, nameOf, type StoredSnapshot, snapshotsAmong, takenMsOf } from './name.ts'
-import type { DestinationState, Holdings } from './peer-rpc.ts'
+import type { DestinationState, SnapshotInventory } from './peer-rpc.ts'
 import { abandoned, surplus, upTo } from './plan.ts'
 import { Pruner } from './pruner.ts'
 import { type TestRestore, testRestore } from './test-restore.ts'
@@ -66,7 +66,7 @@ export class SnapshotRepository {
     }
   }
 
-  async holdings(afresh = false): Promise<Holdings> {
+  async holdings(afresh = false): Promise<SnapshotInventory> {
     const { folder, assignment, destinations } = this.#options
     const own = snapshotsAmong(await this.#files(), this.#mark)
     const { bavail, bsize } = await statfs(existsSync(folder) ? folder : dirname(folder))

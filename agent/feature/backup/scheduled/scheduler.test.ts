@@ -21,8 +21,8 @@ import { linkedPeers } from '../../../framework/test/peers.ts'
 import { restoreSnapshot } from '../archive/snapshot.ts'
 import { parseAddress } from '../destination/address.ts'
 import { folderAt } from '../destination/folder.ts'
+import { assignmentOf } from '../test/assignment.ts'
 import { type Opened, openStore } from '../test/open-store.ts'
-import { placeOf } from '../test/place.ts'
 import { clusterFingerprint, nameOf } from './name.ts'
 import { newestFor } from './newest.ts'
 import { servePeerCalls } from './peer-rpc.ts'
@@ -57,7 +57,7 @@ function clusterOf(count: number, schedule: Record<string, string> = {}, hasDest
   const removed: unknown[] = []
   const info = (message: string, fields?: object) => void (message === 'old snapshot removed' && removed.push(fields))
   const keepers = all.map((peers, number) => {
-    const assignment = placeOf(peers.links.self, number, false)
+    const assignment = assignmentOf(peers.links.self, number, false)
     const destinations = hasDestination && number === count - 1 ? [parseAddress(outside)] : []
     const folder = join(directory, assignment.nodeName)
     const keeper = new SnapshotScheduler({

@@ -4,15 +4,15 @@ import { Backoff } from '../../../../mesh/clock/backoff.ts'
 import { elect } from '../../../framework/election.ts'
 import { linkedMembers, type Peers } from '../../../framework/peer-rpc.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import { fileCall, type Holdings, holdingsCall, newsCall, pruneCall } from './peer-rpc.ts'
+import { fileCall, inventoryCall, newSnapshotCall, pruneCall, type SnapshotInventory } from './peer-rpc.ts'
 import {
-  deferenceMs,
   dueMs,
   holdersOf,
   hourMs,
   leftOver,
   missingSnapshots,
   type PlanInput,
+  takeoverDelayMs,
   upTo,
   wanted,
 } from './plan.ts'
@@ -104,7 +104,7 @@ export class SnapshotScheduler {
     this.#problems.delete('take')
     log.info('a snapshot is taken', { name })
     // A node that misses this call finds the snapshot in its next round.
-    const spread = () => Promise.allSettled([this.tend(), newsCall.askAll(peers, {})])
+    const spread = () => Promise.allSettled([this.tend(), newSnapshotCall.askAll(peers, {})])
     await spread()
     // A second pass lets each node see where the others have stored it.
     await spread()
@@ -213,7 +213,7 @@ export class SnapshotScheduler {
   async #look(afresh = false): Promise<PlanInput> {
     const { peers, clock } = this.#options
     // A node that does not respond holds no snapshots for this purpose: the next takes its place.
-    const { responses: all, missesEarlierMember } = await elect(peers, holdingsCall, { afresh }, () =>
+    const { responses: all, missesEarlierMember } = await elect(peers, inventoryCall, { afresh }, () =>
       this.stock.holdings(afresh),
     )
     const foundedMs = Math.min(...peers.members().map(({ joinedMs }) => joinedMs))
@@ -247,7 +247,7 @@ export class SnapshotScheduler {
 
   #untilOwnTurnMs(situation: PlanInput): number {
     const overdueMs = this.#overdueMs(situation)
-    return (overdueMs < 0 ? 0 : deferenceMs(situation, this.#ownOf(situation))) - overdueMs
+    return (overdueMs < 0 ? 0 : takeoverDelayMs(situation, this.#ownOf(situation))) - overdueMs
   }
 
   /**
@@ -285,7 +285,7 @@ export class SnapshotScheduler {
     return situation
   }
 
-  #ownOf({ all }: PlanInput): Holdings {
+  #ownOf({ all }: PlanInput): SnapshotInventory {
     const own = all.find(({ node }) => node === this.#options.assignment.nodeName)
     if (own === undefined) throw new Error('this node is no member of the cluster')
     return own

@@ -7,8 +7,8 @@ import { createKeyring } from '../../../../mesh/identity/keyring.ts'
 import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
 import { put } from '../../../../mesh/store/test/put.ts'
 import { benchPod } from '../../../../test/api-bench/bench-pod.ts'
+import { assignmentOf } from '../test/assignment.ts'
 import { openStore } from '../test/open-store.ts'
-import { placeOf } from '../test/place.ts'
 import { SnapshotRepository } from './repository.ts'
 
 const pods = Number(process.argv[2] ?? 10_000)
@@ -26,7 +26,7 @@ const keyring = await createKeyring('bench', Date.now())
 const stock = new SnapshotRepository({
   store,
   keyring,
-  assignment: placeOf('s1', 0, true),
+  assignment: assignmentOf('s1', 0, true),
   clock,
   log,
   folder: join(root, 'snapshots'),

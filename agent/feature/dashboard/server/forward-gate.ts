@@ -12,7 +12,7 @@ export interface Gate {
 }
 
 /** Either Skein's own response, or the head for the pod and the number of bytes that may follow it. */
-export type Verdict = { answer: string } | { head: string; bodyBytes: number }
+export type ForwardDecision = { answer: string } | { head: string; bodyBytes: number }
 
 export function plainResponse(status: string, text: string, own: string[] = []): string {
   const headers = new Headers({
@@ -26,10 +26,10 @@ export function plainResponse(status: string, text: string, own: string[] = []):
   return `${headText(`HTTP/1.1 ${status}`, headers, own)}${text}`
 }
 
-const refuse = (status: string, text: string): Verdict => ({ answer: plainResponse(status, `${text}\n`) })
+const refuse = (status: string, text: string): ForwardDecision => ({ answer: plainResponse(status, `${text}\n`) })
 
 /** `text`: the head of a request without its empty line. */
-export function authorizeForward(text: string, { secret, ownPort, isSecure }: Gate): Verdict {
+export function authorizeForward(text: string, { secret, ownPort, isSecure }: Gate): ForwardDecision {
   const parsed = parseHead(text)
   if (!parsed) return refuse('400 Bad Request', 'This link carries HTTP alone: use kubectl port-forward.')
   const { first, headers } = parsed

@@ -3,7 +3,7 @@ import { outlineOf } from '../model/origins.ts'
 import { Permissions, rootUser } from '../model/permissions.ts'
 import { type HistorySources, type QueryContext, queryContextOf } from '../model/query-context.ts'
 import { changesOf, described, operationAt } from '../query/operation.ts'
-import { coming, diff, type LogAnswer, type LogRequest, log } from '../query/queries.ts'
+import { diff, followOperations, type LogAnswer, type LogRequest, log } from '../query/queries.ts'
 import { reverse } from '../reversal/reversal.ts'
 import type {
   ComparisonSpec,
@@ -52,7 +52,7 @@ export class RootHistory implements History {
   async *follow(request: LogRequest, signal = new AbortController().signal) {
     const { revision } = this.#inquire().store
     yield* (await this.log({ ...request, before: revision + 1 })).operations.reverse()
-    for await (const { operations } of coming(this.#inquire, request, revision, signal)) yield* operations
+    for await (const { operations } of followOperations(this.#inquire, request, revision, signal)) yield* operations
   }
 
   async *show({ revision, secrets }: ShowRequest) {

@@ -8,7 +8,7 @@ import { jsonNothing } from '../../../../api/server/response/watch-stream.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { QueryContext } from '../model/query-context.ts'
 import { rangesOf } from '../model/scope.ts'
-import { coming } from '../query/queries.ts'
+import { followOperations } from '../query/queries.ts'
 import { historyApiVersion, type Operation } from '../shared/kinds.ts'
 import { operationOf, presented, selected } from './operations.ts'
 import { numberIn, type Selection, selectionOf } from './selection.ts'
@@ -75,7 +75,7 @@ async function* eventsOf(
     if (isInformer && isTrue(call.query, 'sendInitialEvents'))
       yield bookmark(call, after, { 'k8s.io/initial-events-end': 'true' })
     let beatMs = performance.now()
-    for await (const { operations, revision } of coming(inquire, request, after, signal)) {
+    for await (const { operations, revision } of followOperations(inquire, request, after, signal)) {
       const hasPassed = Math.floor(revision / relistRevisions) > Math.floor(after / relistRevisions)
       if (hasPassed && isInformer && !isPaged) throw expired('older operations have left the list: list again')
       yield* operations.filter(isWanted).map(added)

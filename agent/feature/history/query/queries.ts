@@ -59,7 +59,7 @@ async function describedLog(inquiry: QueryContext, query: LogQuery): Promise<Log
  * aborted. Controller operations are not counted for a change in an earlier batch. `inquire` is called for each poll,
  * because permissions may be revoked.
  */
-export async function* coming(
+export async function* followOperations(
   inquire: () => QueryContext,
   { author, isAll, ...scope }: LogRequest,
   after: Revision,

@@ -20,20 +20,20 @@ const portsCondition = 'skein.local/PortsAvailable'
 export const hasRefusal = ({ status }: Service): boolean =>
   status?.conditions?.some(({ type }) => type === portsCondition) ?? false
 
-export type Verdict = Pick<Condition, 'status' | 'reason' | 'message'>
+export type ConditionState = Pick<Condition, 'status' | 'reason' | 'message'>
 
 /** The status to write to a Service. A Service at the nodes' addresses has neither a pool nor a condition. */
 export interface Outcome {
   addresses: string[]
   pool?: string
-  verdict?: Verdict
+  verdict?: ConditionState
 }
 
 /** The conditions with this one set in place, or removed if it is undefined. */
 export function withCondition(
   all: Condition[] = [],
   type: string,
-  verdict: Verdict | undefined,
+  verdict: ConditionState | undefined,
   nowMs: number,
 ): Condition[] {
   const before = all.find((condition) => condition.type === type)
@@ -83,7 +83,7 @@ async function tellMetadata(given: Service, { pool }: Outcome, writer: Writer): 
 async function tellStatus(
   service: Service,
   outcome: Outcome | undefined,
-  refusal: Verdict | undefined,
+  refusal: ConditionState | undefined,
   writer: Writer,
   nowMs: number,
 ): Promise<void> {

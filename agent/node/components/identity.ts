@@ -7,10 +7,10 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { ClusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
 import { clusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
 import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
-import type { CreatedCluster } from '../../cluster/enter.ts'
-import { enterCluster } from '../../cluster/enter.ts'
-import { recordEntry } from '../../cluster/first-start.ts'
+import { recordMembership } from '../../cluster/first-start.ts'
 import type { MemberOptions } from '../../cluster/flags.ts'
+import type { CreatedCluster } from '../../cluster/join-or-create.ts'
+import { joinOrCreateCluster } from '../../cluster/join-or-create.ts'
 import { logIdentity } from '../../cluster/mesh.ts'
 import { reachableVoters } from '../../cluster/reachable-voters.ts'
 import { activateNextState } from '../../cluster/recovery/next-state.ts'
@@ -39,8 +39,8 @@ export async function start({ options, directory, log, signal }: Needs): Promise
   const nodeKey = await openNodeKey(directory.nodeKey)
   // An interrupted restore must be completed before the identity files are read.
   await activateNextState(directory, log)
-  const entered = await enterCluster({ options, directory, log, nodeKey, signal })
-  await recordEntry({ options, directory, log, assignment: entered.assignment })
+  const entered = await joinOrCreateCluster({ options, directory, log, nodeKey, signal })
+  await recordMembership({ options, directory, log, assignment: entered.assignment })
   const answering = (voters: readonly PeerKey[]) =>
     reachableVoters({ ...entered, options, directory, log, nodeKey }, voters)
   const recovered = await recoverIfRequested({

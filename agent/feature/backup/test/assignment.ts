@@ -1,7 +1,7 @@
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 
 /** In the cluster `home`. */
-export const placeOf = (nodeName: string, nodeNumber: number, isFounder: boolean): NodeAssignment => ({
+export const assignmentOf = (nodeName: string, nodeNumber: number, isFounder: boolean): NodeAssignment => ({
   format: 1,
   clusterName: 'home',
   clusterDomain: 'cluster.local',

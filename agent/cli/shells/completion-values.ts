@@ -2,19 +2,19 @@ import type { Argument, Command, Option } from 'commander'
 import { DeclaredCommand, namesOf } from '../../framework/command/command-tree.ts'
 
 /** The value of a flag or argument: one of a few words, or a kind of value that a shell may know. */
-export type Taken = { words: readonly string[] } | { kind: 'file' | 'directory' | 'text' }
+export type CompletionValue = { words: readonly string[] } | { kind: 'file' | 'directory' | 'text' }
 
 /** undefined for a flag that takes no value. */
-export function takenByFlag(flag: Option): Taken | undefined {
+export function valueOfFlag(flag: Option): CompletionValue | undefined {
   const [, name] = /<([a-z]+)/.exec(flag.flags) ?? []
   return name === undefined ? undefined : taken(name, flag.argChoices)
 }
 
-export function takenByArgument(argument: Argument): Taken {
+export function valueOfArgument(argument: Argument): CompletionValue {
   return taken(argument.name().replace(/s$/, ''), argument.argChoices)
 }
 
-function taken(name: string, words: readonly string[] | undefined): Taken {
+function taken(name: string, words: readonly string[] | undefined): CompletionValue {
   if (words !== undefined) return { words }
   return { kind: name === 'file' || name === 'directory' ? name : 'text' }
 }

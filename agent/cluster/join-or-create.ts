@@ -27,7 +27,7 @@ import { writeKnownPeers } from './known-peers.ts'
 import { NodeRemovedError } from './leave.ts'
 import { type FoundToken, findToken, namedToken } from './token-source.ts'
 
-export interface EnterOptions {
+export interface JoinOrCreateOptions {
   options: MemberOptions
   directory: DataDirectory
   nodeKey: NodeKey
@@ -36,7 +36,7 @@ export interface EnterOptions {
 }
 
 /** A node's assignment, and the keys that all members share. */
-export interface Entered {
+export interface ClusterIdentity {
   assignment: NodeAssignment
   keyring: Keyring
   /** Set if this start created the cluster. */
@@ -51,9 +51,9 @@ export interface CreatedCluster {
 /**
  * Resumes the cluster in the data directory. If there is none, joins with the given token, and without a token creates
  * a new cluster. A join is retried while no member responds, and throws if the cluster refuses it. The caller must
- * first rule out, with `plannedEntry`, that an empty directory means lost state.
+ * first rule out, with `plannedStartMode`, that an empty directory means lost state.
  */
-export async function enterCluster(enter: EnterOptions): Promise<Entered> {
+export async function joinOrCreateCluster(enter: JoinOrCreateOptions): Promise<ClusterIdentity> {
   const { options, directory } = enter
   const assignment = await readAssignment(directory.assignment)
   const keyring = await readPrivateFile(directory.keyring)
@@ -82,7 +82,10 @@ export function assertSameCluster({ text, from }: FoundToken, { clusterName }: N
 }
 
 /** Creates a new cluster. If an interrupted first start left a keyring, that keyring is used. */
-async function found({ options, directory, log }: EnterOptions, stored: string | undefined): Promise<Entered> {
+async function found(
+  { options, directory, log }: JoinOrCreateOptions,
+  stored: string | undefined,
+): Promise<ClusterIdentity> {
   const assignment = firstAssignment(options)
   if (stored !== undefined) {
     await writeAssignment(directory.assignment, assignment)
@@ -121,7 +124,7 @@ async function writeNewSecret(path: string, text: string): Promise<void> {
   }
 }
 
-async function join(enter: EnterOptions, { text, from }: FoundToken): Promise<Entered> {
+async function join(enter: JoinOrCreateOptions, { text, from }: FoundToken): Promise<ClusterIdentity> {
   const { options, directory, nodeKey, log, signal } = enter
   const token = parseToken(text)
   const name = requestedName(options)
