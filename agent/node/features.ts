@@ -38,7 +38,7 @@ export interface NodeContext extends NodeCalls {
 export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(core.statusSocket)
   .with(core.payloadSpace)
-  .with(core.entry)
+  .with(core.identity)
   .with(core.upkeep)
   .with(diskHealth)
   .with(core.mesh)

@@ -11,7 +11,7 @@ export const payloadSpace = defineFeature({
   load: async () => ({ start: (await import('./payload.ts')).checkSpace }),
 })
 
-export const entry = defineFeature({
+export const identity = defineFeature({
   name: 'identity',
   readiness: 'mesh',
   load: () => import('./identity.ts'),
