@@ -1,7 +1,6 @@
 import type { Informer } from '../../../api/client/informer.ts'
 import { isReason } from '../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../api/object/json-value.ts'
-import { timestamp } from '../../../api/object/time.ts'
 import {
   namespaces,
   nodes as nodesRef,
@@ -11,7 +10,7 @@ import {
 import type { Node, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext, Runnable } from '../controller-runtime/context.ts'
 import { isDeleting, keyOf, nameOf, namespaceOf, uidOf } from '../object/meta.ts'
-import { isFinished, podCondition, withPodCondition } from '../object/pod.ts'
+import { isFinished, podCondition } from '../object/pod.ts'
 import { SchedulerCache } from './cache.ts'
 import { type Decision, decide } from './decision.ts'
 import { DeviceClaims } from './device/device-claims.ts'
@@ -20,13 +19,12 @@ import { explainNoFit } from './fit-error.ts'
 import { recordAttempt, timedDecision } from './metrics.ts'
 import { type PodInfo, podInfo } from './model/node-info.ts'
 import { requestsLess } from './model/resources.ts'
-import { preempt, preemptedReason } from './preemption.ts'
+import { component, PodWriter, schedulerName, settle } from './pod-writer.ts'
+import { preempt } from './preemption.ts'
 import { type ClusterEvent, SchedulingQueue } from './queue.ts'
 import { storageResources, storageView } from './storage-view.ts'
 import { bindVolumes } from './volume-binder.ts'
 
-const component = 'default-scheduler'
-const schedulerName = 'default-scheduler'
 /** Bindings under way at once; further decisions wait. */
 const maxBindings = 64
 /** The longest that the loop keeps the thread from others. */
@@ -40,6 +38,7 @@ export class Scheduler implements Runnable {
   readonly #pods: Informer<Pod>
   readonly #cluster: SchedulerCache
   readonly #devices: DeviceClaims
+  readonly #writer: PodWriter
   readonly #queue = new SchedulingQueue()
   #bindings = new Set<Promise<void>>()
   /** Bindings that wait for volumes first. */
@@ -56,6 +55,7 @@ export class Scheduler implements Runnable {
     this.#context = { ...context, client, log: context.log.child('scheduler') }
     const { informers } = context
     this.#pods = informers.of(podsRef)
+    this.#writer = new PodWriter(this.#context)
     const namespaceInformer = informers.of(namespaces)
     const budgets = informers.of(poddisruptionbudgets)
     this.#devices = new DeviceClaims(this.#context, this.#stop.signal, () => this.#happened('devices changed'))
@@ -266,12 +266,15 @@ export class Scheduler implements Runnable {
     const message = explainNoFit(this.#cluster.nodes.length, rejections, refusal, afterwards)
     events.record({ object: pod, type: 'Warning', reason: 'FailedScheduling', message, component })
     if (found.kind === 'victims') {
-      await this.#evict(pod, found.node, found.victims)
+      await this.#writer.evict(pod, found.node, found.victims)
       // They may no longer fit there, and look for another place.
       const lower = this.#cluster.nominated(found.node).filter(({ priority }) => priority < info.priority)
-      for (const other of lower) await this.#clearNomination(other.pod)
+      for (const other of lower) {
+        this.#cluster.denominate(uidOf(other.pod))
+        await this.#writer.clearNomination(other.pod)
+      }
     }
-    await this.#setUnscheduled(pod, 'Unschedulable', message, nominated)
+    await this.#writer.setUnscheduled(pod, 'Unschedulable', message, nominated)
   }
 
   /** The room that was kept for the pod is others' again. */
@@ -279,52 +282,9 @@ export class Scheduler implements Runnable {
     if (this.#cluster.denominate(uid)) this.#happened('pod deleted')
   }
 
-  async #clearNomination(pod: Pod): Promise<void> {
-    this.#cluster.denominate(uidOf(pod))
-    const current = this.#pods.get(keyOf(pod))
-    if (uidOf(current ?? {}) !== uidOf(pod) || !current?.status?.nominatedNodeName) return
-    const { nominatedNodeName: _, ...status } = current.status
-    await settle(this.#context.client.resource(podsRef).updateStatus({ ...current, status }))
-  }
-
-  async #evict(preemptor: Pod, nodeName: string, victims: PodInfo[]): Promise<void> {
-    const { client, events, clock } = this.#context
-    const message = `${schedulerName}: preempting to accommodate a higher priority pod`
-    const cause = preemptor.metadata?.resourceVersion
-    for (const { pod } of victims) {
-      const uid = uidOf(pod)
-      const all = client.resource(podsRef, namespaceOf(pod))
-      const target = { type: 'DisruptionTarget', status: 'True', reason: preemptedReason, message }
-      const observedGeneration = pod.metadata?.generation
-      const conditions = [{ ...target, observedGeneration, lastTransitionTime: timestamp(clock.nowMs()) }]
-      // Beside whatever its worker says of it meanwhile.
-      const marked = { metadata: { uid }, status: { conditions } }
-      await settle(all.patch(nameOf(pod), marked, { type: 'strategic', cause }, 'status'))
-      await settle(all.delete(nameOf(pod), { cause, preconditions: { uid } }))
-      const text = `Preempted by pod ${uidOf(preemptor)} on node ${nodeName}`
-      events.record({ object: pod, type: 'Normal', reason: 'Preempted', message: text, component })
-    }
-  }
-
   #sayGated(pod: Pod): void {
     const message = 'Scheduling is blocked due to non-empty scheduling gates'
-    this.#track(this.#setUnscheduled(pod, 'SchedulingGated', message, undefined))
-  }
-
-  /** `nominated` is the node that is kept for the pod: empty for none, absent to leave that as it is. */
-  async #setUnscheduled(pod: Pod, reason: string, message: string, nominated: string | undefined): Promise<void> {
-    const { client, clock } = this.#context
-    const current = this.#pods.get(keyOf(pod)) ?? pod
-    if (uidOf(current) !== uidOf(pod) || current.spec?.nodeName) return
-    const before = podCondition(current, 'PodScheduled')
-    const isSaid = before?.status === 'False' && before.reason === reason && before.message === message
-    const kept = current.status?.nominatedNodeName
-    if (isSaid && (nominated ?? kept ?? '') === (kept ?? '')) return
-    const condition = { type: 'PodScheduled', status: 'False', reason, message }
-    const said = withPodCondition(current, { ...condition, lastTransitionTime: timestamp(clock.nowMs()) })
-    const status = { ...said.status, nominatedNodeName: (nominated ?? kept) || undefined }
-    const cause = current.metadata?.resourceVersion
-    await settle(client.resource(podsRef).updateStatus({ ...said, status }, { cause }))
+    this.#track(this.#writer.setUnscheduled(pod, 'SchedulingGated', message, undefined))
   }
 }
 
@@ -336,13 +296,4 @@ function isOtherPlace(previous: Node, node: Node): boolean {
     isEqualJson(previous.spec?.taints, node.spec?.taints) &&
     (previous.spec?.unschedulable ?? false) === (node.spec?.unschedulable ?? false)
   )
-}
-
-/** Somebody else was faster, or the object is gone: the informer tells, and the next attempt goes by that. */
-async function settle(write: Promise<unknown>): Promise<void> {
-  try {
-    await write
-  } catch (error) {
-    if (!isReason(error, 'Conflict') && !isReason(error, 'NotFound')) throw error
-  }
 }

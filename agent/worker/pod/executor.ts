@@ -6,7 +6,7 @@ import type { Container } from '../../../api/schema/generated/types/core-v1.ts'
 import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import { countFailedStart, countPodStart } from '../metrics/kubelet-metrics.ts'
 import { HardwareUnavailableError, RejectionError } from '../model/admission-error.ts'
-import { allContainers, imageVolumePrefix, imageVolumes, latest } from '../model/state.ts'
+import { imageVolumePrefix, imageVolumes, latest } from '../model/state.ts'
 import { isStatic } from '../model/static-pod.ts'
 import { callTimeoutMs, isNotFound, runtimeMessage } from '../runtime/connection.ts'
 import { removeWithTask } from '../runtime/orphaned-task.ts'
@@ -16,6 +16,7 @@ import { withUsedVolumes } from '../volume/used-volumes.ts'
 import { checkIsolation, failsWhenRejected, requestsSelinux } from './admission/isolation.ts'
 import { pressureRejection } from './admission/node-pressure.ts'
 import { removeContainerFiles } from './container-cleanup.ts'
+import { runPostStart, runPreStop } from './container-hooks.ts'
 import {
   fieldContext,
   generateSandboxConfig,
@@ -25,7 +26,6 @@ import {
 } from './container-starter.ts'
 import type { PodContext } from './context/pod-context.ts'
 import { ImagePuller } from './image-puller.ts'
-import { runHook } from './lifecycle-hook.ts'
 import type { Action } from './plan/action.ts'
 import { backOffOf, raiseBackOff } from './plan/restart.ts'
 import type { PodResizer } from './resize/pod-resizer.ts'
@@ -201,7 +201,7 @@ export class PodExecutor {
       const id = await parts.creation.run(() => startContainer(parts, pod, container, settings))
       memory.failures.delete(container.name)
       this.#context.event('Normal', 'Started', `Container started`, container.name)
-      this.#runPostStart(container, id, sandbox.ips[0])
+      runPostStart(this.#context, container, id, sandbox.ips[0])
     } catch (error) {
       if (!(error instanceof StartError)) throw error
       if (attempt === 0 && !memory.failures.has(container.name)) countFailedStart(pod)
@@ -218,40 +218,6 @@ export class PodExecutor {
     }
   }
 
-  #runPostStart(container: Container, containerId: string, podIP: string | undefined): void {
-    const handler = container.lifecycle?.postStart
-    if (!handler) return
-    const { memory, pod } = this.#context
-    memory.postStart.set(containerId, 'running')
-    const place = { containerId, podIP, timeoutMs: 10 * 60_000 }
-    void runHook(this.#runner(), pod, container, handler, place)
-      .then(() => memory.postStart.set(containerId, 'done'))
-      .catch((error: unknown) => {
-        const message = runtimeMessage(error)
-        this.#context.event('Warning', 'FailedPostStartHook', `PostStartHook failed: ${message}`, container.name)
-        memory.postStart.set(containerId, { failed: message })
-      })
-      .finally(() => this.#context.wake())
-  }
-
-  #runner() {
-    const { runtime } = this.#context.parts.connection
-    return {
-      async execSync(containerId: string, cmd: string[], timeoutMs: number) {
-        const timeout = BigInt(Math.ceil(timeoutMs / 1000))
-        const answer = await runtime.execSync(
-          { containerId, cmd, timeout },
-          { timeoutMs: callTimeoutMs(timeoutMs + 15_000) },
-        )
-        return {
-          exitCode: answer.exitCode,
-          output: Buffer.concat([answer.stdout, answer.stderr]).toString('utf8', 0, 1024),
-        }
-      },
-      sleep: (ms: number) => Bun.sleep(ms),
-    }
-  }
-
   async #killContainer(action: Extract<Action, { type: 'killContainer' }>): Promise<void> {
     const { parts, memory } = this.#context
     const { id, name, graceSeconds, reason, message } = action
@@ -263,7 +229,7 @@ export class PodExecutor {
     memory.kills.set(id, entry)
     if (isFirst) this.#context.event('Normal', reason, message, name)
     const kill = async () => {
-      if (isFirst) await this.#runPreStop(id, name, graceSeconds)
+      if (isFirst) await runPreStop(this.#context, id, name, graceSeconds)
       const leftSeconds = Math.max(0, Math.min(graceSeconds, Math.ceil((deadlineMs - parts.clock.nowMs()) / 1000)))
       // Upstream leaves 2 s after a preStop hook that used everything up.
       const timeout = BigInt(graceSeconds === 0 ? 0 : Math.max(2, leftSeconds))
@@ -283,19 +249,6 @@ export class PodExecutor {
         if (memory.kills.get(id) === entry) memory.kills.delete(id)
         this.#context.wake()
       })
-  }
-
-  async #runPreStop(containerId: string, name: string, graceSeconds: number): Promise<void> {
-    const { pod, runtime } = this.#context
-    const container = allContainers(pod).find((candidate) => candidate.name === name)
-    const handler = container?.lifecycle?.preStop
-    if (!container || !handler || graceSeconds === 0) return
-    try {
-      const place = { containerId, podIP: runtime.sandboxes[0]?.ips[0], timeoutMs: graceSeconds * 1000 }
-      await runHook(this.#runner(), pod, container, handler, place)
-    } catch (error) {
-      this.#context.event('Warning', 'FailedPreStopHook', `PreStopHook failed: ${runtimeMessage(error)}`, name)
-    }
   }
 
   async #removeContainer(containerId: string): Promise<void> {

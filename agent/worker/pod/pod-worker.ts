@@ -1,16 +1,15 @@
 import { timestamp } from '../../../api/object/time.ts'
-import type { ContainerStatus, Pod, PodStatus } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Pod, PodStatus } from '../../../api/schema/generated/types/core-v1.ts'
 import { Backoff } from '../../../mesh/clock/backoff.ts'
 import { readUsers } from '../container-config/process-user.ts'
-import { logText, readTail } from '../log/termination-message.ts'
-import { countTermination, timedStep } from '../metrics/kubelet-metrics.ts'
-import { allContainers, formatPod, imageVolumePrefix, newPodWorkerState, type PodRuntimeState } from '../model/state.ts'
+import { timedStep } from '../metrics/kubelet-metrics.ts'
+import { allContainers, imageVolumePrefix, newPodWorkerState, type PodRuntimeState } from '../model/state.ts'
 import { isStatic } from '../model/static-pod.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import { type KnownPodState, readPodState } from '../runtime/pod-state.ts'
-import { terminationLog } from '../volume/mounts.ts'
 import { readOnlyMountsOf } from '../volume/read-only-mounts.ts'
 import type { PodReservation } from './admission/capacity.ts'
+import { ContainerReporter } from './container-reporter.ts'
 import type { PodContext } from './context/pod-context.ts'
 import type { WorkerContext } from './context/worker-context.ts'
 import { PodExecutor } from './executor.ts'
@@ -40,8 +39,7 @@ export class PodWorker {
   readonly #executor: PodExecutor
   readonly #resizer: PodResizer
   readonly #known: KnownPodState = { containers: new Map(), ips: new Map() }
-  readonly #messagesRead = new Set<string>()
-  readonly #waitsReported = new Map<string, string>()
+  readonly #reporter: ContainerReporter
   readonly #onForgotten: () => void
   #runtime: PodRuntimeState = { sandboxes: [], containers: [] }
   #gone = false
@@ -84,6 +82,7 @@ export class PodWorker {
         },
       }
     }
+    this.#reporter = new ContainerReporter(contextWith(() => this.pod))
     this.#resizer = new PodResizer(
       contextWith(() => this.pod),
       options.neighbors,
@@ -263,7 +262,7 @@ export class PodWorker {
     if (!this.#isAsRead) this.#runtime = await readPodState(this.#parts.connection, this.uid, this.#known)
     this.#isAsRead = false
     await readUsers(this.#parts.connection, this.pod, this.#runtime.containers)
-    this.#readTerminationMessages()
+    this.#reporter.readTerminationMessages(this.#known)
     this.#resizer.settle()
     forgetOldImages(this.pod, this.#runtime, this.memory)
     this.#parts.logs.show(this.pod, this.#runtime.containers)
@@ -332,7 +331,7 @@ export class PodWorker {
     this.#tell(pod, status)
     this.#writer.write(status)
     for (const container of [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]) {
-      this.#reportBackOff(container)
+      this.#reporter.reportBackOff(container)
     }
   }
 
@@ -341,18 +340,6 @@ export class PodWorker {
     this.#parts.podStatus(pod, status)
     const shown = this.staticRecord?.shown
     if (shown) this.#parts.podStatus(shown, status)
-  }
-
-  /** One event for each time that a container begins to wait. */
-  #reportBackOff({ name, state, containerID, image }: ContainerStatus): void {
-    const { reason } = state?.waiting ?? {}
-    const waits = reason === 'CrashLoopBackOff' || reason === 'ImagePullBackOff' ? `${reason} ${containerID}` : ''
-    if (this.#waitsReported.get(name) === waits) return
-    this.#waitsReported.set(name, waits)
-    if (reason === 'CrashLoopBackOff') {
-      const message = `Back-off restarting failed container ${name} in pod ${formatPod(this.pod)}`
-      this.event('Warning', 'BackOff', message, name)
-    } else if (waits !== '') this.event('Normal', 'BackOff', `Back-off pulling image "${image}"`, name)
   }
 
   #syncProbes(): void {
@@ -372,22 +359,5 @@ export class PodWorker {
       },
       allContainers(this.pod),
     )
-  }
-
-  /** Reads the termination message of each exited container once. */
-  #readTerminationMessages(): void {
-    for (const container of this.#runtime.containers) {
-      if (container.state !== 'exited' || this.#messagesRead.has(container.id)) continue
-      this.#messagesRead.add(container.id)
-      countTermination(this.pod, container)
-      const directory = this.#parts.volumes.directoryOf(this.uid)
-      const spec = allContainers(this.pod).find(({ name }) => name === container.name)
-      const text = readTail(terminationLog(directory, container.name, container.attempt))
-      if (text !== '') container.message = text
-      else if (spec?.terminationMessagePolicy === 'FallbackToLogsOnError' && container.exitCode !== 0) {
-        container.message = logText(readTail(container.logPath))
-      }
-    }
-    for (const id of this.#messagesRead) if (!this.#known.containers.has(id)) this.#messagesRead.delete(id)
   }
 }

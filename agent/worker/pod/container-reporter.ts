@@ -1,0 +1,48 @@
+import type { ContainerStatus } from '../../../api/schema/generated/types/core-v1.ts'
+import { logText, readTail } from '../log/termination-message.ts'
+import { countTermination } from '../metrics/kubelet-metrics.ts'
+import { allContainers, formatPod } from '../model/state.ts'
+import type { KnownPodState } from '../runtime/pod-state.ts'
+import { terminationLog } from '../volume/mounts.ts'
+import type { PodContext } from './context/pod-context.ts'
+
+/** Reports each exit and each back-off of a pod's containers once, although every sync sees them again. */
+export class ContainerReporter {
+  readonly #context: PodContext
+  readonly #messagesRead = new Set<string>()
+  readonly #waitsReported = new Map<string, string>()
+
+  constructor(context: PodContext) {
+    this.#context = context
+  }
+
+  /** One event for each time that a container begins to wait. */
+  reportBackOff({ name, state, containerID, image }: ContainerStatus): void {
+    const { reason } = state?.waiting ?? {}
+    const waits = reason === 'CrashLoopBackOff' || reason === 'ImagePullBackOff' ? `${reason} ${containerID}` : ''
+    if (this.#waitsReported.get(name) === waits) return
+    this.#waitsReported.set(name, waits)
+    if (reason === 'CrashLoopBackOff') {
+      const message = `Back-off restarting failed container ${name} in pod ${formatPod(this.#context.pod)}`
+      this.#context.event('Warning', 'BackOff', message, name)
+    } else if (waits !== '') this.#context.event('Normal', 'BackOff', `Back-off pulling image "${image}"`, name)
+  }
+
+  /** Reads the termination message of each exited container once. */
+  readTerminationMessages(known: KnownPodState): void {
+    const { parts, pod, runtime } = this.#context
+    for (const container of runtime.containers) {
+      if (container.state !== 'exited' || this.#messagesRead.has(container.id)) continue
+      this.#messagesRead.add(container.id)
+      countTermination(pod, container)
+      const directory = parts.volumes.directoryOf(pod.metadata!.uid!)
+      const spec = allContainers(pod).find(({ name }) => name === container.name)
+      const text = readTail(terminationLog(directory, container.name, container.attempt))
+      if (text !== '') container.message = text
+      else if (spec?.terminationMessagePolicy === 'FallbackToLogsOnError' && container.exitCode !== 0) {
+        container.message = logText(readTail(container.logPath))
+      }
+    }
+    for (const id of this.#messagesRead) if (!known.containers.has(id)) this.#messagesRead.delete(id)
+  }
+}
