@@ -71,7 +71,7 @@ describe('reading', () => {
     writeFileSync(file, 'name: Not Valid\nlisten: [0.0.0.0:1, 0.0.0.0:2]\nhistory-maxage: 2\n')
     const flags = new Map<string, SettingValue>(Object.entries({ name: 'b', listen: ['127.0.0.1:3'] }))
     expect(checkedOptions(entries(), flags)).toMatchObject({
-      place: { nodeName: 'b' },
+      assignment: { nodeName: 'b' },
       listen: [{ host: '127.0.0.1', port: 3 }],
       retention: { durableMs: 2 * 86_400_000 },
     })
