@@ -85,7 +85,8 @@ export class SettingsSchema<K extends Keys = Keys> {
     const { values, problems, unknownKeys } = this.inspect(data)
     const known = Object.keys(this.spec.keys)
     if (unknownKeys.length > 0) {
-      throw new Error(`${unknownKeys[0]}: expected only ${known.join(', ').replace(/, (?!.*, )/, ' and ')}`)
+      const listed = [known.slice(0, -1).join(', '), known.at(-1)].filter(Boolean).join(' and ')
+      throw new Error(`${unknownKeys[0]}: expected only ${listed}`)
     }
     if (problems.length === 0) return values as ValidValues<K>
     const { key, message, isCombination } = problems[0]!
