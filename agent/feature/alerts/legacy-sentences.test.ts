@@ -1,6 +1,7 @@
 import { expect, test } from 'bun:test'
 import type { Warning } from '../../framework/warning.ts'
 import { legacyAlertId } from './legacy-sentences.ts'
+import { receiversOf } from './receivers.ts'
 import { AlertingCluster, warningOf } from './test/alerting-cluster.ts'
 
 const manifest = warningOf('manifest-invalid', 'the manifest /m/a.yaml is not run: bad', { subject: '/m/a.yaml' })
@@ -67,4 +68,12 @@ test('the ids are those that a release without codes computed', () => {
     '7ca9360194197bda',
     '37124587b89e1012',
   ])
+})
+
+test('the id of an invalid receiver does not depend on the reason, which those releases word differently', () => {
+  const secret = { metadata: { name: 'skein-notify-ops' }, data: { webhook: btoa('https://example.org'), token: '' } }
+  const { line } = receiversOf([secret]).warnings[0]!
+  const older = 'nobody is told by the Secret kube-system/skein-notify-ops: token is empty: give it, or leave it out'
+  expect(line).not.toBe(older)
+  expect(legacyAlertId('s1', line)).toBe(legacyAlertId('s2', older))
 })

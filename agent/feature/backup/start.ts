@@ -27,7 +27,7 @@ import {
 import { servePeerCalls } from './scheduled/peer-rpc.ts'
 import type { SnapshotStatus } from './scheduled/report.ts'
 import type { SnapshotScheduler } from './scheduled/scheduler.ts'
-import { parseSchedule, scheduleByDefault, scheduleObject } from './scheduled/settings.ts'
+import { changedSchedule, scheduleObject } from './scheduled/settings.ts'
 
 interface Needs {
   options: ValueOf<typeof backupFlags>
@@ -108,8 +108,7 @@ async function currentSchedule(client: Client): Promise<Record<string, string> |
 }
 
 async function changeSchedule(client: Client, present: Record<string, string> | undefined, changes: ScheduleChanges) {
-  const data = { ...scheduleByDefault, ...present, ...changes }
-  parseSchedule(data)
+  const data = changedSchedule(present, changes)
   if (Object.keys(changes).length === 0) return data
   const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: scheduleObject, data }
   await client

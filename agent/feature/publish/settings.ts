@@ -6,6 +6,9 @@ import { wordsOf } from './allow-list.ts'
 import { nodesAnnotation, publishAnnotation } from './annotations.ts'
 import type { Published } from './publication.ts'
 
+/** A tenant's annotation can hold over 100,000 names, and each look-up blocks the API. */
+const maxCheckedNodes = 1000
+
 function publishAnnotations(resource: ResourceRef): ObjectCheck {
   return metadataSettings([resource], 'annotations', {
     async [publishAnnotation](_, object) {
@@ -16,6 +19,7 @@ function publishAnnotations(resource: ResourceRef): ObjectCheck {
     },
     [nodesAnnotation]: (text, _, exists) =>
       wordsOf(text)
+        .slice(0, maxCheckedNodes)
         .filter((name) => !exists(nodes, name))
         .map(
           (name) => `there is no node ${JSON.stringify(name.slice(0, 100))}: expected node names, separated by commas`,

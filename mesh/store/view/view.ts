@@ -119,12 +119,14 @@ export class View {
     return this.#calls.call(name, ...args)
   }
 
-  /** With what is gathered, which is not written for this. */
+  /** Includes the pending batch, without writing it. */
   async kept(): Promise<ReturnType<ViewOperations['kept']>> {
     const batched = [...(this.#batched?.blocks ?? [])]
     const kept: ReturnType<ViewOperations['kept']> = await this.#calls.call('kept')
     for (const { kind, sizeBytes } of batched) kept[kind === 'durable' ? kind : 'transient'] += sizeBytes
-    return { ...kept, sinceMs: kept.sinceMs ?? batched[0]?.timeMs ?? null }
+    // Raft's own entries have no revision, and the first of them has no time.
+    const firstChange = batched.find(({ revision }) => revision > 0)
+    return { ...kept, sinceMs: kept.sinceMs ?? firstChange?.timeMs ?? null }
   }
 
   compactionTarget(limits: RetentionLimits): Promise<CompactionTarget> {

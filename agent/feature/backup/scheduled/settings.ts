@@ -6,7 +6,7 @@ import { configMapSettings } from '../../../framework/settings-checks.ts'
 /** The ConfigMap with the cluster's schedule. A restore brings it back, so that the default does not remove snapshots. */
 export const scheduleObject = { namespace: settingsNamespace, name: 'skein-snapshots' }
 
-export const scheduleByDefault = { every: '1d', keep: '7' }
+const scheduleByDefault = { every: '1d', keep: '7' }
 
 export interface Schedule {
   /** Undefined: no snapshot is taken automatically. */
@@ -43,6 +43,21 @@ const scheduleSchema = new SettingsSchema({
 export function parseSchedule(data?: SettingsData): Schedule {
   const { every, keep } = scheduleSchema.read(data)
   return every === 'never' ? { keep } : { everyMs: every, keep }
+}
+
+/** The ConfigMap's data after these changes. Throws an Error that says whether a change or the stored data is invalid. */
+export function changedSchedule(stored: SettingsData | undefined, changes: SettingsData): typeof scheduleByDefault {
+  parseSchedule(changes)
+  const data = { ...scheduleByDefault, ...stored, ...changes }
+  try {
+    parseSchedule(data)
+  } catch (error) {
+    const { name, namespace } = scheduleObject
+    throw new Error(
+      `the stored schedule is invalid (${(error as Error).message}): correct it with kubectl edit configmap ${name} -n ${namespace}`,
+    )
+  }
+  return data
 }
 
 export const settingsChecks = (): ObjectCheck[] => [configMapSettings(scheduleObject.name, scheduleSchema)]
