@@ -1,0 +1,34 @@
+/** The labels and annotations that describe sites. */
+import type { KubernetesObject } from './object.ts'
+
+/** On a Node: the name of its Site. */
+export const siteLabel = 'skein.local/site'
+
+/** On a Namespace, with the value `site`: a cut-off site governs its share of the namespace's workloads. */
+export const autonomyLabel = 'skein.local/autonomy'
+
+/** On a Node, written by that node: the neighbours that answer neither on their link nor by ARP, separated by commas. */
+export const silentNeighboursAnnotation = 'skein.local/silent-neighbours'
+
+/** On a Node that is not heard, written by the control plane. */
+export const verdictAnnotation = 'skein.local/verdict'
+
+/**
+ * - `dead`: its neighbours get no answer from it.
+ * - `cut-off`: no node of its site is heard, so it may well be running.
+ * - `lost`: it was cut off for longer than its Site allows, or an administrator gave the site up.
+ */
+export type Verdict = 'dead' | 'cut-off' | 'lost'
+
+export function siteOf(node: KubernetesObject | undefined): string | undefined {
+  return node?.metadata?.labels?.[siteLabel]
+}
+
+export function verdictOf(node: KubernetesObject | undefined): Verdict | undefined {
+  const value = node?.metadata?.annotations?.[verdictAnnotation]
+  return value === 'dead' || value === 'cut-off' || value === 'lost' ? value : undefined
+}
+
+export function isAutonomous(namespace: KubernetesObject | undefined): boolean {
+  return namespace?.metadata?.labels?.[autonomyLabel] === 'site'
+}
