@@ -5,7 +5,7 @@ import { admitFounder } from '../../mesh/identity/admission.ts'
 import { Membership } from '../../mesh/identity/membership.ts'
 import { JoinService } from '../../mesh/identity/serve-joins.ts'
 import type { Links, PeerKey } from '../../mesh/link/links.ts'
-import { knownFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
+import { initialFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
 import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
 import { nodeName } from './assignment/flags.ts'
 import type { ClusterSettings } from './assignment/node-assignment.ts'
@@ -63,7 +63,7 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
     )
     // A new cluster has no node of an earlier release, so the level can be raised now without waiting. If this fails,
     // the first feature that needs a higher level raises it.
-    await operations.raiseFeatureLevel(knownFeatureLevel).catch((error: Error) => {
+    await operations.raiseFeatureLevel(initialFeatureLevel).catch((error: Error) => {
       log.info('the feature level is not raised yet', { error: error.message })
     })
   }

@@ -1,4 +1,4 @@
-import type { LocalApi } from '../../../api/local/local-api.ts'
+import type { SiteSwitch } from '../../../api/client/site-switch.ts'
 import { createCa, issueCertificate } from '../../../mesh/identity/certificate.ts'
 import type { ComponentSources } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
@@ -12,7 +12,7 @@ import { listRoutesCall } from './rpc.ts'
 
 interface Needs extends ComponentSources {
   mesh: Mesh
-  localApi: LocalApi
+  routingSwitch: SiteSwitch
   ownPorts: AgentPorts
   networkAccess: NetworkAccess
 }
@@ -24,13 +24,13 @@ export async function start({
   directory,
   payload,
   mesh,
-  localApi,
+  routingSwitch,
   ownPorts,
   networkAccess,
   log,
 }: Needs): Promise<Started> {
   const { clock } = mesh.consensus
-  const client = localApi.client('system:skein-proxy')
+  const client = routingSwitch.client('system:skein-proxy')
   const watch = new IngressWatch({
     directory,
     payload,

@@ -1,5 +1,6 @@
 import { createHmac } from 'node:crypto'
 import { EventRecorder } from '../../../api/client/event/event-recorder.ts'
+import type { SiteSwitch } from '../../../api/client/site-switch.ts'
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { ComponentSources } from '../../cluster/component-options.ts'
@@ -18,6 +19,7 @@ interface Needs extends ComponentSources {
   keyring: Keyring
   mesh: Mesh
   localApi: LocalApi
+  routingSwitch: SiteSwitch
   networkAccess: NetworkAccess
   apiEndpoint: ApiAddress
   certifyApi(hosts: string[]): Promise<void>
@@ -29,7 +31,7 @@ export async function start(node: Needs): Promise<Started> {
   const client = node.localApi.client('system:skein-addresses')
   const events = new EventRecorder(client, node.mesh.consensus.clock, log)
   const addresses = new AnnouncedAddresses({
-    client,
+    client: node.routingSwitch.client('system:skein-addresses'),
     events,
     log,
     access: node.networkAccess,

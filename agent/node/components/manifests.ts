@@ -70,6 +70,11 @@ export const localApi = defineFeature({
   load: () => import('./local-api.ts'),
 })
 
+export const siteClient = defineFeature({
+  name: 'site-client',
+  load: () => import('./site-client.ts'),
+})
+
 export const control = defineFeature({
   name: 'control',
   readiness: 'control',

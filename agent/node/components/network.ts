@@ -1,4 +1,4 @@
-import type { LocalApi } from '../../../api/local/local-api.ts'
+import type { SiteSwitch } from '../../../api/client/site-switch.ts'
 import { memberRanges } from '../../cluster/assignment/member-ranges.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import { type ComponentSources, networkOptions } from '../../cluster/component-options.ts'
@@ -17,7 +17,7 @@ import { networkMetrics, tunnelMetrics } from '../metrics/network.ts'
 interface Needs extends ComponentSources {
   mesh: Mesh
   cluster: OpenCluster
-  localApi: LocalApi
+  routingSwitch: SiteSwitch
   networkLinks: NetworkLinks
   ownPorts: AgentPorts
 }
@@ -29,11 +29,11 @@ type Gives = Pick<Network, 'podStatus' | 'policiesStand' | 'nftables'> & {
 
 /** Starts the pod network, the Service proxy and DNS, and routes the API's ClusterIP to the local API server. */
 export async function start(node: Needs): Promise<Started<Gives>> {
-  const { options, assignment, mesh, localApi, networkLinks } = node
+  const { options, assignment, mesh, routingSwitch, networkLinks } = node
   const { membership, store } = node.cluster
   const network = await startNetwork({
     ...networkOptions({ ...node, clock: mesh.consensus.clock }),
-    client: localApi.client(`system:node:${assignment.nodeName}`),
+    client: routingSwitch.client(`system:node:${assignment.nodeName}`),
     links: networkLinks,
     members: {
       ranges: () => memberRanges(assignment, membership.members),

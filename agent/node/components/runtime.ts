@@ -1,4 +1,4 @@
-import type { LocalApi } from '../../../api/local/local-api.ts'
+import type { SiteSwitch } from '../../../api/client/site-switch.ts'
 import { timeSetLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import { type ComponentSources, workerOptions } from '../../cluster/component-options.ts'
@@ -15,7 +15,7 @@ interface Needs extends ComponentSources {
   cluster: OpenCluster
   mesh: Mesh
   attribution: TrafficAttribution
-  localApi: LocalApi
+  siteSwitch: SiteSwitch
   podStreams: NodePodStreams
   signal: AbortSignal
   podStatus?: WorkerOptions['podStatus']
@@ -30,10 +30,11 @@ export async function start(node: Needs): Promise<Started> {
   const { consensus } = node.mesh
   const worker = await startWorker({
     ...workerOptions({ ...node, clock: consensus.clock }),
-    client: node.localApi.client(`system:node:${node.assignment.nodeName}`),
+    client: node.siteSwitch.client(`system:node:${node.assignment.nodeName}`),
     clockSkewMs: () => consensus.status.skewMs,
     // A node with a stopped store cannot mark itself as not ready. It stops its heartbeat, so the leader does.
-    live: () => node.cluster.store.failure === undefined && consensus.live(),
+    // A node on a branch sends none either, so that main treats it as cut off until it has merged.
+    live: () => node.cluster.store.failure === undefined && !node.siteSwitch.isOnBranch && consensus.live(),
     failures: () => node.running.warnings.failures(),
     tellsPrivateApart: () => consensus.status.featureLevel >= timeSetLevel,
     pageOfNode: (nodeName, path) => node.podStreams.nodePage(nodeName, path),

@@ -2,7 +2,7 @@
  * What this build understands. Raised by one whenever an entry can mean something that the build before would get
  * wrong. Members announce theirs; the leader writes entries of a level only once every member knows it.
  */
-export const knownFeatureLevel = 3
+export const knownFeatureLevel = 4
 
 /** From this level on an operation can set cluster time back. */
 export const timeSetLevel = 2
@@ -11,6 +11,12 @@ export const timeSetLevel = 2
  * From this level on there may be custom objects: the leader of a build before would take those for gone, and delete what they own.
  */
 export const customObjectsLevel = 3
+
+/** From this level on a cut-off site may open a branch. The leader of an earlier build would evict the site's pods. */
+export const autonomyLevel = 4
+
+/** The level of a new cluster. Nodes of the previous release can still join it. */
+export const initialFeatureLevel = customObjectsLevel
 
 /**
  * The leader raises a cluster to this level by itself. A higher one is raised by the first who uses what it means: until then all
