@@ -29,6 +29,7 @@ export interface ControlOptions {
   liveness?: Liveness
   /** See ControlContext. Absent: there is no other build. */
   readyForCustomObjects?: ControlContext['readyForCustomObjects']
+  allowsCustomObjects?: ControlContext['allowsCustomObjects']
   /** The controllers that features add. They share the informers of the built-in ones. */
   featureControllers?: readonly ControllerFactory[]
   /** How often autoscalers look. Default 15 s. */
@@ -79,6 +80,7 @@ async function startLoops(options: ControlOptions, log: Logger, signal: AbortSig
   const informers = new Informers(client.as('system:kube-controller-manager'), log, random)
   const events = new EventRecorder(client.as('system:kube-controller-manager'), clock, log)
   const context: ControlContext = { client, informers, events, clock, log, random, heard, readyForCustomObjects }
+  context.allowsCustomObjects = options.allowsCustomObjects
   const controllers = controllerDefinitions(context, { clusterCaPem, authority, autoscalerSyncMs, liveness }).map(
     (d) => new Controller(context, d),
   )

@@ -68,6 +68,12 @@ system:aggregate-to-admin admin
   ${all} | rbac.authorization.k8s.io | rolebindings,roles
 system:aggregated-metrics-reader view
   ${read} | metrics.k8s.io | pods,nodes
+skein:aggregate-to-view view
+  ${read} | skein.local | sitedeployments,sitedeployments/status
+skein:aggregate-to-edit edit
+  ${write} | skein.local | sitedeployments
+skein:site-viewer -
+  ${read} | skein.local | sites
 skein:history -
   ${read} | history.skein.local | operations
   create | history.skein.local | comparisons,explanations,reversals

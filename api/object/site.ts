@@ -32,3 +32,18 @@ export function verdictOf(node: KubernetesObject | undefined): Verdict | undefin
 export function isAutonomous(namespace: KubernetesObject | undefined): boolean {
   return namespace?.metadata?.labels?.[autonomyLabel] === 'site'
 }
+
+export const zoneLabel = 'topology.kubernetes.io/zone'
+
+/** On a Node: the value that Skein gave to the zone label. Any other value of that label was set by somebody else. */
+export const siteZoneAnnotation = 'skein.local/site-zone'
+
+/** The zone that an administrator or a driver gave to the node. Undefined if the label only repeats the site's name. */
+export function explicitZoneOf(node: KubernetesObject): string | undefined {
+  const zone = node.metadata?.labels?.[zoneLabel]
+  return zone === node.metadata?.annotations?.[siteZoneAnnotation] ? undefined : zone
+}
+
+/** A site's name is a DNS label, because it is used in label values and in the names of objects. */
+export const siteNamePattern = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/
+export const siteNameRule = 'at most 63 lower-case letters, digits and inner dashes, such as shop-12'

@@ -21,6 +21,8 @@ export interface ControlContext {
    * and the remedy.
    */
   readyForCustomObjects: () => Promise<string | undefined>
+  /** Whether a CRD can be created without raising the feature level. Absent: it can. */
+  allowsCustomObjects?: () => boolean
 }
 
 /** A controller or scheduler that the leader runs. */

@@ -60,6 +60,7 @@ export async function start(node: Needs): Promise<Started> {
         isSupported: () => mesh.membership?.isQuiet === true,
       },
       readyForCustomObjects,
+      allowsCustomObjects: () => consensus.status.featureLevel >= customObjectsLevel,
       featureControllers,
     })
     return {

@@ -1,5 +1,6 @@
 import type { Client } from '../../../../api/client/client.ts'
 import { managedAttachAnnotation } from '../../../../api/object/attached-volume.ts'
+import { explicitZoneOf, zoneLabel } from '../../../../api/object/site.ts'
 import { csinodes, nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { CSINodeDriver } from '../../../../api/schema/generated/types/storage-v1.ts'
@@ -75,7 +76,12 @@ export class NodeDrivers {
   async #label({ metadata }: Node, name: string, info: NodeInfo | undefined): Promise<void> {
     const labels = info?.accessibleTopology?.segments ?? {}
     const added = Object.keys(labels).filter((key) => metadata!.labels?.[key] !== labels[key])
-    const taken = added.find((key) => metadata!.labels?.[key] !== undefined)
+    // The driver's zone replaces one that only repeats the site's name.
+    const existing: Record<string, string | undefined> = {
+      ...metadata!.labels,
+      [zoneLabel]: explicitZoneOf({ metadata }),
+    }
+    const taken = added.find((key) => existing[key] !== undefined)
     if (taken !== undefined) {
       throw new Error(
         `detected topology value collision: driver reported "${taken}":"${labels[taken]}" but existing label is "${taken}":"${metadata!.labels![taken]}"`,
