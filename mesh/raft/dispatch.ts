@@ -40,7 +40,7 @@ const handlers: Handlers = {
 /** Applies the rules about terms (figure 2), then passes the message to its component. */
 export function dispatch(components: Components, message: Message): void {
   const { state, election, feed, suspicion } = components
-  suspicion.received(message.from)
+  suspicion.received(message.from, comesFromLeader(message) || message.type === 'read-index-response')
   if (message.term > state.term && message.type !== 'pre-vote') {
     if (message.type === 'request-vote' && !message.transfer && election.hearsLeader()) {
       suspicion.probe()

@@ -149,7 +149,7 @@ export class Raft {
     const progress = state.progress.get(peer)
     if (progress !== undefined) progress.sentAt = state.now
     replication.hurryCommit(peer)
-    suspicion.received(peer)
+    suspicion.received(peer, state.role !== 'leader')
     if (state.role === 'follower' && state.leader === peer) suspicion.clear()
   }
 

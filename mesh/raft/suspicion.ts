@@ -95,13 +95,16 @@ export class Suspicion {
     this.tolerate(ticks)
   }
 
-  /** Any message arrived. If it is from a suspected leader, even a deposed one, the alarm was false. */
-  received(from: NodeId): void {
+  /**
+   * Any message arrived. If a suspect still acts as the leader, even of an old term, it was only slow. Otherwise it has
+   * restarted or resigned, and its silence says nothing about future delays.
+   */
+  received(from: NodeId, actsAsLeader: boolean): void {
     if (this.#suspect?.node !== from) return
     const { state } = this.#components
     const delayTicks = state.now - this.#suspect.silentSince - state.roundTripTicks(from)
     this.#suspect = undefined
-    if (delayTicks < outageTimeouts * state.limits.electionTicks) this.tolerate(delayTicks)
+    if (actsAsLeader && delayTicks < outageTimeouts * state.limits.electionTicks) this.tolerate(delayTicks)
   }
 
   /** The leader was heard, or a new term began: every suspicion ends. */

@@ -72,6 +72,18 @@ export class Site {
     })
   }
 
+  /** Turns the node on again. It keeps its log and term, and no longer leads. */
+  restart(): void {
+    const { state, election } = this.raft.parts
+    election.becomeFollower(state.term, null)
+    state.sendNow.length = 0
+    this.#timer.stop()
+    this.isOff = false
+    this.run((raft) => {
+      for (const peer of state.peers) raft.reachable(peer)
+    })
+  }
+
   write(done: () => void = () => {}, mayWait = false): void {
     this.run((raft) => {
       const write = {

@@ -150,3 +150,21 @@ test('a cut-off leader with a pending request steps down within 2 s and tells th
   learner.read(() => {})
   expect(sites.run(60_000, () => learner.raft.parts.state.leader === null)).toBeLessThan(2000)
 })
+
+test('a leader that restarts quickly does not slow down the next failover', () => {
+  const sites = new Sites({ seed: 1, roundTripMs: 1 })
+  const failover = (): number => {
+    const leader = sites.leader!
+    let isDone = false
+    leader.isOff = true
+    sites.site('l1').write(() => {
+      isDone = true
+    })
+    const durationMs = sites.run(60_000, () => isDone)
+    sites.run(1000)
+    leader.restart()
+    sites.run(5000)
+    return durationMs
+  }
+  expect(Math.max(failover(), failover(), failover())).toBeLessThan(1000)
+})
