@@ -268,7 +268,9 @@ function companions(
     volumeDrivers(parts, podWorkers),
     parts.plugins,
     parts.hardware,
-    new SourceWatch(client, volumeSourceChanged, log),
+    new SourceWatch(client, volumeSourceChanged, log, () => {
+      for (const podWorker of podWorkers.all()) podWorker.refreshVolumes()
+    }),
     new LogRotation(connection, podWorkers, log),
     new StorageLimits(connection, podWorkers, parts.volumes, log),
     images,

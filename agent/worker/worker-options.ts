@@ -1,4 +1,5 @@
 import type { Client } from '../../api/client/client.ts'
+import type { BranchState } from '../../api/client/site-switch.ts'
 import type { Pod, PodStatus } from '../../api/schema/generated/types/core-v1.ts'
 import type { PodStreams } from '../../api/server/pod/pod-streams.ts'
 import type { Clock } from '../../mesh/clock/clock.ts'
@@ -20,6 +21,8 @@ export interface WorkerOptions {
   runPull?: RunTransfer
   /** Acts as this node, e.g. user `system:node:NAME`. */
   client: Client
+  /** Whether `client` follows the site's branch. Absent: it always follows main. */
+  branch?: BranchState
   nodeName: string
   /** Kept over reboots: images, volumes, container logs. */
   dataDirectory: string

@@ -123,6 +123,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
   })
   const parts: WorkerContext = {
     client,
+    branch: options.branch,
     connection,
     clock,
     log,
@@ -168,6 +169,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
   }
   const registration = new NodeRegistration({
     client,
+    branch: options.branch,
     nodeName,
     clock,
     log,

@@ -66,6 +66,8 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   readonly #issuer: string
   readonly #clock: Clock
   readonly #view: ClusterView
+  /** The state of the site's branch while one is open. Pods that were created there are not in main yet. */
+  branchView: () => ClusterView | undefined = () => undefined
   #verified = new Map<string, Verified>()
   #uses = { valid: 0, stale: 0 }
 
@@ -209,7 +211,8 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   }
 
   #requireAlive(resource: string, namespace: string, named: { name: string; uid?: string }): void {
-    const found = this.#view.get({ group: '', resource }, namespace, named.name)?.object
+    const findIn = (view?: ClusterView) => view?.get({ group: '', resource }, namespace, named.name)?.object
+    const found = findIn(this.#view) ?? (resource === 'pods' ? findIn(this.branchView()) : undefined)
     const gone = 'service account token has been invalidated'
     if (!found || (named.uid !== undefined && found.metadata.uid !== named.uid)) throw unauthorized(gone)
     const { deletionTimestamp } = found.metadata

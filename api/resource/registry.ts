@@ -35,6 +35,8 @@ export class Registry {
   callWebhook: CallWebhook = async () => {
     throw new WebhookCallError('this process cannot call webhooks')
   }
+  /** Called after each commit, before the response is sent. */
+  onCommitted: ((committed: Committed, context: WriteContext) => void) | undefined
   #definitions = new Definitions()
   #view: ClusterView | undefined
   #caches = new WeakMap<ResourceDefinition, ResourceCache>()
@@ -181,6 +183,7 @@ export class Registry {
         changes: draft.ttlMs === undefined ? draft.changes : draft.changes.map((c) => ({ ...c, ttlMs: draft.ttlMs })),
       })
       this.#written = Math.max(this.#written, committed.revision)
+      this.onCommitted?.(committed, context)
       return committed
     } catch (error) {
       if (!(error instanceof StoreError) || error.code !== 'PreconditionFailed') throw error

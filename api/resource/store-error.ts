@@ -3,11 +3,15 @@ import { ApiError } from '../object/api-error.ts'
 import { expired, tooManyRequests, unavailable } from '../object/status.ts'
 
 /** The store's coded errors as Kubernetes reasons, one to one. PreconditionFailed never gets here: it is retried. */
-function fromStoreError(error: StoreError): ApiError {
+function fromStoreError(error: StoreError, quorumAdvice?: string): ApiError {
   switch (error.code) {
     case 'NoQuorum':
       // Without Retry-After: it may last, and client-go would ask again and again in place of telling its user.
-      return new ApiError(503, 'ServiceUnavailable', `no quorum is reachable: ${error.message}`)
+      return new ApiError(
+        503,
+        'ServiceUnavailable',
+        `no quorum is reachable: ${error.message}${quorumAdvice ? `; ${quorumAdvice}` : ''}`,
+      )
     case 'Unknown':
       // Without Retry-After: client-go would send the request again by itself, a POST too (client-go/rest/with_retry.go),
       // and its user be told that what was created exists already.
@@ -36,9 +40,9 @@ function fromStoreError(error: StoreError): ApiError {
   }
 }
 
-/** Any thrown value as an ApiError; what is not known becomes 500 without its inner text. */
-export function toApiError(error: unknown): ApiError {
+/** Any thrown value as an ApiError; what is not known becomes 500 without its inner text. `quorumAdvice` is added if there is no quorum. */
+export function toApiError(error: unknown, quorumAdvice?: string): ApiError {
   if (error instanceof ApiError) return error
-  if (error instanceof StoreError) return fromStoreError(error)
+  if (error instanceof StoreError) return fromStoreError(error, quorumAdvice)
   return new ApiError(500, 'InternalError', 'Internal error occurred: the server has logged what went wrong')
 }

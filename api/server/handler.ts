@@ -22,7 +22,7 @@ import { Call } from './request/call.ts'
 import type { HttpVersion } from './request/http-version.ts'
 import { type RequestInfo, readRequest } from './request/request-info.ts'
 import { checkRoute, noMethod, noRoute } from './request/route.ts'
-import type { ServerContext } from './request/server-context.ts'
+import type { ServerContext, SiteHints } from './request/server-context.ts'
 import { BodyTimeout, type Uploads } from './request/uploads.ts'
 import { type Downloads, minCountedBytes } from './response/downloads.ts'
 import { prettyResponse } from './response/pretty.ts'
@@ -52,6 +52,7 @@ export interface HandlerOptions extends ServerContext {
   awaitedHeads: PendingHeaders
   /** Absent: no audit log is written. */
   audit?: Audit
+  site?: SiteHints
 }
 
 const reading = new Set(['GET', 'HEAD'])
@@ -140,6 +141,7 @@ export class Handler {
     const user = impersonated(caller, request.headers, authorizer)
     if (user !== caller) info.auditContext?.logImpersonation(user)
     const call = new Call(request, info, user, clock.nowMs(), via)
+    call.quorumAdvice = this.serving.site?.quorumAdvice
     if (isCounted(info)) call.place = fairness.placeFor(user, info)
     return call
   }
@@ -160,7 +162,7 @@ export class Handler {
   }
 
   #refusal(call: Call | undefined, info: RequestInfo, error: unknown): Response {
-    const answer = toApiError(error)
+    const answer = toApiError(error, call?.quorumAdvice)
     info.auditContext?.logResponseObject(statusOf(answer))
     if (answer.code === 500 && answer !== error) {
       info.auditContext?.failed(answer.message)

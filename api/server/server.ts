@@ -5,6 +5,7 @@ import type { KeyedCertificate } from '../../mesh/identity/certificate.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { admissionPlugins } from '../admission/plugins.ts'
 import { Authenticator, staticTokens } from '../auth/authenticator.ts'
+import type { Authorizer } from '../auth/authorizer.ts'
 import { BootstrapTokens } from '../auth/bootstrap-tokens.ts'
 import { type CertificateUser, type ClientCertificate, userAt } from '../auth/certificate-user.ts'
 import { RbacAuthorizer } from '../auth/rbac.ts'
@@ -26,6 +27,7 @@ import { ApiMonitoring } from './monitoring/monitoring.ts'
 import type { PodStreams } from './pod/pod-streams.ts'
 import { type Deadlines, defaultDeadlines } from './request/deadlines.ts'
 import type { HttpVersion } from './request/http-version.ts'
+import type { SiteHints } from './request/server-context.ts'
 import { Uploads } from './request/uploads.ts'
 import { serveResourceMetrics } from './resource-metrics/resource-metrics.ts'
 import { Downloads } from './response/downloads.ts'
@@ -68,6 +70,7 @@ export interface ApiServerOptions {
   /** Per address of `listen`. Default 16,384; one source address gets a quarter. */
   maxConnections?: number
   deadlines?: Partial<Deadlines>
+  site?: SiteHints
 }
 
 export interface ApiServer {
@@ -81,6 +84,9 @@ export interface ApiServer {
   handle(request: Request, user: UserInfo | undefined): Promise<Response>
   /** For the visitors of the page. */
   gateway: Gateway
+  authorizer: Authorizer
+  /** Listens on one more address, or throws. The returned function closes the listener and its connections. */
+  listen(address: { host: string; port: number }): () => void
   /** Another certificate for connections from now on; open ones go on. Throws when it is damaged. */
   serve(serving: ServingCertificate): void
   stop(): Promise<void>
@@ -99,7 +105,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     serveUnix(apps[via], handler, holds, path, { certificate, via, address })
   const backends = new Backends(options.socketDirectory, maxBackends, makeServer)
   const monitoring = new ApiMonitoring(handler.serving, { ...options, deadlines })
-  const fronts: TlsTerminator[] = []
+  let fronts: TlsTerminator[] = []
   const leaveWebhooks = reachWebhooks(options.api.registry, options.podStreams)
   const stop = async () => {
     leaveWebhooks()
@@ -107,19 +113,26 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     await backends.stop()
     aggregation.stop()
   }
-  try {
-    for (const { host, port } of options.listen) {
-      const { serving, clientAuthorities, clock, log, maxConnections = 16_384 } = options
-      const upgrade: TlsTerminatorOptions['upgrade'] = (head, certificate, transport, address) =>
-        upgradeConnection(handler, head, userAt(certificate, clock.nowMs()), transport, address)
-      const backendFor: TlsTerminatorOptions['backendFor'] = (...caller) => {
-        monitoring.connected(caller[0])
-        return backends.acquire(...caller)
-      }
-      const isOfOthers: TlsTerminatorOptions['isOfOthers'] = (info) => aggregation.apis.find(info) !== undefined
-      const handing = { backendFor, upgrade, isOfOthers, holds, awaitedHeads }
-      fronts.push(listenOn({ host, port, serving, clientAuthorities, ...handing, maxConnections, deadlines, log }))
+  let { serving } = options
+  const { clientAuthorities, clock, log, maxConnections = 16_384 } = options
+  const upgrade: TlsTerminatorOptions['upgrade'] = (head, certificate, transport, address) =>
+    upgradeConnection(handler, head, userAt(certificate, clock.nowMs()), transport, address)
+  const backendFor: TlsTerminatorOptions['backendFor'] = (...caller) => {
+    monitoring.connected(caller[0])
+    return backends.acquire(...caller)
+  }
+  const isOfOthers: TlsTerminatorOptions['isOfOthers'] = (info) => aggregation.apis.find(info) !== undefined
+  const handing = { backendFor, upgrade, isOfOthers, holds, awaitedHeads }
+  const listen: ApiServer['listen'] = ({ host, port }) => {
+    const front = listenOn({ host, port, serving, clientAuthorities, ...handing, maxConnections, deadlines, log })
+    fronts.push(front)
+    return () => {
+      fronts = fronts.filter((other) => other !== front)
+      front.stop()
     }
+  }
+  try {
+    for (const address of options.listen) listen(address)
   } catch (error) {
     await stop()
     throw error
@@ -128,9 +141,10 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   const connections = () => fronts.reduce((sum, terminator) => sum + terminator.connections, 0)
   metrics.addGauge({ name: 'skein_api_connections', help: 'Open TLS connections.', read: connections })
   const handle: ApiServer['handle'] = (request, user) => handler.handle(request, user)
-  const serve: ApiServer['serve'] = (serving) => {
-    for (const terminator of fronts) terminator.serve(serving)
-    monitoring.serve(serving)
+  const serve: ApiServer['serve'] = (next) => {
+    for (const terminator of fronts) terminator.serve(next)
+    monitoring.serve(next)
+    serving = next
   }
   const auditPolicyProblem = () => audit?.problem
   const gateway = new Gateway(handler)
@@ -141,6 +155,8 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     auditPolicyProblem,
     handle,
     gateway,
+    authorizer: handler.serving.authorizer,
+    listen,
     serve,
     stop,
   }
@@ -166,6 +182,7 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
   const issuer = options.issuer ?? 'https://kubernetes.default.svc.cluster.local'
   const view = api.registry.view()
   const tokens = new ServiceAccountTokens(options.serviceAccountKeys, issuer, clock, view)
+  tokens.branchView = () => options.site?.branchView
   const authorizer = new RbacAuthorizer(rbacSource(api.registry))
   const withAccounts = options.serviceAccountAdmission ?? true
   const plugins = admissionPlugins(api.registry, authorizer, withAccounts, log.child('admission'))
@@ -209,6 +226,7 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
     fairness,
     metrics,
     audit,
+    site: options.site,
     authenticator: new Authenticator([
       staticTokens(options.tokens ?? new Map()),
       tokens,

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { Gateway } from '../../../api/server/gateway.ts'
 import type { ApiMonitoring } from '../../../api/server/monitoring/monitoring.ts'
-import { startApiServer } from '../../../api/server/server.ts'
+import { type ApiServer, type ApiServerOptions, startApiServer } from '../../../api/server/server.ts'
 import { versionInfo } from '../../../api/server/version.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
@@ -14,6 +14,7 @@ import type { MemberOptions } from '../../cluster/flags.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { AuditFiles } from '../../feature/audit/audit-files.ts'
+import type { ApiServers } from '../../feature/autonomy/api/api-servers.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { release } from '../../framework/release.ts'
@@ -36,10 +37,15 @@ interface Needs {
   log: Logger
 }
 
+interface Gives {
+  apiGateway: Gateway
+  apiServers: ApiServers
+  apiMonitoring: ApiMonitoring
+  certifyApi(hosts: string[]): Promise<void>
+}
+
 /** Serves the Kubernetes API over TLS, and renews its certificate. */
-export async function start(
-  node: Needs,
-): Promise<Started<{ apiGateway: Gateway; certifyApi(hosts: string[]): Promise<void>; apiMonitoring: ApiMonitoring }>> {
+export async function start(node: Needs): Promise<Started<Gives>> {
   const { options, assignment, directory, keyring, addresses, running } = node
   const { clock } = node.mesh.consensus
   const log = node.log.child('api')
@@ -49,7 +55,7 @@ export async function start(
   const { certificateLifetimeMs: lifetimeMs } = options
   const certificate = { path: directory.servingCertificate, authority, names, clock, log, lifetimeMs }
   const serving = await openServingCertificate(certificate.path, authority, names, clock.nowMs(), lifetimeMs)
-  const starting = startApiServer({
+  const settings: ApiServerOptions = {
     api: node.localApi,
     clock,
     log,
@@ -63,18 +69,33 @@ export async function start(
     audit: node.auditFiles,
     socketDirectory: join(directory.run, 'api'),
     version: versionInfo({ version: release.version, commit: release.commit, date: '' }),
-  })
-  const server = await starting.catch((error) => {
+  }
+  const hints: ApiServers['hints'] = {}
+  const server = await startApiServer({ ...settings, site: hints }).catch((error) => {
     throw refusedAddress(error, '--listen')
   })
   server.metrics.addSource(() => running.metrics())
-  const renewal = new CertificateRenewal(certificate, serving, server.serve)
+  const servers = new Set<ApiServer>([server])
+  const renewal = new CertificateRenewal(certificate, serving, (renewed) => {
+    for (const each of servers) each.serve(renewed)
+    settings.serving = renewed
+  })
+  const startFor: ApiServers['startFor'] = async (api) => {
+    const other = await startApiServer({ ...settings, api, listen: [] })
+    servers.add(other)
+    const stop = () => {
+      servers.delete(other)
+      return other.stop()
+    }
+    return { ...other, stop }
+  }
+  const apiServers = { main: server, hints, startFor }
   const stop = async () => {
     await renewal.stop()
     await server.stop()
   }
   const certifyApi = (hosts: string[]) => renewal.cover(hosts)
-  const gives = { apiGateway: server.gateway, certifyApi, apiMonitoring: server.monitoring }
+  const gives = { apiGateway: server.gateway, apiServers, certifyApi, apiMonitoring: server.monitoring }
   const warnings = () => {
     const problem = server.auditPolicyProblem()
     return problem === undefined ? [] : [auditPolicyInvalid(problem)]

@@ -1,6 +1,7 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import { startLocalApi } from '../../../api/local/local-api.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Store } from '../../../mesh/store/store.ts'
 import type { ClusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
 import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
@@ -28,19 +29,22 @@ export async function start({
   mesh,
   cluster,
   log,
-}: Needs): Promise<Started<{ localApi: LocalApi }>> {
+}: Needs): Promise<Started<{ localApi: LocalApi; startLocalApiOn(store: Store): Promise<LocalApi> }>> {
   const checks = await loadSettingsChecks(features, {
     clusterDomain: assignment.clusterDomain,
     dnsAddress: addresses.dns,
   })
-  const localApi = await startLocalApi({
-    store: cluster.store,
-    clock: mesh.consensus.clock,
-    log: log.child('api'),
-    peer: assignment.nodeName,
-    ranges: { clusterCidr: assignment.serviceCidr, nodePorts },
-    checks,
-  })
-  const client = (user: string) => countedClient(localApi.client(user), user)
-  return { gives: { localApi: { ...localApi, client } }, stop: () => localApi.stop() }
+  const startLocalApiOn = async (store: Store): Promise<LocalApi> => {
+    const api = await startLocalApi({
+      store,
+      clock: mesh.consensus.clock,
+      log: log.child('api'),
+      peer: assignment.nodeName,
+      ranges: { clusterCidr: assignment.serviceCidr, nodePorts },
+      checks,
+    })
+    return { ...api, client: (user) => countedClient(api.client(user), user) }
+  }
+  const localApi = await startLocalApiOn(cluster.store)
+  return { gives: { localApi, startLocalApiOn }, stop: () => localApi.stop() }
 }

@@ -31,6 +31,7 @@ export async function start(node: Needs): Promise<Started> {
   const worker = await startWorker({
     ...workerOptions({ ...node, clock: consensus.clock }),
     client: node.siteSwitch.client(`system:node:${node.assignment.nodeName}`),
+    branch: node.siteSwitch,
     clockSkewMs: () => consensus.status.skewMs,
     // A node with a stopped store cannot mark itself as not ready. It stops its heartbeat, so the leader does.
     // A node on a branch sends none either, so that main treats it as cut off until it has merged.

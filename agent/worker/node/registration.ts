@@ -1,4 +1,5 @@
 import type { Client } from '../../../api/client/client.ts'
+import type { BranchState } from '../../../api/client/site-switch.ts'
 import { isReason } from '../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../api/object/json-value.ts'
 import { nodes } from '../../../api/schema/generated/resources.ts'
@@ -17,6 +18,7 @@ import { clockCondition, type MachineInfo, newNode, nodeConditions, nodeLabels, 
 
 export interface RegistrationOptions {
   client: Client
+  branch?: BranchState
   nodeName: string
   facts: MachineInfo
   podCidr: string
@@ -61,6 +63,13 @@ export class NodeRegistration {
 
   constructor(options: RegistrationOptions) {
     this.#options = options
+    options.branch?.onSwitch(() => {
+      if (this.#stopped) return
+      // The controllers of the other store wait for this node's status.
+      this.#lastWritten = ''
+      options.live?.()
+      this.refresh()
+    })
   }
 
   /** Resolves once the node is registered, however long the API takes. */
@@ -122,10 +131,10 @@ export class NodeRegistration {
   }
 
   async #register(): Promise<void> {
-    const { client, nodeName, facts, podCidr, log } = this.#options
+    const { client, nodeName, facts, podCidr, branch, log } = this.#options
     const resource = client.resource(nodes)
     try {
-      const node = await resource.get(nodeName)
+      const node = await resource.get(nodeName, branch?.isOnBranch ? { resourceVersion: '0' } : {})
       const labels = nodeLabels(facts)
       const patch: Record<string, unknown> = {}
       if (Object.entries(labels).some(([key, value]) => node.metadata?.labels?.[key] !== value))

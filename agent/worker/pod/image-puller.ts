@@ -53,7 +53,9 @@ export class ImagePuller {
     }
     try {
       const offers = parts.pullRecords.offers(image, await this.#secrets(pod))
-      const present = policy === 'Always' ? undefined : await parts.pullRecords.usable(image, offers)
+      // A cut-off site probably cannot reach the registry, and the local image is better than no pod.
+      const mustPull = policy === 'Always' && !parts.branch?.isOnBranch
+      const present = mustPull ? undefined : await parts.pullRecords.usable(image, offers)
       if (present !== undefined) {
         tell('Normal', 'Pulled', `Container image "${image}" already present on machine and can be accessed by the pod`)
         note({ state: 'ready', imageRef: present })

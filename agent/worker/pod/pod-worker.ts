@@ -276,7 +276,11 @@ export class PodWorker {
     const plan = this.#plan()
     this.#writeStatus(plan.stage)
     // The final status must be in the API before its evidence is removed.
-    if (plan.stage === 'terminated' && plan.actions.length > 0) await this.#writer.flushed()
+    if (plan.stage === 'terminated' && plan.actions.length > 0) {
+      await this.#writer.flushed()
+      // A branch does not keep statuses, so main would run a finished pod again.
+      if (this.#parts.branch?.isOnBranch && !this.#gone && !this.pod.metadata!.deletionTimestamp) return
+    }
     for (const action of plan.actions) {
       if (this.#stopped) return
       await this.#executor.execute(action)

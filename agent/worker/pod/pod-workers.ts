@@ -30,8 +30,10 @@ export class PodWorkers {
   #hasHeard = false
   /** The last attempt failed, and that was logged. */
   #isWaiting = false
-  /** UIDs of pods that disappeared from the local state before the first quorum read. */
+  /** UIDs of pods that disappeared from the local state before the first quorum read, or by a switch of stores. */
   readonly #unsure = new Set<string>()
+  /** The informer's objects at the last switch between main and a branch. It reports these very objects if the new list lacks them. */
+  #beforeSwitch = new WeakSet<Pod>()
   readonly #changeListeners = new Set<() => void>()
   #static: FolderContent = { pods: [], isWhole: false }
 
@@ -52,6 +54,9 @@ export class PodWorkers {
   }
 
   async start(): Promise<void> {
+    this.#parts.branch?.onSwitch(() => {
+      this.#beforeSwitch = new WeakSet(this.#informer.list())
+    })
     this.#informer.addHandler({
       added: (pod) => {
         if (!isMirror(pod)) this.#observe(pod)
@@ -125,8 +130,14 @@ export class PodWorkers {
 
   #vanish(pod: Pod): void {
     const uid = pod.metadata!.uid!
-    if (this.#hasHeard) this.#workers.get(uid)?.vanish()
-    else this.#unsure.add(uid)
+    const isDeleted = (this.#hasHeard || this.#parts.branch?.isOnBranch) && !this.#beforeSwitch.has(pod)
+    if (isDeleted) {
+      this.#workers.get(uid)?.vanish()
+      return
+    }
+    this.#unsure.add(uid)
+    // Without a timer, housekeeping is running or has yet to start.
+    if (this.#timer !== undefined) void this.#keepHouse()
   }
 
   #add(pod: Pod, gone: boolean): void {
@@ -148,6 +159,8 @@ export class PodWorkers {
   }
 
   async #keepHouse(): Promise<void> {
+    clearTimeout(this.#timer)
+    this.#timer = undefined
     const isDone = await this.#removeOrphans()
     if (this.#stopped) return
     this.#timer = setTimeout(() => void this.#keepHouse(), isDone ? msUntilNextTick(housekeepingIntervalMs) : retryMs)
@@ -170,7 +183,7 @@ export class PodWorkers {
       for (const pod of runtimePods) orphans.set(pod.uid, pod)
       for (const uid of this.#workers.keys()) orphans.delete(uid)
       this.#removeStatic(orphans)
-      if (this.#hasHeard && orphans.size === 0) return true
+      if (this.#hasHeard && orphans.size === 0 && this.#unsure.size === 0) return true
       // A list without a resourceVersion is linearizable.
       const { items } = await client.resource(pods).list({ fieldSelector: `spec.nodeName=${nodeName}` })
       const known = new Set(items.map(({ metadata }) => metadata!.uid!))

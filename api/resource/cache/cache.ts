@@ -1,7 +1,8 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { PrefixMirror } from '../../../mesh/store/prefix-mirror.ts'
 import type { Listing, Precondition, Revision, Store, StoreEvent } from '../../../mesh/store/store.ts'
-import { tooLargeRevision, unavailable } from '../../object/status.ts'
+import { isBranchRevision } from '../../object/branch-revision.ts'
+import { expired, tooLargeRevision, unavailable } from '../../object/status.ts'
 import { CompactionWindow } from './compaction-window.ts'
 import { DerivedLeases } from './derived-leases.ts'
 import { EventRing, RingBudget, type RingLimits } from './event-ring.ts'
@@ -228,9 +229,15 @@ export class Cache {
     return revision
   }
 
+  /** Whether the revision is from a site's branch while this cache follows main, which will never reach it. */
+  isForeign(revision: Revision): boolean {
+    return isBranchRevision(revision) && !isBranchRevision(this.#revision)
+  }
+
   /** Resolves once the cache shows `revision`; Timeout with cause ResourceVersionTooLarge after three seconds. */
   async waitFor(revision: Revision): Promise<void> {
     if (this.#revision >= revision) return
+    if (this.isForeign(revision)) throw expired(`resource version ${revision} is from a site's branch: list again`)
     const { promise, resolve } = Promise.withResolvers<void>()
     const waiter = { revision, resolve }
     this.#waiters.add(waiter)

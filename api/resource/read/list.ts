@@ -134,7 +134,7 @@ async function listAt(
   const cache = registry.cacheOf(definition)
   const { ring } = cache
   const tooOld = () => (from === undefined ? expired(tooOldList) : expiredPage(formatContinue(newestRevision, from)))
-  const isTooOld = revision < registry.cache.compactionWindow
+  const isTooOld = revision < registry.cache.compactionWindow || registry.cache.isForeign(revision)
   // Tokens end in time though nothing changed: clients count on it, and Kubernetes' own tests wait for it.
   if (isTooOld && from !== undefined) throw tooOld()
   if (registry.cache.revision >= revision && ring.sequenceAfter(revision) === ring.end) {

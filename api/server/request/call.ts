@@ -39,6 +39,8 @@ export class Call {
   upload?: Upload
   /** About how much memory the response holds until the client has read it. */
   responseBytes = 0
+  /** What the client can do if there is no quorum. */
+  quorumAdvice?: string
   #format: Format | undefined
 
   constructor(
@@ -92,8 +94,10 @@ export class Call {
   }
 
   /** What is answered is what this node knew so long ago. */
-  warnBehind = (ageMs: number): void =>
+  warnBehind = (ageMs: number): void => {
     this.warn(`no quorum is reachable: this response shows the node's data from ${humanDuration(ageMs)} ago`)
+    if (this.quorumAdvice) this.warn(this.quorumAdvice)
+  }
 
   /** Throws ApiError 422 for options that cannot be meant. */
   writeContext(): WriteContext {

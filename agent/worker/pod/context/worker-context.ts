@@ -1,5 +1,6 @@
 import type { Client } from '../../../../api/client/client.ts'
 import type { EventRecorder } from '../../../../api/client/event/event-recorder.ts'
+import type { BranchState } from '../../../../api/client/site-switch.ts'
 import type { Pod, PodStatus, Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
 import type { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
@@ -20,6 +21,8 @@ import type { HostPorts } from '../admission/host-ports.ts'
 /** The services and node settings shared by all pods of a worker. */
 export interface WorkerContext {
   client: Client
+  /** See WorkerOptions. */
+  branch?: BranchState
   connection: RuntimeConnection
   cgroups: PodCgroups
   cgroupVersion: 1 | 2

@@ -1,5 +1,6 @@
 import type { Client } from '../../../../api/client/client.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
+import { isBranchRevision } from '../../../../api/object/branch-revision.ts'
 import { pods } from '../../../../api/schema/generated/resources.ts'
 import type { Pod, PodStatus } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
@@ -66,6 +67,13 @@ function statusPatch(pod: Pod, wanted: PodStatus): unknown {
   return { metadata: { uid: pod.metadata!.uid }, status: patch }
 }
 
+/** A termination that has begun is completed, even if the node switches to a store that lacks the deletion. */
+function withDeletionOf(known: Pod, next: Pod): Pod {
+  const { deletionTimestamp, deletionGracePeriodSeconds } = known.metadata ?? {}
+  if (!deletionTimestamp || next.metadata?.deletionTimestamp) return next
+  return { ...next, metadata: { ...next.metadata, deletionTimestamp, deletionGracePeriodSeconds } }
+}
+
 /** A pod worker's current Pod object, and the destination of its status updates. */
 export interface PodRecord {
   readonly pod: Pod
@@ -102,8 +110,9 @@ export class StatusWriter implements PodRecord {
 
   /** Takes an object from the informer, unless it is older than the last write's response. */
   observe(pod: Pod): void {
-    const version = (object: Pod) => BigInt(object.metadata?.resourceVersion || '0')
-    if (version(pod) >= version(this.#pod)) this.#pod = pod
+    const [next, known] = [pod.metadata?.resourceVersion || '0', this.#pod.metadata?.resourceVersion || '0']
+    const isOtherStore = isBranchRevision(next) !== isBranchRevision(known)
+    if (isOtherStore || BigInt(next) >= BigInt(known)) this.#pod = withDeletionOf(this.#pod, pod)
   }
 
   write(wanted: PodStatus): void {

@@ -27,12 +27,15 @@ export function usesObject(pod: Pod, kind: Kind, namespace: string, name: string
 export class SourceWatch {
   readonly #client: Client
   readonly #changed: VolumeSourceHandler
+  readonly #missed: () => void
   readonly #log: Logger
   readonly #abort = new AbortController()
   readonly #stopping = new Promise((resolve) => this.#abort.signal.addEventListener('abort', resolve))
   #done: Promise<unknown> = Promise.resolve()
 
-  constructor(client: Client, changed: VolumeSourceHandler, log: Logger) {
+  /** `missed` is called after a watch has expired, when any object may have changed. */
+  constructor(client: Client, changed: VolumeSourceHandler, log: Logger, missed: () => void = () => {}) {
+    this.#missed = missed
     this.#client = client
     this.#changed = changed
     this.#log = log
@@ -51,9 +54,12 @@ export class SourceWatch {
     const { signal } = this.#abort
     const resource = this.#client.resource(ref)
     let resourceVersion: string | undefined
+    let hasExpired = false
     while (!signal.aborted) {
       try {
         resourceVersion ??= (await resource.list({ resourceVersion: '0', limit: 1 })).metadata.resourceVersion
+        if (hasExpired) this.#missed()
+        hasExpired = false
         for await (const event of resource.watch({ resourceVersion, signal, namesOnly: true })) {
           if (event.type === 'BOOKMARK') {
             resourceVersion = event.resourceVersion
@@ -65,7 +71,8 @@ export class SourceWatch {
         }
       } catch (error) {
         if (signal.aborted) return
-        if (isReason(error, 'Expired')) resourceVersion = undefined
+        hasExpired ||= isReason(error, 'Expired')
+        if (hasExpired) resourceVersion = undefined
         this.#log.debug('watch of volume sources ended', { kind, error: String(error) })
       }
       // Also wait after a watch that ended without an error: watches of a closed store end immediately.
