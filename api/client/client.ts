@@ -28,6 +28,8 @@ export interface WatchOptions {
   /** Objects have their namespace, name and resourceVersion, and nothing else: none is read for this. */
   namesOnly?: boolean
   signal?: AbortSignal
+  /** Called when the watch begins, with a function that says whether this node has events that the consumer has not yet handled. */
+  opened?(hasBacklog: () => boolean): void
 }
 
 export interface WriteOptions {

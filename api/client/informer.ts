@@ -24,6 +24,8 @@ export interface Informer<T extends KubernetesObject> {
   synced(): Promise<void>
   /** The newest revision seen: what a reconcile that reads this informer acts on (`cause`). */
   readonly resourceVersion: string
+  /** Whether this node has applied changes that the informer does not show yet. Informers that are not behind show one revision. */
+  readonly isBehind: boolean
   stop(): void
 }
 

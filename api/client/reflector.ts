@@ -51,6 +51,7 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
   #stop = new AbortController()
   #wakeSleep: (() => void) | undefined
   #resourceVersion = ''
+  #hasBacklog: (() => boolean) | undefined
 
   constructor(client: Client, ref: ResourceRef<T>, options: InformerOptions) {
     this.#client = client
@@ -66,6 +67,10 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
 
   get resourceVersion(): string {
     return this.#resourceVersion
+  }
+
+  get isBehind(): boolean {
+    return !this.#stop.signal.aborted && this.#hasBacklog?.() === true
   }
 
   get(key: ObjectKey): T | undefined {
@@ -120,6 +125,7 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
         if (isExpired) this.#options.log.debug('watch expired, listing again', fields)
         else if (!isServed) this.#options.log.debug('the resource is not served at the moment; retrying', fields)
         else this.#options.log.warn('list or watch failed, trying again', fields)
+        if (!isExpired) this.#hasBacklog = undefined
         if (isExpired || !isServed) this.#resourceVersion = ''
       }
       delayMs = nextBackoffMs({ firstMs: firstDelayMs, maxMs: isServed ? maxDelayMs : maxUnservedDelayMs }, delayMs)
@@ -151,7 +157,10 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
     const { signal } = this.#stop
     const resource = this.#client.resource(this.#ref, namespace)
     const resourceVersion = this.#resourceVersion
-    for await (const event of resource.watch({ labelSelector, fieldSelector, resourceVersion, signal })) {
+    const opened = (hasBacklog: () => boolean) => {
+      this.#hasBacklog = hasBacklog
+    }
+    for await (const event of resource.watch({ labelSelector, fieldSelector, resourceVersion, signal, opened })) {
       if (signal.aborted) return
       if (event.type === 'BOOKMARK') {
         this.#resourceVersion = event.resourceVersion

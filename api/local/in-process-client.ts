@@ -141,11 +141,15 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
     const shown = options.namesOnly ? named : typed
     const close = () => watch.close()
     options.signal?.addEventListener('abort', close)
+    let isDelivering = false
+    options.opened?.(() => isDelivering || watch.hasMore)
     try {
       let isInitial = !watch.initialDone
       while (!options.signal?.aborted && !watch.isClosed) {
         const events = watch.take(eventsPerTake)
+        isDelivering = true
         for (const { type, item } of events) yield { type, object: shown<T>(item, definition) }
+        isDelivering = false
         if (isInitial && watch.initialDone) {
           isInitial = false
           yield { type: 'BOOKMARK', resourceVersion: String(watch.initialRevision) }

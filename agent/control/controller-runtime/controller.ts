@@ -1,4 +1,4 @@
-import type { ObjectKey, WorkQueue } from '../../../api/client/informer.ts'
+import type { Informer, ObjectKey, WorkQueue } from '../../../api/client/informer.ts'
 import { createWorkQueue } from '../../../api/client/work-queue.ts'
 import { ApiError } from '../../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../../api/object/object.ts'
@@ -29,8 +29,8 @@ export interface ControllerDefinition {
   /** Keys worked on at the same time. Default 5. */
   concurrency?: number
   /**
-   * Not called before the key's earlier writes are observed. Resolves to the milliseconds after which to requeue the
-   * key.
+   * Not called before the key's earlier writes are observed. Until its first await, the watched informers show one
+   * revision. Resolves to the milliseconds after which to requeue the key.
    */
   reconcile(key: ObjectKey, writer: Writer): Promise<number | undefined>
 }
@@ -67,6 +67,8 @@ export class Controller implements Runnable {
   readonly #causes = new Map<ObjectKey, string>()
   /** Keys with a write whose outcome is not known. */
   readonly #doubtful = new Set<ObjectKey>()
+  #informers: Informer<KubernetesObject>[] = []
+  #awaitedEvent: { promise: Promise<void>; resolve(): void } | undefined
   #queue: WorkQueue | undefined
   #isStopped = false
 
@@ -84,8 +86,8 @@ export class Controller implements Runnable {
   async start(): Promise<void> {
     const { informers, log, random } = this.#context
     const { watches, initial = [], concurrency = 5 } = this.#definition
-    for (const { ref } of watches) informers.of(ref)
-    await Promise.all(watches.map(({ ref }) => informers.of(ref).synced()))
+    this.#informers = watches.map(({ ref }) => informers.of(ref))
+    await Promise.all(this.#informers.map((informer) => informer.synced()))
     if (this.#isStopped) return
     const options = { log, concurrency, random, maxDelayMs: 30_000, observer: queueObserver(this.name) }
     this.#queue = createWorkQueue({ work: (key) => this.#work(key), ...options })
@@ -107,6 +109,7 @@ export class Controller implements Runnable {
   }
 
   #enqueue(keys: ObjectKey[], object: KubernetesObject): void {
+    this.#awaitedEvent?.resolve()
     for (const key of keys) {
       const revision = object.metadata?.resourceVersion
       if (revision !== undefined && (this.#causes.has(key) || this.#causes.size < maxCauses)) {
@@ -120,6 +123,10 @@ export class Controller implements Runnable {
     const { client, informers, events, clock } = this.#context
     const { name, reconcile } = this.#definition
     await this.#settle(key)
+    while (this.#isBehind()) {
+      await this.#nextEvent()
+      if (this.#isStopped) return
+    }
     if (!this.#expectations.areMet(key, clock.monotonicMs())) {
       this.#queue?.addAfter(key, unseenDelayMs)
       return
@@ -145,6 +152,25 @@ export class Controller implements Runnable {
       if (error instanceof ApiError && error.code >= 500) this.#doubtful.add(key)
       throw error
     }
+  }
+
+  /** One transaction can change objects of several kinds, as the merge of a branch does. No controller may act on a part of it. */
+  #isBehind(): boolean {
+    return this.#informers.some((informer) => informer.isBehind)
+  }
+
+  /** Also resolves after a delay, because an informer can catch up by a list that changes nothing. */
+  #nextEvent(): Promise<void> {
+    if (this.#awaitedEvent) return this.#awaitedEvent.promise
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const end = () => {
+      clearTimeout(timer)
+      this.#awaitedEvent = undefined
+      resolve()
+    }
+    const timer = setTimeout(end, unseenDelayMs)
+    this.#awaitedEvent = { promise, resolve: end }
+    return promise
   }
 
   /**

@@ -26,6 +26,7 @@ class VirtualTimer {
 
 /** Turns of the event loop in which nothing was due, after which everybody waits for a timer. */
 const restingTurns = 2
+const realImmediate = setImmediate
 
 /**
  * For simulations: clock and timers that leap to the next timer as soon as nobody has anything to do, so that back-offs
@@ -55,6 +56,10 @@ export class VirtualTime implements Clock {
         else clear(timer)
       }) as typeof clearTimeout)
     }
+    this.#replace(globalThis, 'setImmediate', ((run: Run, ...args: unknown[]) => {
+      this.#rested = 0
+      return realImmediate(run, ...args)
+    }) as typeof setImmediate)
     this.#replace(performance, 'now', () => this.#nowMs)
     const random = seededRandom(seed)
     this.#replace(Math, 'random', random)
@@ -79,7 +84,7 @@ export class VirtualTime implements Clock {
       }
       this.#replace(crypto.subtle, name, awaited as never)
     }
-    setImmediate(() => this.#turn())
+    realImmediate(() => this.#turn())
   }
 
   nowMs(): number {
@@ -112,7 +117,7 @@ export class VirtualTime implements Clock {
 
   #turn(): void {
     if (this.#isOver) return
-    setImmediate(() => this.#turn())
+    realImmediate(() => this.#turn())
     if (this.#working > 0) this.#rested = 0
     if (this.#rested++ < restingTurns) return
     let timer = this.#timers.pop()
