@@ -35,6 +35,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/port-claims', 'Service', 'When the object claimed each port. Clients cannot change it.'],
     ['skein.local/proxy', 'Node', 'The ports that the ingress proxy serves, and the ports that it could not open, as JSON.'],
     ['skein.local/publish-status', 'Ingress, Service', 'Where the published object is reachable, or why it is not.'],
+    ['skein.local/unbound-replicas', 'Namespace, on a branch', 'The replicas of each Deployment that had no node when the site was cut off. The rest of the cluster places them.'],
     ['skein.local/renewed-by-leader', 'Lease in `kube-node-lease`', 'The leader renews this Lease while the node is alive, so the node does not write it.'],
   ],
   'Conditions and status values': [

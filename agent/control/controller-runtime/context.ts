@@ -21,6 +21,8 @@ export interface ControlContext {
    * and the remedy.
    */
   readyForCustomObjects: () => Promise<string | undefined>
+  /** Present on the branch of a cut-off site, where only the Deployments of autonomous namespaces are managed. */
+  branch?: { site: string }
   /** Whether a CRD can be created without raising the feature level. Absent: it can. */
   allowsCustomObjects?: () => boolean
 }

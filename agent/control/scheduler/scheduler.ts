@@ -1,6 +1,7 @@
 import type { Informer } from '../../../api/client/informer.ts'
 import { isReason } from '../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../api/object/json-value.ts'
+import { verdictOf } from '../../../api/object/site.ts'
 import {
   namespaces,
   nodes as nodesRef,
@@ -11,6 +12,7 @@ import type { Node, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext, Runnable } from '../controller-runtime/context.ts'
 import { isDeleting, keyOf, nameOf, namespaceOf, uidOf } from '../object/meta.ts'
 import { isFinished, podCondition } from '../object/pod.ts'
+import { branchRefusal, noPreemption } from './branch-limits.ts'
 import { SchedulerCache } from './cache.ts'
 import { type Decision, decide } from './decision.ts'
 import { DeviceClaims } from './device/device-claims.ts'
@@ -73,14 +75,16 @@ export class Scheduler implements Runnable {
     const all = [podsRef, nodesRef, ...others].map((ref) => informers.of(ref as typeof podsRef))
     await Promise.all(all.map((informer) => informer.synced()))
     await this.#devices.start()
+    if (this.#stop.signal.aborted) return
     this.#isStopped = false
     informers.of(nodesRef).addHandler({
       added: (node) => {
-        this.#cluster.setNode(node)
+        this.#setNode(node)
         this.#happened('node added')
       },
       updated: (previous, node) => {
-        this.#cluster.setNode(node)
+        this.#setNode(node)
+        if (verdictOf(previous) && !verdictOf(node)) this.#happened('node added')
         if (isOtherPlace(previous, node)) this.#happened('node updated')
       },
       deleted: (node) => this.#cluster.deleteNode(nameOf(node)),
@@ -107,6 +111,12 @@ export class Scheduler implements Runnable {
     clearTimeout(this.#timer)
     clearInterval(this.#forgottenTimer)
     await Promise.allSettled([...this.#bindings, ...this.#waiting])
+  }
+
+  /** On a branch, only its members have no verdict. */
+  #setNode(node: Node): void {
+    if (this.#context.branch && verdictOf(node)) this.#cluster.deleteNode(nameOf(node))
+    else this.#cluster.setNode(node)
   }
 
   #nowMs(): number {
@@ -193,7 +203,8 @@ export class Scheduler implements Runnable {
   #schedule(pod: Pod): void {
     const info = podInfo(pod)
     this.#devices.consider(info, this.#cluster.nodes.length)
-    const decision = timedDecision(pod, () => decide(info, this.#cluster, this.#start))
+    const refused = this.#context.branch && branchRefusal(info, this.#cluster)
+    const decision = refused ?? timedDecision(pod, () => decide(info, this.#cluster, this.#start))
     if (decision.kind === 'node') {
       this.#start = (this.#start + decision.looked) % Math.max(1, this.#cluster.nodes.length)
       const waiting = waitingClaims(info, this.#cluster)
@@ -254,9 +265,9 @@ export class Scheduler implements Runnable {
   async #fail(info: PodInfo, decision: Decision & { kind: 'none' }): Promise<void> {
     const { pod } = info
     const { events } = this.#context
-    const found = preempt(info, this.#cluster, decision.rejections)
+    const found = this.#context.branch ? noPreemption : preempt(info, this.#cluster, decision.rejections)
     this.#queue.fail(info.uid, decision.plugins, this.#nowMs())
-    if (this.#devices.needsOf(info)) this.#track(settle(this.#devices.giveBack(info)))
+    if (!this.#context.branch && this.#devices.needsOf(info)) this.#track(settle(this.#devices.giveBack(info)))
     const isHopeless = found.kind === 'none' && !found.isWaiting
     const nominated = found.kind === 'victims' ? found.node : isHopeless ? '' : undefined
     if (nominated) this.#cluster.nominate(pod, nominated)

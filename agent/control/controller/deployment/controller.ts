@@ -1,26 +1,31 @@
 import type { Informer } from '../../../../api/client/informer.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
-import { deployments, pods as podsRef, replicasets } from '../../../../api/schema/generated/resources.ts'
+import { deployments, namespaces, pods as podsRef, replicasets } from '../../../../api/schema/generated/resources.ts'
 import type { Deployment, ReplicaSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { adoptAndRelease } from '../../controller-runtime/adoption.ts'
+import { AwayPods } from '../../controller-runtime/away-pods.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
-import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
+import { type ControllerDefinition, type Watch, watch } from '../../controller-runtime/controller.ts'
 import { OwnedPods } from '../../controller-runtime/owned-pods.ts'
 import { isNamespaceTerminating, messageOf, type Writer } from '../../controller-runtime/writer.ts'
 import { claimObjects } from '../../object/controller-ref.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { controllerOf, isControlledBy, keyFor, keyOf, nameOf, namespaceOf, withMetadata } from '../../object/meta.ts'
+import { isActive } from '../../object/pod.ts'
 import { labelPredicate, selectsEverything } from '../../object/selector.ts'
 import { findNewReplicaSet } from './replica-sets.ts'
-import { type DeploymentPlan, planDeployment } from './rollout.ts'
+import type { DeploymentPlan } from './rollout.ts'
+import { planShare } from './share.ts'
 import { withFailure } from './status.ts'
+import { unboundReplicasOf } from './unbound-replicas.ts'
 
 interface Scope {
   context: ControlContext
   deployments: Informer<Deployment>
   sets: Informer<ReplicaSet>
   pods: OwnedPods
+  away: AwayPods
 }
 
 /** Source: k8s.io/kubernetes/pkg/controller/deployment/deployment_controller.go. */
@@ -31,16 +36,29 @@ export function deploymentController(context: ControlContext): ControllerDefinit
     deployments: informers.of(deployments),
     sets: informers.of(replicasets),
     pods: new OwnedPods(informers),
+    away: new AwayPods(informers),
   }
   return {
     name: 'deployment-controller',
     watches: [
       watch(deployments, (deployment: Deployment) => [keyOf(deployment)]),
       watch(replicasets, (rs: ReplicaSet) => keysOfReplicaSet(scope, rs)),
-      // Only the end of a pod matters: a Recreate waits for it.
-      { ref: podsRef, added: () => [], updated: () => [], deleted: (pod) => keysOfPod(scope, pod as Pod) },
+      podWatch(scope),
+      ...scope.away.watches((pod) => keysOfPod(scope, pod)),
     ],
     reconcile: (key, writer) => reconcile(scope, key, writer),
+  }
+}
+
+/** A Recreate waits for the end of pods, and the number of away pods determines this side's share. */
+function podWatch(scope: Scope): Watch {
+  const isAway = (pod: Pod) => scope.away.has(pod) && isActive(pod)
+  const recreates = (key: string) => scope.deployments.get(key)?.spec?.strategy?.type === 'Recreate'
+  return {
+    ref: podsRef,
+    added: (pod) => (isAway(pod) ? keysOfPod(scope, pod) : []),
+    updated: (previous, pod) => (isAway(previous) === isAway(pod) ? [] : keysOfPod(scope, pod)),
+    deleted: (pod) => keysOfPod(scope, pod).filter((key) => isAway(pod) || recreates(key)),
   }
 }
 
@@ -58,15 +76,14 @@ function keysOfPod(scope: Scope, pod: Pod): string[] {
   if (controller?.kind !== 'ReplicaSet') return []
   const rs = scope.sets.get(keyFor(namespaceOf(pod), controller.name))
   const owner = rs && controllerOf(rs)
-  if (owner?.kind !== 'Deployment') return []
-  const key = keyFor(namespaceOf(pod), owner.name)
-  return scope.deployments.get(key)?.spec?.strategy?.type === 'Recreate' ? [key] : []
+  return owner?.kind === 'Deployment' ? [keyFor(namespaceOf(pod), owner.name)] : []
 }
 
 async function reconcile(scope: Scope, key: string, writer: Writer): Promise<number | undefined> {
-  const { context } = scope
+  const { context, away } = scope
+  const { branch, informers } = context
   const deployment = scope.deployments.get(key)
-  if (!deployment) return undefined
+  if (!deployment || (branch && !away.isInAutonomousNamespace(deployment))) return undefined
   const namespace = namespaceOf(deployment)
   if (selectsEverything(deployment.spec?.selector)) {
     const message = 'This deployment is selecting all pods. A non-empty selector is required.'
@@ -75,9 +92,11 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
     return undefined
   }
   const found = claimObjects(deployment, labelPredicate(deployment.spec?.selector), scope.sets.list(namespace))
-  if (await adoptAndRelease(context, writer, deployments, deployment, replicasets, found)) return 1
   const podsOf = (rs: ReplicaSet) => scope.pods.of(rs)
-  const plan = planDeployment(deployment, found.owned, podsOf, context.clock.nowMs())
+  const unbound = branch ? unboundReplicasOf(deployment, informers.of(namespaces).get(namespace), branch.site) : 0
+  // Planned before the first await, so that the ReplicaSets and their pods are of one revision.
+  const plan = planShare(deployment, found.owned, { podsOf, isAway: away.has, unbound }, context.clock.nowMs())
+  if (await adoptAndRelease(context, writer, deployments, deployment, replicasets, found)) return 1
   if (!(await createReplicaSet(scope, deployment, plan, writer))) return undefined
   for (const rs of plan.update) await writer.update(replicasets, rs)
   for (const rs of plan.remove) await writer.delete(replicasets, rs)

@@ -39,17 +39,20 @@ export class QuotaUsage implements Runnable {
   readonly #counted = new Map<string, { ref: ResourceRef; evaluator: Evaluator }>()
   /** By the object itself, which its informer keeps. */
   readonly #usages = new WeakMap<KubernetesObject, Amounts>()
+  readonly #only: readonly ResourceRef[] | undefined
   #queue: WorkQueue | undefined
   #isStopped = false
 
-  constructor(context: ControlContext) {
+  /** With `only`, the usage of all other kinds stays as it is. */
+  constructor(context: ControlContext, only?: readonly ResourceRef[]) {
+    this.#only = only
     const client = context.client.as('system:serviceaccount:kube-system:resourcequota-controller')
     this.#context = { ...context, client, log: context.log.child('quota') }
   }
 
   async start(): Promise<void> {
     const { informers, log, random } = this.#context
-    const refs = deletableResources().filter(({ namespaced }) => namespaced)
+    const refs = this.#only ?? deletableResources().filter(({ namespaced }) => namespaced)
     await Promise.all(refs.map((ref) => informers.of(ref).synced()))
     if (this.#isStopped) return
     const work = (key: ObjectKey) => this.#work(key)
@@ -61,6 +64,7 @@ export class QuotaUsage implements Runnable {
         if (!isEquivalent(before.spec, quota.spec)) this.#queue?.add(keyOf(quota))
       },
     })
+    if (this.#only) return
     informers.of(customresourcedefinitions).addHandler({
       added: (definition) => this.#follow(customResource(definition)),
       updated: (_, definition) => this.#follow(customResource(definition)),

@@ -3,6 +3,7 @@ import { pods as podsRef, replicasets, replicationcontrollers } from '../../../.
 import type { ReplicaSetStatus } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { adoptAndRelease } from '../../controller-runtime/adoption.ts'
+import { AwayPods } from '../../controller-runtime/away-pods.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { OwnedPods } from '../../controller-runtime/owned-pods.ts'
@@ -58,12 +59,14 @@ export function replicationController(context: ControlContext): ControllerDefini
 function replicaController<T extends ReplicaOwner>(context: ControlContext, kind: Kind<T>): ControllerDefinition {
   const { ref, name, account } = kind
   const sets = context.informers.of(ref)
-  const scope: Scope<T> = { context, kind, sets, pods: new OwnedPods(context.informers) }
+  const away = new AwayPods(context.informers)
+  const scope: Scope<T> = { context, kind, sets, away, pods: new OwnedPods(context.informers) }
+  const ofPod = (pod: Pod) => keysOfPod(scope, pod)
   return {
     name,
     account,
     concurrency: 10,
-    watches: [watch(ref, (set: T) => [keyOf(set)]), watch(podsRef, (pod: Pod) => keysOfPod(scope, pod))],
+    watches: [watch(ref, (set: T) => [keyOf(set)]), watch(podsRef, ofPod), ...away.watches(ofPod)],
     reconcile: (key, writer) => reconcile(scope, key, writer),
   }
 }
@@ -73,6 +76,7 @@ interface Scope<T extends ReplicaOwner> {
   kind: Kind<T>
   sets: Informer<T>
   pods: OwnedPods
+  away: AwayPods
 }
 
 /** Its ReplicaSet, or those that may adopt it. */
@@ -91,13 +95,14 @@ async function reconcile<T extends ReplicaOwner>(
   key: string,
   writer: Writer,
 ): Promise<number | undefined> {
-  const { context, kind, sets, pods } = scope
+  const { context, kind, sets, pods, away } = scope
   const rs = sets.get(key)
   if (!rs) return undefined
+  if (context.branch && !(away.isInAutonomousNamespace(rs) && controllerOf(rs)?.kind === 'Deployment')) return undefined
   const nowMs = context.clock.nowMs()
   const found = claimObjects(rs, labelPredicate(kind.selectorOf(rs)), pods.claimable(rs))
   if (await adoptAndRelease(context, writer, kind.ref, rs, podsRef, found)) return 1
-  const plan = planReplicas(rs, found.owned, relatedPods(sets, rs, pods), nowMs)
+  const plan = planReplicas(rs, found.owned, relatedPods(sets, rs, pods), nowMs, away.has)
   const failure =
     plan.create > 0 ? await createPods(kind.ref, rs, plan.create, writer) : await deletePods(rs, plan.remove, writer)
   const status = kind.statusOf(replicaSetStatus(rs, found.owned, failure, nowMs))

@@ -27,12 +27,14 @@ export interface ReplicaSetPlan {
  * Source: pkg/controller/replicaset/replica_set.go, manageReplicas.
  * @param owned pods that belong to the ReplicaSet
  * @param related active pods of ReplicaSets with the same controller, for spreading what stays over nodes
+ * @param isAway whether a pod is across a cut: it counts as a replica, but is never deleted
  */
 export function planReplicas(
   rs: ReplicaOwner,
   owned: readonly Pod[],
   related: readonly Pod[],
   nowMs: number,
+  isAway: (pod: Pod) => boolean = () => false,
 ): ReplicaSetPlan {
   if (isDeleting(rs)) return { create: 0, remove: [] }
   const active = owned.filter(isActive)
@@ -40,13 +42,14 @@ export function planReplicas(
   if (surplus < 0) return { create: Math.min(-surplus, burstReplicas), remove: [] }
   if (surplus === 0) return { create: 0, remove: [] }
   const remove = Math.min(surplus, burstReplicas)
-  if (remove === active.length) return { create: 0, remove: active }
+  const local = active.filter((pod) => !isAway(pod))
+  if (remove >= local.length) return { create: 0, remove: local }
   const counts = new Map<string, number>()
   for (const pod of related) {
     const nodeName = pod.spec?.nodeName
     if (nodeName && isActive(pod)) counts.set(nodeName, (counts.get(nodeName) ?? 0) + 1)
   }
-  const ranked = byDeletionRank(active, (nodeName) => counts.get(nodeName) ?? 0, nowMs)
+  const ranked = byDeletionRank(local, (nodeName) => counts.get(nodeName) ?? 0, nowMs)
   return { create: 0, remove: ranked.slice(0, remove) }
 }
 

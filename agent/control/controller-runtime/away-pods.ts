@@ -1,0 +1,57 @@
+import type { Informer, ObjectKey } from '../../../api/client/informer.ts'
+import type { KubernetesObject } from '../../../api/object/object.ts'
+import { isAutonomous, verdictOf } from '../../../api/object/site.ts'
+import { namespaces, nodes, pods } from '../../../api/schema/generated/resources.ts'
+import type { Namespace, Node, Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { nameOf, namespaceOf } from '../object/meta.ts'
+import type { Watch } from './controller.ts'
+import type { Informers } from './informers.ts'
+
+const isCutOff = (node: KubernetesObject | undefined): boolean => verdictOf(node) === 'cut-off'
+
+/**
+ * A pod is away if its namespace is autonomous and its node is cut off. The other side of the cut manages it, so this side neither
+ * deletes nor replaces it.
+ */
+export class AwayPods {
+  readonly #nodes: Informer<Node>
+  readonly #namespaces: Informer<Namespace>
+  readonly #pods: Informer<Pod>
+
+  constructor(informers: Informers) {
+    this.#nodes = informers.of(nodes)
+    this.#namespaces = informers.of(namespaces)
+    this.#pods = informers.indexed(pods, 'nodeName', (pod) => (pod.spec?.nodeName ? [pod.spec.nodeName] : []))
+  }
+
+  readonly has = (pod: Pod): boolean =>
+    isCutOff(this.#nodes.get(pod.spec?.nodeName ?? '')) && this.isInAutonomousNamespace(pod)
+
+  isInAutonomousNamespace(object: KubernetesObject): boolean {
+    return isAutonomous(this.#namespaces.get(namespaceOf(object)))
+  }
+
+  /** Watches that queue the keys of the pods that become away or return. */
+  watches(keysOf: (pod: Pod) => ObjectKey[]): Watch[] {
+    const ofNode = (node: KubernetesObject) =>
+      this.#pods
+        .byIndex('nodeName', nameOf(node))
+        .filter((pod) => this.isInAutonomousNamespace(pod))
+        .flatMap(keysOf)
+    return [
+      {
+        ref: nodes,
+        added: () => [],
+        updated: (previous, node) => (isCutOff(previous) === isCutOff(node) ? [] : ofNode(node)),
+        deleted: (node) => (isCutOff(node) ? ofNode(node) : []),
+      },
+      {
+        ref: namespaces,
+        added: () => [],
+        updated: (previous, namespace) =>
+          isAutonomous(previous) === isAutonomous(namespace) ? [] : this.#pods.list(nameOf(namespace)).flatMap(keysOf),
+        deleted: () => [],
+      },
+    ]
+  }
+}
