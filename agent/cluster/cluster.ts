@@ -69,7 +69,13 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
   }
   await recordMembership(options, true)
   consensus.keepVoters({
-    members: () => membership.members.map(({ key, joinedMs }) => ({ id: key, joinedMs })),
+    members: () =>
+      membership.members.map(({ key, joinedMs }) => ({
+        id: key,
+        joinedMs,
+        isPublic: membership.finding(key)?.publicAddress !== undefined,
+        ...membership.siteOf(key),
+      })),
     wantedVoters: () => voterCounts.find((count) => count === membership.wantedVoters) ?? voterRules.wantedVoters,
     onChange: (changed) => membership.onChange(changed),
   })

@@ -1,3 +1,4 @@
+import { siteNamePattern, siteNameRule } from '../../api/object/site.ts'
 import { parseDht } from '../../mesh/swarm/dht-choice.ts'
 import { type Endpoint, formatEndpoint, parseEndpoint } from '../../mesh/swarm/endpoint.ts'
 import { defaultDataDirectory } from '../framework/data-directory.ts'
@@ -94,6 +95,11 @@ export const memberFlags = flagGroup({
     },
   }),
   mesh: meshFlags,
+  site: flag('--site <name>', {
+    help: "name of this node's site; neighbours without a name of their own adopt it",
+    defaultHelp: 'found from the local network',
+    parse: (text, flag) => (siteNamePattern.test(text) ? text : refuse(flag, text, siteNameRule)),
+  }),
   retention: flagGroup({
     durableMs: flag('--history-maxage <days>', {
       help: "how long this node keeps the cluster's change history",

@@ -23,6 +23,7 @@ import { hostOf, isGlobal, parseEndpoint } from '../../mesh/swarm/endpoint.ts'
 import { Ipv6Transport } from '../../mesh/swarm/ipv6-transport.ts'
 import { joinTopic } from '../../mesh/swarm/join-dialler.ts'
 import { Multicast } from '../../mesh/swarm/lan/multicast.ts'
+import { readRouterId } from '../../mesh/swarm/lan/router-id.ts'
 import { SwarmTransport } from '../../mesh/swarm/swarm-transport.ts'
 import { openTunnels } from '../../mesh/tunnel/open-tunnels.ts'
 import type { Tunnels } from '../../mesh/tunnel/tunnels.ts'
@@ -69,6 +70,9 @@ export class Mesh {
   readonly #watchers = new Set<() => void>()
   readonly #isPublic: boolean
   readonly #usesPublicDht: boolean
+  readonly #site: string | undefined
+  /** The last one known, because the kernel forgets a router that does not respond. */
+  #router: string | undefined
   #peers: Peers = new Map()
   #isClosed = false
 
@@ -81,6 +85,7 @@ export class Mesh {
     this.remembered = remembered
     this.#isPublic = opened.isPublic
     this.#usesPublicDht = opened.usesPublicDht
+    this.#site = sources.options.site
     this.tunnels = openTunnels(links, log.child('mesh'))
     this.state = new LocalState(directory.view, log.child('store'))
     this.checksums = new ChecksumExchange({
@@ -113,6 +118,10 @@ export class Mesh {
       changed: () => this.#met(),
     })
     swarm.onChange(() => this.#changed())
+    // After a boot or a move, the router is known only once a link has gone through it.
+    links.onChange(() => {
+      if ((readRouterId() ?? this.#router) !== this.#router) this.#changed()
+    })
     this.#unwatch = watchAddresses(
       () => this.#networkChanged(),
       (name, address) => !isPodLink(name) && !isInside(address),
@@ -144,6 +153,7 @@ export class Mesh {
   /** How others find this node. */
   get finding(): MemberDiscovery {
     const { publicAddress, rendezvous } = this.swarm
+    this.#router = readRouterId() ?? this.#router
     return {
       rendezvous: [...rendezvous].sort(),
       publicAddress,
@@ -151,6 +161,8 @@ export class Mesh {
       neighbours: [...this.#multicast.peers.keys()].sort(),
       usesPublicDht: this.#usesPublicDht,
       isQuiet: true,
+      site: this.#site,
+      router: this.#router,
     }
   }
 

@@ -15,6 +15,7 @@ export function topologyOf(membership: Membership): Topology {
       hasRendezvous: finding === undefined || finding.rendezvous.length > 0 || finding.usesPublicDht === true,
       neighbours: finding?.neighbours ?? [],
       isGone: gone.has(key),
+      ...membership.siteOf(key),
     }
   })
   return { members, wantedVoters: membership.wantedVoters ?? voterRules.wantedVoters, isQuiet: membership.isQuiet }

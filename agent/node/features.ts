@@ -11,6 +11,7 @@ import { loadBalancer } from '../feature/load-balancer/feature.ts'
 import { monitoring } from '../feature/monitoring/feature.ts'
 import { publish } from '../feature/publish/feature.ts'
 import { siteCertificates } from '../feature/site-certificates/feature.ts'
+import { sites } from '../feature/sites/feature.ts'
 import { traffic } from '../feature/traffic/feature.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { type Feature, FeatureList } from '../framework/feature.ts'
@@ -57,6 +58,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(history)
   .with(core.control)
   .with(core.bootstrap)
+  .with(sites)
   .with(backup)
   .with(siteCertificates)
   .with(core.unpacking)

@@ -254,12 +254,12 @@ export class VoterController {
     const nowMs = clock.monotonicMs()
     const known = source.members()
     if (known.length === 0) return []
-    const joinedMs = new Map(known.map((member) => [member.id, member.joinedMs]))
+    const byId = new Map(known.map((member) => [member.id, member]))
     const reports = this.#options.reports()
     const { voters, learners } = status.configuration
-    const present = [...voters, ...learners].filter((id) => !joinedMs.has(id) && !this.#isRemoved(id, nowMs))
-    for (const id of joinedMs.keys()) this.#missingSinceMs.delete(id)
-    return [...joinedMs.keys(), ...present].map((id) => {
+    const present = [...voters, ...learners].filter((id) => !byId.has(id) && !this.#isRemoved(id, nowMs))
+    for (const id of byId.keys()) this.#missingSinceMs.delete(id)
+    return [...byId.keys(), ...present].map((id) => {
       const heard = heardMs(id) ?? 0
       const progress = status.progress.find((one) => one.id === id)
       const report = reports.get(id)
@@ -270,9 +270,13 @@ export class VoterController {
         id === self ? 0 : heard < this.#leadership!.sinceMs ? never : Math.max(0, nowMs - heard - heartbeatGapMs)
       if (silentForMs > this.#rules.presentMs) this.#presentSinceMs.delete(id)
       else if (!this.#presentSinceMs.has(id)) this.#presentSinceMs.set(id, nowMs)
+      const { joinedMs = 0, site, isHome, isPublic } = byId.get(id) ?? {}
       return {
         id,
-        joinedForMs: clock.nowMs() - (joinedMs.get(id) ?? 0),
+        site,
+        isHome,
+        isPublic,
+        joinedForMs: clock.nowMs() - joinedMs,
         silentForMs,
         presentForMs: nowMs - (this.#presentSinceMs.get(id) ?? nowMs),
         isCaughtUp: id === self || (isFollowing(progress?.state) && status.commit - progress!.match <= maxLag),

@@ -4,7 +4,7 @@ import { chooseSuccessor, chooseVoters, type MemberFacts, type VoterRules, voter
 
 const minute = 60_000
 
-/** `a: new` names a member and what is not as it should be: new, lost, silent, back (a moment ago), behind, slow, untold, -x (no link), ~x (relayed). */
+/** `a: new` names a member and what is not as it should be: new, lost, silent, back (a moment ago), behind, slow, untold, -x (no link), ~x (relayed), @site, public. */
 function members(text: string): MemberFacts[] {
   const named = text.split(',').map((one) => one.trim().split(/:\s*/))
   const ids = named.map(([id]) => id!)
@@ -15,6 +15,9 @@ function members(text: string): MemberFacts[] {
       .map((peer) => [peer, { isDirect: !words.includes(`~${peer}`) }] as const)
     return {
       id: id!,
+      site: words.find((word) => word.startsWith('@')),
+      isHome: words.includes('@home'),
+      isPublic: words.includes('public'),
       joinedForMs: words.includes('new') ? minute : 60 * minute,
       presentForMs: words.includes('back') ? 1000 : 10 * minute,
       silentForMs: words.includes('lost') ? 10 * minute : words.includes('silent') ? minute : 0,
@@ -124,3 +127,20 @@ test.each([
 ])('who votes when the only voter stops: %s', (_, text, successor) => {
   expect(chooseSuccessor('a', members(text))).toBe(successor)
 })
+
+test.each([
+  ['the home site is filled first', 'a/bcd', 'a: @home, b: @x, c: @y, d: @home', 'abd/c'],
+  ['the other votes go to different sites', 'a/bcd', 'a: @home, b: @x, c: @x, d: @y', 'abd/c'],
+  ['a vote moves home', 'abc/d', 'a: @home, b: @x, c: @y, d: @home', 'abd/c'],
+  ['a public voter is the last to give up its vote', 'abc/d', 'a: @home, b: @x, c: @y public, d: @home', 'acd/b'],
+  ['a vote leaves a crowded site', 'abc/d', 'a: @home, b: @x, c: @x, d: @y', 'abd/c'],
+  ["the leader's vote moves last", 'abc/d', 'a: @x, b: @home, c: @home, d: @home', 'bcd/a'],
+  ['nothing moves without a home site', 'abc/d', 'a: @x, b: @x, c: @x, d: @y', 'stays'],
+  ['nor between equal sites', 'abc/d', 'a: @home, b: @x, c: @y, d: @z', 'stays'],
+  ['nor to a slow disk', 'abc/d', 'a: @home, b: @x, c: @y, d: @home slow', 'stays'],
+  ['nor to a node that has just returned', 'abc/d', 'a: @home, b: @x, c: @y, d: @home back', 'stays'],
+  ['unless the voter is new too', 'abc/d', 'a: @home, b: @x, c: @y new, d: @home new back', 'abd/c'],
+  ['nor to a relayed node', 'abc/d', 'a: @home ~d, b: @x, c: @x, d: @y ~a', 'stays'],
+  ['nor while a voter is silent', 'abc/d', 'a: @home, b: @x silent, c: @y, d: @home', 'stays'],
+  ['the older of two does not take the vote from home', 'a/b', 'a: @home new, b: @x', 'stays'],
+])('sites: %s', (_, current, text, expected) => expect(choose(current, text).split(':')[0]).toBe(expected))

@@ -1,10 +1,12 @@
 import type { Configuration, ConfigurationTarget } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
+import { crowding, improvesPlacement, type SitePlace } from '../route/voter-placement.ts'
 import type { WantedVoters } from './members.ts'
 
 /** What the leader knows of one member, itself included. */
-export interface MemberFacts {
+export interface MemberFacts extends SitePlace {
   id: NodeId
+  isPublic?: boolean
   joinedForMs: number
   /** How long the member's response to a heartbeat is overdue. 0 for the leader itself. */
   silentForMs: number
@@ -75,8 +77,12 @@ export function chooseVoters(
   })
   const ranked = rank(self, kept, eligible, heldBack, rules)
   const older = olderOfTwo(ranked, rules)
-  const voters =
+  const picked =
     older === undefined ? pick([...ranked.kept, ...ranked.chosen, ...lost], rules.wantedVoters, rules) : [older]
+  const isSteady = picked.length === current.voters.length && picked.every((id) => current.voters.includes(id))
+  // Without a home site, working voters stay where they are.
+  const mayMove = isSteady && lost.length === 0 && members.some(({ isHome }) => isHome)
+  const voters = (mayMove ? betterPlaced(ranked.kept, candidates, rules) : undefined) ?? picked
   const learners = members.map(({ id }) => id).filter((id) => !voters.includes(id))
   if (voters.length === 0) return { heldBack }
   if (voters.length >= rules.wantedVoters) heldBack.clear()
@@ -96,12 +102,45 @@ export function chooseSuccessor(
 }
 
 /**
+ * The voters after one of them is replaced by a learner in a better site. Undefined unless all voters respond and the
+ * learner is as good in every other respect.
+ *
+ * @param voters best first
+ */
+function betterPlaced(
+  voters: readonly MemberFacts[],
+  learners: readonly MemberFacts[],
+  rules: VoterRules,
+): NodeId[] | undefined {
+  if (voters.some(({ silentForMs, isCaughtUp }) => silentForMs > rules.presentMs || !isCaughtUp)) return undefined
+  const isFast = ({ writeP99Ms = 0 }: MemberFacts): boolean => writeP99Ms < rules.slowWriteMs
+  const byPlace = (a: MemberFacts, b: MemberFacts): number =>
+    crowding(a, voters) - crowding(b, voters) || Number(b.isPublic ?? false) - Number(a.isPublic ?? false)
+  const ready = learners.filter((learner) => ineligible(learner, false, rules) === undefined).sort(byPlace)
+  for (const voter of voters.toSorted(byPlace).reverse()) {
+    const staying = voters.filter((other) => other !== voter)
+    const successor = ready.find(
+      (learner) =>
+        improvesPlacement(learner, voter, voters) &&
+        (learner.presentForMs >= rules.probationMs || voter.joinedForMs < rules.probationMs) &&
+        (isFast(learner) || !isFast(voter)) &&
+        (learner.isHome || learner.isPublic || !voter.isPublic) &&
+        linkBetween(learner, voter, 'any') &&
+        staying.every((other) => linkBetween(learner, other, linkBetween(voter, other, 'direct') ? 'direct' : 'any')),
+    )
+    if (successor !== undefined) return [...staying, successor].map(({ id }) => id)
+  }
+  return undefined
+}
+
+/**
  * In a cluster of two, the member that joined first votes. The other one votes only while the first is down, and may be
  * a laptop.
  */
 function olderOfTwo({ kept, chosen }: Ranked, rules: VoterRules): NodeId | undefined {
   const [voter, other] = [kept[0], chosen[0]]
   if (voter === undefined || other === undefined || kept.length + chosen.length > 2) return undefined
+  if (voter.isHome && !other.isHome) return undefined
   const isSlower = (other.writeP99Ms ?? 0) >= rules.slowWriteMs && (voter.writeP99Ms ?? 0) < rules.slowWriteMs
   // A node that has just started is busy and would slow down writes.
   const isSettled = other.presentForMs >= rules.probationMs
@@ -146,10 +185,10 @@ function rank(
     const before = [...sorted, ...chosen]
     const isLinked = (member: MemberFacts, only: 'direct' | 'any') =>
       before.every((other) => linkBetween(member, other, only))
-    const next =
-      rest.find((member) => isFast(member) && isLinked(member, 'direct')) ??
-      rest.find((member) => isLinked(member, 'direct')) ??
-      rest.find((member) => isLinked(member, 'any'))
+    const placed = rest.toSorted(
+      (a, b) => Number(isFast(b)) - Number(isFast(a)) || crowding(a, before) - crowding(b, before),
+    )
+    const next = placed.find((member) => isLinked(member, 'direct')) ?? placed.find((member) => isLinked(member, 'any'))
     if (next === undefined) break
     chosen.push(next)
     rest = rest.filter((member) => member !== next)

@@ -42,6 +42,10 @@ export interface MemberAddresses extends PeerAddresses {
 export interface MemberDiscovery extends Omit<DiscoveryInfo, 'name' | 'key'> {
   /** The member's release supports links on demand and derived Leases. An earlier release rewrites the record without it. */
   isQuiet?: boolean
+  /** The name that its operator gave to its site. */
+  site?: string
+  /** Identifies its default router; see `readRouterId`. */
+  router?: string
 }
 
 /** Prefixes and keys in the store. Names and numbers have keys of their own, so that no two members get the same. */
@@ -55,6 +59,7 @@ export const stateKeys = {
   number: (number: number) => `mesh/numbers/${number}`,
   token: (key: string) => `mesh/tokens/${key}`,
   voters: 'mesh/voters',
+  sites: 'mesh/sites',
   addressesOf: (key: PeerKey) => `mesh/addresses/${key}`,
   gone: 'mesh/gone/',
   goneOf: (key: PeerKey) => `mesh/gone/${key}`,
@@ -66,13 +71,22 @@ export interface DesiredVoters {
   wanted: number
 }
 
+/** The site of each member, for placing the voters. */
+export interface MemberSites {
+  format: 1
+  sites: Record<PeerKey, string | undefined>
+  home?: string
+}
+
 /** The leader has not seen this member for a while, and told so then; see `Absence`. */
 interface Gone {
   format: 1
   toldMs: number
 }
 
-export function encodeRecord(record: Member | TokenRecord | MemberAddresses | DesiredVoters | Gone): Uint8Array {
+export function encodeRecord(
+  record: Member | TokenRecord | MemberAddresses | DesiredVoters | MemberSites | Gone,
+): Uint8Array {
   return Buffer.from(JSON.stringify(record))
 }
 

@@ -13,6 +13,7 @@ import {
   type Member,
   type MemberAddresses,
   type MemberDiscovery,
+  type MemberSites,
   stateKeys,
   type TokenRecord,
 } from './member.ts'
@@ -108,6 +109,23 @@ export class Membership {
   /** Undefined: nobody has asked for a number. */
   get wantedVoters(): number | undefined {
     return this.#record<DesiredVoters>(stateKeys.voters)?.wanted
+  }
+
+  siteOf(key: PeerKey): { site?: string; isHome: boolean } {
+    const record = this.#record<MemberSites>(stateKeys.sites)
+    const site = record?.sites[key]
+    return { site, isHome: site !== undefined && site === record?.home }
+  }
+
+  /** Stores the members' sites, if they have changed. */
+  async setSites(sites: MemberSites['sites'], home: string | undefined): Promise<void> {
+    const key = stateKeys.sites
+    const value = encodeRecord({ format: 1, sites, home })
+    await this.change('the sites of the members changed', () => {
+      const present = this.#entries.get(key)
+      if (present !== undefined && b4a.equals(present.value, value)) return { value: undefined }
+      return { changes: [{ key, value }], preconditions: [{ key, revision: this.revisionOf(key) }], value: undefined }
+    })
   }
 
   /** The revision of a key as seen now, for preconditions; 0 when absent. */

@@ -1,7 +1,8 @@
 import type { PeerKey } from '../link/links.ts'
+import { crowding, improvesPlacement, type SitePlace } from './voter-placement.ts'
 
 /** What the replicated state says about a member's place in the network. */
-export interface PlacedMember {
+export interface PlacedMember extends SitePlace {
   key: PeerKey
   /** It has a verified public address. Its line is assumed to be unmetered. */
   isPublic: boolean
@@ -35,6 +36,8 @@ const childrenPerVoterSite = 6
 const childrenPerSite = 2
 /** Learners that stay linked to all voters, because only such a learner can become a voter. More when one is needed. */
 const [spareLearners, candidateLearners] = [1, 6]
+/** Further learners that are linked to all voters while a vote should move to their site. */
+const placedLearners = 2
 
 /** The members that share a local network, in the order of their numbers. */
 type Site = readonly PlacedMember[]
@@ -127,10 +130,16 @@ function voterLinks(self: PeerKey, { members, voters, wantedVoters }: TreeInput)
   const live = members.filter(({ isGone }) => !isGone)
   const learners = live.filter(({ key }) => !voters.includes(key))
   const isShort = live.length - learners.length < wantedVoters
-  const candidates = learners
-    .toSorted((a, b) => Number(b.isPublic) - Number(a.isPublic))
-    .slice(0, isShort ? candidateLearners : spareLearners)
-    .map(({ key }) => key)
+  const voting = live.filter(({ key }) => voters.includes(key))
+  const ranked = learners.toSorted((a, b) => Number(b.isPublic) - Number(a.isPublic))
+  const hasHome = members.some(({ isHome }) => isHome)
+  const wellPlaced = ranked
+    .filter((learner) => isShort || (hasHome && voting.some((voter) => improvesPlacement(learner, voter, voting))))
+    .sort((a, b) => crowding(a, voting) - crowding(b, voting))
+    .slice(0, placedLearners)
+  const candidates = [...ranked.slice(0, isShort ? candidateLearners : spareLearners), ...wellPlaced].map(
+    ({ key }) => key,
+  )
   return candidates.includes(self) ? [...voters, ...candidates] : []
 }
 

@@ -7,6 +7,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
   'Labels that you set': [
     ['device.skein/allowed', 'Namespace', '`true` or `false`: whether pods may request [devices](../tasks/devices.md), regardless of Pod Security.'],
     ['skein.local/ingress', 'Node', '`false` keeps the [ingress proxy](../tasks/ingress-and-tls.md) off this node.'],
+    ['skein.local/site', 'Node', 'The [site](../tasks/sites.md) of the node. Skein sets it unless you do.'],
   ],
   'Annotations that you set': [
     ['skein.local/allowed-addresses', 'Namespace', 'Reserved addresses that the namespace [may use](../tasks/load-balancers.md#port-conflicts-and-grants), such as `10.43.0.50, 192.168.1.240/28`.'],
@@ -26,6 +27,8 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/certificate-sha256', 'Secret', 'The digest of the issued certificate. Skein uses it to detect that someone else replaced the certificate.'],
     ['skein.local/certificate-signer', 'Secret', '`skein` for the private CA, or the directory URL of the ACME server.'],
     ['skein.local/certificate-terms', 'Secret', 'The settings with which the certificate was issued.'],
+    ['skein.local/crd-revision', 'CustomResourceDefinition', "The revision of one of Skein's own CRDs. The leader replaces only earlier revisions."],
+    ['skein.local/discovered', 'Site', 'Skein created the Site, and deletes it when it has neither nodes nor settings.'],
     ['skein.local/dns-port', 'Node', 'The [port](ports.md) behind the cluster DNS on this node.'],
     ['skein.local/entrance', 'Node', "The address inside the cluster at which this node accepts reverse tunnels for published applications."],
     ['skein.local/gateway', 'Service in `kube-system`', 'The Gateway for which this Service holds an address.'],
@@ -37,6 +40,9 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/publish-status', 'Ingress, Service', 'Where the published object is reachable, or why it is not.'],
     ['skein.local/unbound-replicas', 'Namespace, on a branch', 'The replicas of each Deployment that had no node when the site was cut off. The rest of the cluster places them.'],
     ['skein.local/renewed-by-leader', 'Lease in `kube-node-lease`', 'The leader renews this Lease while the node is alive, so the node does not write it.'],
+    ['skein.local/renamed-from', 'Site', 'The former name, while `skein site rename` is in progress.'],
+    ['skein.local/site-assignment', 'Node', 'How the node got its site, as JSON.'],
+    ['skein.local/site-zone', 'Node', 'The value that Skein gave to `topology.kubernetes.io/zone`. Skein leaves any other value alone.'],
   ],
   'Conditions and status values': [
     ['skein.local/Addressed', 'Service condition', 'Whether the Service has a pool address and is reachable there.'],

@@ -1,0 +1,60 @@
+import type { LocalApi } from '../../../api/local/local-api.ts'
+import type { MetricSample } from '../../../api/server/metrics.ts'
+import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Mesh } from '../../cluster/mesh.ts'
+import type { Started } from '../../framework/feature.ts'
+import { gauge } from '../../framework/metrics.ts'
+import type { OnLeader } from '../../framework/runnable.ts'
+import type { Warning } from '../../framework/warning.ts'
+import { SiteController } from './controller.ts'
+import { type SiteSummary, voterCount } from './summary.ts'
+import { siteCutOffWarning, siteLostWarning } from './warnings.ts'
+
+interface Needs {
+  mesh: Mesh
+  localApi: LocalApi
+  log: Logger
+}
+
+export async function start({ mesh, localApi, ...node }: Needs): Promise<Started> {
+  const log = node.log.child('sites')
+  const client = localApi.client('system:skein:sites')
+  const { consensus } = mesh
+  const membership = mesh.membership!
+  const voters = (): string[] => consensus.status.configuration.voters.map((key) => mesh.nameOf(key) ?? key)
+  // The planner places this node anew after each change of the members or the voters.
+  const onChange = (changed: () => void) => consensus.tree.planner.onChange(changed)
+  let controller: SiteController | undefined
+  const startOnLeader: OnLeader['start'] = ({ client }) => {
+    controller = new SiteController({ client, membership, voters, onChange, log })
+    const stop = async (): Promise<void> => {
+      await controller?.stop()
+      controller = undefined
+    }
+    return { stop }
+  }
+  return {
+    runnables: [{ runsOn: 'leader', client, log, start: startOnLeader }],
+    warnings: () => controller?.summaries.flatMap(warningsOf) ?? [],
+    metrics: () => controller?.summaries.flatMap(metricsOf) ?? [],
+  }
+}
+
+function warningsOf({ name, phase, nodes }: SiteSummary): Warning[] {
+  // For a site of one, the warning about the unreachable node says it all.
+  if (nodes.length < 2) return []
+  if (phase === 'Lost') return [siteLostWarning(name)]
+  return phase === 'CutOff' ? [siteCutOffWarning(name)] : []
+}
+
+function metricsOf(summary: SiteSummary): MetricSample[] {
+  const { name: site, nodes, phase } = summary
+  const ready = nodes.filter((node) => node.ready).length
+  const cutOff = Number(phase === 'CutOff' || phase === 'Lost')
+  return [
+    gauge('skein_site_nodes', 'Nodes of a site. Reported by the leader.', nodes.length, { site }),
+    gauge('skein_site_ready_nodes', 'Ready nodes of a site. Reported by the leader.', ready, { site }),
+    gauge('skein_site_voters', 'Voters in a site. Reported by the leader.', voterCount(summary), { site }),
+    gauge('skein_site_cut_off', 'Whether no node of a site is reachable. Reported by the leader.', cutOff, { site }),
+  ]
+}
