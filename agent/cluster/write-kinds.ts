@@ -17,7 +17,10 @@ export function isRenewal(transaction: Uint8Array): boolean {
   return isRoutineBelow(renewalPrefixes, transaction)
 }
 
-/** Whether a message holds a write of a Secret. Keys are stored as text, so any encoding of a transaction contains them. */
+/**
+ * Whether a message holds a write of a Secret. Keys are stored as text, so any encoding of a transaction contains them.
+ * A merge that holds a Secret in a Conflict counts too, because its precondition names a mark that ends with the Secret's key.
+ */
 export function holdsSecret(message: Uint8Array): boolean {
   return Buffer.from(message.buffer, message.byteOffset, message.byteLength).includes(secretPrefix)
 }

@@ -175,6 +175,7 @@ export class Registry {
         id: { origin: this.#origin, counter: ++this.#counter },
         class: draft.class,
         author: { user: context.user.name, peer: this.peer },
+        requester: context.isTrusted ? undefined : context.user,
         // The names of RBAC objects may have any length.
         message: shortened(message) + (draft.class === 'durable' ? (context.trailers ?? '') : ''),
         cause: context.cause,

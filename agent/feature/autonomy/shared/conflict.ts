@@ -29,6 +29,10 @@ export interface StoredConflict {
   createdAt: string
   siteName: string
   target: { apiVersion: string; kind: string; resource: string; namespace: string; name: string }
+  /** The uid of the target's namespace in the site. A later namespace of the same name may be another tenant's. */
+  namespaceUid?: string
+  /** The three versions of the object are large, and are stored under keys of their own. */
+  hasParts?: boolean
   reason: ConflictReason
   /** Never contains a Secret's values. */
   message: string

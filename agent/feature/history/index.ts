@@ -1,0 +1,5 @@
+export { isByController } from './model/origins.ts'
+export { controllerOf, living, parsedObject } from './model/stored-object.ts'
+export { contentOf, isSameContent, revertedObject } from './reversal/plan/content.ts'
+export { mapVersions, reverted, untyped } from './reversal/plan/merge.ts'
+export { Staging } from './reversal/staging.ts'
