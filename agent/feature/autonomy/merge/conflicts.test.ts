@@ -1,5 +1,6 @@
 import { expect, test } from 'bun:test'
 import { ApiError } from '../../../../api/object/api-error.ts'
+import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { configmaps, deployments, namespaces, secrets } from '../../../../api/schema/generated/resources.ts'
 import { StoreError } from '../../../../mesh/store/store.ts'
 import { failureOf } from '../../../../test/lab/failure.ts'
@@ -23,7 +24,7 @@ test('a field conflict holds the whole change, and keeping the site keeps the ot
   const conflict = (await sides.conflicts())[0]!
   const authors = { site: { authors: ['alice'] }, main: { authors: ['carol'] } }
   expect(conflict).toMatchObject({ reason: 'FieldConflict', fields: ['data.tea'], siteName: 'leeds', ...authors })
-  const maps = sides.client.resource(configmaps, 'shop')
+  const maps = sides.client.resource<KubernetesObject>(configmaps, 'shop')
   await maps.update(withSiteChange(conflict, await maps.get('prices')))
   expect(await dataOf(sides, 'prices')).toEqual({ tea: '2', cake: '2', milk: '3' })
   await maps.delete('prices')

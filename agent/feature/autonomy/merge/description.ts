@@ -16,6 +16,7 @@ export const mergeUser = 'system:skein:merge'
 
 /** The most fields and authors that a Conflict lists, and the most versions that are searched for main's authors. */
 const maxListed = 100
+const maxHistoryBytes = 4_000_000
 
 export interface Description {
   user: string
@@ -62,7 +63,9 @@ function authorsOf(changes: readonly SiteChange[]): string[] {
 
 /** Who changed the object on main since the site's base, as far as the history tells. */
 async function changesOnMain(store: Store, { key, before }: SiteChange): Promise<ConflictSide> {
-  const history = await store.history(key, maxListed)
+  const sizeBytes = (await store.get(key))?.value.length ?? JSON.stringify(before ?? {}).length
+  // A Conflict without main's authors is better than a merge that fails.
+  const history = await store.history(key, Math.min(maxListed, Math.ceil(maxHistoryBytes / sizeBytes))).catch(() => [])
   const side: ConflictSide = { authors: [] }
   for (const [at, item] of history.entries()) {
     const object = parsedObject(item.value)

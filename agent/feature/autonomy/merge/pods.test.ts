@@ -14,7 +14,13 @@ type Side = Pick<Opening, 'api' | 'client'>
 
 /** Runs the controllers and workers of one side during an action, and until they rest. */
 async function run({ time: clock }: TwoSides, { api }: Side, action: () => Promise<unknown>): Promise<void> {
-  const control = startControl({ client: api.client('system:control'), term: 1, clock, log: silentLogger })
+  const control = startControl({
+    client: api.client('system:control'),
+    term: 1,
+    clock,
+    log: silentLogger,
+    clusterCaPem: '',
+  })
   const workers = new FakeWorkers({ client: api.client('system:node:till'), clock })
   try {
     await control.ready()

@@ -1,6 +1,7 @@
 /** Squashes clients' changes of one object, and merges them three-way into main's version. Pure. */
 import type { ApiObject } from '../../../../api/object/object.ts'
 import { isAutonomous } from '../../../../api/object/site.ts'
+import type { ManagedFieldsEntry } from '../../../../api/schema/generated/types/meta-v1.ts'
 import { isSameContent, living, mapVersions, reverted, revertedObject, untyped } from '../../history/index.ts'
 import { changeableKindOf } from '../record/changeable-kinds.ts'
 import type { ChangeRecord } from '../record/record.ts'
@@ -79,8 +80,9 @@ export function mergeChange({ key, before, after }: SiteChange, current: ApiObje
   return { object }
 }
 
-type Managers = Record<string, NonNullable<ApiObject['metadata']['managedFields']>[number]>
+type Managers = Record<string, ManagedFieldsEntry>
 
 function managersOf({ metadata: { managedFields = [] } }: ApiObject): Managers {
-  return Object.fromEntries(managedFields.map((one) => [`${one.operation}/${one.subresource}/${one.manager}`, one]))
+  const entries = managedFields as ManagedFieldsEntry[]
+  return Object.fromEntries(entries.map((one) => [`${one.operation}/${one.subresource}/${one.manager}`, one]))
 }

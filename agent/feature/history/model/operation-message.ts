@@ -2,8 +2,8 @@ import { parseMessage } from '../../../../api/object/trailers.ts'
 
 /** What the stored message of an operation says about it. */
 export interface OperationKind {
-  /** `other` is any other write, such as an update or a quota charge. */
-  verb: 'create' | 'delete' | 'undo' | 'restore' | 'other'
+  /** `merge` and `hold` are the outcomes of a change from a site's branch. `other` is any other write, such as an update or a quota charge. */
+  verb: 'create' | 'delete' | 'undo' | 'restore' | 'merge' | 'hold' | 'other'
   /** It wrote the `status` subresource. */
   isStatus: boolean
   /** An undo or restore that only saved data for a later one. */
@@ -18,7 +18,7 @@ export const retentionSuffix = ' (retain data first)'
  * in the replicated log for as long as history is kept, and all releases write them, so the format cannot change.
  */
 export function decodeOperationKind(message = ''): OperationKind {
-  const verb = (/^(create|delete|undo|restore) /.exec(message)?.[1] ?? 'other') as OperationKind['verb']
+  const verb = (/^(create|delete|undo|restore|merge|hold) /.exec(message)?.[1] ?? 'other') as OperationKind['verb']
   return {
     verb,
     isStatus: /^[a-z ]+ [a-z0-9-]+\/status /.test(message),

@@ -33,6 +33,9 @@ export const isCreation = ({ message }: PastOperation) => decodeOperationKind(me
 export const isDeletion = ({ message }: PastOperation) => decodeOperationKind(message).verb === 'delete'
 export const isReversal = ({ message }: PastOperation) =>
   ['undo', 'restore'].includes(decodeOperationKind(message).verb)
+export const isMerge = ({ message }: PastOperation) => decodeOperationKind(message).verb === 'merge'
+/** It put a site's change into a Conflict, and left the object as it was. */
+export const isHold = ({ message }: PastOperation) => decodeOperationKind(message).verb === 'hold'
 export const isOfStatus = ({ message }: PastOperation) => decodeOperationKind(message).isStatus
 
 /** An operation without its values, so that thousands fit in memory. */

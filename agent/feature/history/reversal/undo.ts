@@ -5,7 +5,7 @@ import { rangeBelow } from '../../../../mesh/store/view/operations.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { changedObjects } from '../diff/differences.ts'
 import { maxReadOperations } from '../model/log.ts'
-import { isByController, isOfStatus, isReversal, type Outline, outlineOf } from '../model/origins.ts'
+import { isByController, isHold, isOfStatus, isReversal, type Outline, outlineOf } from '../model/origins.ts'
 import { closedSecret } from '../model/permissions.ts'
 import type { QueryContext } from '../model/query-context.ts'
 import { rangesOfCluster, rangesOfNamespace } from '../model/scope.ts'
@@ -59,6 +59,10 @@ export async function planUndo(inquiry: QueryContext, spec: ReversalSpec): Promi
   if (plan.obstacles.length === 0) await createWhatWentWith(plan, deleted)
   if (plan.steps.size + plan.obstacles.length + plan.terminating.size + plan.unfinished.size > 0) return plan
   if (hasReplacedClaim) throw new AdminRefusal(`revision ${named.revision} cannot be undone: ${[...plan.notes].at(-1)}`)
+  if (isHold(named))
+    throw new AdminRefusal(
+      `revision ${named.revision} cannot be undone: the site's change was held, not applied; see skein conflicts`,
+    )
   throw new AdminRefusal(
     hasChanged
       ? `revision ${named.revision} is undone already: none of its changes remain`
@@ -124,7 +128,7 @@ async function newestByPerson(inquiry: QueryContext, key: string, after: Revisio
   )
   let oldest: Outline | undefined
   for await (const operation of outlinesAt(inquiry, places)) {
-    if (!isByController(operation) && !isOfStatus(operation)) return operation
+    if (!isByController(operation) && !isOfStatus(operation) && !isHold(operation)) return operation
     oldest = operation
   }
   // If the search hit its limit, a user's change may be among the unread operations.

@@ -2,7 +2,7 @@ import type { ApiObject } from '../../../../api/object/object.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
 import { appliedAnnotation } from '../diff/shown-object.ts'
 import { maxReadOperations } from '../model/log.ts'
-import { isOfStatus, isReversal, type Outline } from '../model/origins.ts'
+import { isMerge, isOfStatus, isReversal, type Outline } from '../model/origins.ts'
 import type { QueryContext } from '../model/query-context.ts'
 import { reasonAnnotations } from '../model/reason.ts'
 import { living, nameOf, parsedObject } from '../model/stored-object.ts'
@@ -87,7 +87,7 @@ export function dayText(timeMs: number): string {
 export async function authorText(inquiry: QueryContext, operation: Outline): Promise<string> {
   const { user, tool, message, reason, commit } = await described(inquiry, operation)
   const who = user.replace(/^system:(serviceaccount:kube-system:|kube-)/, 'the ').replace(/^system:node:/, 'node ')
-  const means = isReversal(operation) ? message : tool
+  const means = isReversal(operation) || isMerge(operation) ? message : tool
   const parts = [
     `by ${who}`,
     means && `with \`${means}\``,

@@ -6,7 +6,7 @@ import { configmaps, namespaces } from '../../../../../api/schema/generated/reso
 import type { Deployment } from '../../../../../api/schema/generated/types/apps-v1.ts'
 import type { BranchRules, Journal, JournalRecord } from '../../../../../mesh/branch/branch-rules.ts'
 import { silentLogger } from '../../../../../mesh/logger/logger.ts'
-import type { Committed, Transaction } from '../../../../../mesh/store/store.ts'
+import type { Committed, Store, Transaction } from '../../../../../mesh/store/store.ts'
 import { MemoryStore } from '../../../../../mesh/store/test/memory.ts'
 import { VirtualTime } from '../../../../control/test/virtual-time.ts'
 import { conflictPrefix, type StoredConflict } from '../../shared/conflict.ts'
@@ -125,7 +125,7 @@ export class TwoSides {
   }
 }
 
-export async function put(store: MemoryStore, key: string, value: Uint8Array | null): Promise<void> {
+export async function put(store: Store, key: string, value: Uint8Array | null): Promise<void> {
   const head = { id: { origin: 'test', counter: store.revision }, author: { user: 'test', peer: '' } }
   await store.commit({ ...head, class: 'durable', preconditions: [], changes: [{ key, value }] })
 }
