@@ -113,14 +113,15 @@ test.each([
   expect((await dataOf(sides, 'prices')).count).toBe(String(count))
 })
 
-test('a delayed transaction does nothing after another node has merged and folded', async () => {
+test.each(['folded', 'stopped'])('a delayed commit does nothing after another node merged and %s', async (end) => {
   await using sides = await TwoSides.start()
   const site = await sides.open()
   await createMap(site, 'prices')
   const { line } = sides
   sides.line = async (_, commit) => {
+    sides.line = end === 'folded' ? line : (_, commit) => commit().then(() => Promise.reject(new Error('stopped')))
+    await Promise.allSettled([sides.merge(site)])
     sides.line = line
-    await sides.merge(site)
     await put(sides.store, 'registry/core/configmaps/shop/prices', null)
     return await commit()
   }
