@@ -3,8 +3,10 @@ import type { Client } from '../../api/client/client.ts'
 import { isReason } from '../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../api/object/object.ts'
 import type { ResourceRef } from '../../api/object/resource-ref.ts'
-import { namespaces, services } from '../../api/schema/generated/resources.ts'
-import type { Namespace, Service } from '../../api/schema/generated/types/core-v1.ts'
+import { configmaps, namespaces, services } from '../../api/schema/generated/resources.ts'
+import type { ConfigMap, Namespace, Service } from '../../api/schema/generated/types/core-v1.ts'
+import { failoverConfigMap } from '../control/controller/node/failover-settings.ts'
+import { settingsNamespace } from '../framework/settings.ts'
 import type { ClusterAddresses } from './assignment/cluster-addresses.ts'
 
 /** Namespaces that every cluster has (upstream: pkg/controlplane/controller/systemnamespaces). */
@@ -17,6 +19,11 @@ export async function bootstrapCluster(client: Client, addresses: ClusterAddress
   }
   await ensureBootstrapRoles(client)
   await ensurePriorityClasses(client)
+  // Only a new cluster has no Service. An upgraded cluster keeps its behaviour until `skein failover enable`.
+  if ((await client.resource(services).list({ limit: 1 })).items.length === 0) {
+    const metadata = { name: failoverConfigMap, namespace: settingsNamespace }
+    await ensure<ConfigMap>(client, configmaps, { metadata, data: { enabled: 'true' } })
+  }
   await ensure<Service>(client, services, {
     metadata: {
       name: 'kubernetes',

@@ -36,6 +36,8 @@ export interface DataDirectory {
   network: string
   /** The traffic of the last days, by purpose. */
   traffic: string
+  /** The addresses of the members on this node's local network. */
+  neighbours: string
   /** The audit log of this node's API server. */
   audit: string
   /** Image archives loaded at start. */
@@ -75,6 +77,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     registries: below('worker', 'certs.d'),
     network: below('network'),
     traffic: below('network', 'traffic.json'),
+    neighbours: below('network', 'neighbours.json'),
     audit: below('audit'),
     images: below('images'),
     manifests: below('manifests'),

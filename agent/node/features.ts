@@ -5,6 +5,7 @@ import { audit } from '../feature/audit/feature.ts'
 import { backup, snapshotSave } from '../feature/backup/feature.ts'
 import { dashboard } from '../feature/dashboard/feature.ts'
 import { diskHealth } from '../feature/disk-health/feature.ts'
+import { failover } from '../feature/failover/feature.ts'
 import { history, reversal } from '../feature/history/feature.ts'
 import { ingress } from '../feature/ingress/feature.ts'
 import { loadBalancer } from '../feature/load-balancer/feature.ts'
@@ -69,6 +70,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(core.payload)
   .with(core.diskReserve)
   .with(core.network)
+  .with(failover)
   .with(traffic)
   .with(loadBalancer)
   .with(publish)

@@ -47,3 +47,7 @@ export function explicitZoneOf(node: KubernetesObject): string | undefined {
 /** A site's name is a DNS label, because it is used in label values and in the names of objects. */
 export const siteNamePattern = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/
 export const siteNameRule = 'at most 63 lower-case letters, digits and inner dashes, such as shop-12'
+
+export function silentNeighboursOf(node: KubernetesObject | undefined): string[] {
+  return node?.metadata?.annotations?.[silentNeighboursAnnotation]?.split(',').filter(Boolean) ?? []
+}

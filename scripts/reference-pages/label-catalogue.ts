@@ -43,6 +43,9 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/renamed-from', 'Site', 'The former name, while `skein site rename` is in progress.'],
     ['skein.local/site-assignment', 'Node', 'How the node got its site, as JSON.'],
     ['skein.local/site-zone', 'Node', 'The value that Skein gave to `topology.kubernetes.io/zone`. Skein leaves any other value alone.'],
+    ['skein.local/silent-neighbours', 'Node', 'The neighbours that respond neither on their link nor to ARP, separated by commas.'],
+    ['skein.local/verdict', 'Node', '`dead`, `cut-off` or `lost`, while the node is [unreachable](../tasks/failover.md).'],
+    ['skein.local/verdict-time', 'Node', 'When the node got its verdict.'],
   ],
   'Conditions and status values': [
     ['skein.local/Addressed', 'Service condition', 'Whether the Service has a pool address and is reachable there.'],

@@ -20,6 +20,14 @@ export const settingDescriptions: Record<string, { about?: string; keys?: Record
         "Up to three name servers for all other external names. Without the key, each node uses its host's name servers.",
     },
   },
+  'ConfigMap skein-failover': {
+    about: 'Configures [failover](../tasks/failover.md). `skein failover` writes this object.',
+    keys: {
+      enabled: 'Whether fast failover applies outside autonomous namespaces. A new cluster starts with `true`.',
+      loneNodeToleration:
+        'Replaces the default toleration on an unreachable node that is alone in its site, from `0s` to `365d`.',
+    },
+  },
   'ConfigMap skein-site-authority': {
     about: "Configures the cluster's [private CA](../tasks/certificates.md#use-the-private-ca-for-internal-names).",
     keys: { domains: 'Additional domains that the CA may sign for, separated by commas or white space. No wildcards.' },

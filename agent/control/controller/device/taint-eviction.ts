@@ -19,7 +19,8 @@ import { type ControllerDefinition, watch } from '../../controller-runtime/contr
 import { selectsDevice, taintsByRules } from '../../object/device-taints.ts'
 import { isDeleting, keyFor, keyOf, namespaceOf, uidOf } from '../../object/meta.ts'
 import { isFinished } from '../../object/pod.ts'
-import { evictForTaint, evictionTimeMs } from '../node/taint-eviction.ts'
+import { evictionTimeMs } from '../node/eviction-plan.ts'
+import { evictForTaint } from '../node/taint-eviction.ts'
 import { claimKeysOf } from './pod-claims.ts'
 
 /** How many pods this leader has evicted, by the uid of the DeviceTaintRule. */

@@ -1,8 +1,13 @@
-import { isReason } from '../../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
 import { nodeLeaseNamespace } from '../../../../api/object/node-lease.ts'
-import { timestamp } from '../../../../api/object/time.ts'
-import { leases, nodes as nodesRef, pods as podsRef } from '../../../../api/schema/generated/resources.ts'
+import { silentNeighboursOf, type Verdict, verdictOf } from '../../../../api/object/site.ts'
+import {
+  configmaps,
+  leases,
+  namespaces,
+  nodes as nodesRef,
+  pods as podsRef,
+} from '../../../../api/schema/generated/resources.ts'
 import type { Lease } from '../../../../api/schema/generated/types/coordination-v1.ts'
 import type { Node, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
@@ -10,7 +15,6 @@ import { type ControllerDefinition, reads } from '../../controller-runtime/contr
 import type { Writer } from '../../controller-runtime/writer.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { nameOf, namespaceOf } from '../../object/meta.ts'
-import { isReady, podCondition, withPodCondition } from '../../object/pod.ts'
 import type { KubernetesObject } from '../../object/types.ts'
 import type { LeaderRenewal } from './lease-renewal.ts'
 import {
@@ -19,10 +23,12 @@ import {
   needsEviction,
   readiness,
   startupGracePeriodMs,
-  unknownConditions,
   zoneEvictionRates,
   zoneOf,
 } from './lifecycle.ts'
+import { markPodsNotReady, markUnknown, recordVerdict, writeVerdict } from './node-writes.ts'
+import { NodeObservations } from './observations.ts'
+import { judgeNode, reclaimSite } from './verdicts.ts'
 
 const name = 'node-controller'
 
@@ -41,11 +47,10 @@ export function nodeLifecycleController(context: ControlContext, renewal: Leader
   const { informers, clock } = context
   const nodes = informers.of(nodesRef)
   const pods = informers.indexed(podsRef, nodeNameIndex, podNodeNames)
-  const seen = new Map<string, { atMs: number; isEver: boolean }>()
+  const observations = new NodeObservations()
   const lastEviction = new Map<string, number>()
   /** When the node turned for which its pods were marked. */
   const marked = new Map<string, string>()
-  const see = (name: string, isEver: boolean) => seen.set(name, { atMs: clock.monotonicMs(), isEver })
   const tell = (node: KubernetesObject, reason: string, what: string) => {
     const message = `Node ${nameOf(node)} event: ${what}`
     context.events.record({ object: node, type: 'Normal', reason, message, component: name })
@@ -56,17 +61,17 @@ export function nodeLifecycleController(context: ControlContext, renewal: Leader
       {
         ref: nodesRef,
         added: (node) => {
-          see(nameOf(node), readiness(node as Node) !== 'Unknown')
+          observations.added(node as Node, clock.monotonicMs())
           tell(node, 'RegisteredNode', `Registered Node ${nameOf(node)} in Controller`)
-          return [nameOf(node)]
+          return [nameOf(node), ...silentNeighboursOf(node)]
         },
         updated: (previous, node) => {
-          if (heartbeatOf(previous as Node) !== heartbeatOf(node as Node)) see(nameOf(node), true)
-          return isOther(previous as Node, node as Node) ? [nameOf(node)] : []
+          const reported = observations.updated(previous as Node, node as Node, clock.monotonicMs())
+          return isOther(previous as Node, node as Node) ? [nameOf(node), ...reported] : reported
         },
         deleted: (node) => {
           tell(node, 'RemovingNode', `Removing Node ${nameOf(node)} from Controller`)
-          seen.delete(nameOf(node))
+          observations.deleted(nameOf(node))
           marked.delete(nameOf(node))
           return []
         },
@@ -76,48 +81,48 @@ export function nodeLifecycleController(context: ControlContext, renewal: Leader
         added: () => [],
         updated: (previous, lease) => {
           const node = nameOf(lease)
-          if (namespaceOf(lease) !== nodeLeaseNamespace || !seen.has(node)) return []
+          if (namespaceOf(lease) !== nodeLeaseNamespace) return []
           const renewTime = (lease as Lease).spec?.renewTime
           const isByLeader = renewTime === renewal.renewTime && renewal.nodes?.has(node)
-          if (renewTime !== (previous as Lease).spec?.renewTime && !isByLeader) see(node, true)
+          if (renewTime !== (previous as Lease).spec?.renewTime && !isByLeader)
+            observations.renewedLease(node, clock.monotonicMs())
           return []
         },
         deleted: () => [],
       },
       reads(podsRef),
+      reads(namespaces),
+      reads(configmaps),
     ],
     async reconcile(key, writer) {
       const node = nodes.get(key)
-      const sign = seen.get(key)
-      if (!node || !sign) return undefined
-      const heardMs = context.heard().get(key)
-      const graceMs = sign.isEver || heardMs !== undefined ? gracePeriodMs : startupGracePeriodMs
-      const silentMs = clock.monotonicMs() - Math.max(sign.atMs, heardMs ?? Number.NEGATIVE_INFINITY)
+      const judgement = node && (await judgeNode(context, observations, node))
+      if (!node || !judgement) return undefined
+      const { silentMs, wasHeard, isUnknown } = judgement.evidence
+      const { verdict } = judgement
+      const graceMs = wasHeard || !isUnknown ? gracePeriodMs : startupGracePeriodMs
       const nowMs = clock.nowMs()
-      if (silentMs >= graceMs) {
-        const conditions = unknownConditions(node, nowMs)
-        if (conditions) {
-          if (readiness(node) === 'True') {
-            writer.event(node, 'Normal', 'NodeNotReady', `Node ${key} status is now: NodeNotReady`)
-          }
-          await writer.updateStatus(nodesRef, { ...node, status: { ...node.status, conditions } })
-          return 1
-        }
-      }
-      const againMs = await taint(key, node, writer)
+      if ((silentMs >= graceMs || verdict === 'dead') && (await markUnknown(node, writer, nowMs))) return 1
+      const againMs = await taint(key, node, verdict, writer)
       const turn = `${readiness(node)} ${turnedAt(node)}`
       // Once: where the node lives, its worker says how its pods are, and the two would contradict each other for ever.
       if (readiness(node) !== 'True' && marked.get(key) !== turn) {
         await markPodsNotReady(pods.byIndex(nodeNameIndex, key), writer, nowMs)
         marked.set(key, turn)
       }
+      await reclaimSite(context, node, judgement.evidence)
       const watchMs = silentMs < graceMs ? graceMs - silentMs : gracePeriodMs
-      return Math.min(watchMs, againMs ?? watchMs)
+      return Math.min(watchMs, againMs ?? watchMs, judgement.againMs)
     },
   }
 
   /** Milliseconds after which to try again when the node has to wait for its turn. */
-  async function taint(name: string, node: Node, writer: Writer): Promise<number | undefined> {
+  async function taint(
+    name: string,
+    node: Node,
+    verdict: Verdict | undefined,
+    writer: Writer,
+  ): Promise<number | undefined> {
     const { paces, isAllGone } = zoneEvictionRates(nodes.list())
     const zone = zoneOf(node)
     const pace = paces.get(zone) ?? 0
@@ -126,20 +131,13 @@ export function nodeLifecycleController(context: ControlContext, renewal: Leader
     const isWanted = needsEviction(node) && !isAllGone
     const isTurn = pace > 0 && clock.monotonicMs() >= readyMs
     const taints = conditionTaints(node, isTurn, isAllGone, clock.nowMs())
-    if (!isEquivalent(taints, node.spec?.taints ?? [])) {
-      await writer.update(nodesRef, { ...node, spec: { ...node.spec, taints: taints.length > 0 ? taints : undefined } })
-      if (isWanted && isTurn) lastEviction.set(zone, clock.monotonicMs())
-    }
+    await writeVerdict(node, verdict, taints, writer, clock.nowMs())
+    recordVerdict(node, verdict, writer)
+    if (isWanted && isTurn) lastEviction.set(zone, clock.monotonicMs())
     if (!needsEviction(node) || (isWanted && isTurn)) return undefined
     context.log.debug('eviction from an unreachable node is delayed', { node: name, pace })
     return 5000
   }
-}
-
-/** What changes with each report of the node itself. */
-function heartbeatOf(node: Node): string {
-  const ready = node.status?.conditions?.find(({ type }) => type === 'Ready')
-  return ready?.status === 'Unknown' ? '' : `${ready?.status} ${ready?.lastHeartbeatTime}`
 }
 
 function turnedAt({ status }: Node): string | undefined {
@@ -152,21 +150,7 @@ function isOther(previous: Node, node: Node): boolean {
     !isEquivalent(conditions(previous), conditions(node)) ||
     !isEqualJson(previous.spec?.taints, node.spec?.taints) ||
     previous.spec?.unschedulable !== node.spec?.unschedulable ||
+    verdictOf(previous) !== verdictOf(node) ||
     zoneOf(previous) !== zoneOf(node)
   )
-}
-
-/** Services must not send anything to pods of a node that is lost. */
-async function markPodsNotReady(pods: readonly Pod[], writer: Writer, nowMs: number): Promise<void> {
-  for (const pod of pods) {
-    if (!isReady(pod)) continue
-    const { reason: _, message: __, ...ready } = podCondition(pod, 'Ready')!
-    const condition = { ...ready, status: 'False', lastTransitionTime: timestamp(nowMs) }
-    try {
-      await writer.updateStatus(podsRef, withPodCondition(pod, condition))
-      writer.event(pod, 'Warning', 'NodeNotReady', 'Node is not ready')
-    } catch (error) {
-      if (!isReason(error, 'NotFound')) throw error
-    }
-  }
 }

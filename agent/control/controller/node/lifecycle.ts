@@ -1,4 +1,5 @@
 import { isEqualJson } from '../../../../api/object/json-value.ts'
+import { explicitZoneOf } from '../../../../api/object/site.ts'
 import { timestamp } from '../../../../api/object/time.ts'
 import type { Node, NodeCondition, Taint } from '../../../../api/schema/generated/types/core-v1.ts'
 
@@ -90,9 +91,10 @@ export function needsEviction(node: Node): boolean {
   return !(node.spec?.taints ?? []).some((taint) => taint.effect === 'NoExecute' && executeKeys.has(taint.key))
 }
 
+/** Ignores a zone that only repeats the site, because many tiny zones would remove the limit on mass eviction. */
 export function zoneOf(node: Node): string {
   const labels = node.metadata?.labels ?? {}
-  return `${labels['topology.kubernetes.io/region'] ?? ''}:${labels['topology.kubernetes.io/zone'] ?? ''}`
+  return `${labels['topology.kubernetes.io/region'] ?? ''}:${explicitZoneOf(node) ?? ''}`
 }
 
 const normalPace = 0.1

@@ -1,8 +1,8 @@
 import { expect, test } from 'bun:test'
 import type { Node, Pod, Taint } from '../../../../api/schema/generated/types/core-v1.ts'
 import { garbagePods } from '../pod-gc.ts'
+import { evictionTimeMs } from './eviction-plan.ts'
 import { conditionTaints, needsEviction, unknownConditions, zoneEvictionRates } from './lifecycle.ts'
-import { evictionTimeMs } from './taint-eviction.ts'
 
 const nowMs = Date.parse('2026-01-01T00:10:00Z')
 const now = '2026-01-01T00:10:00Z'

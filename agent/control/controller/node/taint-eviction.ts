@@ -1,78 +1,97 @@
 import { isReason } from '../../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
-import { millisOf, timestamp } from '../../../../api/object/time.ts'
-import { nodes as nodesRef, pods as podsRef } from '../../../../api/schema/generated/resources.ts'
-import type { Node, Pod, PodSpec, Taint } from '../../../../api/schema/generated/types/core-v1.ts'
+import { isAutonomous, siteOf, verdictOf } from '../../../../api/object/site.ts'
+import { timestamp } from '../../../../api/object/time.ts'
+import {
+  configmaps,
+  namespaces,
+  nodes as nodesRef,
+  pods as podsRef,
+  replicasets,
+} from '../../../../api/schema/generated/resources.ts'
+import type { Node, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
-import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
+import { type ControllerDefinition, reads, watch } from '../../controller-runtime/controller.ts'
 import type { Writer } from '../../controller-runtime/writer.ts'
-import { isDeleting, keyOf, nameOf } from '../../object/meta.ts'
+import { failoverReason } from '../../object/failed-over.ts'
+import { controllerOf, isDeleting, keyFor, keyOf, nameOf, namespaceOf } from '../../object/meta.ts'
 import { withPodCondition } from '../../object/pod.ts'
-import { tolerates } from '../../object/taint.ts'
 import { nodeNameIndex, podNodeNames } from './controller.ts'
+import { type Eviction, type EvictionFacts, planEviction } from './eviction-plan.ts'
+import { failoverConfigMapKey, failoverSettings } from './failover-settings.ts'
+import { readiness } from './lifecycle.ts'
+import { othersInSite } from './verdicts.ts'
 
 /**
- * When a pod must be evicted for NoExecute taints: at once if it does not tolerate one, after its shortest toleration
- * otherwise, or never (undefined).
- * Source: pkg/controller/tainteviction/taint_eviction.go, processPodOnNode.
- * @returns milliseconds since the epoch
+ * Evicts each pod from a tainted node when its toleration expires, and from a dead or lost node as `planEviction` says.
+ * @param mayEvict restricts the evictions on a branch
  */
-export function evictionTimeMs(
-  pod: { metadata?: Pod['metadata']; spec?: Partial<PodSpec> },
-  taints: readonly Taint[],
-  nowMs: number,
-): number | undefined {
-  const evicting = taints.filter(({ effect }) => effect === 'NoExecute')
-  // One that comes to a tainted node has its whole time.
-  const made = pod.metadata?.creationTimestamp
-  const madeMs = made ? millisOf(made) : 0
-  let earliest: number | undefined
-  for (const taint of evicting) {
-    const matching = (pod.spec?.tolerations ?? []).filter((toleration) => tolerates(toleration, taint))
-    if (matching.length === 0) return nowMs
-    for (const { tolerationSeconds } of matching) {
-      if (tolerationSeconds === undefined) continue
-      const sinceMs = taint.timeAdded === undefined ? nowMs : millisOf(taint.timeAdded)
-      const dueMs = Math.max(sinceMs, madeMs) + Math.max(0, tolerationSeconds) * 1000
-      if (earliest === undefined || dueMs < earliest) earliest = dueMs
-    }
-  }
-  return earliest
-}
-
-/** Evicts each pod from a tainted node when its toleration expires. */
-export function taintEvictionController({ informers, clock }: ControlContext): ControllerDefinition {
+export function taintEvictionController(
+  context: ControlContext,
+  mayEvict: (facts: EvictionFacts, eviction: Eviction) => boolean = () => true,
+): ControllerDefinition {
+  const { informers, clock } = context
   const nodes = informers.of(nodesRef)
   const pods = informers.indexed(podsRef, nodeNameIndex, podNodeNames)
-  const podKeysOf = (node: Node) => pods.byIndex(nodeNameIndex, nameOf(node)).map(keyOf)
-  const hasEvicting = ({ spec }: Node) => spec?.taints?.some(({ effect }) => effect === 'NoExecute') ?? false
+  const isEvicting = (node: Node) =>
+    verdictOf(node) !== undefined || node.spec?.taints?.some(({ effect }) => effect === 'NoExecute')
+  const podKeysOf = (node: Node) => (isEvicting(node) ? pods.byIndex(nodeNameIndex, nameOf(node)).map(keyOf) : [])
+  const allPodKeys = () => nodes.list().flatMap(podKeysOf)
+  const essence = (node: Node) => [node.spec?.taints, verdictOf(node), readiness(node)]
   return {
     name: 'taint-eviction-controller',
     account: 'node-controller',
     watches: [
       {
         ref: nodesRef,
-        added: (node) => (hasEvicting(node as Node) ? podKeysOf(node as Node) : []),
-        updated: (previous, node) =>
-          isEqualJson((previous as Node).spec?.taints, (node as Node).spec?.taints) ? [] : podKeysOf(node as Node),
-        deleted: () => [],
+        added: (node) => podKeysOf(node as Node),
+        updated(previous, node) {
+          if (siteOf(previous) !== siteOf(node)) return allPodKeys()
+          return isEqualJson(essence(previous as Node), essence(node as Node)) ? [] : podKeysOf(node as Node)
+        },
+        deleted: allPodKeys,
       },
       watch(podsRef, (pod: Pod) => {
         const node = nodes.get(pod.spec?.nodeName ?? '')
-        return node && hasEvicting(node) ? [keyOf(pod)] : []
+        return node && isEvicting(node) ? [keyOf(pod)] : []
       }),
+      watch(namespaces, (namespace) => (isAutonomous(namespace) ? allPodKeys() : [])),
+      watch(configmaps, (configMap) => (keyOf(configMap) === failoverConfigMapKey ? allPodKeys() : [])),
+      reads(replicasets),
     ],
     async reconcile(key, writer) {
       const pod = pods.get(key)
       const node = nodes.get(pod?.spec?.nodeName ?? '')
       if (!pod || !node || isDeleting(pod)) return undefined
       const nowMs = clock.nowMs()
-      const dueMs = evictionTimeMs(pod, node.spec?.taints ?? [], nowMs)
-      if (dueMs === undefined) return undefined
-      if (dueMs > nowMs) return dueMs - nowMs
-      await evictForTaint(pod, '', writer, nowMs)
+      const facts = evictionFacts(context, pod, node)
+      const eviction = planEviction(facts, nowMs)
+      if (!eviction || !mayEvict(facts, eviction)) return undefined
+      if (eviction.dueMs > nowMs) return Math.min(eviction.dueMs - nowMs, maxWaitMs)
+      if (eviction.isFailover) {
+        const message = `Evicted because node ${nameOf(node)} is ${verdictOf(node)}`
+        await evict(pod, failoverReason, message, writer, nowMs)
+        writer.event(pod, 'Warning', 'Failover', message)
+      } else await evictForTaint(pod, '', writer, nowMs)
       return undefined
     },
+  }
+}
+
+/** A toleration can be longer than a timer can wait. */
+const maxWaitMs = 24 * 3600_000
+
+function evictionFacts(context: ControlContext, pod: Pod, node: Node): EvictionFacts {
+  const { informers } = context
+  const owner = controllerOf(pod)
+  const replicaSet = owner && informers.of(replicasets).get(keyFor(namespaceOf(pod), owner.name))
+  return {
+    pod,
+    node,
+    replicaSet: replicaSet?.metadata?.uid === owner?.uid ? replicaSet : undefined,
+    isLone: othersInSite(context, node).length === 0,
+    isAutonomous: isAutonomous(informers.of(namespaces).get(namespaceOf(pod))),
+    settings: failoverSettings(informers.of(configmaps).get(failoverConfigMapKey)),
   }
 }
 
@@ -80,7 +99,11 @@ export function taintEvictionController({ informers, clock }: ControlContext): C
 export async function evictForTaint(pod: Pod, of: '' | 'Device', writer: Writer, nowMs: number): Promise<void> {
   writer.event(pod, 'Normal', `${of}TaintManagerEviction`, `Marking for deletion Pod ${keyOf(pod)}`)
   const message = `${of} Taint manager: deleting due to NoExecute taint`.trim()
-  const target = { type: 'DisruptionTarget', status: 'True', reason: `DeletionBy${of}TaintManager`, message }
+  await evict(pod, `DeletionBy${of}TaintManager`, message, writer, nowMs)
+}
+
+async function evict(pod: Pod, reason: string, message: string, writer: Writer, nowMs: number): Promise<void> {
+  const target = { type: 'DisruptionTarget', status: 'True', reason, message }
   const marked = withPodCondition(pod, { ...target, lastTransitionTime: timestamp(nowMs) })
   try {
     await writer.updateStatus(podsRef, marked)

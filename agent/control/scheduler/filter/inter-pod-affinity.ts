@@ -1,3 +1,4 @@
+import { isFailedOver } from '../../object/failed-over.ts'
 import type { Snapshot } from '../framework/snapshot.ts'
 import { type AffinityTerm, termMatches } from '../model/affinity-term.ts'
 import type { NodeInfo, PodInfo } from '../model/node-info.ts'
@@ -22,6 +23,7 @@ function countAt(counts: Counts, { topologyKey }: AffinityTerm, labels: Record<s
 
 /**
  * The pod's own required terms, and the anti-affinity of the pods that are there already.
+ * Unlike upstream, anti-affinity ignores pods that were evicted from a dead node, which would block their replacements.
  * Source: pkg/scheduler/framework/plugins/interpodaffinity/filtering.go.
  */
 export const interPodAffinity: Filter = {
@@ -40,6 +42,7 @@ export const interPodAffinity: Filter = {
           if (required.length > 0 && required.every((term) => termMatches(term, pod, labelsOf))) {
             for (const term of required) add(near, term, node)
           }
+          if (isFailedOver(pod)) continue
           for (const term of requiredAnti) if (termMatches(term, pod, labelsOf)) add(far, term, node)
         }
       }
@@ -70,7 +73,8 @@ function antiAffinityAgainst(info: PodInfo, snapshot: Snapshot): Counts {
   const against: Counts = new Map()
   const labelsOf = (name: string) => snapshot.labelsOfNamespace(name)
   for (const node of snapshot.nodes) {
-    for (const { affinity } of node.withRequiredAntiAffinity.values()) {
+    for (const { pod, affinity } of node.withRequiredAntiAffinity.values()) {
+      if (isFailedOver(pod)) continue
       for (const term of affinity.requiredAnti) if (termMatches(term, info.pod, labelsOf)) add(against, term, node)
     }
   }

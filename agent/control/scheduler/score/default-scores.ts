@@ -1,4 +1,5 @@
 import { preferredDevices } from './dynamic-resources.ts'
+import { failoverSite } from './failover-site.ts'
 import { imageLocality } from './image-locality.ts'
 import { preferredPodAffinity } from './inter-pod-affinity.ts'
 import { preferredNodeAffinity, softTaints } from './node.ts'
@@ -6,7 +7,7 @@ import { balancedAllocation, leastAllocated } from './resources.ts'
 import type { Score } from './score.ts'
 import { softTopologySpread } from './topology-spread.ts'
 
-/** Upstream's default profile: pkg/scheduler/apis/config/v1/default_plugins.go. */
+/** Upstream's default profile (pkg/scheduler/apis/config/v1/default_plugins.go), and Skein's `failoverSite`. */
 export const defaultScores: readonly Score[] = [
   softTaints,
   preferredNodeAffinity,
@@ -16,4 +17,5 @@ export const defaultScores: readonly Score[] = [
   balancedAllocation,
   imageLocality,
   preferredDevices,
+  failoverSite,
 ]

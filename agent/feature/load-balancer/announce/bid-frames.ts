@@ -3,9 +3,9 @@
  * EtherType, so that they reach as far as ARP and pass the same firewalls.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
+import { broadcastMac, ethernetBytes, ethernetFrame, etherTypes } from '../../../network/ethernet/neighbour-frames.ts'
 import { uint16BigEndian } from '../../../network/netlink/message.ts'
 import type { Bid, Bidder } from './election.ts'
-import { broadcastMac, ethernetBytes, ethernetFrame, etherTypes } from './neighbour-frames.ts'
 
 const format = 1
 const tagAt = ethernetBytes + 3

@@ -1,9 +1,15 @@
 import { addressOf, formatAddress } from '../../../network/address/address.ts'
-import { closeDescriptor, receive, SystemCallError, send } from '../../../network/netlink/libc.ts'
+import {
+  announcementFrames,
+  etherTypes,
+  readNeighbourFrame,
+  replyFrame,
+  solicitedGroup,
+} from '../../../network/ethernet/neighbour-frames.ts'
+import { joinGroup, openPacketSocket, whileUp } from '../../../network/ethernet/packet-socket.ts'
+import { closeDescriptor, receive, send } from '../../../network/netlink/libc.ts'
 import { bidFrames, readBidFrame } from './bid-frames.ts'
 import { type Bidder, type Candidacy, Election } from './election.ts'
-import { announcementFrames, etherTypes, readNeighbourFrame, replyFrame, solicitedGroup } from './neighbour-frames.ts'
-import { joinGroup, openPacketSocket } from './packet-socket.ts'
 
 /** The most frames read from a socket in one step, so that an ARP storm cannot delay this node's bids. */
 const framesATurn = 256
@@ -109,15 +115,5 @@ export class Responder {
 
   #send(frames: Buffer[]): void {
     for (const frame of frames) whileUp(() => send(this.#sockets.get(frame.readUInt16BE(12))!, frame))
-  }
-}
-
-/** Errors of an interface that is down, gone or full count as lost frames. */
-function whileUp<T>(call: () => T): T | undefined {
-  try {
-    return call()
-  } catch (error) {
-    if (error instanceof SystemCallError) return undefined
-    throw error
   }
 }

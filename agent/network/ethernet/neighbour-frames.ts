@@ -1,6 +1,6 @@
 /** ARP (RFC 826, RFC 5227) and neighbour discovery (RFC 4861) as whole Ethernet frames. */
-import { type Address, addressOf } from '../../../network/address/address.ts'
-import { uint16BigEndian } from '../../../network/netlink/message.ts'
+import { type Address, addressOf } from '../address/address.ts'
+import { uint16BigEndian } from '../netlink/message.ts'
 
 export const etherTypes = { arp: 0x0806, ipv6: 0x86dd, bids: 0x88b5 }
 export const ethernetBytes = 14
@@ -47,6 +47,16 @@ export function readNeighbourFrame(frame: Buffer): NeighbourMessage | undefined 
   return body[40] === advertisement ? { from: { hardware, address: target } } : undefined
 }
 
+/** The ARP request or neighbour solicitation for an address. */
+export function requestFrame(own: Station, address: Address): Buffer {
+  if (address.length === 4) return arpFrame(broadcastMac, request, own, { hardware: new Uint8Array(6), address })
+  const group = solicitedGroup(address)
+  const to = { hardware: Uint8Array.of(0x33, 0x33, ...group.subarray(12)), address: group }
+  const head = Uint8Array.of(solicitation, 0, 0, 0, 0, 0, 0, 0)
+  const sourceHardwareOption = Uint8Array.of(1, 1)
+  return icmpv6Frame(own, to, Buffer.concat([head, address, sourceHardwareOption, own.hardware]))
+}
+
 /** The ARP reply or neighbour advertisement for a request. */
 export function replyFrame(own: Station, asker: Station): Buffer {
   if (own.address.length === 4) return arpFrame(asker.hardware, reply, own, asker)
@@ -79,7 +89,11 @@ function advertisementFrame(own: Station, to: Station): Buffer {
   const [solicited, override] = [0x40, 0x20]
   const head = Uint8Array.of(advertisement, 0, 0, 0, to === allNodes ? override : solicited | override, 0, 0, 0)
   const targetHardwareOption = Uint8Array.of(2, 1)
-  const message = Buffer.concat([head, own.address, targetHardwareOption, own.hardware])
+  return icmpv6Frame(own, to, Buffer.concat([head, own.address, targetHardwareOption, own.hardware]))
+}
+
+/** Fills in the message's checksum. */
+function icmpv6Frame(own: Station, to: Station, message: Buffer): Buffer {
   const summed = Buffer.concat([own.address, to.address, Uint8Array.of(0, message.length, 0, icmpv6), message])
   let sum = 0
   for (let at = 0; at < summed.length; at += 2) sum += summed.readUInt16BE(at)

@@ -1,7 +1,7 @@
 import { ptr } from 'bun:ffi'
-import type { Address } from '../../../network/address/address.ts'
-import { bindSocket, closeDescriptor, openSocket, setSocketOption } from '../../../network/netlink/libc.ts'
-import { concatenate, uint16BigEndian, uint32 } from '../../../network/netlink/message.ts'
+import type { Address } from '../address/address.ts'
+import { bindSocket, closeDescriptor, openSocket, SystemCallError, setSocketOption } from '../netlink/libc.ts'
+import { concatenate, uint16BigEndian, uint32 } from '../netlink/message.ts'
 import { advertisement, ethernetBytes, etherTypes, icmpv6, solicitation } from './neighbour-frames.ts'
 
 const domains = { ipv6: 10, packet: 17 }
@@ -62,4 +62,14 @@ function filterOf(device: number, type: number): Uint8Array {
     program.push(...within(loadByte, ethernetBytes + 40, solicitation, advertisement))
   }
   return concatenate(...program, instruction(keep, 0xffff))
+}
+
+/** Errors of an interface that is down, gone or full count as lost frames. */
+export function whileUp<T>(call: () => T): T | undefined {
+  try {
+    return call()
+  } catch (error) {
+    if (error instanceof SystemCallError) return undefined
+    throw error
+  }
 }

@@ -1,0 +1,24 @@
+import { millisOf } from '../../../api/object/time.ts'
+import type { Node, Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { isDeleting } from './meta.ts'
+import { podCondition } from './pod.ts'
+
+/** On a Node with a verdict: when the verdict was reached. */
+export const verdictTimeAnnotation = 'skein.local/verdict-time'
+
+/** The reason of the DisruptionTarget condition of a pod that was evicted from a dead or lost node. */
+export const failoverReason = 'DeletionByFailover'
+
+/** Such a pod stays Terminating until its node returns, so nothing should wait for it. */
+export function isFailedOver(pod: Pod): boolean {
+  return isDeleting(pod) && podCondition(pod, 'DisruptionTarget')?.reason === failoverReason
+}
+
+/** Milliseconds since the epoch; undefined if the annotation is absent or malformed. */
+export function verdictTimeMs(node: Node): number | undefined {
+  return Date.parse(node.metadata?.annotations?.[verdictTimeAnnotation] ?? '') || undefined
+}
+
+export function creationTimeMs({ metadata }: Pod): number {
+  return metadata?.creationTimestamp ? millisOf(metadata.creationTimestamp) : 0
+}

@@ -1,0 +1,73 @@
+/** The outcome of one round of ARP or neighbour discovery for a neighbour whose link is down. */
+export interface ProbeResult {
+  name: string
+  /** Its host responded, so at most its agent is down. */
+  hasResponded: boolean
+  /** Another device on the same interface responded, so this node's own cable works. */
+  hasWitness: boolean
+}
+
+export const roundMs = 1000
+/** Used once every probed neighbour is reported. */
+const slowRoundMs = 5000
+/** A link takes 2 to 6 s to fail, so a neighbour is reported after about 10 s of silence. */
+const silentRounds = 7
+/** After a power cut, the other servers may need this much longer to boot. */
+const bootMs = 120_000
+/** Rounds count as consecutive if no more than this passes between two witnessed ones. It allows one lost response. */
+const maxGapMs = 2800
+const unwitnessedRounds = 30
+
+interface Suspicion {
+  rounds: number
+  countedMs: number
+  roundsWithoutWitness: number
+}
+
+/** Decides which neighbours this node reports as silent. Pure: the caller probes, and passes the time. */
+export class NeighbourWatch {
+  #suspicions = new Map<string, Suspicion>()
+
+  /**
+   * Returns the time until the next round, or undefined if no link is down.
+   * @param results one for each neighbour whose link is down
+   * @param uptimeMs since the host booted, not since the agent started
+   */
+  round(results: readonly ProbeResult[], nowMs: number, uptimeMs: number): number | undefined {
+    const before = this.#suspicions
+    this.#suspicions = new Map()
+    for (const { name, hasResponded, hasWitness } of results) {
+      if (hasResponded || uptimeMs < bootMs) continue
+      const suspicion = before.get(name) ?? { rounds: 0, countedMs: nowMs, roundsWithoutWitness: 0 }
+      this.#suspicions.set(name, suspicion)
+      // Only a response withdraws a report.
+      if (suspicion.rounds >= silentRounds) continue
+      // The witness was gone, or this process stood still.
+      if (nowMs - suspicion.countedMs > maxGapMs) suspicion.rounds = 0
+      if (hasWitness)
+        this.#suspicions.set(name, { rounds: suspicion.rounds + 1, countedMs: nowMs, roundsWithoutWitness: 0 })
+      else suspicion.roundsWithoutWitness++
+    }
+    if (results.length === 0) return undefined
+    return this.silent.length === results.length ? slowRoundMs : roundMs
+  }
+
+  /** The neighbour's link is up again. */
+  linked(name: string): void {
+    this.#suspicions.delete(name)
+  }
+
+  /** Sorted. */
+  get silent(): string[] {
+    return this.#names(({ rounds }) => rounds >= silentRounds)
+  }
+
+  /** The neighbours that have long been unresponsive, but cannot be reported for lack of a witness. */
+  get unwitnessed(): string[] {
+    return this.#names(({ roundsWithoutWitness }) => roundsWithoutWitness >= unwitnessedRounds)
+  }
+
+  #names(matches: (suspicion: Suspicion) => boolean): string[] {
+    return [...this.#suspicions].flatMap(([name, suspicion]) => (matches(suspicion) ? [name] : [])).sort()
+  }
+}
