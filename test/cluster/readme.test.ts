@@ -81,6 +81,7 @@ describe('the commands of README and docs', () => {
     const refused: Record<string, string> = {
       'skein start': `pid ${first.pid}`,
       'skein recover --from-this-node': 'the cluster has quorum',
+      'skein site lost shop': 'there is no site',
       'skein time correct': 'not ahead',
       // This cluster is a minute old, and has no such namespace.
       'skein log -n shop': 'never existed',

@@ -134,5 +134,5 @@ test('the Prometheus operator makes a Prometheus that finds what it is told to w
   await kubectl('delete', 'prometheus', 'main')
   await kubectl('wait', '--for=delete', 'statefulset/prometheus-main', '--timeout=100s')
   await kubectl('delete', '-f', bundle, '--timeout=200s')
-  expect(await kubectl('get', 'crd', '-o', 'name')).toBe('')
+  expect(await kubectl('get', 'crd', '-o', 'name')).not.toContain('monitoring.coreos.com')
 }, 1800_000)

@@ -2,11 +2,13 @@ import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { MetricSample } from '../../../api/server/metrics.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
+import { handle } from '../../framework/admin-rpc.ts'
 import type { Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import type { OnLeader } from '../../framework/runnable.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { SiteController } from './controller.ts'
+import { checkSitesCall, listSitesCall, markLostCall, renameSiteCall, setHomeCall, showSiteCall } from './rpc.ts'
 import { type SiteSummary, voterCount } from './summary.ts'
 import { siteCutOffWarning, siteLostWarning } from './warnings.ts'
 
@@ -33,10 +35,28 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
     }
     return { stop }
   }
+  const admin = () => import('./admin.ts')
+  const isCurrent = (): boolean => consensus.status.leader !== null
   return {
     runnables: [{ runsOn: 'leader', client, log, start: startOnLeader }],
     warnings: () => controller?.summaries.flatMap(warningsOf) ?? [],
     metrics: () => controller?.summaries.flatMap(metricsOf) ?? [],
+    admin: [
+      handle(listSitesCall, async () => ({
+        sites: (await (await admin()).readSites(client, voters())).summaries,
+        current: isCurrent(),
+      })),
+      handle(showSiteCall, async ({ name }) => ({
+        ...(await (await admin()).showSite(client, voters(), name)),
+        current: isCurrent(),
+      })),
+      handle(renameSiteCall, async ({ from, to }) => (await admin()).renameSite(client, from, to)),
+      handle(setHomeCall, async ({ name }) => (await admin()).setHome(client, name)),
+      handle(markLostCall, async ({ name }) => (await admin()).markLost(client, name)),
+      handle(checkSitesCall, async (request) =>
+        (await import('./check/run-check.ts')).runCheck(client, voters(), request),
+      ),
+    ],
   }
 }
 

@@ -104,7 +104,16 @@ export const texts = {
   },
   mesh: {
     roles: { leader: 'Leader', voter: 'Voter', learner: 'Learner' },
-    states: { ready: 'Ready', notReady: 'Not ready', cordoned: 'Cordoned', silent: 'Unreachable' },
+    states: {
+      ready: 'Ready',
+      notReady: 'Not ready',
+      cordoned: 'Cordoned',
+      silent: 'Unreachable',
+      dead: 'Dead',
+      'cut-off': 'Cut off',
+      lost: 'Lost',
+    },
+    site: 'Site',
     ways: { direct: 'Direct', punched: 'Hole-punched', websocket: 'WebSocket', relayed: 'Relayed', down: 'Down' },
     idleLinks: (count: number) => `Not drawn: ${count} idle ${count === 1 ? 'link' : 'links'}, opened on demand`,
     traffic: {

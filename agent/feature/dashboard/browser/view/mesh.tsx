@@ -1,5 +1,9 @@
 import { useState } from 'preact/hooks'
+import { siteOf, verdictOf } from '../../../../../api/object/site.ts'
+import { mapPlaces } from '../../model/map-places.ts'
 import type { MeshLink, MeshNode, MeshView } from '../../model/protocol.ts'
+import { useCollection } from '../cluster/collection.ts'
+import { nodes as nodeKind } from '../cluster/kinds.ts'
 import { useMesh } from '../cluster/mesh.ts'
 import { linkToObject } from '../state/route.ts'
 import { numberText } from '../text/format.ts'
@@ -19,20 +23,16 @@ const latency = ({ roundTripMs }: MeshLink) => (roundTripMs === undefined ? '' :
 const loss = (link: MeshLink) => (link.loss === undefined ? '' : `${numberText(link.loss * 100)} %`)
 const Way = ({ way }: Pick<MeshLink, 'way'>) => <span class={`way ${way}`}>{words.ways[way]}</span>
 
-/** Places the nodes on a ring in name order, so that positions are stable. In percent of the map. */
-function placesOf(nodes: MeshNode[]): Map<string, { x: number; y: number }> {
-  const angles = nodes.map((_, index) => (2 * Math.PI * index) / nodes.length)
-  const lowest = Math.max(...angles.map((angle) => 1 - Math.cos(angle)))
-  const placeAt = (angle: number) => ({
-    x: 50 + 50 * Math.sin(angle),
-    y: lowest === 0 ? 50 : (100 * (1 - Math.cos(angle))) / lowest,
-  })
-  return new Map(nodes.map(({ name }, index) => [name, placeAt(angles[index]!)]))
-}
-
 function MeshMap({ nodes, links }: MeshView) {
   const [pointed, point] = useState('')
-  const places = placesOf(nodes)
+  const objects = new Map(useCollection(nodeKind, {}).rows.map(({ object }) => [object.metadata.name, object]))
+  const names = nodes.map(({ name }) => name)
+  const sites = [...Map.groupBy(names, (name) => siteOf(objects.get(name)) ?? `node ${name}`).values()]
+  const places = mapPlaces(sites)
+  const band = (site: string[]) => {
+    const points = site.map((name) => `${places.get(name)!.x},${places.get(name)!.y}`)
+    return site.length > 1 && <polygon key={site[0]} points={points.join(' ')} />
+  }
   const shown = links.filter(({ from, to }) => pointed === '' || from === pointed || to === pointed)
   const at = ({ x, y }: { x: number; y: number }) => ({ left: `${x}%`, top: `${y}%` })
   const line = ({ from, to, way }: MeshLink) => {
@@ -55,21 +55,27 @@ function MeshMap({ nodes, links }: MeshView) {
   }
   const member = ({ name, role, answers }: MeshNode) => {
     const [enter, leave] = [() => point(name), () => point('')]
+    const [site, verdict] = [siteOf(objects.get(name)), verdictOf(objects.get(name))]
     return (
       <a
         key={name}
-        class={`member ${answers ? role : 'silent'}`}
+        class={`member ${answers ? role : `silent ${verdict ?? ''}`}`}
+        title={site && `${words.site}: ${site}`}
         href={linkToObject('nodes', { name })}
         style={at(places.get(name)!)}
         {...{ onMouseEnter: enter, onFocus: enter, onMouseLeave: leave, onBlur: leave }}
       >
-        <b>{name}</b> <small>{answers ? words.roles[role] : words.states.silent}</small>
+        {site && <small class="site">{site}</small>} <b>{name}</b>{' '}
+        <small>{answers ? words.roles[role] : words.states[verdict ?? 'silent']}</small>
       </a>
     )
   }
   return (
     <div class={`map ${nodes.length > maxLarge ? 'crowded' : ''}`}>
       <div>
+        <svg class="sites" aria-hidden="true" viewBox="0 0 100 100" preserveAspectRatio="none">
+          {sites.map(band)}
+        </svg>
         <svg aria-hidden="true">{shown.map(line)}</svg>
         {(pointed !== '' || nodes.length <= maxLabelled) && shown.map(label)}
         {nodes.map(member)}

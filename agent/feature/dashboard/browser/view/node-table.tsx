@@ -1,3 +1,4 @@
+import { siteOf, verdictOf } from '../../../../../api/object/site.ts'
 import { holds, sumOf } from '../../model/workload.ts'
 import { type Row, useCollection } from '../cluster/collection.ts'
 import { nodes } from '../cluster/kinds.ts'
@@ -10,7 +11,15 @@ import { Card } from '../widget/layout.tsx'
 import { type Column, Table } from '../widget/table.tsx'
 
 const words = texts.mesh
-const tones = { silent: 'bad', notReady: 'bad', cordoned: 'warn', ready: 'good' } as const
+const tones = {
+  silent: 'bad',
+  notReady: 'bad',
+  cordoned: 'warn',
+  ready: 'good',
+  dead: 'bad',
+  'cut-off': 'warn',
+  lost: 'bad',
+} as const
 
 export function NodeTable() {
   const { rows, isLoading } = useCollection(nodes, {})
@@ -19,7 +28,7 @@ export function NodeTable() {
   const memberOf = ({ object }: Row) => view?.nodes.find(({ name }) => name === object.metadata.name)
   const stateOf = (row: Row): keyof typeof tones => {
     // The mesh knows long before the Node object says so.
-    if (memberOf(row)?.answers === false) return 'silent'
+    if (memberOf(row)?.answers === false) return verdictOf(row.object) ?? 'silent'
     if (!holds(row.object, 'Ready')) return 'notReady'
     return row.object.spec?.unschedulable ? 'cordoned' : 'ready'
   }
@@ -42,6 +51,7 @@ export function NodeTable() {
       value: stateOf,
       show: (row) => <Badge tone={tones[stateOf(row)]}>{words.states[stateOf(row)]}</Badge>,
     },
+    { title: words.site, width: 14, isMinor: true, value: ({ object }) => siteOf(object) ?? '' },
     { title: words.role, width: 12, value: roleOf },
     used('cpu'),
     used('memory'),

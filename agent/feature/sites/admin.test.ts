@@ -1,0 +1,34 @@
+import { expect, test } from 'bun:test'
+import { sites } from '../../../api/object/site-kind.ts'
+import { markLost, readSites, renameSite, setHome, showSite } from './admin.ts'
+import { runCheck } from './check/run-check.ts'
+import { siteLab } from './test/site-lab.ts'
+
+test('a renamed site keeps its settings, and its name when a neighbour gets --site', async () => {
+  await using lab = await siteLab()
+  const { client } = lab
+  await lab.untilSites('site-a*:a,b site-c:c,d')
+  const [labels, values] = [{ size: 'large' }, { till: '7' }]
+  await client.resource(sites).patch('site-a', { metadata: { labels }, spec: { values } }, { type: 'merge' })
+  await renameSite(client, 'site-a', 'office')
+  await lab.untilSites('office*:a,b site-c:c,d')
+  expect(await showSite(client, [], 'office')).toMatchObject({ labels, values })
+  await lab.announce('b', 'shop')
+  await lab.untilSites('office*:a shop:b site-c:c,d')
+
+  await expect(renameSite(client, 'shop', 'x')).rejects.toThrow('change that setting on b')
+  await expect(renameSite(client, 'office', 'shop')).rejects.toThrow('already exists')
+  await expect(renameSite(client, 'office', 'My Shop')).rejects.toThrow('lower-case')
+  await expect(markLost(client, 'office')).rejects.toThrow('not cut off')
+  await expect(setHome(client, 'typo')).rejects.toThrow('there is no site')
+  await expect(runCheck(client, [], { namespace: 'typo' })).rejects.toThrow('there is no namespace')
+}, 30_000)
+
+test('sites are listed without the CRD, and choosing a home site installs it', async () => {
+  await using lab = await siteLab({ voters: ['a', 'b', 'c'], allowsCrds: false })
+  await lab.until(async () => (await readSites(lab.client, [])).summaries.length === 2)
+  await setHome(lab.client, 'site-c')
+  await lab.untilSites('site-a:a,b site-c*:c,d')
+  await setHome(lab.client, 'site-a')
+  await lab.untilSites('site-a*:a,b site-c:c,d')
+}, 30_000)

@@ -1,0 +1,43 @@
+/** What `skein site check` can find. The codes are printed as JSON and never change. */
+export const remedies = {
+  'single-node': 'Add a second server to the site.',
+  'single-voter': 'Run three voters, or make the namespaces autonomous.',
+  'failover-disabled': 'Run skein failover enable.',
+  pvc: 'Replicate the data in the application, with one pod on each server.',
+  statefulset: 'Run a replica on each server, or use a Deployment.',
+  'no-deployment': 'Use a Deployment.',
+  toleration: 'Remove the toleration for node.kubernetes.io/unreachable.',
+  'no-room': 'Lower the requests, or add a server to the site.',
+  'no-matching-node': "Change the pod's placement rules, or the neighbours' labels and taints.",
+  'image-missing': 'Wait until the node has pulled the image, or run skein images import there.',
+  quorum: 'Choose where the voters are with skein site home.',
+  'not-autonomous': 'Run kubectl label namespace NAME skein.local/autonomy=site.',
+  'service-elsewhere': 'Run one of its pods in the site, if pods there depend on it.',
+  'webhook-elsewhere': 'Run the webhook in the site, exclude the namespace, or set failurePolicy: Ignore.',
+} as const
+
+export interface Finding {
+  code: keyof typeof remedies
+  /** A note does not fail the check. */
+  severity: 'problem' | 'note'
+  subject: string
+  text: string
+  remedy: string
+}
+
+export function finding(
+  code: Finding['code'],
+  subject: string,
+  text: string,
+  severity: Finding['severity'] = 'problem',
+): Finding {
+  return { code, severity, subject, text, remedy: remedies[code] }
+}
+
+export interface SiteReport {
+  site: string
+  /** What would not survive the loss of the site's connection. */
+  cut: Finding[]
+  /** What would not survive the death of one of its nodes. */
+  nodeFailure: Finding[]
+}

@@ -1,0 +1,67 @@
+/** Sites on real nodes: an office and a shop behind NAT. With SKEIN_OLD_RELEASE, one node runs that executable. */
+import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
+import { copyFile, rm } from 'node:fs/promises'
+import type { SiteList } from '../../agent/feature/sites/rpc.ts'
+import { pageLink, Visit } from '../dashboard/visit.ts'
+import { openBrowser } from '../lab/browser.ts'
+import type { Server } from '../lab/server.ts'
+import { SiteCluster } from '../lab/sites/site-cluster.ts'
+
+setDefaultTimeout(600_000)
+
+let cluster: SiteCluster
+let office: Server
+let shop: Server
+
+beforeAll(async () => {
+  cluster = await SiteCluster.open('sites', { nodes: 4, perSite: 2 })
+  office = cluster.servers[0]!
+  shop = cluster.servers[2]!
+  if (process.env.SKEIN_OLD_RELEASE) {
+    const { executable } = cluster.servers[3]!
+    await rm(executable)
+    await copyFile(process.env.SKEIN_OLD_RELEASE, executable)
+  }
+  await cluster.start()
+})
+
+afterAll(() => cluster?.close())
+
+const listOf = async (server: Server): Promise<SiteList> => JSON.parse(await server.ask('site', '--output', 'json'))
+const untilListed = (pattern: RegExp) =>
+  cluster.until(String(pattern), async () => pattern.test(await office.ask('site')))
+
+test('the sites are found, and the first one holds quorum', async () => {
+  await untilListed(/site-n1 +Ready +2\/2 +2 +yes +n1, n2\nsite-n[34] +Ready +2\/2 +1 +- +n3, n4/)
+  await office.ask('site', 'rename', 'site-n1', 'office')
+  await shop.end('SIGTERM')
+  await shop.start(['--site', 'shop'])
+  await cluster.until('the Sites are renamed', async () =>
+    /^office +Ready +2\/2 +2 +true.*\nshop +Ready +2\/2 +1.*\n?$/.test(
+      await office.kubectl(['get', 'sites', '--no-headers']),
+    ),
+  )
+})
+
+test('the check fails for a namespace that is not autonomous', async () => {
+  const image = '--image=skein.local/busybox:1'
+  await office.kubectl(['create', 'deployment', 'till', '--replicas=4', image, '--', 'sleep', '9999'])
+  await office.kubectl(['rollout', 'status', 'deployment/till'])
+  const check = (site: string) =>
+    office.host.run([office.executable, 'site', 'check', site, '--data-dir', office.dataDirectory])
+  expect(await check('shop')).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('namespace default') })
+  expect(await check('office')).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('2 of 3 voters') })
+})
+
+test('a cut-off site is shown, can still list the sites, and can be given up', async () => {
+  await cluster.siteOf(shop).uplink.output(['ip', 'link', 'set', 'wan', 'down'])
+  await untilListed(/shop +CutOff +0\/2/)
+  await cluster.until('the shop has no quorum', async () => !(await listOf(shop)).current)
+  await using browser = await openBrowser(office.host)
+  const visit = await Visit.open(browser, await pageLink(office))
+  await visit.sees('the site shop is cut off')
+  await visit.go('mesh')
+  await visit.sees('Cut off', '.map')
+  await office.ask('site', 'lost', 'shop')
+  await untilListed(/shop +Lost/)
+})
