@@ -2,6 +2,7 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 import type { CoreOptions } from '../cluster/component-options.ts'
 import { alerts } from '../feature/alerts/feature.ts'
 import { audit } from '../feature/audit/feature.ts'
+import { conflicts } from '../feature/autonomy/conflicts/feature.ts'
 import { backup, snapshotSave } from '../feature/backup/feature.ts'
 import { dashboard } from '../feature/dashboard/feature.ts'
 import { diskHealth } from '../feature/disk-health/feature.ts'
@@ -12,6 +13,7 @@ import { loadBalancer } from '../feature/load-balancer/feature.ts'
 import { monitoring } from '../feature/monitoring/feature.ts'
 import { publish } from '../feature/publish/feature.ts'
 import { siteCertificates } from '../feature/site-certificates/feature.ts'
+import { siteDeployment } from '../feature/site-deployment/feature.ts'
 import { sites } from '../feature/sites/feature.ts'
 import { traffic } from '../feature/traffic/feature.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
@@ -60,6 +62,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(core.control)
   .with(core.bootstrap)
   .with(sites)
+  .with(siteDeployment)
   .with(backup)
   .with(siteCertificates)
   .with(core.unpacking)
@@ -67,6 +70,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(core.api)
   .with(dashboard)
   .with(reversal)
+  .with(conflicts)
   .with(core.payload)
   .with(core.diskReserve)
   .with(core.network)

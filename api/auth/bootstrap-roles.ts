@@ -76,7 +76,8 @@ skein:site-viewer -
   ${read} | skein.local | sites
 skein:history -
   ${read} | history.skein.local | operations
-  create | history.skein.local | comparisons,explanations,reversals
+  get,list | history.skein.local | conflicts
+  create | history.skein.local | comparisons,explanations,reversals,resolutions
 system:auth-delegator -
   create | authentication.k8s.io | tokenreviews
   create | authorization.k8s.io | subjectaccessreviews

@@ -21,6 +21,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
   'Labels that Skein sets': [
     ['skein.local/certificate', 'Secret', 'Marks a Secret whose [certificate](../tasks/certificates.md) Skein issued.'],
     ['skein.local/served-by-nodes', 'Service in `kube-system`', 'Each node delivers the traffic of this Service to its own ingress proxy.'],
+    ['skein.local/site-deployment', 'Deployment, Pod', 'The [SiteDeployment](../tasks/site-deployments.md) that it belongs to.'],
   ],
   'Annotations that Skein sets': [
     ['skein.local/api-port', 'Node', 'The [port](ports.md) behind the Service `kubernetes` on this node.'],
@@ -36,6 +37,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/host-claims', 'Ingress, Gateway, route', 'When the object claimed each host name. Clients cannot change it.'],
     ['skein.local/networks', 'Node', 'The local networks of the node, used to choose the node that announces a pool address.'],
     ['skein.local/port-claims', 'Service', 'When the object claimed each port. Clients cannot change it.'],
+    ['skein.local/site-deployment-hash', 'Deployment', 'The version of its SiteDeployment that was last rolled out to it.'],
     ['skein.local/proxy', 'Node', 'The ports that the ingress proxy serves, and the ports that it could not open, as JSON.'],
     ['skein.local/publish-status', 'Ingress, Service', 'Where the published object is reachable, or why it is not.'],
     ['skein.local/unbound-replicas', 'Namespace, on a branch', 'The replicas of each Deployment that had no node when the site was cut off. The rest of the cluster places them.'],

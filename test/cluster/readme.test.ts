@@ -88,6 +88,7 @@ describe('the commands of README and docs', () => {
       'skein show 48213': 'in the future',
       'skein diff -2h': 'before the retained history',
       'skein why pod/web-7f': 'never existed',
+      'skein resolve web-1 --keep site': 'there is no',
       'skein undo 48213': 'in the future',
       'skein restore --to -2h -n shop': 'before the retained history',
       'skein publish add ingress/shop': 'there is no',

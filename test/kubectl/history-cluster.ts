@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { runCommandLine } from '../../agent/cli/command-line.ts'
 import { startControl } from '../../agent/control/control.ts'
 import { addNodes, FakeWorkers, fakeNode } from '../../agent/control/test/fake-worker.ts'
+import { start as startConflicts } from '../../agent/feature/autonomy/conflicts/start.ts'
 import { historyAdmin, reversalAdmin } from '../../agent/feature/history/admin.ts'
 import { serveHistory } from '../../agent/feature/history/api/group.ts'
 import { RootHistory } from '../../agent/feature/history/api/root-history.ts'
@@ -36,15 +37,20 @@ export async function startHistoryCluster({ logClock: clock = systemClock, isSti
   const t = await startTestServer({ serviceAccountAdmission: !isStill, ...options }, store)
   const sources = { store, registry: t.api.registry }
   serveHistory(sources)
+  const conflicts = await startConflicts({ localApi: t.api, log: logger })
   const { adminSocket } = dataDirectoryAt(directory)
   mkdirSync(dirname(adminSocket), { recursive: true })
-  const admin = serveAdmin(adminSocket, new AdminRegistry([...historyAdmin(sources), ...reversalAdmin(sources)]))
+  const admin = serveAdmin(
+    adminSocket,
+    new AdminRegistry([...historyAdmin(sources), ...reversalAdmin(sources), ...conflicts.admin!]),
+  )
   const loops = isStill ? [] : await startLoops(t)
   return {
     ...t,
     store,
     adminSocket,
     viewFile,
+    conflicts,
     history: new RootHistory(sources),
     ...commandsOn(directory),
     /** kubectl as the admin; throws when it fails. */
@@ -54,6 +60,7 @@ export async function startHistoryCluster({ logClock: clock = systemClock, isSti
       return stdout
     },
     async stop() {
+      await conflicts.stop?.()
       for (const part of [...loops, admin, t]) await part.stop()
       await log.close()
       rmSync(directory, { recursive: true, force: true })

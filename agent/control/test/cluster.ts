@@ -7,7 +7,7 @@ import { type Clock, systemClock } from '../../../mesh/clock/clock.ts'
 import { type Logger, silentLogger } from '../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../mesh/store/test/memory.ts'
 import { controllers as featureControllers } from '../../feature/load-balancer/controller/load-balancers.ts'
-import { type Control, startControl } from '../control.ts'
+import { type Control, type ControlOptions, startControl } from '../control.ts'
 import type { ClusterAuthority } from '../controller-runtime/cluster-authority.ts'
 import { addNodes, FakeWorkers, type Fate, fakeNode } from './fake-worker.ts'
 
@@ -27,6 +27,8 @@ export interface SimulationOptions {
   /** See ControlOptions. */
   authority?: (api: LocalApi) => ClusterAuthority
   autoscalerSyncMs?: number
+  /** Default: those of the load balancer. */
+  featureControllers?: ControlOptions['featureControllers']
 }
 
 /** For tests: the real API over an in-memory store, the leader's loops, and workers that only pretend. */
@@ -95,7 +97,7 @@ export class SimulatedCluster {
     const { clock = systemClock, log = silentLogger, random, heard, readyForCustomObjects, authority } = this.#options
     const client = this.api.client('system:control')
     return startControl({
-      featureControllers,
+      featureControllers: this.#options.featureControllers ?? featureControllers,
       client,
       term: this.#term,
       clock,

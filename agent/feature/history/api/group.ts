@@ -1,6 +1,5 @@
-import { listSchema, versionSchema } from '../../../../api/custom/version-schema.ts'
-import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import type { VirtualResource } from '../../../../api/server/verb/virtual.ts'
+import { virtualKind } from '../../../../api/server/verb/virtual-kind.ts'
 import type { HistorySources } from '../model/query-context.ts'
 import { historyGroup } from '../shared/kinds.ts'
 import { schemas } from './schemas.ts'
@@ -11,24 +10,10 @@ import { schemas } from './schemas.ts'
  */
 export function serveHistory(sources: HistorySources): void {
   for (const [kind, openAPIV3Schema] of Object.entries(schemas)) {
-    const definition = { spec: { versions: [{ name: 'v1', schema: { openAPIV3Schema } }] } } as CustomResourceDefinition
-    const schema = versionSchema(() => definition, historyGroup, 'v1', kind)
-    const singular = kind.toLowerCase()
-    const resource: VirtualResource = {
-      group: historyGroup,
-      version: 'v1',
-      resource: `${singular}s`,
-      singular,
-      kind,
-      namespaced: false,
-      shortNames: [],
-      categories: [],
-      subresources: [],
-      schema,
-      listSchema: listSchema(schema),
+    const resource: VirtualResource = virtualKind(historyGroup, kind, openAPIV3Schema, {
       verbs: kind === 'Operation' ? ['get', 'list', 'watch'] : ['create'],
       answer: async (...request) => (await import('./handler.ts')).handleRequest(sources, resource, ...request),
-    }
+    })
     sources.registry.define(resource)
   }
 }

@@ -1,12 +1,8 @@
-import { decodeBody, enforceFieldValidation } from '../../../../api/codec/body.ts'
-import { validateCustom } from '../../../../api/custom/validate.ts'
-import type { ApiObject } from '../../../../api/object/object.ts'
-import { badRequest, invalid, tooManyRequests } from '../../../../api/object/status.ts'
+import { badRequest, tooManyRequests } from '../../../../api/object/status.ts'
 import { parseMessage } from '../../../../api/object/trailers.ts'
 import { tenantOf } from '../../../../api/object/user.ts'
 import { readNewest } from '../../../../api/resource/read/newest.ts'
 import type { Resource } from '../../../../api/schema/resource.ts'
-import { bodyBytes } from '../../../../api/server/request/body.ts'
 import type { Call } from '../../../../api/server/request/call.ts'
 import type { ServerContext } from '../../../../api/server/request/server-context.ts'
 import { FairSemaphore } from '../../../../mesh/concurrency/fair-semaphore.ts'
@@ -20,6 +16,7 @@ import { nameText } from '../shared/kinds.ts'
 import { explain } from '../why/why.ts'
 import { encodeObstacleWarning } from './obstacle-warning.ts'
 import { getOperation, listOperations } from './operations.ts'
+import { readRequestObject } from './request-object.ts'
 import { gathered, unauditedResponse } from './response.ts'
 import { watchOperations } from './watch.ts'
 
@@ -52,27 +49,13 @@ export async function handleRequest(
     if (verb === 'watch') return await inTurn(questions, call, () => watchOperations(inquire, call, leave))
     if (verb === 'list') return await inTurn(questions, call, () => listOperations(inquire(), call))
     if (verb === 'get') return await inTurn(questions, call, () => getOperation(inquire(), call))
-    const asked = readAsked(call, resource)
+    const asked = readRequestObject(call, resource)
     const room = resource.kind === 'Reversal' ? reversals : questions
     const status = await inTurn(room, call, () => statusOf(inquire(), call, resource, asked.spec))
     return unauditedResponse(call, { ...asked, status }, 201)
   } catch (error) {
     throw error instanceof AdminRefusal ? badRequest(error.message) : error
   }
-}
-
-function readAsked(call: Call, resource: Resource): ApiObject {
-  call.requirePlainFormat()
-  const contentType = call.request.headers.get('content-type') || 'application/json'
-  const decoded = decodeBody(bodyBytes(call), contentType, resource)
-  // Always strict: a misspelled `objects` would restore a whole namespace.
-  enforceFieldValidation(decoded, resource, 'Strict')
-  const object = { metadata: {}, ...(decoded.object as object) } as ApiObject
-  call.info.auditContext?.logRequestObject(object, resource)
-  const rules = { namespaced: false, schema: () => resource.schema!.structural!.root, scale: undefined }
-  const causes = validateCustom(rules, { ...object, metadata: { name: resource.singular } }, undefined)
-  if (causes.length > 0) throw invalid(resource, '', causes)
-  return object
 }
 
 async function statusOf(inquiry: QueryContext, call: Call, { kind }: Resource, spec: unknown): Promise<object> {
