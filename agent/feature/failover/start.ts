@@ -32,7 +32,13 @@ interface Needs {
   log: Logger
 }
 
-export async function start(node: Needs): Promise<Started> {
+interface Gives {
+  /** Calls the listener when a neighbour's host stops responding, about 5 s before the neighbour is reported. */
+  onSilentNeighbour(listener: () => void): void
+}
+
+export async function start(node: Needs): Promise<Started<Gives>> {
+  const listeners: (() => void)[] = []
   const log = node.log.child('failover')
   const { nodeName } = node.assignment
   const client = node.siteClient(`system:node:${nodeName}`)
@@ -40,11 +46,15 @@ export async function start(node: Needs): Promise<Started> {
   const monitor = new NeighbourMonitor({
     witnesses: () => witnessesOf(client, siteOf(writer.node)),
     report: (silent) => writer.set(silent),
+    suspected() {
+      for (const listener of listeners) listener()
+    },
     log,
   })
   const unfollow = await followNeighbours(node, monitor, log)
   const admin = () => import('./admin.ts')
   return {
+    gives: { onSilentNeighbour: (listener) => void listeners.push(listener) },
     async stop() {
       writer.stop()
       await Promise.all([unfollow(), monitor.stop()])
