@@ -74,7 +74,7 @@ export class BuiltInServices {
       const isReady = !node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status !== 'True')
       const transport = transports.get(peer.name)
       // An idle peer's route leads to the TUN device, which goes away with the agent.
-      const isReachedByKernel = isByKernel(transport) && !transport?.isIdle
+      const isReachedByKernel = isByKernel(transport) && !transport?.isIdle && transport?.isWorking !== false
       const place = { address: formatAddress(peer.nodeAddress), podCidrs: peer.podCidrs.map(formatCidr) }
       return [{ ...place, port: agentPortsOf(node)?.dns, isReady, isReachedByKernel }]
     })

@@ -1,8 +1,9 @@
 import type { Namespace, Node, Service } from '../../api/schema/generated/types/core-v1.ts'
 import type { EndpointSlice } from '../../api/schema/generated/types/discovery-v1.ts'
+import type { Surroundings } from './address/endpoint-selection.ts'
 import type { Frontend } from './address/frontend.ts'
 import type { ClusterView } from './cluster-state/cluster-view.ts'
-import type { LocalPods } from './cluster-state/local-pods.ts'
+import type { SiteEndpoints } from './cluster-state/site-endpoints.ts'
 import type { AllowRule } from './host-firewall/chain.ts'
 import type { HostFirewall } from './host-firewall/host-firewall.ts'
 import type { Listener } from './ownership/node-report.ts'
@@ -13,8 +14,10 @@ import type { ServiceSync } from './services/service-sync.ts'
 /** What those who bring clients in from outside may see of a node's network, and add to it. Keys are `namespace/name`. */
 export interface NetworkAccess {
   service(key: string): Service | undefined
-  /** With this node's pods as its worker knows them. */
+  /** With this site's pods as their nodes know them. */
   slices(key: string): EndpointSlice[]
+  /** For `reachableEndpoints`. A change is reported as a change of the Services that it concerns. */
+  surroundings(): Surroundings
   nodes(): Node[]
   namespace(name: string): Namespace | undefined
   /** Who has which outside port. */
@@ -34,20 +37,18 @@ export interface NetworkAccess {
 
 interface NetworkParts {
   view: ClusterView
-  ownPods: LocalPods
+  endpoints: SiteEndpoints
   sync: ServiceSync
   rules: ServiceRules
   firewall: HostFirewall
 }
 
-export function networkAccess({ view, ownPods, sync, rules, firewall }: NetworkParts): NetworkAccess {
+export function networkAccess({ view, endpoints, sync, rules, firewall }: NetworkParts): NetworkAccess {
   const led = new Map<string, Frontend[]>()
   return {
     service: (key) => view.service(key),
-    slices(key) {
-      const service = view.service(key)
-      return service === undefined ? [] : ownPods.currentSlices(service, view.slices(key))
-    },
+    slices: (key) => endpoints.slices(key),
+    surroundings: () => endpoints.surroundings,
     nodes: () => view.nodes(),
     namespace: (name) => view.namespace(name),
     portOwners: () => sync.ownership.owners,

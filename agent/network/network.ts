@@ -7,7 +7,8 @@ import type { Warning } from '../framework/warning.ts'
 import type { NodeFacts } from './address/frontend.ts'
 import { BuiltInServices } from './built-in-services.ts'
 import { ClusterView } from './cluster-state/cluster-view.ts'
-import { LocalPods, type PodStatusListener } from './cluster-state/local-pods.ts'
+import type { PodStatusListener } from './cluster-state/local-pods.ts'
+import { SiteEndpoints } from './cluster-state/site-endpoints.ts'
 import { ClusterDns } from './dns/cluster-dns.ts'
 import { HostFirewall } from './host-firewall/host-firewall.ts'
 import { type MemberRange, withMemberRanges } from './inter-node/member-ranges.ts'
@@ -182,17 +183,15 @@ type PreparedOptions = NetworkOptions & { ports: AgentPorts }
 class NodeNetwork implements Network {
   readonly podStatus: PodStatusListener = (pod, status) => {
     this.#policies?.podChanged(pod, status)
-    const touched = this.#ownPods.tell(pod, status)
-    if (touched.length === 0) return
-    this.#sync.podChanged(`${pod.metadata!.namespace}/${pod.metadata!.name}`)
-    for (const key of this.#view?.servicesOf(touched) ?? []) this.#sync.serviceChanged(key)
+    if (this.#endpoints.podChanged(pod, status))
+      this.#sync.podChanged(`${pod.metadata!.namespace}/${pod.metadata!.name}`)
   }
   readonly policiesStand = async (pod: Pod): Promise<void> => this.#policies?.stand(pod)
   readonly #options: PreparedOptions
   readonly #facts: NodeFacts
   readonly #dns: ClusterDns
   readonly #ownServices: BuiltInServices
-  readonly #ownPods = new LocalPods()
+  readonly #endpoints: SiteEndpoints
   readonly #healthChecks: HealthChecks
   readonly #sync: ServiceSync
   readonly #peers: PeerNetwork
@@ -225,7 +224,8 @@ class NodeNetwork implements Network {
       isStoreStopped: options.isStoreStopped,
       node: () => this.#node,
     })
-    const targets = { names: this.#dns.names, ownPods: this.#ownPods, healthChecks: this.#healthChecks }
+    this.#endpoints = new SiteEndpoints(options.links?.podReports, (key) => this.#sync.serviceChanged(key))
+    const targets = { names: this.#dns.names, endpoints: this.#endpoints, healthChecks: this.#healthChecks }
     this.#sync = new ServiceSync({ facts: this.#facts, ...targets, node: options })
     const holdsEndpoints = (name: string) => this.#view?.holdsEndpoints(name) ?? false
     const services = { apiServiceAddress, dnsAddress, dns: this.#dns, ports: options.ports }
@@ -249,6 +249,7 @@ class NodeNetwork implements Network {
       serviceChanged: (key: string) => {
         this.#sync.serviceChanged(key)
         this.#peers.endpointsChanged()
+        this.#endpoints.reportSoon()
       },
       podChanged: (key: string) => this.#sync.podChanged(key),
       nodesChanged: () => this.#nodesChanged(),
@@ -259,6 +260,7 @@ class NodeNetwork implements Network {
     this.#view = new ClusterView(client, nodeName, handlers, log)
     await Promise.all([this.#view.synced(), this.#dns.followZones(client, nodeName), this.#sync.ownership.synced()])
     this.#isSynced = true
+    this.#endpoints.start(this.#view)
     this.#unfollowMembers = this.#options.members?.onChange(() => this.#nodesChanged())
     this.#setPeers()
     this.#sync.setZone(this.#zone)
@@ -296,7 +298,7 @@ class NodeNetwork implements Network {
 
   access(): NetworkAccess {
     const opened = { view: this.#view!, rules: this.#rules!, firewall: this.#firewall! }
-    return networkAccess({ ...opened, ownPods: this.#ownPods, sync: this.#sync })
+    return networkAccess({ ...opened, endpoints: this.#endpoints, sync: this.#sync })
   }
 
   probeAccess(): ProbeAccess {
@@ -337,6 +339,7 @@ class NodeNetwork implements Network {
     this.#isSynced = false
     this.#unfollowMembers?.()
     this.#sync.stop()
+    this.#endpoints.stop()
     this.#view?.stop()
     this.#dns.stop()
     this.#healthChecks.stop()
@@ -398,7 +401,7 @@ class NodeNetwork implements Network {
 
   #transportsChanged(): void {
     if (!this.#isSynced) return
-    this.#sync.setSilentNodes(this.#peers.silent)
+    this.#endpoints.setSurroundings(this.#peers.surroundings)
     const areOthers = this.#ownServices.setOthers(this.#routedNodes, this.#peers.transports())
     if (this.#setSenders() || areOthers) this.#sync.apply()
   }

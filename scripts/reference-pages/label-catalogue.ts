@@ -17,6 +17,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/publish', 'Ingress, Service', '`"true"`, or host names and `PUBLIC:PORT` pairs separated by commas. [Publishes](../tasks/publishing.md) the object from behind NAT.'],
     ['skein.local/publish-nodes', 'Ingress, Service', 'The nodes at which published connections end, separated by commas. The default is every node with a ready pod.'],
     ['skein.local/share-host', 'Ingress, Gateway, route', "Other namespaces that may use the object's host names, separated by commas, or `*`."],
+    ['skein.local/traffic-scope', 'Service', "`site` [confines the Service](../tasks/services-across-sites.md#confine-a-service-to-the-site) to pods in the client's site. The default is `cluster`."],
   ],
   'Labels that Skein sets': [
     ['skein.local/certificate', 'Secret', 'Marks a Secret whose [certificate](../tasks/certificates.md) Skein issued.'],

@@ -18,6 +18,9 @@ export function statusText(status: NodeStatus): string {
   if (status.snapshots !== undefined) rows.push(['snapshots', ...statusRow(status.snapshots)])
   if (status.apiAddresses !== undefined) rows.push(['api address', 'shared', status.apiAddresses.join(', ')])
   rows.push(...linkRows(links))
+  const avoided = (status.avoidedNodes ?? []).map(({ node }) => node)
+  const more = avoided.length > 5 ? ` and ${avoided.length - 5} more` : ''
+  if (avoided.length > 0) rows.push(['services', 'avoiding', `unreachable: ${avoided.slice(0, 5).join(', ')}${more}`])
   for (const pull of pulls) rows.push([`image ${pull.image}`, 'pulling', pullText(pull)])
   const widths = [0, 1].map((column) => Math.max(...rows.map((row) => row[column]!.length)))
   const lines = rows.map(

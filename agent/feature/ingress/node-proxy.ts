@@ -36,7 +36,7 @@ import type { WatchedObjects } from './watch/watched-objects.ts'
 
 export interface IngressOptions {
   client: Client
-  network: Pick<NetworkAccess, 'slices' | 'followServices' | 'admit'>
+  network: Pick<NetworkAccess, 'slices' | 'surroundings' | 'followServices' | 'admit'>
   nodeName: string
   serviceCidr: string
   /** Where the node itself listens. */
@@ -195,6 +195,7 @@ export class NodeProxy {
       serviceCidr,
       reservedPorts,
       hostAddresses,
+      surroundings: this.#options.network.surroundings,
       unloadable: this.#unloadable.ids,
       nowMs: clock.nowMs(),
     })

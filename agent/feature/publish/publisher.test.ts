@@ -33,6 +33,7 @@ test('a service is told what came of its annotation, and not of the one before',
     events: { record: ({ message }) => told.push(message) },
     access: {
       service: () => undefined,
+      surroundings: () => ({ avoided: new Map(), siteNodes: new Set<string>() }),
       slices: () => [],
       nodes: () => [node],
       namespace: () => undefined,
@@ -87,6 +88,7 @@ test.each([
     events: { record: ({ message }) => told.push(message) },
     access: {
       service: () => object,
+      surroundings: () => ({ avoided: new Map(), siteNodes: new Set<string>() }),
       slices: () => [slice],
       nodes: () => [{ metadata: { name: 'one' }, status }],
       namespace: () => shop,

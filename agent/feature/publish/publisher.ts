@@ -6,7 +6,7 @@ import { createWorkQueue } from '../../../api/client/work-queue.ts'
 import { isReason } from '../../../api/object/api-error.ts'
 import { timestamp } from '../../../api/object/time.ts'
 import { ingresses, nodes, pods, services } from '../../../api/schema/generated/resources.ts'
-import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Node, Service } from '../../../api/schema/generated/types/core-v1.ts'
 import { allowedAddressesAnnotation } from '../../../api/schema/service/port-grants.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
@@ -17,7 +17,7 @@ import type { NetworkAccess } from '../../network/network-access.ts'
 import { OrderedThread } from '../../network/ordered-thread.ts'
 import { proxyStateOf } from '../../network/ownership/ingress-state.ts'
 import { isIpv4, type Listener } from '../../network/ownership/node-report.ts'
-import { chooseEndpoints } from '../../network/services/service-frontends.ts'
+import { reachableEndpoints } from '../../network/services/service-frontends.ts'
 import { sourceRangesOf } from '../../network/services/source-ranges.ts'
 import type { HostOwners } from '../ingress/index.ts'
 import { entrySocket } from '../ingress/index.ts'
@@ -180,9 +180,10 @@ export class Publisher {
   #targetsOf({ kind, object, routes, faults }: Publication, reach: EgressFilter): [Route, Target][] {
     const { access, nodeName } = this.#options
     const allowedFrom = kind === 'Service' ? sourceRangesOf(object) : undefined
+    const facts = { family: 'IPv4', nodeName, surroundings: access.surroundings() } as const
     return routes.map(({ route, to }) => {
       const { local = [], cluster = [] } = to
-        ? chooseEndpoints(access.slices(keyOf(object)), to, { family: 'IPv4', nodeName })
+        ? reachableEndpoints(object as Service, access.slices(keyOf(object)), to, facts)
         : {}
       const { allowed = [], barred } = Object.groupBy(local.length > 0 ? local : cluster, ({ address }) =>
         reach.allows(object.metadata!.namespace!, address) ? 'allowed' : 'barred',

@@ -1,4 +1,5 @@
 import type { Family } from './address.ts'
+import type { Surroundings } from './endpoint-selection.ts'
 
 export type Protocol = 'tcp' | 'udp' | 'sctp'
 
@@ -51,8 +52,7 @@ export interface NodeFacts {
   nodeAddress?: string
   /** Of this node's label `topology.kubernetes.io/zone`. */
   zone?: string
-  /** Nodes that this one does not reach at the moment. */
-  silentNodes?: ReadonlySet<string>
+  surroundings?: Surroundings
   family: Family
   /** This node's pods. */
   podCidr: string

@@ -83,6 +83,11 @@ export class ClusterView {
     return this.#slices.byIndex('node', nodeName).length > 0
   }
 
+  /** Services that have endpoints on a node. */
+  servicesOn(nodeName: string): Set<string> {
+    return new Set(this.#slices.byIndex('node', nodeName).flatMap(serviceKeys))
+  }
+
   /** Services that have pods of this node as endpoints, by the pods' uids or addresses. */
   servicesOf(uidsOrAddresses: string[]): Set<string> {
     return new Set(uidsOrAddresses.flatMap((value) => this.#slices.byIndex('pod', value).flatMap(serviceKeys)))

@@ -1,6 +1,8 @@
+import { isIPv4 } from 'node:net'
 import type { Pod, PodStatus, Service } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Endpoint, EndpointSlice } from '../../../api/schema/generated/types/discovery-v1.ts'
 import { familyOf, parseAddress } from '../address/address.ts'
+import type { ReportedPod } from './pod-reports.ts'
 
 /** Receives a pod's status from this node's worker, and undefined once the worker has forgotten the pod. */
 export type PodStatusListener = (pod: Pod, status: PodStatus | undefined) => void
@@ -14,6 +16,23 @@ export class LocalPods {
   readonly #statuses = new Map<string, PodStatus>()
   /** Pod uids by current address. After a reboot these addresses differ from those in the API. */
   readonly #holders = new Map<string, string>()
+
+  /** Another node's pods, as that node has reported them. */
+  static fromReport(report: readonly ReportedPod[]): LocalPods {
+    const pods = new LocalPods()
+    for (const [uid, podIP, isReady, hostNetwork] of report) {
+      const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'False' }]
+      pods.tell({ metadata: { uid }, spec: { containers: [], hostNetwork } }, { podIP: podIP || undefined, conditions })
+    }
+    return pods
+  }
+
+  report(): ReportedPod[] {
+    return [...this.#statuses].map(([uid, status]) => {
+      const address = (!isOver(status) && addressesOf(status).find(isIPv4)) || ''
+      return [uid, address, isReady(status), this.#holders.get(address) !== uid]
+    })
+  }
 
   /** Records a status. Returns the pod uids and addresses whose Services must be recomputed. */
   tell(pod: Pod, status: PodStatus | undefined): string[] {
@@ -37,15 +56,19 @@ export class LocalPods {
     return { ...pod, status: { ...pod.status, phase, podIP, podIPs } }
   }
 
-  /** A service's slices with this node's pods as they are now. */
-  currentSlices(service: Service, slices: EndpointSlice[]): EndpointSlice[] {
+  /** A service's slices with these pods as they are now. With `onlyOn`, endpoints on other nodes stay as they are. */
+  currentSlices(service: Service, slices: EndpointSlice[], onlyOn?: string): EndpointSlice[] {
     if (this.#statuses.size === 0) return slices
     return slices.map((slice) => {
       const { endpoints = [] } = slice
       const isKnown = ({ targetRef, addresses }: Endpoint) =>
         this.#statuses.has(targetRef?.uid ?? '') || this.#holders.has(addresses[0] ?? '')
       if (!endpoints.some(isKnown)) return slice
-      return { ...slice, endpoints: endpoints.flatMap((endpoint) => this.#currentEndpoint(service, slice, endpoint)) }
+      const current = (endpoint: Endpoint) =>
+        onlyOn === undefined || endpoint.nodeName === onlyOn
+          ? this.#currentEndpoint(service, slice, endpoint)
+          : endpoint
+      return { ...slice, endpoints: endpoints.flatMap(current) }
     })
   }
 

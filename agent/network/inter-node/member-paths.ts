@@ -14,6 +14,8 @@ export interface MemberPathsOptions extends Omit<PathContext, 'tunnel'> {
   hasLeftoverRoutes(node: Peer): boolean
   /** Called when a path's transport, place, or state (idle or silent) has changed. */
   changed(): void
+  /** Called after every update of any paths. */
+  updated(): void
   log: Logger
 }
 
@@ -132,6 +134,7 @@ export class MemberPaths {
     this.#setOwnEnd(withObserved(this.#ownEnd, reports))
     if (Number.isFinite(dueMs)) this.#timer = setTimeout(() => this.#run(), Math.max(slackMs, dueMs - nowMs))
     if (isChanged) this.#options.changed()
+    this.#options.updated()
   }
 
   /** Returns true if the path has changed in a way that concerns routes or rules. */

@@ -1,6 +1,7 @@
 import { createPublicKey, diffieHellman, generateKeyPairSync, hkdfSync, type KeyObject } from 'node:crypto'
 import type { Channel, LinkStatus, Links, PeerKey } from '../../../mesh/link/links.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { PodReports } from '../cluster-state/pod-reports.ts'
 import type { SessionSecret } from '../tunnel/encryption.ts'
 import { decodeMessage, encodeMessage, type NetworkMessage } from './network-message.ts'
 import { WaitingPackets } from './waiting-packets.ts'
@@ -45,6 +46,7 @@ interface Session {
  * It sends nothing to a peer for which there is no announcement.
  */
 export class NetworkLinks {
+  readonly podReports: PodReports
   readonly #links: Links
   readonly #nameOf: (peer: PeerKey) => string | undefined
   readonly #log: Logger
@@ -66,6 +68,7 @@ export class NetworkLinks {
     this.#log = log
     links.serve({ name: 'network', priority: 'control', opened: (channel) => this.#opened(channel) })
     links.serve({ name: 'network-packets', priority: 'bulk', opened: (channel) => this.#openedPackets(channel) })
+    this.podReports = new PodReports(links, nameOf)
   }
 
   /** Starts delivering events. Messages that arrived earlier are available from `linkOf`. */

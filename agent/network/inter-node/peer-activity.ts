@@ -36,3 +36,6 @@ export const roundMsOf = (roundTripMs = 0): number => Math.min(maxRoundMs, Math.
 /** How long a peer has to send its keys before it counts as silent. Opening a link adds to that. */
 export const keysTimeoutMs = ({ sessionId, status }: PeerLink): number =>
   4 * roundMsOf(status.rttMs) + (sessionId === undefined ? 4000 : 0)
+
+/** How long an idle path may take to open before new connections prefer other nodes. */
+export const overdueMs = (roundTripMs: number): number => Math.max(1500, 8 * roundTripMs)

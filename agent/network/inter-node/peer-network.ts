@@ -3,6 +3,7 @@ import { setAlignedInterval } from '../../../mesh/clock/aligned-interval.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { NetworkChanges } from '../../../mesh/udx/network-changes.ts'
 import { type Address, addressOf } from '../address/address.ts'
+import type { Surroundings } from '../address/endpoint-selection.ts'
 import { isPrivate } from '../address/private.ts'
 import { families, NetlinkSocket } from '../netlink/socket.ts'
 import type { CleartextSenders } from '../services/guard.ts'
@@ -17,6 +18,7 @@ import { chooseUnprobedTransport, type LocalNetwork, type Peer, peerOf, type Tra
 import { defaultIdleAfterMs } from './peer-activity.ts'
 import type { PeerPath } from './peer-path.ts'
 import { PeerRoutes } from './peer-routes.ts'
+import { ReachabilityWatch } from './reachability-watch.ts'
 import { TransportMeter, type TransportMetrics, unprobedMetrics } from './transport-meter.ts'
 
 export interface PeerNetworkOptions {
@@ -35,7 +37,7 @@ export interface PeerNetworkOptions {
   reflectors?: readonly string[]
   /** Whether this node has endpoints of any Service. */
   holdsEndpoints(name: string): boolean
-  /** Called when the transport to or from some node has changed, or a node has become silent or reachable. */
+  /** Called when the transport to or from some node has changed, or the `surroundings` have. */
   changed(): void
   log: Logger
 }
@@ -53,6 +55,7 @@ export class PeerNetwork {
   readonly #changes = new NetworkChanges()
   readonly #netfilter = new NetlinkSocket(families.netfilter)
   readonly #meter = new TransportMeter()
+  readonly #reachability: ReachabilityWatch
   #paths: MemberPaths | undefined
   #peers: Peer[] = []
   #networks: LocalNetwork[] = []
@@ -69,6 +72,7 @@ export class PeerNetwork {
   constructor(options: PeerNetworkOptions) {
     this.#options = options
     const { nodeAddress, instance, log } = options
+    this.#reachability = new ReachabilityWatch(options.nodeName)
     this.#routes = new PeerRoutes({ nodeAddress: addressOf(nodeAddress), instance, log })
   }
 
@@ -82,9 +86,8 @@ export class PeerNetwork {
     return this.#paths?.tunnel?.traffic() ?? { local: none, remote: none }
   }
 
-  /** The nodes that do not reply to pings, and the idle ones whose link is down. */
-  get silent(): Peer[] {
-    return this.#peers.filter(({ name }) => this.#paths?.all.get(name)?.isSilent)
+  get surroundings(): Surroundings {
+    return this.#reachability.surroundings
   }
 
   /** The paths that are active or lead to a neighbour. */
@@ -128,11 +131,13 @@ export class PeerNetwork {
     const peers = others.flatMap((node) => peerOf(node) ?? [])
     this.#isStale ||= !Bun.deepEquals(peers, this.#peers)
     this.#peers = peers
+    this.#reachability.setNodes(nodes)
     this.#stopTicks ??= setAlignedInterval(() => this.#attempt(() => this.#tick()), tickMs)
     this.#attempt(() => {
       const isRefresh = this.#readNetworks()
       this.#paths ??= this.#options.links && this.#openPaths(this.#options.links)
-      this.#paths?.setNodes(peers)
+      if (this.#paths) this.#paths.setNodes(peers)
+      else this.#judge()
       if (isRefresh) this.#apply(true)
     })
   }
@@ -165,8 +170,13 @@ export class PeerNetwork {
       endpoints: (port) => ownEndpoints(addresses4(), this.#addresses6, port),
       hasLeftoverRoutes: (node) => this.#routes.leftoverTransport(node) !== undefined,
       changed: () => this.#attempt(() => this.#apply(false)),
+      updated: () => this.#attempt(() => this.#judge()),
       log,
     })
+  }
+
+  #judge(): void {
+    if (this.#reachability.update(this.#paths)) this.#options.changed()
   }
 
   #tick(): void {
@@ -178,6 +188,8 @@ export class PeerNetwork {
     if (paths === undefined) return
     if (this.#ticks % linkTicks === 0) paths.refreshLinks()
     if (paths.all.size === 0) return
+    if (this.surroundings.avoided.values().some(({ isLasting, reason }) => !isLasting || reason !== 'silent'))
+      this.#judge()
     paths.useRanges(readUsedRanges(this.#netfilter, tableName(this.#options.instance), elapsedMs))
     if (this.#ticks % sampleTicks !== 0) return
     for (const path of paths.watched) {

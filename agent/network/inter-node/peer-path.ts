@@ -88,6 +88,11 @@ export class PeerPath {
     return !this.isActive && !this.isNeighbour
   }
 
+  /** When the path woke, if it is still waiting for the peer's keys. */
+  get openingSinceMs(): number | undefined {
+    return this.isActive && !this.#hasKeys ? this.#wokeMs : undefined
+  }
+
   /** Peers of earlier releases probe all the time and expect the same. */
   get #isLegacy(): boolean {
     return this.link.heard !== undefined && this.link.heard.message.wakes === undefined

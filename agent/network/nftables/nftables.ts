@@ -1,7 +1,6 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { ThreadCalls } from '../../../mesh/thread/calls.ts'
 import { startThread } from '../../../mesh/thread/thread.ts'
-import type { Cidr } from '../address/address.ts'
 import type { Frontend } from '../address/frontend.ts'
 import { type ForeignChanges, readGeneration } from '../netlink/ruleset.ts'
 import { families, NetlinkSocket } from '../netlink/socket.ts'
@@ -69,9 +68,9 @@ export class Nftables {
     return this.#call('forgetFlowsTo', address)
   }
 
-  /** Removes the flows that Services sent to endpoints in these ranges and that got no reply. Returns how many. */
-  forgetUnansweredFlows(ranges: Cidr[]): Promise<number> {
-    return this.#call('forgetUnansweredFlows', ranges)
+  /** Removes the TCP flows that Services sent to these endpoints and that got no reply. Returns how many. */
+  forgetUnansweredFlows(addresses: string[]): Promise<number> {
+    return this.#call('forgetUnansweredFlows', addresses)
   }
 
   async close(): Promise<void> {

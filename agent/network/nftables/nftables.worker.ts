@@ -1,4 +1,4 @@
-import { type Cidr, formatAddress } from '../address/address.ts'
+import { formatAddress } from '../address/address.ts'
 import type { Frontend } from '../address/frontend.ts'
 import { ConntrackNetlink, type Flow, ipProtocols } from '../netlink/conntrack.ts'
 import { RouteNetlink } from '../netlink/route.ts'
@@ -62,7 +62,7 @@ async function answer(call: NftablesCall, args: unknown[]): Promise<unknown> {
     case 'forgetFlowsTo':
       return forgetFlows(opened, ({ replySource }) => formatAddress(replySource) === args[0])
     case 'forgetUnansweredFlows':
-      return forgetFlows(opened, unansweredFlows(args[0] as Cidr[]), [ipProtocols.tcp, ipProtocols.udp])
+      return forgetFlows(opened, unansweredFlows(new Set(args[0] as string[])), [ipProtocols.tcp])
     case 'close':
       watch.close()
       conntrack.close()

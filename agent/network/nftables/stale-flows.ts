@@ -1,4 +1,4 @@
-import { type Cidr, contains, formatAddress } from '../address/address.ts'
+import { formatAddress } from '../address/address.ts'
 import type { Frontend } from '../address/frontend.ts'
 import { type Flow, ipProtocols } from '../netlink/conntrack.ts'
 
@@ -28,12 +28,10 @@ export function staleUdpFlows(frontends: Iterable<Frontend>, ownAddresses: Set<s
 }
 
 /**
- * Returns a test for the flows that a Service sent to an endpoint in these ranges and that got no reply. Once such a
- * flow is removed, the client's repeated SYN or datagram is assigned an endpoint again.
+ * Returns a test for the flows that a Service sent to one of these endpoint addresses and that got no reply. Once such a
+ * flow is removed, the client's repeated SYN is assigned an endpoint again.
  */
-export function unansweredFlows(ranges: Cidr[]): (flow: Flow) => boolean {
+export function unansweredFlows(addresses: ReadonlySet<string>): (flow: Flow) => boolean {
   return ({ isAnswered, destination, replySource }) =>
-    !isAnswered &&
-    Buffer.compare(destination, replySource) !== 0 &&
-    ranges.some((range) => contains(range, replySource))
+    !isAnswered && Buffer.compare(destination, replySource) !== 0 && addresses.has(formatAddress(replySource))
 }

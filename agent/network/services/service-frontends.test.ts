@@ -223,7 +223,10 @@ describe('at an address of a pool', () => {
     addresses(
       serviceFrontends({ spec, status, ...service }, [sliceOf(endpoints)], {
         ...facts,
-        silentNodes: new Set(['two']),
+        surroundings: {
+          avoided: new Map([['two', { reason: 'silent', rank: 5, isLasting: false }]]),
+          siteNodes: new Set(),
+        },
       }).at(-1)!.endpoints,
     )
 

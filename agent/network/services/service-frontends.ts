@@ -2,8 +2,8 @@ import type { Service, ServicePort } from '../../../api/schema/generated/types/c
 import type { EndpointSlice, Endpoint as SliceEndpoint } from '../../../api/schema/generated/types/discovery-v1.ts'
 import { isProxied } from '../../../api/schema/service/port-claims.ts'
 import { addressOf, contains, familyOf, formatCidr, parseAddress, parseCidr } from '../address/address.ts'
+import { candidateSlices } from '../address/endpoint-selection.ts'
 import type { Endpoint, Frontend, NodeFacts, Protocol } from '../address/frontend.ts'
-import { isAddressed } from '../ownership/announcement-plan.ts'
 import { statusAddresses } from '../ownership/claims.ts'
 import { type Permit, permitKey } from '../ownership/node-permits.ts'
 import { sourceRangesOf } from './source-ranges.ts'
@@ -69,7 +69,7 @@ function portFrontends(
   const protocol = protocols[port.protocol ?? 'TCP']
   if (protocol === undefined || port.port === undefined) return []
   const isOfNodes = isServedByNodes(service)
-  const chosen = isOfNodes ? thisNode(port, facts) : chooseEndpoints(slices, port, facts)
+  const chosen = isOfNodes ? thisNode(port, facts) : reachableEndpoints(service, slices, port, facts)
   const affinitySeconds =
     spec.sessionAffinity === 'ClientIP'
       ? (spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? defaultAffinitySeconds)
@@ -94,16 +94,12 @@ function portFrontends(
       : { scope: 'external' }),
   }
   if (port.nodePort) frontends.push({ ...external, port: port.nodePort })
-  // Flows of UDP and clients with affinity would lose their pod whenever an agent restarts.
-  const maySkip = isAddressed(service) && protocol === 'tcp' && affinitySeconds === undefined
-  const endpoints = (maySkip && answeringEndpoints(slices, port, facts)) || chosen.cluster
   for (const address of balanced) {
     frontends.push({
       ...external,
       address,
       port: port.port,
       allowedFrom,
-      endpoints,
       ...(isOfNodes && { scope: 'cluster' }),
     })
   }
@@ -117,18 +113,22 @@ function thisNode({ port, targetPort }: ServicePort, { nodeAddress: address }: N
 }
 
 /**
- * Those that are not on a silent node, if there are both. An address of a pool leaves a dead node within a second, while its pods
- * count as ready for much longer.
+ * Chooses among the endpoints in the Service's traffic scope, and skips those on unreachable nodes while others remain.
+ * Topology hints apply to what is left. Sticky clients are moved later, or each restart of an agent would move them.
  */
-function answeringEndpoints(slices: EndpointSlice[], port: ServicePort, facts: NodeFacts): Endpoint[] | undefined {
-  if (!facts.silentNodes?.size) return undefined
-  const answers = ({ nodeName = '' }: SliceEndpoint) => !facts.silentNodes!.has(nodeName)
-  const { cluster } = chooseEndpoints(
-    slices.map((slice) => ({ ...slice, endpoints: slice.endpoints?.filter(answers) })),
-    port,
-    facts,
-  )
-  return cluster.length > 0 ? cluster : undefined
+export function reachableEndpoints(
+  service: Service,
+  slices: EndpointSlice[],
+  port: ServicePort,
+  facts: Pick<NodeFacts, 'family' | 'nodeName' | 'zone' | 'surroundings'>,
+  isSticky: boolean = port.protocol === 'UDP' || service.spec?.sessionAffinity === 'ClientIP',
+): { cluster: Endpoint[]; local: Endpoint[] } {
+  const { surroundings } = facts
+  for (const candidates of surroundings ? candidateSlices(service, slices, surroundings, isSticky) : [slices]) {
+    const chosen = chooseEndpoints(candidates, port, facts)
+    if (chosen.cluster.length > 0) return chosen
+  }
+  return { cluster: [], local: [] }
 }
 
 function isOfFurtherRange(address: string, { serviceCidr }: NodeFacts): boolean {
@@ -157,7 +157,7 @@ function allowedSources(service: Service, balanced: string[], facts: NodeFacts):
  * Upstream's choice: ready endpoints; where there are none, those that terminate but still serve. Decided for the whole
  * cluster and for this node apart.
  */
-export function chooseEndpoints(
+function chooseEndpoints(
   slices: EndpointSlice[],
   port: ServicePort,
   facts: Pick<NodeFacts, 'family' | 'nodeName' | 'zone'>,

@@ -1,12 +1,11 @@
 import { isProxied } from '../../../api/schema/service/port-claims.ts'
 import type { Warning } from '../../framework/warning.ts'
-import type { Cidr } from '../address/address.ts'
+import { slicesForDns } from '../address/endpoint-selection.ts'
 import type { NodeFacts } from '../address/frontend.ts'
 import type { ClusterView } from '../cluster-state/cluster-view.ts'
-import type { LocalPods } from '../cluster-state/local-pods.ts'
+import type { SiteEndpoints } from '../cluster-state/site-endpoints.ts'
 import { maxSrvRecords, type ServiceNameView } from '../dns/view.ts'
 import { type AgentPorts, kubeletPort } from '../ownership/agent-ports.ts'
-import { isAddressed } from '../ownership/announcement-plan.ts'
 import type { HostSettings } from '../ownership/host-facts.ts'
 import { NodeOwnership, type NodeOwnershipOptions } from '../ownership/node-ownership.ts'
 import { permitKey } from '../ownership/node-permits.ts'
@@ -17,12 +16,13 @@ import { ProgrammingTimes } from './metrics.ts'
 import { RuleBudget } from './rule-budget.ts'
 import { serviceFrontends } from './service-frontends.ts'
 import type { ServiceRules } from './service-rules.ts'
+import { SkippedEndpoints } from './skipped-endpoints.ts'
 import { serviceNotServed, serviceWithoutSrv } from './warnings.ts'
 
 export interface ServiceSyncOptions {
   facts: NodeFacts
   names: ServiceNameView
-  ownPods: LocalPods
+  endpoints: SiteEndpoints
   healthChecks: HealthChecks
   node: Pick<NodeOwnershipOptions, 'client' | 'nodeAddress' | 'clock' | 'log'> & {
     ports: AgentPorts
@@ -36,6 +36,7 @@ const noCheck: [undefined, number] = [undefined, 0]
 /** Carries what changed in the cluster into names and rules: all of one turn of the loop in one transaction. */
 export class ServiceSync {
   readonly ownership: NodeOwnership
+  readonly #skipped = new SkippedEndpoints()
   readonly #options: ServiceSyncOptions
   readonly #services = new Set<string>()
   readonly #pods = new Set<string>()
@@ -44,7 +45,6 @@ export class ServiceSync {
   #target: { view: ClusterView; rules: ServiceRules } | undefined
   #isDue = false
   #zone: string | undefined
-  #silentNodes: ReadonlySet<string> = new Set()
   readonly #followers: ((key: string) => void)[] = []
 
   constructor(options: ServiceSyncOptions) {
@@ -96,20 +96,6 @@ export class ServiceSync {
     for (const key of this.#target?.view.serviceKeys() ?? []) this.serviceChanged(key)
   }
 
-  /** Endpoints on these nodes are avoided, and connections that wait for a reply from them are assigned again. */
-  setSilentNodes(nodes: { name: string; podCidrs: Cidr[] }[]): void {
-    const names = new Set(nodes.map(({ name }) => name))
-    if (this.#target === undefined || Bun.deepEquals(names, this.#silentNodes)) return
-    const ranges = nodes.flatMap(({ name, podCidrs }) => (this.#silentNodes.has(name) ? [] : podCidrs))
-    this.#silentNodes = names
-    const { view, rules } = this.#target
-    for (const key of view.serviceKeys()) if (isAddressed(view.service(key)!)) this.serviceChanged(key)
-    if (ranges.length === 0) return
-    this.flush()
-      .then(() => this.#target && rules.nftables.forgetUnansweredFlows(ranges))
-      .catch((error) => this.#options.node.log.debug('unanswered flows were not removed', { error: String(error) }))
-  }
-
   /** Calls for each service that there is, and for each change of one. */
   follow(changed: (key: string) => void): void {
     this.#followers.push(changed)
@@ -132,15 +118,20 @@ export class ServiceSync {
   async flush(): Promise<void> {
     this.#isDue = false
     this.#take()
+    const skipped = this.#skipped.takeNew()
     await this.#times.until(this.#target?.rules.apply())
+    if (skipped.length === 0) return
+    await this.#target?.rules.nftables
+      .forgetUnansweredFlows(skipped)
+      .catch((error) => this.#options.node.log.debug('unanswered flows were not removed', { error: String(error) }))
   }
 
   #take(): void {
     if (this.#target === undefined) return
     const { view, rules } = this.#target
-    const { ownPods } = this.#options
+    const { ownPods, surroundings } = this.#options.endpoints
     const { ownership } = this
-    const facts = { ...this.#options.facts, zone: this.#zone, silentNodes: this.#silentNodes }
+    const facts = { ...this.#options.facts, zone: this.#zone, surroundings }
     ownership.settle(this.#services, this.#pods)
     for (const key of this.#services) this.#takeService(key, facts)
     this.#services.clear()
@@ -156,18 +147,20 @@ export class ServiceSync {
 
   #takeService(key: string, facts: NodeFacts): void {
     const { view, rules } = this.#target!
-    const { names, ownPods, healthChecks, node } = this.#options
+    const { names, endpoints, healthChecks, node } = this.#options
     const service = view.service(key)
-    const slices = service === undefined ? [] : ownPods.currentSlices(service, view.slices(key))
+    const slices = endpoints.slices(key)
     const permit = this.ownership.permitOfService(key)
     this.#times.saw(key, slices)
-    names.set(key, service, slices)
+    names.set(key, service, service ? slicesForDns(service, slices, endpoints.surroundings) : [])
     const wanted = service && isProxied(service) && !permit?.isOversized ? service : undefined
     const wasSkipped = this.#budget.skipped.has(key)
     const served = this.#budget.admit(key, wanted, slices, permit?.moreAddresses.length) ? wanted : undefined
     const why = this.#budget.skipped.get(key)
     if (why && !wasSkipped) node.log.warn('a Service is too large and is not served', { service: key, why })
-    rules.set(`service ${key}`, served ? serviceFrontends(served, slices, facts, permit) : [])
+    const frontends = served ? serviceFrontends(served, slices, facts, permit) : []
+    rules.set(`service ${key}`, frontends)
+    this.#skipped.set(key, slices, frontends, endpoints.surroundings.avoided)
     const isChecked = served && !permit?.refused.has(permitKey(undefined, 'TCP', served.spec?.healthCheckNodePort ?? 0))
     healthChecks.set(key, ...(isChecked ? healthCheckOf(served, slices, facts) : noCheck))
     for (const changed of this.#followers) changed(key)

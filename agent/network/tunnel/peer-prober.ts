@@ -54,6 +54,8 @@ export class PeerProber {
   readonly slot: number
   readonly candidates = new Candidates()
   readonly schedule = new ProbeSchedule()
+  /** When a round last found a reply from the peer, in monotonic time. */
+  heardMs = Number.NEGATIVE_INFINITY
   readonly #memory: Int32Array
   readonly #send: SendPing
   readonly #pings = new Array<number>(maxCandidates).fill(0)
@@ -120,6 +122,7 @@ export class PeerProber {
     const answered = new Map<number, boolean>()
     for (const [index, candidate] of list.entries())
       if (candidate !== undefined) answered.set(index, this.#take(index, candidateWords.answered) !== 0)
+    if ([...answered.values()].includes(true)) this.heardMs = performance.now()
     const due = this.schedule.round({ answered, current, traffic: traffic | moreTraffic, elapsedMs, isConstant })
     for (const index of due) {
       this.#ping(index, list[index]!)

@@ -116,7 +116,7 @@ export const diskReserve = defineFeature({
 export const network = defineFeature({
   name: 'network',
   readiness: 'network',
-  settings: () => import('../../network/dns/settings.ts'),
+  settings: () => import('../../network/settings.ts'),
   warnings: () => [
     import('../../network/dns/warnings.ts'),
     import('../../network/host-firewall/warnings.ts'),

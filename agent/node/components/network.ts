@@ -6,6 +6,7 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 import { counter, gauge } from '../../framework/metrics.ts'
 import { networkAdmin } from '../../network/admin.ts'
+import { avoidedNodeMetrics, avoidedNodesOf } from '../../network/avoided-nodes-report.ts'
 import type { NetworkLinks } from '../../network/inter-node/network-links.ts'
 import type { Network } from '../../network/network.ts'
 import { startNetwork } from '../../network/network.ts'
@@ -45,11 +46,12 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   })
   const probes = new PathProbes({ ...networkOptions(node), ports: node.ownPorts, access: network.probeAccess() })
   probes.start()
+  const networkAccess = network.access()
   return {
     gives: {
       nftables: network.nftables,
       tunnelPort: () => network.tunnelPort,
-      networkAccess: network.access(),
+      networkAccess,
       podStatus: network.podStatus,
       policiesStand: network.policiesStand,
     },
@@ -58,10 +60,12 @@ export async function start(node: Needs): Promise<Started<Gives>> {
       return network.stop()
     },
     warnings: () => [...network.warnings, ...probes.warnings()],
+    status: () => ({ avoidedNodes: avoidedNodesOf(networkAccess.surroundings()) }),
     hasHealthChecks: true,
     admin: networkAdmin(network, probes),
     metrics: () => [
       ...networkMetrics(network.counters(), network.transports()),
+      ...avoidedNodeMetrics(networkAccess.surroundings()),
       ...tunnelMetrics(network.tunnelTraffic),
       ...Object.entries(network.refusedClaims).map(([kind, count]) =>
         gauge('skein_port_claims_refused', 'Services and pods that are refused a port or address.', count, { kind }),

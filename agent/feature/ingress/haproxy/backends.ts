@@ -6,9 +6,13 @@ export interface Backend {
   /** Its section, without servers. */
   text: string
   upstream?: Upstream
+  hasStickyCookie?: boolean
   /** The options that follow a server's address. */
   options(endpoint: string): string
 }
+
+export const endpointsOf = ({ upstream, hasStickyCookie }: Backend): string[] =>
+  (hasStickyCookie && upstream?.stickyEndpoints) || (upstream?.endpoints ?? [])
 
 /** The range of the random number for weighted choices. */
 const luckRange = 1_000_000
@@ -75,6 +79,7 @@ export class Backends {
       lines,
       to,
       (endpoint) => serverOptions[to.protocol] + (sticky ? ` cookie ${digestOf(to.name + endpoint)}` : ''),
+      sticky !== undefined,
     )
   }
 
@@ -85,7 +90,7 @@ export class Backends {
       : this.#add(['mode tcp', ...sourceRules(treatment, refuse)], to)
   }
 
-  #add(given: Lines, upstream?: Upstream, options = (_endpoint: string) => ''): string {
+  #add(given: Lines, upstream?: Upstream, options = (_endpoint: string) => '', hasStickyCookie = false): string {
     const lines = [...given, ...(upstream?.hasAffinity ? ['balance source', 'hash-type consistent'] : [])].filter(
       Boolean,
     )
@@ -93,7 +98,7 @@ export class Backends {
     const name = `${label}_${digestOf(`${upstream?.protocol} ${lines.join('\n')}`)}`
     // HAProxy 3.0 accepts that rule only in a section that can also be a frontend.
     const kind = lines.some((line) => String(line).startsWith(setClientTimeout)) ? 'listen' : 'backend'
-    this.all.set(name, { text: section(`${kind} ${name}`, lines), upstream, options })
+    this.all.set(name, { text: section(`${kind} ${name}`, lines), upstream, options, hasStickyCookie })
     return name
   }
 }

@@ -92,10 +92,10 @@ export function withEndpoints(configuration: Configuration, changed: readonly Up
 
 export function configurationText({ head, backends }: Configuration): string {
   const parts = [head]
-  for (const { text, upstream, options } of backends.values()) {
-    parts.push(text)
-    for (const endpoint of upstream?.endpoints ?? [])
-      parts.push(`  server ${endpoint} ${endpoint}${options(endpoint)}\n`)
+  for (const backend of backends.values()) {
+    parts.push(backend.text)
+    for (const endpoint of endpointsOf(backend))
+      parts.push(`  server ${endpoint} ${endpoint}${backend.options(endpoint)}\n`)
   }
   return parts.join('')
 }

@@ -1,4 +1,5 @@
 import { connect } from 'node:net'
+import { endpointsOf } from './backends.ts'
 import type { Configuration } from './configuration.ts'
 
 /** This many commands fit into one HAProxy buffer. */
@@ -64,8 +65,8 @@ export class Servers {
 
 function serversOf({ backends }: Configuration): Map<string, string> {
   const all = new Map<string, string>()
-  for (const [backend, { upstream, options }] of backends) {
-    for (const endpoint of upstream?.endpoints ?? []) all.set(`${backend}/${endpoint}`, endpoint + options(endpoint))
+  for (const [name, backend] of backends) {
+    for (const endpoint of endpointsOf(backend)) all.set(`${name}/${endpoint}`, endpoint + backend.options(endpoint))
   }
   return all
 }

@@ -8,6 +8,8 @@ export interface Upstream {
   name: string
   /** `address:port` each. */
   endpoints: string[]
+  /** The endpoints for routes with a sticky cookie, which leave an unreachable node later. By default `endpoints`. */
+  stickyEndpoints?: string[]
   protocol: 'http' | 'https' | 'h2c' | 'h2'
   /** ClientIP session affinity. */
   hasAffinity: boolean

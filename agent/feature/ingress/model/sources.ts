@@ -5,7 +5,8 @@ import type { Secret, Service, ServicePort } from '../../../../api/schema/genera
 import type { EndpointSlice } from '../../../../api/schema/generated/types/discovery-v1.ts'
 import { serviceAccessRule } from '../../../../api/schema/warning/ingress-access.ts'
 import { EgressFilter } from '../../../network/address/egress-filter.ts'
-import { chooseEndpoints } from '../../../network/services/service-frontends.ts'
+import type { Surroundings } from '../../../network/address/endpoint-selection.ts'
+import { reachableEndpoints } from '../../../network/services/service-frontends.ts'
 import { Budget } from './budget.ts'
 import { certificateIn, type ReadCertificate } from './certificates.ts'
 import { attempt, checkedText, quoted, ValidationError } from './checks.ts'
@@ -22,6 +23,8 @@ export interface Objects {
 export interface PlanInput {
   nodeName: string
   serviceCidr: string
+  /** Read again at each change of endpoints. */
+  surroundings?(): Surroundings
   /** All IP addresses of this machine. */
   hostAddresses: readonly string[]
   /** Where the node itself listens. */
@@ -128,15 +131,23 @@ export class Sources {
     return { upstreams, needsPlan }
   }
 
-  #resolve(key: string, service: Service, port: ServicePort) {
+  #endpoints(key: string, service: Service, port: ServicePort, isSticky?: true) {
     const { nodeName } = this.facts
     const zone = this.objects.get(nodes, nodeName)?.metadata?.labels?.['topology.kubernetes.io/zone']
-    const { cluster, local } = chooseEndpoints(this.objects.slicesOf(key), port, { family: 'IPv4', nodeName, zone })
+    const facts = { family: 'IPv4', nodeName, zone, surroundings: this.facts.surroundings?.() } as const
+    const { cluster, local } = reachableEndpoints(service, this.objects.slicesOf(key), port, facts, isSticky)
     const staysLocal =
       service.spec?.externalTrafficPolicy === 'Local' || service.spec?.internalTrafficPolicy === 'Local'
     const { allowed = [], barred } = Object.groupBy(staysLocal && local.length > 0 ? local : cluster, ({ address }) =>
       this.#reach.allows(service.metadata!.namespace!, address) ? 'allowed' : 'barred',
     )
+    const valid = allowed.filter(({ port }) => port > 0 && port < 65_536)
+    return { endpoints: valid.map(({ address, port }) => `${address}:${port}`), barred }
+  }
+
+  #resolve(key: string, service: Service, port: ServicePort) {
+    const { endpoints, barred } = this.#endpoints(key, service, port)
+    const isAvoiding = Boolean(this.facts.surroundings?.().avoided.size)
     const { scheme, sticky, remarks } = serviceOptions(service)
     if (barred) {
       const message = `the endpoint ${barred[0]!.address} of the Service ${key} is ignored: routes can lead to pods and other machines, but not to nodes or Services`
@@ -144,9 +155,8 @@ export class Sources {
     }
     const upstream: Upstream = {
       name: `${key}:${port.port}`,
-      endpoints: allowed
-        .filter(({ port }) => port > 0 && port < 65_536)
-        .map(({ address, port }) => `${address}:${port}`),
+      endpoints,
+      stickyEndpoints: isAvoiding ? this.#endpoints(key, service, port, true).endpoints : undefined,
       protocol: protocols.get(scheme ?? port.appProtocol?.toLowerCase()) ?? 'http',
       hasAffinity: service.spec?.sessionAffinity === 'ClientIP',
       sticky,

@@ -126,6 +126,7 @@ export class ProxyLab {
       log,
       payload: await openPayload({ directory: join(this.directory, 'payload'), log }),
       network: {
+        surroundings: () => ({ avoided: new Map(), siteNodes: new Set() }),
         slices: (key) => this.#slices.get(key) ?? [],
         followServices: (changed) => (this.#sliceChanged = changed),
         admit() {},
