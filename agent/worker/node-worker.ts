@@ -11,9 +11,11 @@ import type { PullStatus } from './image/images.ts'
 import { ImageImports } from './image/import.ts'
 import { imageFilePath } from './image/integrity/image-integrity.ts'
 import type { ListedImage } from './image/listing.ts'
+import type { ImagePrefetcher } from './image/prefetch/prefetcher.ts'
 import { LogRotation } from './log/log-rotation.ts'
 import { defaultHardThresholds, parseThreshold } from './model/eviction-thresholds.ts'
 import { cpuAndMemory } from './model/resources.ts'
+import { neighbourImages } from './neighbour-images.ts'
 import type { NodeRegistration } from './node/registration.ts'
 import type { WorkerContext } from './pod/context/worker-context.ts'
 import { wakeAffectedPods } from './pod/hardware-change.ts'
@@ -56,6 +58,7 @@ export interface NodeWorkerDependencies {
 /** The running worker, created once the container runtime responds. */
 export class NodeWorker implements Worker {
   readonly podStreams: PodStreams
+  readonly prefetcher: ImagePrefetcher
   readonly #given: NodeWorkerDependencies
   readonly #podWorkers: PodWorkers
   readonly #images: ImageGarbageCollector
@@ -72,11 +75,12 @@ export class NodeWorker implements Worker {
     this.#podWorkers = new PodWorkers(parts, podInformer)
     const { dataDirectory, podManifestPath } = options
     const pages = new StatsEndpoints(parts, this.#podWorkers, podInformer, dataDirectory)
-    this.#images = imageCollector(given, this.#podWorkers)
+    this.prefetcher = neighbourImages(parts, options, () => given.registration.refresh())
+    this.#images = imageCollector(given, this.#podWorkers, this.prefetcher)
     this.#imports = new ImageImports(parts, options.imageDirectory, join(dataDirectory, 'image-archives.json'))
     const storage = join(resolve(dataDirectory), 'storage')
     this.#localPath = new LocalPathProvisioner(options.client, options.nodeName, storage, options.log)
-    this.#companions = [pages, this.#localPath, ...companions(given, this.#podWorkers, this.#images)]
+    this.#companions = [pages, this.#localPath, this.prefetcher, ...companions(given, this.#podWorkers, this.#images)]
     this.#staticPods = podManifestPath
       ? new StaticPods(parts, this.#podWorkers, podInformer, podManifestPath)
       : undefined
@@ -218,6 +222,7 @@ function volumeDrivers({ volumes: { drivers }, plugins }: WorkerContext, podWork
 function imageCollector(
   { options, parts, runtime }: NodeWorkerDependencies,
   podWorkers: PodWorkers,
+  prefetcher: ImagePrefetcher,
 ): ImageGarbageCollector {
   const { dataDirectory, pageOfNode } = options
   const hasLayers = runtime.containerd !== undefined && runtime.snapshotter === 'overlayfs'
@@ -226,6 +231,7 @@ function imageCollector(
     dataDirectory,
     pageOfNode,
     pods: () => podWorkers.all(),
+    prefetched: () => prefetcher.wanted,
     isKept: (id) => parts.pullRecords.isImported(id),
     isImportedByDigest: (id) => parts.pullRecords.isImportedByDigest(id),
     mounts: hasLayers ? new ImageMounts(runtime.connection, 'overlayfs') : undefined,

@@ -88,6 +88,7 @@ export interface Worker {
   removeImages(names: readonly string[], untagged: boolean): Promise<ListedImage[]>
   /** Since the start, automatically or by command. */
   readonly removedImageCount: number
+  readonly prefetcher: { readonly missingCount: number }
   /** Of the class local-path. */
   volumeFolders(): VolumeFolder[]
   /** What `skein status` says of it. */

@@ -63,6 +63,10 @@ beforeAll(async () => {
   const line = { roundTripMs: 600, lossPercent: 2, bitsPerSecond: 256_000 }
   if (isBadLine) await (await cluster.lab.segment()).degradeUplink(cluster.siteOf(shop).uplink, 2, line)
   await cluster.start()
+  for (const { number, servers } of cluster.sites) {
+    const zone = `topology.kubernetes.io/zone=zone-${number}`
+    await first.kubectl(['label', '--overwrite', 'nodes', ...servers.map(({ name }) => name), zone])
+  }
   await neighbour.writeKubeconfig()
   await first.kubectl(['create', '--validate=false', '-f', '-'], { stdin: manifest(...objects()) })
   await first.kubectl(['wait', '--for=condition=Ready', 'pods', '--all', '--timeout=120s'])

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'bun:test'
 import type { Pod, Service, ServiceSpec } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Endpoint, EndpointSlice } from '../../../api/schema/generated/types/discovery-v1.ts'
+import { type Avoidance, slicesForDns } from '../address/endpoint-selection.ts'
 import type { Frontend, NodeFacts } from '../address/frontend.ts'
 import { hostPortFrontends } from './host-ports.ts'
 import { serviceFrontends } from './service-frontends.ts'
@@ -240,5 +241,52 @@ describe('at an address of a pool', () => {
     const labels = { 'skein.local/served-by-nodes': 'true' }
     expect(reached({ metadata: { namespace: 'kube-system', labels } }, [])).toEqual(['10.44.0.1'])
     expect(reached({ metadata: { namespace: 'shop', labels } }, [])).toEqual([])
+  })
+})
+
+describe('with unreachable nodes', () => {
+  const third = { addresses: ['10.42.2.2'], nodeName: 'three' }
+  const silent = (rank = 5, isLasting = false): Avoidance => ({ reason: 'silent', rank, isLasting })
+  function reached(
+    avoided: Record<string, Avoidance>,
+    endpoints: Endpoint[],
+    { metadata, spec }: Service = {},
+    protocol = 'TCP',
+  ) {
+    const ports = [{ name: 'http', port: 80, nodePort: 30080, protocol }]
+    const surroundings = { avoided: new Map(Object.entries(avoided)), siteNodes: new Set(['one', 'two']) }
+    const service = { metadata, spec: { clusterIP: '10.43.0.7', ports, ...spec } }
+    const [inside, outside] = serviceFrontends(service, [{ ...sliceOf(endpoints), ports }], { ...facts, surroundings })
+    expect(outside!.endpoints).toEqual(inside!.endpoints)
+    return addresses(inside!.endpoints)
+  }
+
+  test('the least doubtful ready endpoints are used', () => {
+    expect(reached({ two: silent() }, [there, third])).toEqual(third.addresses)
+    expect(reached({ two: silent(1), three: silent() }, [there, third])).toEqual(there.addresses)
+    expect(reached({ two: silent() }, [there, { ...third, conditions: { ready: false } }])).toEqual(there.addresses)
+  })
+
+  test('UDP moves only when the silence lasts', () => {
+    expect(reached({ two: silent() }, [there, third], {}, 'UDP')).toHaveLength(2)
+    expect(reached({ two: silent(5, true) }, [there, third], {}, 'UDP')).toEqual(third.addresses)
+  })
+
+  test('a zone preference falls back, but a confined Service does not', () => {
+    const hinted = [there, third].map((one, at) => ({ ...one, hints: { forZones: [{ name: at ? 'y' : 'z' }] } }))
+    expect(reached({}, hinted)).toEqual(there.addresses)
+    expect(reached({ two: silent() }, hinted)).toEqual(third.addresses)
+    const confined = { metadata: { annotations: { 'skein.local/traffic-scope': 'site' } } }
+    expect(reached({ two: silent() }, [there, third], confined)).toEqual(there.addresses)
+    expect(reached({}, [third], confined)).toEqual([])
+  })
+
+  test('headless DNS drops an endpoint unless it is the last or has a host name', () => {
+    const surroundings = { avoided: new Map([['two', silent(5, true)]]), siteNodes: new Set<string>() }
+    const resolved = (...all: Endpoint[]) =>
+      slicesForDns({ spec: { clusterIP: 'None' } }, [sliceOf(all)], surroundings)[0]!.endpoints
+    expect(resolved(here, there)).toEqual([here])
+    expect(resolved(there)).toEqual([there])
+    expect(resolved(here, { ...there, hostname: 'db-0' })).toHaveLength(2)
   })
 })

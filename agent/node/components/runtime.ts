@@ -5,6 +5,7 @@ import { type ComponentSources, workerOptions } from '../../cluster/component-op
 import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
+import { gauge } from '../../framework/metrics.ts'
 import type { TrafficAttribution } from '../../framework/traffic-attribution.ts'
 import { controllerWarnings, readCgroupControllerInfo } from '../../worker/runtime/cgroup-controllers.ts'
 import type { WorkerOptions } from '../../worker/worker.ts'
@@ -51,6 +52,13 @@ export async function start(node: Needs): Promise<Started> {
     status: async () => ({ pulls: await worker.pulls() }),
     warnings: () => [...ofCgroups, ...worker.warnings],
     admin: workerAdmin(worker, node.assignment.nodeName),
-    metrics: () => storageMetrics(worker),
+    metrics: () => [
+      ...storageMetrics(worker),
+      gauge(
+        'skein_images_prefetch_missing',
+        "Images of the neighbours' pods that this node has not pulled yet.",
+        worker.prefetcher.missingCount,
+      ),
+    ],
   }
 }

@@ -6,6 +6,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import { formatReference, parseReference } from '../oci/reference.ts'
 import type { RuntimeConnection } from '../runtime/connection.ts'
 import { type Credentials, pullCredentials } from './credentials.ts'
+import type { Images } from './images.ts'
 import { type CredentialHash, mayUseImage, type PullState, repositoryOf, withPulled } from './pull-access.ts'
 
 /** Credentials for pulling an image, and the hash that is recorded if the pull succeeds. */
@@ -63,6 +64,19 @@ export class PullRecords {
     const known = await this.#named(image)
     const proofs = offers.map(({ proof }) => proof)
     return known !== undefined && mayUseImage(this.#state, known, proofs) ? known.id : undefined
+  }
+
+  /** Tries one offer after the other, so that it is known which of them the registry accepts. */
+  async pullWithAny(image: string, offers: readonly PullCandidate[], images: Pick<Images, 'pull'>): Promise<string> {
+    let failure: unknown
+    for (const offer of offers.length > 0 ? offers : [undefined]) {
+      try {
+        return await this.pull(image, offer, () => images.pull(image, offer?.credentials))
+      } catch (error) {
+        failure = error
+      }
+    }
+    throw failure
   }
 
   /** Pulls the image and records the credentials that succeeded. */

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { events, secrets } from '../../../api/schema/generated/resources.ts'
+import { autonomyLabel, siteLabel } from '../../../api/object/site.ts'
+import { events, namespaces, nodes, pods, secrets } from '../../../api/schema/generated/resources.ts'
 import { makeImages } from '../../../test/fixtures/images/make.ts'
 import { fetchRegistry, pullSecret, TestRegistry } from '../../../test/fixtures/registry/registry.ts'
 import { testOnNode } from '../test/namespace.ts'
@@ -29,6 +30,30 @@ testOnNode(
       })
     const waits = (reason: string) => (pod: Parameters<typeof statusOf>[0]) =>
       statusOf(pod)?.state?.waiting?.reason === reason
+
+    test("a neighbour's private image is prefetched, and runs only with its pull secret", async () => {
+      const { client } = node
+      const label = (labels: object) => [{ metadata: { labels } }, { type: 'merge' }] as const
+      const labels = { [siteLabel]: 'shop' }
+      const own = (await client.resource(nodes).list()).items[0]!.metadata!.name!
+      await client.resource(nodes).patch(own, ...label(labels))
+      await client.resource(nodes).create({ metadata: { name: 'next-door', labels } })
+      await client.resource(namespaces).patch('default', ...label({ [autonomyLabel]: 'site' }))
+      const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'till', uid: 'till', controller: true }
+      await client.resource(pods, 'default').create({
+        metadata: { name: 'till', labels: { 'pod-template-hash': 'a' }, ownerReferences: [owner] },
+        spec: { nodeName: 'next-door', imagePullSecrets: [{ name: 'pull' }], containers: [shell('true', { image })] },
+      })
+      await client
+        .resource(pods, 'default')
+        .patch('till', { status: { phase: 'Running' } }, { type: 'merge', subresource: 'status' })
+      const listed = async () => (await client.resource(nodes).get(own)).status?.images?.flatMap(({ names }) => names)
+      while (!(await listed())?.includes(image)) await Bun.sleep(50)
+      await run('stranger', { imagePullPolicy: 'Never' }, false)
+      await node.podWhen('stranger', waits('ErrImageNeverPull'))
+      await run('moved', { imagePullPolicy: 'Never' })
+      await node.podWhen('moved', inPhase('Succeeded'))
+    })
 
     test('with its pull secret, and not without', async () => {
       await run('denied', {}, false)

@@ -2,7 +2,6 @@ import { secrets } from '../../../api/schema/generated/resources.ts'
 import type { Container, Pod, Secret } from '../../../api/schema/generated/types/core-v1.ts'
 import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import { progressText } from '../image/pull-progress.ts'
-import type { PullCandidate } from '../image/pull-records.ts'
 import type { ImageState } from '../model/state.ts'
 import { defaultPullPolicy, parseReference } from '../oci/reference.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
@@ -71,7 +70,7 @@ export class ImagePuller {
       tell('Normal', 'Pulling', `Pulling image "${image}"`)
       const beganMs = parts.clock.monotonicMs()
       const told = this.#tellProgress(container, image)
-      const imageRef = await this.#pull(image, offers).finally(() => told.stop())
+      const imageRef = await parts.pullRecords.pullWithAny(image, offers, parts.images).finally(() => told.stop())
       const seconds = ((parts.clock.monotonicMs() - beganMs) / 1000).toFixed(2)
       tell('Normal', 'Pulled', `Successfully pulled image "${image}" in ${seconds}s`)
       note({ state: 'ready', imageRef })
@@ -87,20 +86,6 @@ export class ImagePuller {
     const names = (pod.spec!.imagePullSecrets ?? []).flatMap(({ name }) => (name ? [name] : []))
     const found = await readAll(this.#context.parts.client, secrets, pod.metadata!.namespace!, names)
     return [...found.values()].filter((secret): secret is Secret => secret !== undefined)
-  }
-
-  /** By one offer after the other, so that it is known which has opened the registry. */
-  async #pull(image: string, offers: readonly PullCandidate[]): Promise<string> {
-    const { images, pullRecords } = this.#context.parts
-    let failure: unknown
-    for (const offer of offers.length > 0 ? offers : [undefined]) {
-      try {
-        return await pullRecords.pull(image, offer, () => images.pull(image, offer?.credentials))
-      } catch (error) {
-        failure = error
-      }
-    }
-    throw failure
   }
 
   /** Events of a long pull: after 10 s, then ever more rarely. */

@@ -2,7 +2,7 @@ import { ingressPorts } from '../ingresses/planner.ts'
 import { type Certificate, digestOf, type Upstream } from '../model/model.ts'
 import type { Plan } from '../plan/plan.ts'
 import actions from './actions.lua' with { type: 'text' }
-import { type Backend, Backends, clientTimeoutMs } from './backends.ts'
+import { type Backend, Backends, clientTimeoutMs, endpointsOf } from './backends.ts'
 import { type FrontendContext, Frontends } from './frontends.ts'
 import { jailName } from './paths.ts'
 import { duration, section } from './syntax.ts'

@@ -22,6 +22,8 @@ const call = { timeoutMs: 60_000 }
 export interface ImageGcOptions extends Omit<IntegrityOptions, 'mounts' | 'signal'> {
   connection: RuntimeConnection
   pods(): { pod: Pod; runtime: PodRuntimeState; memory: PodWorkerState }[]
+  /** The images of the neighbours' pods. They are kept except under disk pressure. */
+  prefetched?(): { image: string }[]
   /** Whether an image was imported. It is kept while unused, until its tag moves to another image. */
   isKept(id: string): boolean
   /** Whether an imported image is meant to have no tag. */
@@ -81,6 +83,7 @@ export class ImageGarbageCollector {
     const known = [...this.#known.values()]
     // A pod may name a superseded image by its digest.
     const named = this.#namedByPods(images).filter((id) => this.#known.get(id)?.isSuperseded)
+    if (!isShort) named.push(...idsOf(images, fullNames(this.#options.prefetched?.() ?? [])))
     const staying = inUse.union(rollbackImages(known, inUse, wanted.map(repositoryOf))).union(new Set(named))
     const { blocks, bavail, bsize } = await statfs(dataDirectory)
     const disk = { capacityBytes: blocks * bsize, availableBytes: bavail * bsize }

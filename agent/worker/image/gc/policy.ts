@@ -1,7 +1,7 @@
 /** Which images to remove when the disk fills. Pure. Upstream: image_gc_manager.go and its defaults. */
 
 const highPercent = 85
-const lowPercent = 80
+export const lowPercent = 80
 /** A younger image may be about to be used. */
 const minAgeMs = 2 * 60_000
 

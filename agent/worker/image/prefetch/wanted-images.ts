@@ -1,0 +1,41 @@
+import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { imageVolumes } from '../../model/state.ts'
+import { parseReference } from '../../oci/reference.ts'
+
+/** An image of a neighbour's pod, with the pull secrets by which a replacement of that pod would use it. */
+export interface WantedImage {
+  image: string
+  namespace: string
+  secretNames: string[]
+  /** For the pull policy `Always`: the image ID that the neighbour runs, which shows that the tag has moved. */
+  runningId?: string
+}
+
+/** Further images are not prefetched. */
+const maxImages = 500
+
+/** The images of the running Deployment pods that could move to a node with these labels, by a stable key. Pure. */
+export function wantedImages(pods: readonly Pod[], nodeLabels: Record<string, string>): Map<string, WantedImage> {
+  const wanted = new Map<string, WantedImage>()
+  for (const pod of pods.filter((one) => couldMove(one, nodeLabels))) {
+    const { containers, initContainers = [], imagePullSecrets = [] } = pod.spec!
+    const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])]
+    const secretNames = imagePullSecrets.flatMap(({ name }) => name || [])
+    for (const { name, image = '', imagePullPolicy } of [...initContainers, ...containers, ...imageVolumes(pod)]) {
+      if (imagePullPolicy === 'Never' || parseReference(image) === undefined || wanted.size >= maxImages) continue
+      const runningId = imagePullPolicy === 'Always' ? statuses.find((one) => one.name === name)?.imageID : undefined
+      const one: WantedImage = { image, namespace: pod.metadata!.namespace!, secretNames, runningId }
+      wanted.set(JSON.stringify(one), one)
+    }
+  }
+  return wanted
+}
+
+/** A pod that does not run yet is left out, so that its own pull has the site's uplink to itself. */
+function couldMove({ metadata, spec, status }: Pod, nodeLabels: Record<string, string>): boolean {
+  const isOfDeployment =
+    metadata?.labels?.['pod-template-hash'] !== undefined &&
+    metadata.ownerReferences?.some(({ kind, controller }) => controller && kind === 'ReplicaSet') === true
+  const isSelected = Object.entries(spec?.nodeSelector ?? {}).every(([label, value]) => nodeLabels[label] === value)
+  return isOfDeployment && isSelected && status?.phase === 'Running'
+}

@@ -1,0 +1,28 @@
+import { statfs } from 'node:fs/promises'
+import { secrets } from '../../api/schema/generated/resources.ts'
+import { lowPercent } from './image/gc/policy.ts'
+import { ImagePrefetcher } from './image/prefetch/prefetcher.ts'
+import { readAll } from './pod/container-starter.ts'
+import type { WorkerContext } from './pod/context/worker-context.ts'
+import type { WorkerOptions } from './worker-options.ts'
+
+/** Creates the worker's prefetcher. It stops short of the disk usage at which images would be collected. */
+export function neighbourImages(
+  parts: WorkerContext,
+  { nodeName, dataDirectory }: WorkerOptions,
+  pulled: () => void,
+): ImagePrefetcher {
+  return new ImagePrefetcher({
+    ...parts,
+    nodeName,
+    pulled,
+    async secrets(namespace, names) {
+      const found = await readAll(parts.client, secrets, namespace, names)
+      return [...found.values()].filter((secret) => secret !== undefined)
+    },
+    async hasDiskSpace() {
+      const { blocks, bavail } = await statfs(dataDirectory)
+      return !parts.pressure.conditions.includes('DiskPressure') && 100 * (1 - bavail / blocks) < lowPercent
+    },
+  })
+}
