@@ -1,6 +1,7 @@
 /**
  * Head office (n1 to n3) and a shop (n4, n5) behind NAT, with a pod of one Service on each node. Prints for how long
  * requests fail on each side. SKEIN_OLD_RELEASE names an executable for n3, and SKEIN_BAD_LINE=1 degrades the shop's line.
+ * SKEIN_CUT_SECONDS prolongs the long cut; 200 outlasts the links' sessions and their memory of failed dials.
  */
 import '../lab/needs-root.ts'
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
@@ -15,6 +16,7 @@ const isBadLine = process.env.SKEIN_BAD_LINE === '1'
 const pace = isBadLine ? { intervalMs: 1000, timeoutMs: 10_000 } : { intervalMs: 200, timeoutMs: 2000 }
 const [clusterIp, confined, zoned] = ['http://10.43.0.101', 'http://10.43.0.102', 'http://10.43.0.103']
 const [nodePort, ingress, confinedIngress] = ['http://127.0.0.1:30080', 'http://127.0.0.1/', 'http://127.0.0.1/site/']
+const [officeBalancer, shopBalancer] = ['http://192.168.1.3:8080', 'http://192.168.2.3:8080']
 let cluster: SiteCluster
 let office: Server
 let shop: Server
@@ -41,6 +43,7 @@ function objects(): object[] {
   return [
     ...pods,
     service('web', clusterIp, { type: 'NodePort', ports: [{ port: 80, nodePort: 30080 }] }),
+    service('balanced', 'http://10.43.0.104', { type: 'LoadBalancer', ports: [{ port: 8080, targetPort: 80 }] }),
     service('confined', confined, {}, { 'skein.local/traffic-scope': 'site' }),
     service('zoned', zoned, { selector: { zoned: 'true' }, trafficDistribution: 'PreferSameZone' }),
     {
@@ -88,8 +91,10 @@ const untilServedBy = (stream: RequestStream, pods: string, url?: string) =>
 function report(event: string, stream: RequestStream, sinceMs: number): number {
   const all = stream.since(sinceMs)
   const failed = all.filter(({ page }) => page === undefined)
-  const times = [...Map.groupBy(failed, ({ url }) => url)].map(
-    ([url, some]) => `; ${url} for ${(Math.max(...some.map(({ beganMs }) => beganMs)) - sinceMs) / 1000} s`,
+  const disturbed = all.filter(({ page, durationMs }) => page === undefined || durationMs >= pace.timeoutMs / 2)
+  const times = [...Map.groupBy(disturbed, ({ url }) => url)].map(
+    ([url, some]) =>
+      `; ${url} failed or slow for ${(Math.max(...some.map(({ beganMs }) => beganMs)) - sinceMs) / 1000} s`,
   )
   console.log(`${event}: ${failed.length} of ${all.length} requests failed${times.join('')}`)
   return failed.length
@@ -119,6 +124,7 @@ async function observeCut(
   const failures = Object.entries({ office: inOffice, shop: inShop }).map(async ([side, stream]) => {
     await untilServedBy(stream, 'n1 n2 n3 n4 n5')
     console.log(`return, ${side}: all pods in use after ${(Date.now() - returnMs) / 1000} s`)
+    await cluster.servers[0]!.kubectl(['wait', '--for=condition=Ready', 'pods', '--all', '--timeout=150s'])
     await Bun.sleep(3 * pace.timeoutMs)
     return report(`return, ${side}`, stream, returnMs)
   })
@@ -152,17 +158,18 @@ test.if(isBadLine)('a bad line is not taken for a cut, even while idle paths ope
 
 test.if(!isBadLine)('a cut is noticed on idle paths', async () => {
   const cutMs = await setLine(false)
-  using inOffice = new RequestStream(office.host, [clusterIp, nodePort, ingress], pace)
-  using inShop = new RequestStream(shop.host, [clusterIp, nodePort, ingress], pace)
+  using inOffice = new RequestStream(office.host, [clusterIp, nodePort, officeBalancer, ingress], pace)
+  using inShop = new RequestStream(shop.host, [clusterIp, nodePort, shopBalancer, ingress], pace)
   await observeCut('idle cut', cutMs, inOffice, inShop)
 })
 
 test('a long cut under traffic, in which head office marks the shop’s pods as not ready', async () => {
-  using inOffice = new RequestStream(office.host, [clusterIp, nodePort, ingress], pace)
-  using inShop = new RequestStream(shop.host, [clusterIp, nodePort, ingress, zoned], pace)
+  using inOffice = new RequestStream(office.host, [clusterIp, nodePort, officeBalancer, ingress], pace)
+  using inShop = new RequestStream(shop.host, [clusterIp, nodePort, shopBalancer, ingress, zoned], pace)
   await Promise.all([inOffice, inShop].map((stream) => untilServedBy(stream, 'n1 n2 n3 n4 n5')))
   await observeCut('busy cut', await setLine(false), inOffice, inShop, async () => {
     await cluster.servers[0]!.kubectl(['wait', '--for=condition=Ready=false', 'pod/n4', 'pod/n5', '--timeout=150s'])
+    await Bun.sleep(1000 * Number(process.env.SKEIN_CUT_SECONDS ?? 0))
   })
 })
 

@@ -42,7 +42,7 @@ export class PodReports {
   changed: ((name: string) => void) | undefined
   readonly #links: Links
   readonly #nameOf: (peer: PeerKey) => string | undefined
-  readonly #sessions = new Map<PeerKey, { channel: Channel; isFull: boolean }>()
+  readonly #sessions = new Map<PeerKey, { channel: Channel; isFull: boolean; sent?: string }>()
   readonly #recipients = new Map<PeerKey, Recipient>()
   readonly #expiries = new Map<string, ReturnType<typeof setTimeout>>()
 
@@ -85,7 +85,8 @@ export class PodReports {
     if (recipient === undefined) return
     recipient.release ??= this.#links.hold(peer)
     if (session === undefined || session.isFull) return
-    session.isFull = !session.channel.send(Buffer.from(recipient.report))
+    if (session.sent !== recipient.report) session.isFull = !session.channel.send(Buffer.from(recipient.report))
+    session.sent = recipient.report
     // The link lingers after a hold, and is dialled again if it was just closing.
     recipient.release()
     recipient.release = undefined
@@ -109,9 +110,7 @@ export class PodReports {
       },
       closed: (isIdle) => {
         if (this.#sessions.get(peer) === session) this.#sessions.delete(peer)
-        if (isIdle) return
-        this.#expireUnlessRenewed(peer)
-        queueMicrotask(() => this.#send(peer))
+        if (!isIdle) this.#expireUnlessRenewed(peer)
       },
     }
   }

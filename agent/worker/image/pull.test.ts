@@ -46,7 +46,7 @@ testOnNode(
       })
       await client
         .resource(pods, 'default')
-        .patch('till', { status: { phase: 'Running' } }, { type: 'merge', subresource: 'status' })
+        .patch('till', { status: { phase: 'Running' } }, { type: 'merge' }, 'status')
       const listed = async () => (await client.resource(nodes).get(own)).status?.images?.flatMap(({ names }) => names)
       while (!(await listed())?.includes(image)) await Bun.sleep(50)
       await run('stranger', { imagePullPolicy: 'Never' }, false)

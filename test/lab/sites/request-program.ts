@@ -8,7 +8,7 @@ async function request(url: string): Promise<void> {
   const page = await fetch(url, { keepalive: false, signal: AbortSignal.timeout(Number(timeoutMs)) })
     .then((response) => (response.ok ? response.text() : undefined))
     .catch(() => undefined)
-  console.log(JSON.stringify({ url, beganMs, page: page?.trim() } satisfies Outcome))
+  console.log(JSON.stringify({ url, beganMs, durationMs: Date.now() - beganMs, page: page?.trim() } satisfies Outcome))
 }
 
 setInterval(() => urls.forEach(request), Number(intervalMs))

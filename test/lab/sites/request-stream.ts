@@ -4,6 +4,7 @@ import type { Host } from '../host.ts'
 export interface Outcome {
   url: string
   beganMs: number
+  durationMs: number
   /** Undefined if the request failed. */
   page: string | undefined
 }

@@ -36,6 +36,7 @@ beforeAll(async () => {
     namespace: () => undefined,
     portOwners: () => undefined,
     setPublishedListeners() {},
+    surroundings: () => ({ avoided: new Map(), siteNodes: new Set() }),
     slices: () => [],
     nodes: () => [],
     followServices() {},
