@@ -11,6 +11,7 @@ import { OwnedPods } from '../../controller-runtime/owned-pods.ts'
 import { isNamespaceTerminating, messageOf, type Writer } from '../../controller-runtime/writer.ts'
 import { claimObjects } from '../../object/controller-ref.ts'
 import { isEquivalent } from '../../object/equal.ts'
+import { isFailedOver } from '../../object/failed-over.ts'
 import { controllerOf, isControlledBy, keyFor, keyOf, nameOf, namespaceOf, withMetadata } from '../../object/meta.ts'
 import { isActive } from '../../object/pod.ts'
 import { labelPredicate, selectsEverything } from '../../object/selector.ts'
@@ -57,7 +58,8 @@ function podWatch(scope: Scope): Watch {
   return {
     ref: podsRef,
     added: (pod) => (isAway(pod) ? keysOfPod(scope, pod) : []),
-    updated: (previous, pod) => (isAway(previous) === isAway(pod) ? [] : keysOfPod(scope, pod)),
+    updated: (previous, pod) =>
+      isAway(previous) === isAway(pod) && isFailedOver(previous) === isFailedOver(pod) ? [] : keysOfPod(scope, pod),
     deleted: (pod) => keysOfPod(scope, pod).filter((key) => isAway(pod) || recreates(key)),
   }
 }

@@ -2,6 +2,7 @@ import { isEqualJson } from '../../../../api/object/json-value.ts'
 import { deployments } from '../../../../api/schema/generated/resources.ts'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { isFailedOver } from '../../object/failed-over.ts'
 import { templateHash } from '../../object/hash.ts'
 import {
   byCreation,
@@ -129,7 +130,7 @@ class Sync {
     const active = oldSets.filter(isScaledUp)
     const newRs = existing && this.#annotated(existing, oldSets)
     const isScaled = this.#resize(new Map(active.map((rs) => [nameOf(rs), 0])), undefined, oldSets)
-    const hasOldPods = oldSets.some((rs) => this.#podsOf(rs).some((pod) => !isFinished(pod)))
+    const hasOldPods = oldSets.some((rs) => this.#podsOf(rs).some((pod) => !isFinished(pod) && !isFailedOver(pod)))
     if (isScaled || hasOldPods) {
       this.#conclude(existing, [])
       return

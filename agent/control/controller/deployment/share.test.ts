@@ -1,8 +1,5 @@
 import { afterEach, expect, test } from 'bun:test'
-import type { ApiObject } from '../../../../api/object/object.ts'
 import { autonomyLabel, verdictAnnotation } from '../../../../api/object/site.ts'
-import { storedBytes } from '../../../../api/resource/cache/item.ts'
-import { objectKey } from '../../../../api/resource/cache/key.ts'
 import { deployments, namespaces, nodes, pods, replicasets } from '../../../../api/schema/generated/resources.ts'
 import type { DeploymentSpec } from '../../../../api/schema/generated/types/apps-v1.ts'
 import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
@@ -125,6 +122,7 @@ test('no pod is away in a namespace that is not autonomous', async () => {
 test('a transaction that adds pods and resizes their ReplicaSet makes no controller create or delete a pod', async () => {
   await start()
   const { client, store } = cluster
+  const { registry } = cluster.api
   const rs = (await client.resource(replicasets).list()).items[0]!
   const pod = (await client.resource(pods).list()).items.find(({ spec }) => spec?.nodeName === 'node-1')!
   const deployment = await client.resource(deployments, 'default').get('web')
@@ -134,10 +132,10 @@ test('a transaction that adds pods and resizes their ReplicaSet makes no control
     ...Array.from({ length: 20 }, (_, i) => [pods, withMetadata(pod, { name: `p${i}`, uid: `u${i}` })] as const),
   ] as const
   const changes = changed.map(([ref, object]) => ({
-    key: objectKey(ref, 'default', nameOf(object)),
-    value: storedBytes(object as unknown as ApiObject),
+    key: registry.keyOf(registry.definitionOf(ref), 'default', nameOf(object)),
+    value: Buffer.from(JSON.stringify(withMetadata(object, { resourceVersion: undefined }))),
   }))
-  const { ring } = cluster.api.registry.cacheOf(cluster.api.registry.definitionOf(pods))
+  const { ring } = registry.cacheOf(registry.definitionOf(pods))
   const before = ring.end
   await store.commit({
     id: { origin: 'test', counter: 1 },
