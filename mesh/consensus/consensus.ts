@@ -108,12 +108,15 @@ export class Consensus {
   readonly #elections: Elections = { campaigns: 0, leaders: 0 }
   #lastLeader: string | null = null
   #waitsForQuorum = false
+  #leaderHeardMs: number
+  readonly #checkListeners = new Set<() => void>()
 
   /** Serves its protocols; before the links know any peer. */
   constructor(options: ConsensusOptions) {
     const { links, tunnels, clock, tickMs = 100 } = options
     this.#options = options
     this.clock = new ClusterClock(clock)
+    this.#leaderHeardMs = clock.monotonicMs()
     this.tree = new Tree({ ...options, clock: this.clock, tickMs }, () => this.#log)
     const { router, planner } = this.tree
     this.#channel = new RaftChannel({ ...options, router, identity: options })
@@ -219,6 +222,23 @@ export class Consensus {
     return this.#leadership
   }
 
+  /** How long ago this node last heard a leader, led, or started. An idle learner hears the leader once per pulse. */
+  get leaderSilenceMs(): number {
+    this.#noteLeaderHeard()
+    return this.clock.monotonicMs() - this.#leaderHeardMs
+  }
+
+  /** Calls the listener about once a second, without a timer of its own, until the returned function is called. */
+  onCheck(listener: () => void): () => void {
+    this.#checkListeners.add(listener)
+    return () => this.#checkListeners.delete(listener)
+  }
+
+  /** Throws until `open` has resolved. */
+  get log(): Pick<MemberLog, 'readIndex' | 'flush'> {
+    return this.#openLog
+  }
+
   /** What runs above the mesh works: to be called every ten seconds or less. The leader is told over the link. */
   live(): void {
     const isNews = this.#own.aliveMs === undefined
@@ -319,7 +339,14 @@ export class Consensus {
     return this.#reports.agreedOnTime()
   }
 
+  #noteLeaderHeard(): void {
+    const { role, leader } = this.#leadership
+    if (role === 'leader') this.#leaderHeardMs = this.clock.monotonicMs()
+    else if (leader !== null) this.#leaderHeardMs = Math.max(this.#leaderHeardMs, this.#channel.heardMs(leader) ?? 0)
+  }
+
   #leadershipChanged(leadership: Leadership): void {
+    this.#noteLeaderHeard()
     const before = this.#leadership
     this.#leadership = leadership
     const { role, term, leader } = leadership
@@ -338,6 +365,7 @@ export class Consensus {
   #check(): void {
     this.tree.check()
     this.#voterController?.tick()
+    for (const listener of this.#checkListeners) listener()
   }
 
   #report(): void {

@@ -246,6 +246,11 @@ export class MemberLog implements CommittedLog {
     return this.#read.inTime
   }
 
+  /** Resolves when all delivered blocks would be delivered again after a power cut, even without a quorum. */
+  flush(): Promise<void> {
+    return this.#operations.flush()
+  }
+
   get(index: number): Promise<CommittedBlock | undefined> {
     return this.#operations.get(index)
   }
