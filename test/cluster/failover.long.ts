@@ -87,7 +87,7 @@ afterAll(() => cluster?.close())
 
 test('a new cluster has fast failover, and refuses wrong settings', async () => {
   expect(await office.ask('failover', 'status')).toContain('enabled in all namespaces')
-  expect((await office.skein(['failover', 'set', '--lone-node-toleration', 'soon'])).stderr).toContain(
+  expect(await office.ask('failover', 'set', '--lone-node-toleration', 'soon').catch(String)).toContain(
     'expected a duration',
   )
   const patch = ['-n', 'kube-system', 'patch', 'configmap', 'skein-failover', '-p', '{"data":{"enabled":"yes"}}']

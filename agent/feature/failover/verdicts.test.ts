@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'bun:test'
-import { FailoverScene } from '../../test/failover-scene.ts'
+import { FailoverScene } from './test/failover-scene.ts'
 
 let scene: FailoverScene
 afterEach(() => scene.stop())

@@ -1,7 +1,7 @@
-import { defaultTolerations } from '../../../api/admission/default-tolerations.ts'
-import { createInformer } from '../../../api/client/reflector.ts'
-import { autonomyLabel, silentNeighboursAnnotation, siteLabel, verdictOf } from '../../../api/object/site.ts'
-import { type Site, type SiteSpec, sites } from '../../../api/object/site-kind.ts'
+import { defaultTolerations } from '../../../../api/admission/default-tolerations.ts'
+import { createInformer } from '../../../../api/client/reflector.ts'
+import { autonomyLabel, silentNeighboursAnnotation, siteLabel, verdictOf } from '../../../../api/object/site.ts'
+import { type Site, type SiteSpec, sites } from '../../../../api/object/site-kind.ts'
 import {
   configmaps,
   customresourcedefinitions,
@@ -9,23 +9,23 @@ import {
   namespaces,
   nodes,
   pods,
-} from '../../../api/schema/generated/resources.ts'
-import type { Pod, PodSpec } from '../../../api/schema/generated/types/core-v1.ts'
-import { silentLogger as log } from '../../../mesh/logger/logger.ts'
+} from '../../../../api/schema/generated/resources.ts'
+import type { Pod, PodSpec } from '../../../../api/schema/generated/types/core-v1.ts'
+import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
 import {
   type BranchScope,
   branchNodeControllers,
   branchVerdictsWritten,
-} from '../controller/node/branch-controllers.ts'
-import { failoverConfigMap } from '../controller/node/failover-settings.ts'
-import type { ControlContext } from '../controller-runtime/context.ts'
-import { Controller } from '../controller-runtime/controller.ts'
-import { Informers } from '../controller-runtime/informers.ts'
-import { isDeleting, nameOf } from '../object/meta.ts'
-import { isActive } from '../object/pod.ts'
-import { SimulatedCluster } from './cluster.ts'
-import { addNodes, fakeNode } from './fake-worker.ts'
-import { VirtualTime } from './virtual-time.ts'
+} from '../../../control/controller/node/branch-controllers.ts'
+import { failoverConfigMap } from '../../../control/controller/node/failover-settings.ts'
+import type { ControlContext } from '../../../control/controller-runtime/context.ts'
+import { Controller } from '../../../control/controller-runtime/controller.ts'
+import { Informers } from '../../../control/controller-runtime/informers.ts'
+import { isDeleting, nameOf } from '../../../control/object/meta.ts'
+import { isActive } from '../../../control/object/pod.ts'
+import { SimulatedCluster } from '../../../control/test/cluster.ts'
+import { addNodes, fakeNode } from '../../../control/test/fake-worker.ts'
+import { VirtualTime } from '../../../control/test/virtual-time.ts'
 
 const names = ['office-1', 'shop-1', 'shop-2', 'kiosk-1']
 const appOf = (pod: Pod): string => pod.metadata!.labels!.app!
