@@ -119,13 +119,7 @@ export class Membership {
 
   /** Stores the members' sites, if they have changed. */
   async setSites(sites: MemberSites['sites'], home: string | undefined): Promise<void> {
-    const key = stateKeys.sites
-    const value = encodeRecord({ format: 1, sites, home })
-    await this.change('the sites of the members changed', () => {
-      const present = this.#entries.get(key)
-      if (present !== undefined && b4a.equals(present.value, value)) return { value: undefined }
-      return { changes: [{ key, value }], preconditions: [{ key, revision: this.revisionOf(key) }], value: undefined }
-    })
+    await this.#publish(stateKeys.sites, { format: 1, sites, home })
   }
 
   /** The revision of a key as seen now, for preconditions; 0 when absent. */
@@ -165,8 +159,11 @@ export class Membership {
 
   /** Says where this node may be reached and found, when that is something new. */
   async announce(self: PeerKey, { udp, webSocket }: PeerAddresses, finding: MemberDiscovery): Promise<void> {
-    const key = stateKeys.addressesOf(self)
-    const record: MemberAddresses = { format: 1, udp, webSocket, finding }
+    await this.#publish(stateKeys.addressesOf(self), { format: 1, udp, webSocket, finding })
+  }
+
+  /** Writes a record that can be derived again, and so needs no place in the history. */
+  async #publish(key: string, record: MemberAddresses | MemberSites): Promise<void> {
     const value = encodeRecord(record)
     const present = this.#entries.get(key)
     if (present !== undefined && b4a.equals(present.value, value)) return

@@ -78,3 +78,9 @@ test('a moved server that still lists its old neighbours does not merge two site
 test('any node name gives a valid site name', () => {
   expect(labels(after([`1:a.example 2:${'b'.repeat(50)}.example`]))).toBe(`a-example ${'b'.repeat(50)}`)
 })
+
+test('neighbours follow at once when a node restarts with --site and has not heard them yet', () => {
+  const members = after(['1:a,b'])
+  Object.assign(members[0]!, { flag: 'x', neighbours: [] })
+  expect(discoverSites(members).get('b')).toMatchObject({ assignment: { site: 'x' }, settleMs: 0 })
+})

@@ -52,7 +52,7 @@ export function discoverSites(members: readonly SiteMember[]): Map<string, Propo
     }
     const sites = network.map(siteFor)
     const isUniform = new Set(sites).size === 1
-    const isComplete = network.every((a) => network.every((b) => a === b || a.neighbours.includes(b.name)))
+    const isComplete = network.every((a) => network.every((b) => a === b || areNeighbours(a, b)))
     for (const [index, member] of network.entries()) {
       const site = sites[index]!
       const assignment = assignmentOf(member, site, network, isUniform && !mayHaveLeft(member, others))
@@ -154,9 +154,11 @@ function networksOf(members: readonly SiteMember[]): SiteMember[][] {
   })
 }
 
-/** One side's word is enough for a first label. Later it is not, because a silent node's list is out of date. */
+/** One side's word is enough for a first label. It cannot join two sites, because a list may be out of date. */
 function areNeighbours(a: SiteMember, b: SiteMember): boolean {
   const [aSees, bSees] = [a.neighbours.includes(b.name), b.neighbours.includes(a.name)]
   if (a.label === undefined || b.label === undefined) return aSees || bSees
-  return aSees && bSees && !a.isGone && !b.isGone
+  if (a.isGone || b.isGone) return false
+  // A node that has just restarted has not heard its neighbours yet.
+  return a.label === b.label && !differ(a.router, b.router) ? aSees || bSees : aSees && bSees
 }
