@@ -4,6 +4,7 @@ import { deployments, nodes, pods, replicasets } from '../../../../api/schema/ge
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
 import { startControl } from '../../../control/control.ts'
+import { failoverReason, isFailedOver } from '../../../control/object/failed-over.ts'
 import { isActive, isReady } from '../../../control/object/pod.ts'
 import { addNodes, FakeWorkers, fakeNode } from '../../../control/test/fake-worker.ts'
 import { deployment, type Opening, pass, TwoSides } from './test/two-sides.ts'
@@ -139,12 +140,16 @@ test.each([
   await judge(site, 'dead')
   await judge(sides, 'cut-off')
   const name = (await podsOf(site))[0]!.metadata!.name!
-  await site.api.client('system:control').resource(pods, 'shop').delete(name)
+  const evictor = site.api.client('system:control').resource(pods, 'shop')
+  const conditions = [{ type: 'DisruptionTarget', status: 'True', reason: failoverReason }]
+  await evictor.patch(name, { status: { conditions } }, { type: 'strategic' }, 'status')
+  await evictor.delete(name)
   if (state === 'confirmed it')
     await site.api.client('system:node:till').resource(pods, 'shop').delete(name, { gracePeriodSeconds: 0 })
   if (state !== 'is still silent') sides.reachable.add('till')
   const replayed = await sides.open(site)
   await sides.merge(site)
+  expect((await podsOf(sides)).some(isFailedOver)).toBe(state === 'is still silent')
   for (const side of [replayed, sides])
     expect([(await podsOf(side)).filter(isActive).length, await sizesOf(side)]).toEqual([count, [count]])
 })

@@ -76,5 +76,6 @@ function afterDeletions(
   if (!last || !living(pod)) return pod
   const { timeMs, gracePeriodSeconds: deletionGracePeriodSeconds = 0 } = last
   const deletionTimestamp = timestamp(timeMs + deletionGracePeriodSeconds * 1000)
-  return { ...pod, metadata: { ...pod.metadata, deletionTimestamp, deletionGracePeriodSeconds } }
+  const marked = last.disruption ? (withPodCondition(pod as Pod, last.disruption) as ApiObject) : pod
+  return { ...marked, metadata: { ...pod.metadata, deletionTimestamp, deletionGracePeriodSeconds } }
 }

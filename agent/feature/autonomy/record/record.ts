@@ -47,6 +47,8 @@ export interface DeletionRecord extends PodHead {
   isEviction: boolean
   /** The pod's own node removed it. */
   isConfirmed: boolean
+  /** Its DisruptionTarget condition, which tells controllers not to wait for a dead node's pod. */
+  disruption?: PodCondition
 }
 
 export type PodRecord = BindingRecord | StatusRecord | DeletionRecord

@@ -42,8 +42,7 @@ export function recordOf(
 }
 
 function changeRecord({ transaction, key, namespaceUid, before, after }: Write): ChangeRecord | undefined {
-  // Clients cannot delete on a branch, but a terminating object disappears with its last finalizer.
-  after ??= before && { ...before, metadata: { ...before.metadata, finalizers: undefined } }
+  // The branch's API refuses deletions of these kinds.
   if (!after || (before && isSameContent(before, after, changeableKindOf(key)))) return undefined
   const { message, ...trailers } = parseMessage(transaction.message)
   const subresource = message.split(' ').at(-2)?.split('/')[1] ?? ''
@@ -72,7 +71,8 @@ function podRecord({ transaction, key, namespaceUid, before, after, get }: Write
   const isConfirmed = transaction.author.user === `system:node:${nodeName}`
   const isEviction = !transaction.requester && !isConfirmed && isSilent(get(objectKey(nodes, '', nodeName)) as Node)
   const gracePeriodSeconds = after && (after.metadata.deletionGracePeriodSeconds ?? 0)
-  return { type: 'deletion', ...head, gracePeriodSeconds, isEviction, isConfirmed }
+  const disruption = podCondition(pod as Pod, 'DisruptionTarget')
+  return { type: 'deletion', ...head, gracePeriodSeconds, isEviction, isConfirmed, disruption }
 }
 
 function deploymentOf(replicaSet: ApiObject): string | undefined {
