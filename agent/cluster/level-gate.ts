@@ -9,6 +9,11 @@ export function customResourcesBlockedReason(
   nameOf: (key: string) => string,
 ): string | undefined {
   if (lagging.length === 0) return undefined
+  return `custom resources are served once every node runs this release: ${upgradeSteps(lagging, nameOf)}`
+}
+
+/** What to do about the nodes that keep the feature level from being raised. */
+export function upgradeSteps(lagging: readonly Lagging[], nameOf: (key: string) => string): string {
   const named = (isOlder: boolean) =>
     lagging
       .filter((node) => node.isOlder === isOlder)
@@ -20,5 +25,5 @@ export function customResourcesBlockedReason(
     older && `upgrade ${older}`,
     silent && `start ${silent} with this release, or remove it with "skein node remove"`,
   ]
-  return `custom resources are served once every node runs this release: ${steps.filter(Boolean).join('; ')}`
+  return steps.filter(Boolean).join('; ')
 }

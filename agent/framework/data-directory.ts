@@ -19,6 +19,8 @@ export interface DataDirectory {
   pageCertificate: string
   operationsLog: string
   view: string
+  /** The changes that this node's site made while it was cut off, until they are merged. */
+  branch: string
   /** A pending recovery request. It exists from `skein recover` until the start that performs it. */
   recoveryOrder: string
   /** Encrypted snapshots of the cluster. They are kept when the node is removed. */
@@ -68,6 +70,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     pageCertificate: below('identity', 'page-serving.json'),
     operationsLog: below('operations'),
     view: below('view', 'view.sqlite'),
+    branch: below('branch'),
     recoveryOrder: below('view', 'recover.json'),
     snapshots: below('snapshots'),
     snapshotDue: below('identity', 'snapshot-due'),

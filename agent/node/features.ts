@@ -3,6 +3,7 @@ import type { CoreOptions } from '../cluster/component-options.ts'
 import { alerts } from '../feature/alerts/feature.ts'
 import { audit } from '../feature/audit/feature.ts'
 import { conflicts } from '../feature/autonomy/conflicts/feature.ts'
+import { autonomy } from '../feature/autonomy/feature.ts'
 import { backup, snapshotSave } from '../feature/backup/feature.ts'
 import { dashboard } from '../feature/dashboard/feature.ts'
 import { diskHealth } from '../feature/disk-health/feature.ts'
@@ -73,6 +74,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(conflicts)
   .with(core.payload)
   .with(core.diskReserve)
+  .with(autonomy)
   .with(core.network)
   .with(failover)
   .with(traffic)

@@ -4,18 +4,15 @@ import { expired, tooManyRequests, unavailable } from '../object/status.ts'
 
 /** The store's coded errors as Kubernetes reasons, one to one. PreconditionFailed never gets here: it is retried. */
 function fromStoreError(error: StoreError, quorumAdvice?: string): ApiError {
+  const advice = quorumAdvice ? `; ${quorumAdvice}` : ''
   switch (error.code) {
     case 'NoQuorum':
       // Without Retry-After: it may last, and client-go would ask again and again in place of telling its user.
-      return new ApiError(
-        503,
-        'ServiceUnavailable',
-        `no quorum is reachable: ${error.message}${quorumAdvice ? `; ${quorumAdvice}` : ''}`,
-      )
+      return new ApiError(503, 'ServiceUnavailable', `no quorum is reachable: ${error.message}${advice}`)
     case 'Unknown':
       // Without Retry-After: client-go would send the request again by itself, a POST too (client-go/rest/with_retry.go),
       // and its user be told that what was created exists already.
-      return new ApiError(504, 'Timeout', `the outcome of the write is not known yet: ${error.message}`)
+      return new ApiError(504, 'Timeout', `the outcome of the write is not known yet: ${error.message}${advice}`)
     case 'Overloaded':
       return tooManyRequests(`the store is busy: ${error.message}`, 1)
     case 'TooLarge':
@@ -40,7 +37,7 @@ function fromStoreError(error: StoreError, quorumAdvice?: string): ApiError {
   }
 }
 
-/** Any thrown value as an ApiError; what is not known becomes 500 without its inner text. `quorumAdvice` is added if there is no quorum. */
+/** Any thrown value as an ApiError; what is not known becomes 500 without its inner text. `quorumAdvice` is added if no quorum responds. */
 export function toApiError(error: unknown, quorumAdvice?: string): ApiError {
   if (error instanceof ApiError) return error
   if (error instanceof StoreError) return fromStoreError(error, quorumAdvice)

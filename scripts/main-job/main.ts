@@ -1,11 +1,16 @@
 /** The quick start after the build: the main job on this machine, each server a network namespace of its own. */
+
 import { parseArgs } from 'node:util'
 import { Lab } from '../../test/lab/lab.ts'
 import { MainJob, mainJob } from '../../test/lab/main-job.ts'
+import { playAutonomyScene } from '../../test/lab/sites/autonomy-scene.ts'
+import { Shop } from '../../test/lab/sites/shop.ts'
 
 const name = 'quickstart'
+const shopName = 'quickshop'
 const { values } = parseArgs({ options: { stop: { type: 'boolean', default: false } } })
 
+await Lab.removeLeft(shopName)
 if (values.stop) {
   await Lab.removeLeft(name)
   console.log("removed the quick start's containers, networks and files")
@@ -26,14 +31,36 @@ async function show(): Promise<void> {
   await job.openHosts()
   for (const step of mainJob) {
     console.log(`${seconds()}  ${step.title}`)
-    const seen = await step.run(job)
-    console.log(seen.trimEnd().replace(/^/gm, '           | '))
+    printOutput(await step.run(job))
   }
   await job.close()
-  console.log(`${seconds()}  done; the cluster keeps running. To list the pods on each server:\n`)
+  await showAutonomy(seconds)
+  console.log(`${seconds()}  done; the first cluster keeps running. To list the pods on each server:\n`)
   for (const server of job.servers) {
     const inside = `nsenter --net=/run/netns/${server.host.name}`
     console.log(`  export KUBECONFIG=${server.kubeconfig}; ${inside} kubectl get pods -A -o wide`)
   }
   console.log('\nTo stop and remove the cluster: scripts/quickstart --stop')
+}
+
+/** Runs in a second cluster, which is removed afterwards. */
+async function showAutonomy(seconds: () => string): Promise<void> {
+  console.log(`${seconds()}  create a second cluster: head office and a shop, each with two servers behind a NAT`)
+  const shop = await Shop.open(await Lab.open(shopName))
+  try {
+    await shop.start()
+    await playAutonomyScene(shop, {
+      report(step, output) {
+        console.log(`${seconds()}  ${step}`)
+        printOutput(output)
+      },
+    })
+    console.log(`${seconds()}  no other container was restarted; remove the second cluster`)
+  } finally {
+    await shop.close()
+  }
+}
+
+function printOutput(text: string): void {
+  console.log(text.trimEnd().replace(/^/gm, '           | '))
 }

@@ -7,6 +7,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
   'Labels that you set': [
     ['device.skein/allowed', 'Namespace', '`true` or `false`: whether pods may request [devices](../tasks/devices.md), regardless of Pod Security.'],
     ['skein.local/ingress', 'Node', '`false` keeps the [ingress proxy](../tasks/ingress-and-tls.md) off this node.'],
+    ['skein.local/autonomy', 'Namespace', '`site` lets a cut-off site [manage its share](../tasks/autonomy.md) of the workloads.'],
     ['skein.local/site', 'Node', 'The [site](../tasks/sites.md) of the node. Skein sets it unless you do.'],
   ],
   'Annotations that you set': [

@@ -6,7 +6,7 @@ export interface PortEntry {
   label?: string
   /** `all`: every address of the host. `overlay`: the node's InternalIP. */
   address: 'all' | 'loopback' | 'overlay' | 'multicast' | 'probe namespace'
-  when: 'always' | 'vxlan' | 'public' | 'ingress' | 'dashboard' | 'publishing' | 'services' | 'rendezvous'
+  when: 'always' | 'autonomy' | 'vxlan' | 'public' | 'ingress' | 'dashboard' | 'publishing' | 'services' | 'rendezvous'
   /** No socket is bound to the port: the kernel redirects its packets. */
   isRedirect?: true
   clients: string
@@ -34,6 +34,7 @@ export const portCatalogue: readonly PortEntry[] = [
   { protocols: tcp, ports: [], label: 'chosen by the kernel', address: 'loopback', when: 'always', clients: 'the node itself', purpose: 'Two ports between the agent and containerd: one for loading images, and one for exec and attach streams.' },
   { protocols: udp, ports: [6445, 6446, 6447], address: 'all', when: 'public', clients: 'nodes behind NAT', purpose: 'Rendezvous and relay. These are the three ports after the port of `--mesh-listen`.' },
   { protocols: tcp, ports: [80, 443], address: 'all', when: 'ingress', clients: 'your users', purpose: 'HTTP and HTTPS of the [ingress proxy](../tasks/ingress-and-tls.md). A Gateway can add listeners on ports from 1024.' },
+  { protocols: tcp, ports: [6442], address: 'loopback', when: 'autonomy', clients: 'kubectl', purpose: 'The API of the context `site`, which [works in a cut-off site](../tasks/autonomy.md). It uses the addresses of `--listen`. Set with `--site-port`.' },
   { protocols: tcp, ports: [6480], address: 'loopback', when: 'dashboard', clients: 'browsers', purpose: 'The [web dashboard](../tasks/dashboard.md). Each port that you forward there opens one more free port.' },
   { protocols: tcp, ports: [28473], address: 'overlay', when: 'publishing', clients: 'other nodes', purpose: 'Reverse tunnels of [published applications](../tasks/publishing.md). The node also opens the published ports.' },
   { protocols: tcp, ports: [], label: 'chosen by the kernel', address: 'overlay', when: 'publishing', clients: 'the node itself', purpose: "The node's ingress proxy passes connections for published host names to the agent through these ports." },

@@ -192,7 +192,8 @@ export class Server {
     await this.end('SIGTERM')
     // Never started, or removed already: its folder goes with the lab.
     if (!existsSync(join(this.dataDirectory, 'identity'))) return
-    await this.uninstall('--data')
+    // Earlier releases have neither the folder nor the flag.
+    await this.uninstall('--data', ...(existsSync(join(this.dataDirectory, 'branch')) ? ['--discard-unmerged'] : []))
   }
 
   /** Runs `skein uninstall` and gives what it printed. The agent has to have ended. */

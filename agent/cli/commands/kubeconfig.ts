@@ -1,3 +1,4 @@
+import { defaultSitePort } from '../../feature/autonomy/flags.ts'
 import { resolve } from 'node:path'
 import { parseKeyring } from '../../../mesh/identity/keyring.ts'
 import { readPrivateFile } from '../../../mesh/identity/private-file.ts'
@@ -9,13 +10,14 @@ import { readStatus } from '../../framework/status.ts'
 interface Flags {
   dataDir: string
   server?: string
+  siteServer?: string
   user: string
   group?: string[]
   days: string
 }
 
 export const command: CommandModule<Flags> = {
-  description: 'Without --user and --group, the certificate is that of a cluster administrator.',
+  description: 'Without --user and --group, the certificate is that of a cluster administrator. The second context, "site", keeps working in a cut-off site, once a namespace is autonomous.',
   examples: {
     'skein kubeconfig > ~/.kube/config': 'Use kubectl on this server as an administrator.',
     'skein kubeconfig --user alice --group developers --days 30 --server https://server-1:6443':
@@ -28,6 +30,7 @@ export const command: CommandModule<Flags> = {
         '--server <url>',
         "URL of the API in the kubeconfig (default: the node's --api-address, or https://127.0.0.1:6443)",
       )
+      .option('--site-server <url>', 'URL of the API in the context "site" (default: the host of --server or 127.0.0.1, with the node\'s --site-port)')
       .option('--user <name>', 'name of the user', 'admin')
       .option('--group <names...>', 'groups of the user (default: system:masters for admin, none for other users)')
       .option('--days <number>', 'how long the certificate is valid', '365')
@@ -44,10 +47,13 @@ export const command: CommandModule<Flags> = {
     const { authority, clusterName } = parseKeyring(path, text)
     const status = await readStatus(statusSocket)
     const server = flags.server ?? `https://${status?.apiAddresses?.[0] ?? '127.0.0.1:6443'}`
+    // A virtual IP is not the default here: it forwards only the port of the main API.
+    const siteHost = URL.parse(flags.server ?? '')?.hostname || '127.0.0.1'
+    const siteServer = flags.siteServer ?? `https://${siteHost}:${status?.autonomy?.port ?? defaultSitePort}`
     const nowMs = Date.parse(status?.clusterTime ?? new Date().toISOString())
     const groups = flags.group ?? (flags.user === 'admin' ? ['system:masters'] : [])
     const lifetimeMs = days * 24 * 3600_000
-    const request = { authority, clusterName, server, user: flags.user, groups, nowMs, lifetimeMs }
+    const request = { authority, clusterName, server, siteServer, user: flags.user, groups, nowMs, lifetimeMs }
     context.print((await createKubeconfig(request)).trimEnd())
     return 0
   },

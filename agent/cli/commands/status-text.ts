@@ -1,4 +1,5 @@
 import type { RetainedHistory } from '../../../mesh/store/replicated/retention.ts'
+import { autonomyRows } from '../../feature/autonomy/node/status.ts'
 import { statusRow } from '../../feature/backup/scheduled/report.ts'
 import type { ComponentStatus, NamedLink, NodeStatus, QuorumStatus } from '../../framework/status.ts'
 import { warningIdOf, warningKey, warningName } from '../../framework/warning.ts'
@@ -13,6 +14,7 @@ export function statusText(status: NodeStatus): string {
   const head = `${who} is ${ready ? healthText(status) : 'not ready'} (skein ${version}, pid ${pid})`
   const rows = parts.map((part) => partRow(part, status))
   if (quorum !== undefined) rows.push(['quorum', quorum.role, quorumText(quorum)])
+  rows.push(...autonomyRows(status.autonomy))
   if (status.history !== undefined) rows.push(['history', 'kept', historyText(status.history)])
   if (upkeep !== undefined) rows.push(['upkeep', upkeep.freeBytes > 0 ? 'ok' : 'full', upkeepText(upkeep)])
   if (status.snapshots !== undefined) rows.push(['snapshots', ...statusRow(status.snapshots)])

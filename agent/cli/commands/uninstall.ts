@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { countUnmergedRecords } from '../../../mesh/branch/adapter/file-disk.ts'
 import { isMember } from '../../cluster/first-start.ts'
 import { changeText, planChange } from '../../config/plan-change.ts'
 import { firstStartKeys, prepareConfig } from '../../config/save-config.ts'
@@ -20,7 +21,9 @@ import {
   unitSettings,
 } from '../flags/node-settings.ts'
 
-export const command: CommandModule<NodeFlags & { state?: boolean; data?: boolean; volumes?: boolean }> = {
+type Flags = NodeFlags & { state?: boolean; data?: boolean; volumes?: boolean; discardUnmerged?: boolean }
+
+export const command: CommandModule<Flags> = {
   description: 'Without flags, the keys, cluster state, images, volumes and configuration file are kept.',
   examples: {
     'skein uninstall': 'Remove the service, containers and network setup, and keep all data.',
@@ -40,11 +43,17 @@ export const command: CommandModule<NodeFlags & { state?: boolean; data?: boolea
         'also remove keys, state, images and audit log, but not volumes; the cluster is lost if this is its last node',
       )
       .option('--volumes', 'with --data: also delete the volumes of class local-path, which are listed first')
+      .option(
+        '--discard-unmerged',
+        'with --state or --data: also delete changes of a cut-off site that are not merged yet',
+      )
   },
   async run(flags, _args, context) {
     const { state = false, data = false, volumes = false } = flags
     if (volumes && !data) throw new CommandError('--volumes requires --data', usageStatus)
     if (state && data) throw new CommandError('--data already includes --state: give only one of them', usageStatus)
+    if (flags.discardUnmerged && !state && !data)
+      throw new CommandError('--discard-unmerged requires --state or --data', usageStatus)
     const configuration = readConfiguration(context.configFile, unitSettings(), context.configFile !== undefined)
     const { entries, settings, unit } = configuration
     // Without `--data-dir`, the configured node is uninstalled.
@@ -52,6 +61,8 @@ export const command: CommandModule<NodeFlags & { state?: boolean; data?: boolea
       flags.dataDir === undefined || isSameDirectory(resolve(flags.dataDir), dataDirectoryOf(settings))
     const given = new Map([...(isConfigured ? (unit?.settings ?? []) : []), ...settingsOf(flags, settingKeys)])
     const options = checkedOptions(entries, given)
+    // Before the service is stopped, because it has to run for the merge.
+    if ((state || data) && !flags.discardUnmerged) await refuseUnmerged(options.dataDirectory)
     const kept = isConfigured ? await keepSettings(configuration) : []
     if (isConfigured && unit !== undefined) await removeUnit()
     const answer = { volumes: [] as string[], volumesDeleted: volumes, stays: [] as string[] }
@@ -69,6 +80,14 @@ export const command: CommandModule<NodeFlags & { state?: boolean; data?: boolea
     else for (const sentence of answer.stays) context.print(sentence)
     return 0
   },
+}
+
+async function refuseUnmerged(root: string): Promise<void> {
+  const { branch } = dataDirectoryAt(root)
+  if (!existsSync(branch) || (await countUnmergedRecords(branch)) === 0) return
+  throw new CommandError(
+    'this node holds changes that were made while its site was cut off, and may have the only copy: let it run until they are merged, or add --discard-unmerged',
+  )
 }
 
 /**

@@ -7,6 +7,8 @@ export interface KubeconfigRequest {
   clusterName: string
   /** e.g. https://127.0.0.1:6443 */
   server: string
+  /** The server of the context `site`. Absent: there is no such context. */
+  siteServer?: string
   user: string
   groups: string[]
   nowMs: number
@@ -54,6 +56,12 @@ export async function createKubeconfig(request: KubeconfigRequest): Promise<stri
         },
       },
     ],
+  }
+  if (request.siteServer !== undefined) {
+    // kubectl sorts clusters by name, and scripts read the first one.
+    const name = `${clusterName}-site`
+    kubeconfig.clusters.push({ name, cluster: { ...kubeconfig.clusters[0]!.cluster, server: request.siteServer } })
+    kubeconfig.contexts.push({ name: 'site', context: { cluster: name, user } })
   }
   return `${writeYaml(kubeconfig)}\n`
 }

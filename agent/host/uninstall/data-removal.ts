@@ -143,8 +143,18 @@ function othersIn(folder: string, isOurs: (name: string) => boolean): string[] {
 const keepingCodes = new Set(['EBUSY', 'ELOOP', 'ENOTDIR'])
 
 /** All folders that a node creates, except its identity. */
-function foldersOf({ payload, network, audit, images, run, operationsLog, view, worker }: DataDirectory): string[] {
-  return [payload, network, audit, images, run, operationsLog, dirname(view), worker]
+function foldersOf({
+  payload,
+  network,
+  audit,
+  images,
+  run,
+  operationsLog,
+  view,
+  branch,
+  worker,
+}: DataDirectory): string[] {
+  return [payload, network, audit, images, run, operationsLog, dirname(view), branch, worker]
 }
 
 /** Why a folder with one of Skein's names must stay. Skein's own folders are private or contain a Hypercore store. */

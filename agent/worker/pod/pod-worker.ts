@@ -189,6 +189,8 @@ export class PodWorker {
   async reclaim(): Promise<void> {
     const { phase } = this.pod.status ?? {}
     if (phase !== 'Succeeded' && phase !== 'Failed') return
+    // A branch's statuses are not merged. Without its exited containers, the pod would run again on main.
+    if (this.#parts.branch?.isOnBranch) return
     this.memory.isReclaimed = true
     this.wake()
     await this.#run
@@ -276,11 +278,7 @@ export class PodWorker {
     const plan = this.#plan()
     this.#writeStatus(plan.stage)
     // The final status must be in the API before its evidence is removed.
-    if (plan.stage === 'terminated' && plan.actions.length > 0) {
-      await this.#writer.flushed()
-      // A branch does not keep statuses, so main would run a finished pod again.
-      if (this.#parts.branch?.isOnBranch && !this.#gone && !this.pod.metadata!.deletionTimestamp) return
-    }
+    if (plan.stage === 'terminated' && plan.actions.length > 0) await this.#writer.flushed()
     for (const action of plan.actions) {
       if (this.#stopped) return
       await this.#executor.execute(action)

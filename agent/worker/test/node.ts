@@ -1,7 +1,9 @@
 /** A node for tests: an API over a store in memory, and a worker with real containers, in a network namespace of its own. */
+
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Client } from '../../../api/client/client.ts'
+import type { SiteSwitch } from '../../../api/client/site-switch.ts'
 import { type LocalApi, startLocalApi } from '../../../api/local/local-api.ts'
 import { events, namespaces, pods } from '../../../api/schema/generated/resources.ts'
 import type { Pod, PodSpec } from '../../../api/schema/generated/types/core-v1.ts'
@@ -44,6 +46,7 @@ export interface TestNodeOptions {
   /** Image archives that the worker loads at its start. */
   imageDirectory?: string
   hardware?: WorkerOptions['hardware']
+  siteSwitch?: SiteSwitch
 }
 
 export function createNodeDirectory(): string {
@@ -119,7 +122,8 @@ export class TestNode {
       imageDirectory: this.#options.imageDirectory,
       evictionThresholds: this.#options.evictionThresholds ?? [],
       clock: this.#clock,
-      client: this.api.client(`system:node:${nodeName}`),
+      branch: this.#options.siteSwitch,
+      client: (this.#options.siteSwitch ?? this.api).client(`system:node:${nodeName}`),
     })
   }
 

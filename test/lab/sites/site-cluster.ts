@@ -17,6 +17,8 @@ export interface SiteClusterOptions {
   nodes: number
   /** Servers behind each router. Default 1. */
   perSite?: number
+  /** The `--site` of the servers behind each router, in order. Default: sites are detected. */
+  siteNames?: string[]
   /** Members with a public address. With none (the default) there is a `skein rendezvous`. */
   publicMembers?: number
   /** Only used to raise the machine's limits. */
@@ -53,9 +55,9 @@ export class SiteCluster {
     this.#restoreLimits = raiseMachineLimits(options.nodes, options.podsPerNode ?? 0)
   }
 
-  /** Creates the networks and servers. `start` starts the agents. */
-  static async open(name: string, options: SiteClusterOptions): Promise<SiteCluster> {
-    const cluster = new SiteCluster(await Lab.forTest(name), options)
+  /** Creates the networks and servers, in a lab or in a new test lab of this name. `start` starts the agents. */
+  static async open(lab: Lab | string, options: SiteClusterOptions): Promise<SiteCluster> {
+    const cluster = new SiteCluster(typeof lab === 'string' ? await Lab.forTest(lab) : lab, options)
     try {
       await cluster.#build()
       return cluster
@@ -166,10 +168,15 @@ export class SiteCluster {
       const { router } = await segment.network(`site${number}`, number, 'plain')
       await segment.expireUdpMappings(router, 30)
       if (line !== undefined) await segment.degradeUplink(router, number, line)
+      const siteName = this.#options.siteNames?.[number - publicMembers - 1]
+      const flags = [...equipment.flags!, ...(siteName === undefined ? [] : ['--site', siteName])]
       const servers: Server[] = []
       this.sites.push({ number, isPublic: false, uplink: router, servers })
       while (servers.length < perSite && this.servers.length < nodes) {
-        const server = await this.lab.networkServer(nextName(), router, number, servers.length + 2, equipment)
+        const server = await this.lab.networkServer(nextName(), router, number, servers.length + 2, {
+          ...equipment,
+          flags,
+        })
         // Without segmentation offload the router counts the packets that a wire would carry.
         await server.host.output(['ip', 'link', 'set', 'eth0', 'gso_max_segs', '1'])
         servers.push(server)

@@ -1,5 +1,5 @@
 import { ApiError } from '../../../../api/object/api-error.ts'
-import type { KubernetesObject } from '../../../../api/object/object.ts'
+import type { ApiObject } from '../../../../api/object/object.ts'
 import { autonomyLabel, isAutonomous, siteOf } from '../../../../api/object/site.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../../../api/resource/admission.ts'
 import { namespaces, nodes, pods, replicasets } from '../../../../api/schema/generated/resources.ts'
@@ -66,7 +66,7 @@ function podRefusal({ namespace, name, view }: AdmissionRequest, siteName: strin
   return isHere ? undefined : `this pod runs on node ${nodeName} in another site`
 }
 
-function controllerName(object: KubernetesObject | undefined, kind: string): string | undefined {
+function controllerName(object: ApiObject | undefined, kind: string): string | undefined {
   const owner = object?.metadata?.ownerReferences?.find(({ controller }) => controller)
   return owner?.kind === kind && owner.apiVersion === 'apps/v1' ? owner.name : undefined
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'bun:test'
+import type { Client } from '../../../../api/client/client.ts'
 import { startLocalApi } from '../../../../api/local/local-api.ts'
 import { namespaces, pods } from '../../../../api/schema/generated/resources.ts'
 import { systemClock as clock } from '../../../../mesh/clock/clock.ts'
@@ -24,4 +25,16 @@ test('a status that was made while the one before was on its way does not date t
   await writer.flushed()
   await api.stop()
   expect(writer.pod.status).toMatchObject(readyAt('2026-01-01T00:00:01Z'))
+})
+
+test("main's object replaces a branch's despite its lower revision, but does not cancel a termination", () => {
+  const deletionTimestamp = '2026-01-01T00:00:00Z'
+  const writer = new StatusWriter(
+    {} as Client,
+    { metadata: { resourceVersion: `${2 ** 52 + 1}`, deletionTimestamp } },
+    log,
+  )
+  writer.observe({ metadata: { resourceVersion: '7' } })
+  writer.observe({ metadata: { resourceVersion: '6' } })
+  expect(writer.pod.metadata).toEqual({ resourceVersion: '7', deletionTimestamp })
 })

@@ -1,0 +1,49 @@
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import '../lab/needs-root.ts'
+import { afterEach, expect, test } from 'bun:test'
+import type { Server } from '../lab/server.ts'
+import { playAutonomyScene, type SceneOptions } from '../lab/sites/autonomy-scene.ts'
+import { isServing, Shop } from '../lab/sites/shop.ts'
+
+let shop: Shop
+afterEach(() => shop?.close(), 120_000)
+
+/** The server starts the pods of the branch again, and none that only main still has. */
+async function reboot(server: Server): Promise<void> {
+  const ownPods = async () => (await shop.pods(server)).filter(({ spec }) => spec!.nodeName === server.name)
+  const ownUids = async () => (await ownPods()).map(({ metadata }) => metadata!.uid!).sort()
+  await shop.until('the old pods are gone', async () => (await ownPods()).every(isServing))
+  const before = await ownUids()
+  await shop.powerOff(server)
+  expect(await server.uninstall('--data').catch(String)).toContain('--discard-unmerged')
+  await shop.powerOn(server)
+  await shop.until('the pods run again', async () =>
+    (await ownPods()).every((pod) => isServing(pod) && pod.status!.containerStatuses![0]!.restartCount > 0),
+  )
+  expect(await ownUids()).toEqual(before)
+  expect(readdirSync(join(server.dataDirectory, 'worker/pods')).sort()).toEqual(before)
+}
+
+test.each<[string, SceneOptions]>([
+  [
+    'the first server dies on the branch, and returns after the merge',
+    { waitsForBranch: true, victimReturns: 'after-merge' },
+  ],
+  ['the second server dies, and returns during the cut', { victim: 1, victimReturns: 'during-cut' }],
+  ['the first server dies, and returns during the cut', { victimReturns: 'during-cut' }],
+  ['the survivor reboots during the cut', { victim: 1, waitsForBranch: true, whileCut: reboot }],
+])(
+  '%s',
+  async (_, options) => {
+    shop = await Shop.open('autonomy')
+    try {
+      await shop.start()
+      console.log(await playAutonomyScene(shop, options))
+    } catch (error) {
+      console.error(await shop.describe())
+      throw error
+    }
+  },
+  600_000,
+)

@@ -1,0 +1,47 @@
+import '../lab/needs-root.ts'
+import { afterAll, expect, test } from 'bun:test'
+import type { Server } from '../lab/server.ts'
+import { playAutonomyScene } from '../lab/sites/autonomy-scene.ts'
+import { isServing, Shop } from '../lab/sites/shop.ts'
+
+let shop: Shop
+afterAll(() => shop?.close(), 120_000)
+
+async function useTheBranch(server: Server): Promise<void> {
+  const stderrOf = async (...args: string[]) =>
+    (await server.host.run(['kubectl', '--kubeconfig', server.kubeconfig, '-n', 'retail', ...args])).stderr
+  const [onMain, accepted, refused] = await Promise.all([
+    stderrOf('create', 'configmap', 'on-main'),
+    stderrOf('--context', 'site', 'create', 'configmap', 'on-branch'),
+    stderrOf('--context', 'site', 'create', 'service', 'clusterip', 'till', '--tcp', '80'),
+  ])
+  expect(onMain).toContain('--context site')
+  expect(accepted).toContain('stored on 1 disk')
+  expect(refused).toContain('allocated for the whole cluster')
+
+  const till = (await shop.pods(server)).find((pod) => isServing(pod) && pod.metadata!.labels!.app === 'till')!
+  const { name = '', resourceVersion } = till.metadata!
+  const read = (...files: string[]) => shop.kubectl(server, 'exec', name, '--', 'cat', ...files)
+  expect(await shop.kubectl(server, 'logs', name)).toBe('2\n')
+  expect(await read('/settings/currency', '/settings/pin')).toBe('EUR1234')
+  const token = await read('/var/run/secrets/kubernetes.io/serviceaccount/token')
+  for (const context of [[], ['--context', 'site']])
+    expect(await server.kubectl([...context, '--token', token, 'auth', 'whoami'])).toContain(
+      'serviceaccount:retail:default',
+    )
+  expect(await stderrOf('get', '--raw', `/api/v1/pods?resourceVersion=${resourceVersion}`)).toContain('Expired')
+  expect(await server.ask('status')).toContain('[site-on-branch shop]')
+}
+
+test("a cut-off shop replaces a dead server's pods, accepts changes, and merges them without a restart", async () => {
+  shop = await Shop.open('autonomy')
+  try {
+    await shop.start()
+    console.log(await playAutonomyScene(shop, { whileCut: useTheBranch }))
+  } catch (error) {
+    console.error(await shop.describe())
+    throw error
+  }
+  const audit = await Bun.$`cat ${shop.servers[1]!.dataDirectory}/audit/*.log`.text()
+  expect(audit).toContain('on-branch')
+}, 600_000)

@@ -1,0 +1,163 @@
+import type { Deployment } from '../../../api/schema/generated/types/apps-v1.ts'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Lab } from '../lab.ts'
+import { manifest } from '../script-pod.ts'
+import type { Server } from '../server.ts'
+import { SiteCluster, type SiteClusterOptions } from './site-cluster.ts'
+
+const namespace = 'retail'
+const patienceMs = 120_000
+
+/** A web server that responds with its variable VERSION. Its pods prefer different nodes, and mount a ConfigMap and a Secret. */
+export function webDeployment(name: string, replicas: number, site?: string): Deployment {
+  const labels = { app: name }
+  const podAffinityTerm = { labelSelector: { matchLabels: labels }, topologyKey: 'kubernetes.io/hostname' }
+  const container = {
+    name: 'main',
+    image: 'skein.local/busybox:1',
+    command: ['sh', '-c', 'echo $VERSION | tee /tmp/index.html; exec httpd -f -h /tmp'],
+    env: [{ name: 'VERSION', value: '1' }],
+    volumeMounts: [{ name: 'settings', mountPath: '/settings' }],
+  }
+  const sources = [{ configMap: { name: 'settings' } }, { secret: { name: 'settings' } }]
+  const spec = {
+    containers: [container],
+    volumes: [{ name: 'settings', projected: { sources } }],
+    terminationGracePeriodSeconds: 1,
+    nodeSelector: site === undefined ? undefined : { 'skein.local/site': site },
+    affinity: {
+      podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] },
+    },
+  }
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name },
+    spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+  }
+}
+
+export function isServing({ metadata, status }: Pod): boolean {
+  const isReady = status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
+  return isReady === true && !metadata!.deletionTimestamp
+}
+
+/** The sites `office` (n1, n2), which has the quorum, and `shop` (n3, n4), each behind NAT, with the autonomous namespace `retail`. */
+export class Shop {
+  private constructor(readonly cluster: SiteCluster) {}
+
+  static async open(lab: Lab | string, options: Partial<SiteClusterOptions> = {}): Promise<Shop> {
+    return new Shop(
+      await SiteCluster.open(lab, {
+        nodes: 4,
+        perSite: 2,
+        flags: ['--eviction-hard', 'none'],
+        siteNames: ['office', 'shop'],
+        ...options,
+      }),
+    )
+  }
+
+  get office(): Server {
+    return this.cluster.servers[0]!
+  }
+
+  /** The shop's servers. */
+  get servers(): Server[] {
+    return this.cluster.sites[1]!.servers
+  }
+
+  /** Starts the agents, and waits until autonomy is enabled on all of them. */
+  async start(): Promise<void> {
+    const { cluster, office } = this
+    await cluster.start()
+    for (const server of this.servers) await server.writeKubeconfig()
+    await this.create(
+      {
+        apiVersion: 'v1',
+        kind: 'Namespace',
+        metadata: { name: namespace, labels: { 'skein.local/autonomy': 'site' } },
+      },
+      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { currency: 'EUR' } },
+      { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'settings' }, stringData: { pin: '1234' } },
+    )
+    await this.until('head office has the quorum', async () => {
+      const { voters } = (await office.status())!.quorum!
+      return voters.length === 3 && this.servers.filter(({ name }) => voters.includes(name)).length < 2
+    })
+    for (const server of cluster.servers) await this.untilState(server, 'connected')
+  }
+
+  /** Runs kubectl in the namespace. In the shop it uses the context `site`. */
+  kubectl(server: Server, ...args: string[]): Promise<string> {
+    return server.kubectl(['-n', namespace, ...(this.servers.includes(server) ? ['--context', 'site'] : []), ...args])
+  }
+
+  /** Creates the objects at head office. */
+  async create(...objects: object[]): Promise<void> {
+    await this.office.kubectl(['-n', namespace, 'create', '--validate=false', '-f', '-'], {
+      stdin: manifest(...objects),
+    })
+  }
+
+  /** The pods that this server knows, without waiting for a quorum. */
+  async pods(server: Server): Promise<Pod[]> {
+    const path = `/api/v1/namespaces/${namespace}/pods?resourceVersion=0`
+    return JSON.parse(await this.kubectl(server, 'get', '--raw', path)).items
+  }
+
+  /** The router drops all packets to and from the uplink. It still answers ARP in the shop. */
+  async cutLine(): Promise<void> {
+    const rules =
+      'table inet cut { chain cut { type filter hook forward priority -10; iifname "wan" drop; oifname "wan" drop; }; }\n'
+    await this.cluster.sites[1]!.uplink.output(['nft', '-f', '-'], { stdin: rules })
+  }
+
+  async restoreLine(): Promise<void> {
+    await this.cluster.sites[1]!.uplink.output(['nft', 'delete', 'table', 'inet', 'cut'])
+  }
+
+  async powerOff(server: Server): Promise<void> {
+    await this.cluster.unplug(server)
+    await server.powerOff()
+  }
+
+  async powerOn(server: Server): Promise<void> {
+    await this.cluster.plugIn(server)
+    await server.start()
+    await server.ready()
+  }
+
+  untilState(server: Server, state: 'connected' | 'branch'): Promise<void> {
+    return this.until(`${server.name} is in state ${state}`, async () => {
+      const { autonomy } = (await server.status())!
+      return autonomy?.state === state && (autonomy.branch?.phase ?? 'open') === 'open'
+    })
+  }
+
+  /** A check that throws counts as false. */
+  async until(what: string, holds: () => Promise<boolean>): Promise<void> {
+    let cause: unknown
+    for (const deadline = performance.now() + patienceMs; performance.now() < deadline; await Bun.sleep(300)) {
+      try {
+        if (await holds()) return
+      } catch (error) {
+        cause = error
+      }
+    }
+    throw new Error(`timed out waiting until ${what}`, { cause })
+  }
+
+  /** Each server's pods and the end of its log, to explain a failure. */
+  async describe(): Promise<string> {
+    const parts = this.cluster.servers.map(async (server) => {
+      const pods = await this.kubectl(server, 'get', 'pods,replicasets', '-o', 'wide').catch(() => '')
+      return `--- ${server.name}\n${pods}${await server.logTail()}`
+    })
+    return (await Promise.all(parts)).join('\n')
+  }
+
+  close(): Promise<void> {
+    return this.cluster.close()
+  }
+}
