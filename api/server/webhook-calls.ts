@@ -13,7 +13,15 @@ export function reachWebhooks(registry: Registry, podStreams: PodStreams): () =>
   let client: Promise<WebhookClient> | undefined
   const dial = async (namespace: string, name: string, port: number) => {
     const definition = registry.definitionOf(services)
-    const target = await serviceTarget(registry, definition, namespace, `${name}:${port}`, Math.random(), () => {})
+    const target = await serviceTarget(
+      registry,
+      definition,
+      namespace,
+      `${name}:${port}`,
+      Math.random(),
+      () => {},
+      podStreams,
+    )
     return await podStreams.portForward(target.pod, target.port, true)
   }
   const call: CallWebhook = async (config, value, options) => {

@@ -21,6 +21,8 @@ type Page = (ofWorker: () => Promise<string>) => string | Promise<string>
 
 /** Routes pod streams to the worker of the pod's node. The API starts before the local worker, hence `connect`. */
 export class NodePodStreams implements PodStreams {
+  /** Set once the pod network runs. */
+  isUnreachable?: (nodeName: string) => boolean
   readonly #nodeName: string
   readonly #configuration: object
   readonly #remoteStreams = new OwnerCounts()

@@ -3,6 +3,7 @@ import { memberRanges } from '../../cluster/assignment/member-ranges.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import { type ComponentSources, networkOptions } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
+import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { Started } from '../../framework/feature.ts'
 import { counter, gauge } from '../../framework/metrics.ts'
 import { networkAdmin } from '../../network/admin.ts'
@@ -20,6 +21,7 @@ interface Needs extends ComponentSources {
   cluster: OpenCluster
   routingSwitch: SiteSwitch
   networkLinks: NetworkLinks
+  podStreams: NodePodStreams
   ownPorts: AgentPorts
 }
 
@@ -47,6 +49,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   const probes = new PathProbes({ ...networkOptions(node), ports: node.ownPorts, access: network.probeAccess() })
   probes.start()
   const networkAccess = network.access()
+  node.podStreams.isUnreachable = (name) => networkAccess.surroundings().avoided.has(name)
   return {
     gives: {
       nftables: network.nftables,

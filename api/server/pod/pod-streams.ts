@@ -112,6 +112,8 @@ export interface PodStreams {
    * address. What it has on loopback (for a pod of the host's network: the node) is for port-forward alone.
    */
   portForward(pod: PodRef, port: number, byAddress?: boolean): Promise<ByteStream>
+  /** True if the node is known not to answer at the moment. */
+  isUnreachable?(nodeName: string): boolean
   /** One of `kubeletEndpoints`, or `usageEndpoint`. */
   nodePage(nodeName: string, path: string): Promise<ReadableStream<Uint8Array>>
   /** `configz`, or what lies below `logs/` of the host. */

@@ -7,7 +7,7 @@ import { endpointslices, pods } from '../../schema/generated/resources.ts'
 import type { Pod, Service } from '../../schema/generated/types/core-v1.ts'
 import type { EndpointSlice } from '../../schema/generated/types/discovery-v1.ts'
 import { podRef } from '../pod/container.ts'
-import type { PodRef } from '../pod/pod-streams.ts'
+import type { PodRef, PodStreams } from '../pod/pod-streams.ts'
 import { isProxyable } from './address.ts'
 
 /** `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT`, as the path of a proxy request names what it is for. */
@@ -57,7 +57,7 @@ export async function podTarget(
 }
 
 /**
- * One of the endpoints that are ready and a pod's, by `chance` (0 to below 1).
+ * One of the endpoints that are ready and a pod's, by `chance` (0 to below 1), on a reachable node if there is one.
  * Upstream: ResourceLocation of pkg/registry/core/service. Throws ApiError.
  */
 export async function serviceTarget(
@@ -67,11 +67,13 @@ export async function serviceTarget(
   id: string,
   chance: number,
   behind: OnStaleRead,
+  streams: Pick<PodStreams, 'isUnreachable'>,
 ): Promise<ProxyTarget> {
   const parsed = parseProxyName(id)
   if (!parsed) throw badRequest(`invalid service request ${JSON.stringify(id)}`)
   const item = await getObject(registry, definition, namespace, parsed.name, undefined, behind)
-  const [endpoint] = serviceEndpoints(registry, item.object as unknown as Service, parsed.port, chance)
+  const endpoints = () => serviceEndpoints(registry, item.object as unknown as Service, parsed.port, chance)
+  const endpoint = endpoints().find(({ pod }) => !streams.isUnreachable?.(pod.nodeName)) ?? endpoints().next().value
   if (!endpoint) throw unavailable(`no endpoints available for service ${JSON.stringify(id)}`)
   return { isTls: parsed.isTls, ...endpoint }
 }

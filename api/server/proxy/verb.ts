@@ -98,7 +98,7 @@ export async function proxyTarget(
   const namespace = namespaceOf(call.info, definition)
   const { name } = call.info
   if (definition.resource === 'pods') return await podTarget(registry, definition, namespace, name, call.warnBehind)
-  return await serviceTarget(registry, definition, namespace, name, Math.random(), call.warnBehind)
+  return await serviceTarget(registry, definition, namespace, name, Math.random(), call.warnBehind, serving.podStreams)
 }
 
 /** Credentials are for the API only: the caller's, and what a front proxy says of them. */
