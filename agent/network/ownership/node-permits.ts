@@ -8,6 +8,7 @@ import {
   type PortAddress,
   serviceOwner,
   statusAddresses,
+  waitingReasons,
 } from './claims.ts'
 import { type HostPortClaim, isIpv4, type Listener } from './node-report.ts'
 import type { PortOwners } from './port-owners.ts'
@@ -35,23 +36,36 @@ export function servicePermit(owners: PortOwners, service: Service, nodeName: st
   const ports = (service.spec!.ports ?? []).map(({ protocol = 'TCP', port }) => ({ protocol, port }))
   const refuse = (address: string | undefined, { protocol, port }: Omit<PortAddress, 'address'>) =>
     permit.refused.add(permitKey(address, protocol, port))
-  const inStatus = statusAddresses(service).filter(isIpv4)
-  for (const address of [...inStatus, ...externalIPs.filter(isIpv4)])
+  permit.moreAddresses = unlistedOwnAddresses(owners, service, nodeName)
+  const served = [...statusAddresses(service).filter(isIpv4), ...permit.moreAddresses]
+  for (const address of [...served, ...externalIPs.filter(isIpv4)])
     for (const port of ports) if (owners.refusal(owner, { address, ...port })) refuse(address, port)
   for (const { protocol, port } of nodePortsOf(service))
     if (owners.refusal(owner, { address: everyAddressOf(nodeName), protocol, port }))
       refuse(undefined, { protocol, port })
 
   const host = owners.reservations.hosts.find(({ name }) => name === nodeName)
-  const offered = host?.report.addresses.find((address) => inStatus.includes(address))
+  const offered = host?.report.addresses.find((address) => served.includes(address))
   if (!host || !offered || host.report.isPinned || !owners.isAtAllNodes(service)) return permit
   // The first address of a Node is that of the mesh.
   const others = (host.node.status?.addresses ?? []).slice(1).map(({ address }) => address)
-  permit.moreAddresses = others.filter((one) => isIpv4(one) && !inStatus.includes(one) && !externalIPs.includes(one))
-  for (const address of permit.moreAddresses)
+  const further = others.filter((one) => isIpv4(one) && !served.includes(one) && !externalIPs.includes(one))
+  permit.moreAddresses.push(...further)
+  for (const address of further)
     for (const port of ports)
       if (!owners.mayAlsoServe(service, { address: offered, ...port }, address)) refuse(address, port)
   return permit
+}
+
+/**
+ * A LoadBalancer's status omits nodes that are not ready. A node that was cut off receives that status when its line
+ * returns, and must go on serving its site's clients.
+ */
+function unlistedOwnAddresses(owners: PortOwners, service: Service, nodeName: string): string[] {
+  const listed = statusAddresses(service)
+  const lacksReadyNode = service.status?.conditions?.some(({ reason }) => reason === waitingReasons.node)
+  if (!owners.isAtNodes(service) || (listed.length === 0 && !lacksReadyNode)) return []
+  return owners.nodeAddressesOf(service, ({ name }) => name === nodeName).filter((address) => !listed.includes(address))
 }
 
 /** A pod in the host's network has none: it binds its ports itself. */

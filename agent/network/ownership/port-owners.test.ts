@@ -2,6 +2,7 @@ import { expect, test } from 'bun:test'
 import type { Node, Service, ServiceSpec } from '../../../api/schema/generated/types/core-v1.ts'
 import { claimsAnnotation, stampedClaims } from '../../../api/schema/service/port-claims.ts'
 import { type ProxyState, stateAnnotation } from './ingress-state.ts'
+import { servicePermit } from './node-permits.ts'
 import { type NodeReport, reportAnnotation } from './node-report.ts'
 import { PortOwners } from './port-owners.ts'
 
@@ -162,4 +163,18 @@ test('stored Services that are too large, alone or with the others of their name
     'the limit is 20000',
   )
   expect(refusalOf(wide('web', 0, 1), { others: [wide('a', 1, 1000), wide('b', 2, 1000)] })).toBe('served')
+})
+
+test('a node serves a LoadBalancer at its own address while the status omits it, but only at ports that it owns', () => {
+  const nodes = Object.entries({ office: lan, shop: '192.168.2.5' }).map(([name, outer], index) => ({
+    metadata: { name },
+    status: { addresses: [`10.44.0.${index + 1}`, outer].map((address) => ({ type: 'InternalIP', address })) },
+  }))
+  const permitOf = (one: Service) => {
+    const sources = { services: [one], nodes, namespace: () => undefined, serviceRanges: [], apiAddresses: [] }
+    return servicePermit(new PortOwners(sources), one, 'shop')
+  }
+  expect(permitOf(balanced('user', 8080)).moreAddresses).toEqual(['192.168.2.5'])
+  expect(permitOf(balanced('user', 22)).refused).toContain('192.168.2.5 tcp 22')
+  expect(permitOf(balanced('user', 8080, { loadBalancerIP: lan })).moreAddresses).toEqual([])
 })

@@ -110,6 +110,10 @@ export class PortOwners {
     return this.#sizeFaults.get(service)
   }
 
+  isAtNodes(service: Service): boolean {
+    return this.#atNodes.has(service)
+  }
+
   /** Whether it is a LoadBalancer at the nodes' addresses that has not asked for one of them. */
   isAtAllNodes(service: Service): boolean {
     return this.#atNodes.has(service) && this.#askedAddress(service) === undefined
