@@ -170,7 +170,7 @@ test('a long cut under traffic, in which head office marks the shop’s pods as 
   await observeCut('busy cut', await setLine(false), inOffice, inShop, async () => {
     await cluster.servers[0]!.kubectl(['wait', '--for=condition=Ready=false', 'pod/n4', 'pod/n5', '--timeout=150s'])
     const proxy = () => neighbour.kubectl(['get', '--raw', '/api/v1/namespaces/default/services/web/proxy/'])
-    for (const page of await Promise.all(Array.from({ length: 6 }, proxy))) expect(page).toMatch(/n[45]/)
+    for (let call = 0; call < 6; call++) expect(await proxy()).toMatch(/n[45]/)
     await Bun.sleep(1000 * Number(process.env.SKEIN_CUT_SECONDS ?? 0))
   })
 })
