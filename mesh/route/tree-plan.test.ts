@@ -78,8 +78,14 @@ test('one learner is linked to all voters, and several are when a voter is gone'
 test('a learner is linked to all voters only while a vote should move to its site', () => {
   const isLinkedToVoters = (home: string | undefined) => {
     const members = [...'abcdea'].map((site, number) => ({
-      ...{ key: `${number}`, site, isHome: site === home },
-      ...{ isPublic: false, listens: false, hasRendezvous: true, neighbours: [], isGone: false },
+      key: `${number}`,
+      site,
+      isHome: site === home,
+      isPublic: false,
+      listens: false,
+      hasRendezvous: true,
+      neighbours: [],
+      isGone: false,
     }))
     const voters = ['0', '1', '2']
     return placeInTree('5', { members, voters, wantedVoters: 3 }).standing.isSupersetOf(new Set(voters))

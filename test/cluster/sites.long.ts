@@ -53,6 +53,13 @@ test('the check fails for a namespace that is not autonomous', async () => {
   expect(await check('office')).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('2 of 3 voters') })
 })
 
+test('the voters follow the home site', async () => {
+  await office.ask('site', 'home', 'shop')
+  await untilListed(/shop +Ready +2\/2 +2 +yes/)
+  await office.ask('site', 'home', 'office')
+  await untilListed(/office +Ready +2\/2 +2 +yes/)
+})
+
 test('a cut-off site is shown, can still list the sites, and can be given up', async () => {
   await cluster.siteOf(shop).uplink.output(['ip', 'link', 'set', 'wan', 'down'])
   await untilListed(/shop +CutOff +0\/2/)
