@@ -3,6 +3,7 @@ import { systemClock } from '../clock/clock.ts'
 import { storeContract } from '../store/test/contract.ts'
 import type { BranchContext } from './context.ts'
 import { nextStart, revisionsPerOpening } from './revision.ts'
+import { Sequencer } from './sequencer.ts'
 import { cut, scene } from './test/scene.ts'
 import { sleep } from './test/sleep.ts'
 import { put } from './test/toy-site.ts'
@@ -71,3 +72,12 @@ scene(
   },
   () => ({ maxJournalBytes: 1000 }),
 )
+
+test("an opening stops before it reaches another primary's revisions", () => {
+  const last = nextStart(0, 1) - 1
+  const sequencer = new Sequencer({ entries: [], revision: last - 1 }, {
+    rules: { record() {} },
+  } as unknown as BranchContext)
+  expect(sequencer.order([put('a'), put('b')], 0, 0).results).toMatchObject([{ revision: last }, { code: 'NoQuorum' }])
+  expect(sequencer.isExhausted).toBe(true)
+})

@@ -24,7 +24,7 @@ export class Sequencer {
   constructor(snapshot: Snapshot, options: SequencerOptions) {
     this.#options = options
     this.#state = stateOf(snapshot)
-    this.#lastRevision = snapshot.revision + revisionsPerOpening - 1
+    this.#lastRevision = snapshot.revision - (snapshot.revision % revisionsPerOpening) + revisionsPerOpening - 1
   }
 
   /** The opening has no revisions left. */
