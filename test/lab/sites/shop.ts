@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs'
+import { dataDirectoryAt } from '../../../agent/framework/data-directory.ts'
 import type { Deployment } from '../../../api/schema/generated/types/apps-v1.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Lab } from '../lab.ts'
@@ -62,7 +64,7 @@ export class Shop {
     return this.cluster.servers[0]!
   }
 
-  /** The shop's servers. */
+  /** The shop's servers. After `start`, the first has the lowest number, and so becomes a branch's primary. */
   get servers(): Server[] {
     return this.cluster.sites[1]!.servers
   }
@@ -71,6 +73,9 @@ export class Shop {
   async start(): Promise<void> {
     const { cluster, office } = this
     await cluster.start()
+    const numberOf = ({ dataDirectory }: Server): number =>
+      JSON.parse(readFileSync(dataDirectoryAt(dataDirectory).assignment, 'utf8')).nodeNumber
+    this.servers.sort((a, b) => numberOf(a) - numberOf(b))
     for (const server of this.servers) await server.writeKubeconfig()
     await this.create(
       {
@@ -148,12 +153,13 @@ export class Shop {
     throw new Error(`timed out waiting until ${what}`, { cause })
   }
 
-  /** Each server's pods and the end of its log, to explain a failure. */
+  /** Each server's pods and the end of its log, and the change history, to explain a failure. */
   async describe(): Promise<string> {
     const parts = this.cluster.servers.map(async (server) => {
       const pods = await this.kubectl(server, 'get', 'pods,replicasets', '-o', 'wide').catch(() => '')
       return `--- ${server.name}\n${pods}${await server.logTail()}`
     })
+    parts.push(this.office.ask('log', '--all', '--limit', '60').catch(String))
     return (await Promise.all(parts)).join('\n')
   }
 

@@ -11,6 +11,8 @@ export interface BranchRulesOptions {
   isMember(nodeKey: string): boolean
   /** True for this node and the neighbours that it reaches now. Evictions from them count only if confirmed. Default: none. */
   isReachable?(nodeName: string): boolean
+  /** Whether the branch still judged this node dead when its last opening ended. */
+  isDead?(nodeName: string): boolean
   /** Resolves or rejects early if the signal aborts. Default: a timer. */
   sleep?(ms: number, signal: AbortSignal): Promise<void>
 }

@@ -128,6 +128,7 @@ test('the pods of a deleted Deployment are not adopted', async () => {
 
 test.each([
   ['is still silent', 2],
+  ['is still silent, but Ready on main', 2],
   ['is reachable again', 3],
   ['confirmed it', 2],
 ])('an eviction from a node that %s leaves %d pods', async (state, count) => {
@@ -138,7 +139,9 @@ test.each([
       .resource(nodes)
       .patch('till', { metadata: { annotations: { [verdictAnnotation]: verdict } } }, { type: 'merge' })
   await judge(site, 'dead')
-  await judge(sides, 'cut-off')
+  const isSilent = state.startsWith('is still silent')
+  if (state.endsWith('Ready on main')) sides.dead.add('till')
+  else await judge(sides, 'cut-off')
   const name = (await podsOf(site))[0]!.metadata!.name!
   const evictor = site.api.client('system:control').resource(pods, 'shop')
   const conditions = [{ type: 'DisruptionTarget', status: 'True', reason: failoverReason }]
@@ -146,10 +149,10 @@ test.each([
   await evictor.delete(name)
   if (state === 'confirmed it')
     await site.api.client('system:node:till').resource(pods, 'shop').delete(name, { gracePeriodSeconds: 0 })
-  if (state !== 'is still silent') sides.reachable.add('till')
+  if (!isSilent) sides.reachable.add('till')
   const replayed = await sides.open(site)
   await sides.merge(site)
-  expect((await podsOf(sides)).some(isFailedOver)).toBe(state === 'is still silent')
+  expect((await podsOf(sides)).some(isFailedOver)).toBe(isSilent)
   for (const side of [replayed, sides])
     expect([(await podsOf(side)).filter(isActive).length, await sizesOf(side)]).toEqual([count, [count]])
 })

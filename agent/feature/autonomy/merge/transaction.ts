@@ -93,7 +93,8 @@ function podWrites(attempt: Attempt, { object: owner }: Decision, forbiddenFrom:
   const isSilent = (nodeName: string) => {
     const node = main.get(objectKey(nodes, '', nodeName)) as Node | undefined
     const isHeardByMain = node && !verdictOf(node) && readiness(node) !== 'Unknown'
-    return !isHeardByMain && !options.isReachable?.(nodeName)
+    // After a short cut, main has not yet noticed that the node is gone.
+    return (!isHeardByMain || options.isDead?.(nodeName) === true) && !options.isReachable?.(nodeName)
   }
   return mergePods({ main, subject, owner, records, forbiddenFrom, isSilent, nowMs: options.registry.clock.nowMs() })
 }

@@ -1,5 +1,7 @@
 import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { verdictOf } from '../../../../api/object/site.ts'
+import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { BranchHooks, Opening } from '../../../../mesh/branch/options.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
@@ -46,6 +48,11 @@ export class BranchFollower implements BranchHooks {
 
   constructor(options: BranchFollowerOptions) {
     this.#options = options
+  }
+
+  /** The verdict of the last opening, until the node is back on main. */
+  isDead(nodeName: string): boolean {
+    return verdictOf(this.#followed?.api.registry.view().get(nodes, '', nodeName)?.object) === 'dead'
   }
 
   async opened(opening: Opening): Promise<void> {

@@ -57,6 +57,7 @@ export class SiteBranch {
         authorizer: node.apiServers.main.authorizer,
         siteName,
         isMember: (key) => cluster.membership.member(key) !== undefined,
+        isDead: (name) => this.#follower.isDead(name),
         isReachable: (name) =>
           [mesh.links.self, ...this.#branch.status.members, ...this.#linkedNeighbours()]
             .map(this.#nameOf)
@@ -162,7 +163,7 @@ export class SiteBranch {
     const neighbours = this.#neighbours()
     return this.#node.mesh.links
       .status()
-      .filter(({ peer, state }) => state === 'connected' && neighbours.includes(peer))
+      .filter(({ peer, state, isIdle }) => state === 'connected' && !isIdle && neighbours.includes(peer))
       .map(({ peer }) => peer)
   }
 }

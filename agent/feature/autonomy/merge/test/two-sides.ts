@@ -33,6 +33,7 @@ export class TwoSides {
   /** Every commit of a merge goes through it. */
   line = (_: Transaction, commit: () => Promise<Committed>): Promise<Committed> => commit()
   readonly removed = new Set<string>()
+  readonly dead = new Set<string>()
   readonly reachable = new Set<string>()
   readonly running: { stop(): Promise<void> }[] = []
   /** The longest time in which a merge reported no progress. */
@@ -59,6 +60,7 @@ export class TwoSides {
       authorizer: { authorize: (request) => ({ allowed: sides.allows(request), reason: '' }) },
       siteName: () => 'leeds',
       isMember: (key) => !sides.removed.has(key),
+      isDead: (name) => sides.dead.has(name),
       isReachable: (name) => sides.reachable.has(name),
     })
     return sides
