@@ -63,7 +63,10 @@ test('the voters follow the home site', async () => {
 test('a cut-off site is shown, can still list the sites, and can be given up', async () => {
   await cluster.siteOf(shop).uplink.output(['ip', 'link', 'set', 'wan', 'down'])
   await untilListed(/shop +CutOff +0\/2/)
-  await cluster.until('the shop has no quorum', async () => !(await listOf(shop)).current)
+  // One is a voter and one a learner, which still remembers its leader.
+  for (const server of process.env.SKEIN_OLD_RELEASE ? [shop] : cluster.siteOf(shop).servers) {
+    await cluster.until(`${server.name} has no quorum`, async () => !(await listOf(server)).current)
+  }
   await using browser = await openBrowser(office.host)
   const visit = await Visit.open(browser, await pageLink(office))
   await visit.sees('the site shop is cut off')

@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import { sites } from '../../../api/object/site-kind.ts'
 import { markLost, readSites, renameSite, setHome, showSite } from './admin.ts'
-import { runCheck } from './check/run-check.ts'
+import { runCheck } from './run-check.ts'
 import { siteLab } from './test/site-lab.ts'
 
 test('a renamed site keeps its settings, and its name when a neighbour gets --site', async () => {

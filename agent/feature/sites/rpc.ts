@@ -6,7 +6,7 @@ import type { SiteSummary } from './summary.ts'
 
 export interface SiteList {
   sites: SiteSummary[]
-  /** False if this node knows no leader, so that the sites are as it last heard of them. */
+  /** False if this node has no quorum, so that the sites are as it last heard of them. */
   current: boolean
 }
 

@@ -3,7 +3,7 @@ import type { MetricSample } from '../../../api/server/metrics.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
 import { handle } from '../../framework/admin-rpc.ts'
-import type { Started } from '../../framework/feature.ts'
+import type { RunningNode, Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import type { OnLeader } from '../../framework/runnable.ts'
 import type { Warning } from '../../framework/warning.ts'
@@ -15,6 +15,7 @@ import { siteCutOffWarning, siteLostWarning } from './warnings.ts'
 interface Needs {
   mesh: Mesh
   localApi: LocalApi
+  running: RunningNode
   log: Logger
 }
 
@@ -36,7 +37,7 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
     return { stop }
   }
   const admin = () => import('./admin.ts')
-  const isCurrent = (): boolean => consensus.status.leader !== null
+  const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true
   return {
     runnables: [{ runsOn: 'leader', client, log, start: startOnLeader }],
     warnings: () => controller?.summaries.flatMap(warningsOf) ?? [],
@@ -44,18 +45,16 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
     admin: [
       handle(listSitesCall, async () => ({
         sites: (await (await admin()).readSites(client, voters())).summaries,
-        current: isCurrent(),
+        current: await isCurrent(),
       })),
       handle(showSiteCall, async ({ name }) => ({
         ...(await (await admin()).showSite(client, voters(), name)),
-        current: isCurrent(),
+        current: await isCurrent(),
       })),
       handle(renameSiteCall, async ({ from, to }) => (await admin()).renameSite(client, from, to)),
       handle(setHomeCall, async ({ name }) => (await admin()).setHome(client, name)),
       handle(markLostCall, async ({ name }) => (await admin()).markLost(client, name)),
-      handle(checkSitesCall, async (request) =>
-        (await import('./check/run-check.ts')).runCheck(client, voters(), request),
-      ),
+      handle(checkSitesCall, async (request) => (await import('./run-check.ts')).runCheck(client, voters(), request)),
     ],
   }
 }

@@ -4,21 +4,21 @@ import type { ValidatingWebhook } from '../../../../api/schema/generated/types/a
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { controllerOf, namespaceOf } from '../../../control/object/meta.ts'
 import { labelPredicate } from '../../../control/object/selector.ts'
-import { type SiteSummary, voterCount } from '../summary.ts'
-import { type ClusterFacts, isReported } from './facts.ts'
+import { type CheckedSite, type ClusterFacts, isReported } from './facts.ts'
 import { type Finding, finding } from './finding.ts'
 
 /** The groups of the resources that a cut-off site writes. */
 const writtenResources = { pods: '', configmaps: '', secrets: '', deployments: 'apps', replicasets: 'apps' }
 
-export function checkCut(site: SiteSummary, facts: ClusterFacts): Finding[] {
+export function checkCut(site: CheckedSite, facts: ClusterFacts): Finding[] {
   const inSite = new Set<string | undefined>(site.nodes.map(({ name }) => name))
   const pods = facts.pods.filter((pod) => inSite.has(pod.spec?.nodeName) && isReported(facts, pod))
-  const holdsQuorum = voterCount(site) > facts.voters.length / 2
+  const votes = facts.voters.filter((name) => inSite.has(name)).length
+  const holdsQuorum = votes > facts.voters.length / 2
   const isServedHere = servicesIn(inSite, facts)
   const findings: Finding[] = []
   if (holdsQuorum && inSite.size < facts.nodes.length) {
-    const text = `it has ${voterCount(site)} of ${facts.voters.length} voters, so the other sites lose quorum`
+    const text = `it has ${votes} of ${facts.voters.length} voters, so the other sites lose quorum`
     findings.push(finding('quorum', `site ${site.name}`, text, site.home ? 'note' : 'problem'))
   }
   for (const [name, ownPods] of Map.groupBy(pods, namespaceOf)) {

@@ -24,3 +24,9 @@ export interface ClusterFacts {
 export function isReported({ onlyNamespace }: ClusterFacts, pod: Pod): boolean {
   return onlyNamespace === undefined || pod.metadata?.namespace === onlyNamespace
 }
+
+export interface CheckedSite {
+  name: string
+  home: boolean
+  nodes: readonly { name: string; ready: boolean }[]
+}

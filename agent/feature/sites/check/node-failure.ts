@@ -9,9 +9,8 @@ import { firstRejection, prepareFilters } from '../../../control/scheduler/decis
 import type { StorageView } from '../../../control/scheduler/framework/snapshot.ts'
 import { podInfo } from '../../../control/scheduler/model/node-info.ts'
 import { formatReference, parseReference } from '../../../worker/oci/reference.ts'
-import type { SiteSummary } from '../summary.ts'
 import { belongsToNode } from './cut.ts'
-import { type ClusterFacts, isReported } from './facts.ts'
+import { type CheckedSite, type ClusterFacts, isReported } from './facts.ts'
 import { type Finding, finding } from './finding.ts'
 
 /** A Node's status lists only this many images, the largest first. */
@@ -28,7 +27,7 @@ const noStorage: StorageView = {
   capacities: () => undefined,
 }
 
-export function checkNodeFailure(site: SiteSummary, facts: ClusterFacts): Finding[] {
+export function checkNodeFailure(site: CheckedSite, facts: ClusterFacts): Finding[] {
   const podsOn = (node: string): Pod[] => facts.pods.filter((pod) => pod.spec?.nodeName === node && !belongsToNode(pod))
   if (site.nodes.length === 1) {
     const hasPods = podsOn(site.nodes[0]!.name).some((pod) => isReported(facts, pod))
