@@ -2,9 +2,10 @@ import type { EndpointSlice } from '../../../api/schema/generated/types/discover
 import type { AvoidedNodes } from '../address/endpoint-selection.ts'
 import type { Frontend } from '../address/frontend.ts'
 
-/** Tracks the ready endpoints on avoided nodes that the TCP rules leave out. */
+/** Finds the endpoints whose unanswered flows are stale: their node has fallen silent, or the TCP rules now skip them. */
 export class SkippedEndpoints {
-  readonly #byService = new Map<string, Set<string>>()
+  /** By Service and address: whether the endpoint is still in use, for lack of a better one. */
+  readonly #byService = new Map<string, Map<string, boolean>>()
   readonly #new = new Set<string>()
 
   set(key: string, slices: EndpointSlice[], frontends: Frontend[], avoided: AvoidedNodes): void {
@@ -13,16 +14,19 @@ export class SkippedEndpoints {
     if (avoided.size === 0) return
     const tcp = frontends.filter(({ protocol }) => protocol === 'tcp')
     const used = new Set(tcp.flatMap(({ endpoints }) => endpoints.map(({ address }) => address)))
-    const onAvoided = slices
-      .flatMap(({ endpoints }) => endpoints ?? [])
-      .filter(({ nodeName = '', conditions }) => avoided.has(nodeName) && conditions?.ready !== false)
-    const skipped = new Set(onAvoided.flatMap(({ addresses }) => addresses)).difference(used)
-    if (used.size === 0 || skipped.size === 0) return
-    this.#byService.set(key, skipped)
-    for (const address of skipped) if (!before?.has(address)) this.#new.add(address)
+    const stale = new Map<string, boolean>()
+    for (const { nodeName = '', addresses } of slices.flatMap(({ endpoints }) => endpoints ?? [])) {
+      const reason = avoided.get(nodeName)?.reason
+      if (reason === undefined) continue
+      for (const address of addresses)
+        if (reason === 'silent' || !used.has(address)) stale.set(address, used.has(address))
+    }
+    if (tcp.length === 0 || stale.size === 0) return
+    this.#byService.set(key, stale)
+    for (const [address, isUsed] of stale) if (before?.get(address) !== isUsed) this.#new.add(address)
   }
 
-  /** The addresses that have been left out since the last call. */
+  /** The addresses that were found since the last call. */
   takeNew(): string[] {
     const addresses = [...this.#new]
     this.#new.clear()
