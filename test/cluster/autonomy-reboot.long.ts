@@ -25,13 +25,27 @@ async function reboot(server: Server): Promise<void> {
   expect(readdirSync(join(server.dataDirectory, 'worker/pods')).sort()).toEqual(before)
 }
 
+/** The victim joins the branch before it starts any pod, and is a full member. */
+async function useVictim(survivor: Server): Promise<void> {
+  const victim = shop.servers.find((server) => server !== survivor)!
+  const log = await Bun.file(join(victim.directory, 'agent.log')).text()
+  expect(log.slice(log.indexOf('branch is open'))).toContain('containerd started')
+  const create = ['--context', 'site', '-n', 'retail', 'create', 'configmap', 'twice']
+  expect((await victim.host.run(['kubectl', '--kubeconfig', victim.kubeconfig, ...create])).stderr).toContain('2 disks')
+  expect(await shop.kubectl(victim, 'logs', 'deployment/till')).toBe('2\n')
+  expect(await shop.kubectl(victim, 'exec', 'deployment/till', '--', 'cat', '/settings/currency')).toBe('EUR')
+}
+
 test.each<[string, SceneOptions]>([
   [
     'the first server dies on the branch, and returns after the merge',
     { waitsForBranch: true, victimReturns: 'after-merge' },
   ],
-  ['the second server dies, and returns during the cut', { victim: 1, victimReturns: 'during-cut' }],
-  ['the first server dies, and returns during the cut', { victimReturns: 'during-cut' }],
+  [
+    'the second server dies, and returns during the cut',
+    { victim: 1, victimReturns: 'during-cut', whileCut: useVictim },
+  ],
+  ['the first server dies, and returns during the cut', { victimReturns: 'during-cut', whileCut: useVictim }],
   ['the survivor reboots during the cut', { victim: 1, waitsForBranch: true, whileCut: reboot }],
 ])(
   '%s',

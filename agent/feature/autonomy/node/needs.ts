@@ -7,13 +7,11 @@ import type { OpenCluster } from '../../../cluster/cluster.ts'
 import type { MemberOptions } from '../../../cluster/flags.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
-import type { ValueOf } from '../../../framework/flags.ts'
 import type { ApiServers } from '../api/api-servers.ts'
-import type { autonomyFlags } from '../flags.ts'
 
 /** What autonomy uses of the features that start before it. */
 export interface Needs {
-  options: MemberOptions & ValueOf<typeof autonomyFlags>
+  options: MemberOptions & { sitePort: number }
   assignment: NodeAssignment
   directory: DataDirectory
   mesh: Mesh

@@ -14,8 +14,8 @@ import { pollUntil } from './poll.ts'
 import type { BranchReport } from './status.ts'
 import { branchFailing, branchFull, siteOnBranch, sitePortUnavailable } from './warnings.ts'
 
-/** How long a starting node looks for a leader or a neighbour's branch. Either may have replaced its pods. */
-const discoveryMs = 5000
+/** How long a starting node looks for a quorum or a neighbour's branch. Either may have replaced its pods. */
+const discoveryMs = 8000
 /** If the branch cannot open, as on a full disk, the pods of main's last state are better than none. */
 const openingPatienceMs = 120_000
 
@@ -86,10 +86,19 @@ export class SiteBranch {
 
   /** Resolves once the node's clients follow the store from which its pods should start. */
   async settled(): Promise<void> {
-    const { mesh, siteSwitch, signal, log } = this.#node
+    const { localApi, siteSwitch, signal, log } = this.#node
     const isOnMain = () => this.#branch.status.phase === 'main'
-    if (this.#isEnabled() && this.#neighbours().length > 0)
-      await pollUntil(() => signal.aborted || !isOnMain() || Boolean(mesh.consensus.status.leader), discoveryMs)
+    if (this.#isEnabled() && this.#neighbours().length > 0) {
+      let isCurrent = false
+      // A failure means that there is no quorum, so the search for a branch goes on.
+      localApi.registry.refresh().then(
+        () => {
+          isCurrent = true
+        },
+        () => {},
+      )
+      await pollUntil(() => signal.aborted || !isOnMain() || isCurrent, discoveryMs)
+    }
     const isSettled = () => signal.aborted || isOnMain() || siteSwitch.isOnBranch
     await pollUntil(isSettled, openingPatienceMs)
     if (!isSettled()) log.warn("the site's branch does not open; starting pods from the last state of main")
