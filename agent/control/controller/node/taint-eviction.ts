@@ -13,7 +13,7 @@ import type { Node, Pod } from '../../../../api/schema/generated/types/core-v1.t
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, reads, watch } from '../../controller-runtime/controller.ts'
 import type { Writer } from '../../controller-runtime/writer.ts'
-import { failoverReason } from '../../object/failed-over.ts'
+import { failoverReason, isFailedOver } from '../../object/failed-over.ts'
 import { controllerOf, isDeleting, keyFor, keyOf, nameOf, namespaceOf } from '../../object/meta.ts'
 import { withPodCondition } from '../../object/pod.ts'
 import { nodeNameIndex, podNodeNames } from './controller.ts'
@@ -62,11 +62,13 @@ export function taintEvictionController(
     async reconcile(key, writer) {
       const pod = pods.get(key)
       const node = nodes.get(pod?.spec?.nodeName ?? '')
-      if (!pod || !node || isDeleting(pod)) return undefined
+      if (!pod || !node || isFailedOver(pod)) return undefined
       const nowMs = clock.nowMs()
       const facts = evictionFacts(context, pod, node)
       const eviction = planEviction(facts, nowMs)
       if (!eviction || !mayEvict(facts, eviction)) return undefined
+      // A pod that was terminating when its node died is marked too, or a Recreate would wait for it.
+      if (isDeleting(pod) && !eviction.isFailover) return undefined
       if (eviction.dueMs > nowMs) return Math.min(eviction.dueMs - nowMs, maxWaitMs)
       if (eviction.isFailover) {
         const message = `Evicted because node ${nameOf(node)} is ${verdictOf(node)}`
