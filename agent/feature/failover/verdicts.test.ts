@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'bun:test'
+import { deployments } from '../../../api/schema/generated/resources.ts'
 import { FailoverScene } from './test/failover-scene.ts'
 
 let scene: FailoverScene
@@ -29,6 +30,16 @@ test("a dead node's pod is replaced in its site, despite Recreate and anti-affin
   scene.cluster.workers.revive('shop-1')
   await scene.pass(15)
   expect(await scene.verdicts()).toEqual({})
+})
+
+test('a Recreate does not wait for a pod that was terminating when its node died', async () => {
+  scene = await FailoverScene.start({ enabled: 'true' })
+  await scene.deploy('default', 'web', 'shop-1')
+  scene.silence('shop-1')
+  const spec = { template: { metadata: { annotations: { version: '2' } } } }
+  await scene.cluster.client.resource(deployments, 'default').patch('web', { spec }, { type: 'merge' })
+  await scene.kill('shop-1', 'shop-2')
+  expect((await scene.places()).web).toBeDefined()
 })
 
 test('an upgraded cluster fails over only in autonomous namespaces, until it is enabled', async () => {

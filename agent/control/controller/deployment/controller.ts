@@ -57,10 +57,10 @@ function podWatch(scope: Scope): Watch {
   const recreates = (key: string) => scope.deployments.get(key)?.spec?.strategy?.type === 'Recreate'
   return {
     ref: podsRef,
-    added: (pod) => (isAway(pod) ? keysOfPod(scope, pod) : []),
-    updated: (previous, pod) =>
+    added: (pod: Pod) => (isAway(pod) ? keysOfPod(scope, pod) : []),
+    updated: (previous: Pod, pod: Pod) =>
       isAway(previous) === isAway(pod) && isFailedOver(previous) === isFailedOver(pod) ? [] : keysOfPod(scope, pod),
-    deleted: (pod) => keysOfPod(scope, pod).filter((key) => isAway(pod) || recreates(key)),
+    deleted: (pod: Pod) => keysOfPod(scope, pod).filter((key) => isAway(pod) || recreates(key)),
   }
 }
 

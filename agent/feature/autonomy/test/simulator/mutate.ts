@@ -1,4 +1,5 @@
 /** For `bun --preload`: applies the mutation that $SKEIN_MUTATION names while its file is loaded. */
+import { readFileSync } from 'node:fs'
 import { mutations } from './mutations.ts'
 
 const { file, from, to } = mutations.find(({ name }) => name === process.env.SKEIN_MUTATION)!
@@ -6,9 +7,9 @@ const { file, from, to } = mutations.find(({ name }) => name === process.env.SKE
 Bun.plugin({
   name: 'mutation',
   setup(build) {
-    build.onLoad({ filter: new RegExp(`/${file}$`) }, async ({ path }) => ({
-      contents: (await Bun.file(path).text()).replace(from, () => to),
-      loader: 'ts',
-    }))
+    build.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      const source = readFileSync(path, 'utf8')
+      return { contents: path.endsWith(`/${file}`) ? source.replace(from, () => to) : source, loader: 'ts' }
+    })
   },
 })

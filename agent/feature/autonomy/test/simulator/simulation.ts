@@ -21,17 +21,22 @@ import { World } from './world.ts'
 
 /** A seed's remainder selects the scenario. */
 export const scenarios = [
-  ...[
-    cutsAlone,
-    cutWhileScaling,
-    rolloutsOnBothSides,
-    changesInTheShop,
-    blackout,
-    pulledCable,
-    splitSite,
-    revokedPermission,
-  ],
-  ...[cutsAlone, changesInTheShop, chaos, chaos, chaos, chaos, chaos, chaos],
+  cutsAlone,
+  cutWhileScaling,
+  rolloutsOnBothSides,
+  changesInTheShop,
+  blackout,
+  pulledCable,
+  splitSite,
+  revokedPermission,
+  cutsAlone,
+  changesInTheShop,
+  chaos,
+  chaos,
+  chaos,
+  chaos,
+  chaos,
+  chaos,
 ]
 
 export interface Outcome {
