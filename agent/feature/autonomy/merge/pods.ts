@@ -2,9 +2,11 @@
 import type { ApiObject } from '../../../../api/object/object.ts'
 import { timestamp } from '../../../../api/object/time.ts'
 import { objectKey, parseKey } from '../../../../api/resource/cache/key.ts'
-import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
+import { namespaces, nodes, replicasets } from '../../../../api/schema/generated/resources.ts'
+import type { Deployment, ReplicaSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
+import { findNewReplicaSet } from '../../../control/controller/deployment/replica-sets.ts'
 import { withPodCondition } from '../../../control/object/pod.ts'
 import { living } from '../../history/index.ts'
 import type { PodRecord } from '../record/record.ts'
@@ -42,11 +44,23 @@ export function mergePods(merge: PodMerge): Writes {
     const binding = records.find((record) => record.type === 'binding')
     if (!binding || binding.namespaceUid !== namespace?.metadata.uid) continue
     if (!main.get(objectKey(nodes, '', nodeOf(binding.pod)))) continue
+    if (!hasKnownOrigin(binding.replicaSet, merge)) continue
     const pod = afterDeletions(withLastStatus(binding.pod, records), records, merge)
     const adopted = pod && sets.adopt(pod, binding.replicaSet, binding.revision >= forbiddenFrom)
     if (adopted) writes.set(key, adopted)
   }
   return new Map([...writes, ...sets.writes()])
+}
+
+/**
+ * Whether main has the ReplicaSet or its template, or these records introduce the template. Otherwise it may stem from a change
+ * that an earlier merge has forbidden, as when the halves of a split site merge one after the other.
+ */
+function hasKnownOrigin(set: ApiObject, { main, owner, records }: PodMerge): boolean {
+  const hasTemplate = (object: ApiObject | undefined) =>
+    object !== undefined && findNewReplicaSet(object as Deployment, [set as ReplicaSet]) !== undefined
+  if (hasTemplate(owner) || main.get(objectKey(replicasets, set.metadata.namespace!, set.metadata.name!))) return true
+  return records.some((record) => record.type === 'change' && hasTemplate(record.after) && !hasTemplate(record.before))
 }
 
 const nodeOf = (pod: ApiObject): string => (pod as Pod).spec!.nodeName!

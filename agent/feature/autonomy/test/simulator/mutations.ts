@@ -52,6 +52,8 @@ export const mutations: Mutation[] = [
     file: `${merge}/checks.ts`, from: 'authorizer.authorize(request).allowed', to: 'true' },
   { name: "a forbidden change's pods are adopted", violates: 'forbidden changes are held', seed: 7,
     file: `${merge}/pods.ts`, from: 'binding.revision >= forbiddenFrom', to: 'false' },
+  { name: "a later merge adopts a forbidden change's pods", violates: 'forbidden changes are held', seed: 167,
+    file: `${merge}/pods.ts`, from: '!hasKnownOrigin(binding.replicaSet, merge)', to: 'false' },
   { name: "a removed node's journal is merged", violates: 'forbidden changes are held', seed: 7,
     file: `${merge}/checks.ts`, from: '!isMember(primary)', to: 'false' },
   { name: 'conflicting fields are not held', violates: 'no write is lost', seed: 10,

@@ -157,7 +157,13 @@ export const revokedPermission: Scenario = async (world, shop) => {
   if (!removesNode) await revokeBob(world)
   for (const edit of random.sample([setImage, append, addKey('disjoint')], 2)) await writeOnBranch(host, edit, 'bob')
   await world.wait(0, 5000)
-  if (!removesNode) return random.chance(0.5) ? restartAgent(primary) : undefined
+  if (!removesNode) {
+    if (random.chance(0.5)) return restartAgent(primary)
+    // One half merges the change. The other half starts more of its pods, and merges them later.
+    host.setSplitOff(true)
+    world.setLine(shop, true)
+    return world.wait(0, 40_000)
+  }
   for (const write of world.ledger.writes.values()) write.isForbidden = true
   primary.isDestroyed = primary.isRemoved = true
   primary.cutPower()

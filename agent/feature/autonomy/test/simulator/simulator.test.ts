@@ -4,7 +4,10 @@ import { root } from '../../../../../test/checks/source-files.ts'
 import { mutations } from './mutations.ts'
 import { scenarios, simulate } from './simulation.ts'
 
-test.each([...scenarios.keys()])(
+/** The halves of a split site merge a forbidden change and its pods separately. */
+const splitAfterForbiddenChange = 167
+
+test.each([...scenarios.keys(), splitAfterForbiddenChange])(
   'seed %d keeps the invariants',
   async (seed) => {
     expect((await simulate(seed)).failure).toBeUndefined()
