@@ -9,7 +9,7 @@ const namespaces = '/run/netns'
 
 /**
  * Cuts a server's power: all its processes at once, and then what a machine's memory holds (mounts, links, tables,
- * namespaces, cgroups, /run). Its disk stays as it is.
+ * namespaces, cgroups, /run). A server with a `disk` of its own also loses its unflushed data.
  */
 export async function cutPower(server: Server, cgroupRoot: string): Promise<void> {
   const worker = join(server.dataDirectory, 'worker')
@@ -20,7 +20,10 @@ export async function cutPower(server: Server, cgroupRoot: string): Promise<void
   for (const pid of new Set(pids)) kill(pid)
   await server.end('SIGKILL')
   await gone(pids)
+  // Before the containers' file systems are unmounted, because that flushes the disk.
+  const loseUnflushed = await server.disk?.captureFlushed()
   await unmountBelow([server.dataDirectory, state])
+  await loseUnflushed?.()
   for (const name of podNamespaces) await run(['ip', 'netns', 'delete', name])
   rmSync(state, { recursive: true, force: true })
   rmSync(join(server.dataDirectory, 'run'), { recursive: true, force: true })

@@ -6,6 +6,7 @@ import { type NodeStatus, readStatus } from '../../agent/framework/status.ts'
 import { type Finished, output, type RunOptions, run } from './command.ts'
 import type { Host } from './host.ts'
 import { cutPower } from './power.ts'
+import type { SmallDisk } from './small-disk.ts'
 
 export interface ServerOptions {
   host: Host
@@ -31,6 +32,8 @@ export class Server {
   readonly executable: string
   /** More of the agent's environment, at its next start. */
   env: Record<string, string> = {}
+  /** The file system of its data directory, if power cuts are to lose unflushed data. */
+  disk: SmallDisk | undefined
   readonly #options: ServerOptions
   #agent: Subprocess | undefined
 

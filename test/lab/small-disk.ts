@@ -1,4 +1,4 @@
-import { chmod, mkdir, rm } from 'node:fs/promises'
+import { chmod, mkdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { output, run } from './command.ts'
 
@@ -41,6 +41,22 @@ export class SmallDisk {
   /** Gives the room back. */
   async free(): Promise<void> {
     for (const block of ['1M', '4k']) await rm(`${this.#ballast}-${block}`, { force: true })
+  }
+
+  /**
+   * Copies what has reached the block device, which excludes unflushed data. No process may be writing. The returned function
+   * mounts the copy in place of the disk, as after a power cut.
+   */
+  async captureFlushed(): Promise<() => Promise<void>> {
+    const copy = `${this.#image}.flushed`
+    // The kernel may write back during the copy, which would mix two moments.
+    do await output(['cp', '--sparse=always', this.#image, copy])
+    while ((await run(['cmp', '-s', this.#image, copy])).exitCode === 1)
+    return async () => {
+      await output(['umount', '-l', this.#directory])
+      await rename(copy, this.#image)
+      await output(['mount', '-o', 'loop', this.#image, this.#directory])
+    }
   }
 
   async unmount(): Promise<void> {

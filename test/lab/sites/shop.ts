@@ -144,6 +144,7 @@ export class Shop {
   async until(what: string, holds: () => Promise<boolean>): Promise<void> {
     let cause: unknown
     for (const deadline = performance.now() + patienceMs; performance.now() < deadline; await Bun.sleep(300)) {
+      this.cluster.signal?.throwIfAborted()
       try {
         if (await holds()) return
       } catch (error) {

@@ -6,6 +6,7 @@ import type { Line } from '../delay-box.ts'
 import type { Host } from '../host.ts'
 import { builtExecutable, Lab, type ServerEquipment } from '../lab.ts'
 import type { Server } from '../server.ts'
+import { SmallDisk } from '../small-disk.ts'
 import { raiseMachineLimits } from './machine-limits.ts'
 
 const rendezvous = { number: 250, port: 49737 }
@@ -26,6 +27,10 @@ export interface SiteClusterOptions {
   /** The uplink of every site behind NAT. Default: no delay, loss or rate limit. */
   line?: Line
   executable?: string
+  /** Default: busybox. */
+  images?: string[]
+  /** Gives each server a disk of this size, which loses its unflushed data in a power cut. */
+  diskMb?: number
   /** More flags of `skein start`. */
   flags?: string[]
   /** Makes every wait throw. */
@@ -71,6 +76,10 @@ export class SiteCluster {
     return this.sites.flatMap(({ servers }) => servers)
   }
 
+  get signal(): AbortSignal | undefined {
+    return this.#options.signal
+  }
+
   siteOf(server: Server): Site {
     return this.sites.find(({ servers }) => servers.includes(server))!
   }
@@ -83,7 +92,7 @@ export class SiteCluster {
     const joinNext = async () => {
       for (let server = waiting.shift(); server !== undefined; server = waiting.shift()) {
         // Hard links to the unpacked container runtime save disk space and page cache.
-        await output(['cp', '-al', join(first.dataDirectory, 'payload'), server.dataDirectory])
+        if (!server.disk) await output(['cp', '-al', join(first.dataDirectory, 'payload'), server.dataDirectory])
         await server.start(['--join', token])
         await this.untilReady([server])
         joined?.(server)
@@ -146,6 +155,7 @@ export class SiteCluster {
   async close(): Promise<void> {
     try {
       await this.powerOffAll()
+      for (const { disk } of this.servers) await disk?.unmount()
       await this.lab.close()
     } finally {
       this.#restoreLimits()
@@ -194,6 +204,10 @@ export class SiteCluster {
       await this.lab.rendezvous('meet', rendezvous.number, rendezvous.port, executable)
       flags.push('--rendezvous', `51.10.0.${rendezvous.number}:${rendezvous.port}`)
     }
-    return { executable, sharesExecutable: true, flags, images: ['busybox'] }
+    const { images = ['busybox'], diskMb } = this.#options
+    const prepare = async (server: Server) => {
+      if (diskMb !== undefined) server.disk = await SmallDisk.mount(server.dataDirectory, diskMb)
+    }
+    return { executable, sharesExecutable: true, flags, images, prepare }
   }
 }
