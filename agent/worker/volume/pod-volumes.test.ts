@@ -34,6 +34,7 @@ import { KubeletDirectory } from '../plugin/kubelet-directory.ts'
 import { ServiceAccountTokens } from './driver/service-account-token.ts'
 import { writeAtomically } from './filesystem/atomic-writer.ts'
 import { bindSubPath, releaseSubPath } from './filesystem/sub-path.ts'
+import { volumeFor } from './local-path/provisioner.ts'
 import { containerMounts } from './mounts.ts'
 import { PodVolumes } from './pod-volumes.ts'
 
@@ -296,6 +297,22 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       await using('third', 4000)
       expect(groupOf()).toBe(4000)
       await volumes.release('third')
+    })
+
+    test('a bound local-path volume does not mount while its folder is missing', async () => {
+      const path = join(disk, 'missing')
+      const claims = client.resource(persistentvolumeclaims, 'default')
+      const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+      const claim = await claims.create({ metadata: { name: 'missing' }, spec })
+      const volume = await client.resource(persistentvolumes).create(volumeFor(claim, 'one', path, 'Delete'))
+      await claims.patch('missing', { spec: { volumeName: volume.metadata!.name } }, { type: 'merge' })
+      await claims.patch('missing', { status: { phase: 'Bound' } }, { type: 'merge' }, 'status')
+      const pod = podWith('missing', { name: 'v', persistentVolumeClaim: { claimName: 'missing' } })
+      expect(await prepare(pod).then(() => 'mounted', String)).toContain('Check that the disk is mounted')
+      expect(existsSync(path)).toBe(false)
+      mkdirSync(path)
+      expect((await prepare(pod)).get('v')!.path).toBe(path)
+      await volumes.release('missing')
     })
 
     test('a claim does not get a volume that is bound to another', async () => {
