@@ -110,12 +110,13 @@ export class Merge {
       await writer.refresh()
       if (task.admissionRetries < maxAdmissionRetries) return 'later'
     }
-    if (!task.isCharged && decision.write?.changes.some(isQuota)) {
+    const transaction = await transactionOf(attempt, decision)
+    if (!task.isCharged && transaction.draft.changes.some(isQuota)) {
       task.isCharged = true
       return 'again'
     }
     try {
-      const isCommitted = await writer.commitSubject(await transactionOf(attempt, decision))
+      const isCommitted = await writer.commitSubject(transaction)
       task.failedCommits = isCommitted ? 0 : task.failedCommits + 1
     } catch (error) {
       if (!(error instanceof StoreError && error.code === 'TooLarge')) throw error

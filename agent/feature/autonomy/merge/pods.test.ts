@@ -1,6 +1,7 @@
 import { expect, setDefaultTimeout, test } from 'bun:test'
+import { resourceQuota } from '../../../../api/admission/quota/resource-quota.ts'
 import { verdictAnnotation } from '../../../../api/object/site.ts'
-import { deployments, nodes, pods, replicasets } from '../../../../api/schema/generated/resources.ts'
+import { deployments, nodes, pods, replicasets, resourcequotas } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
 import { startControl } from '../../../control/control.ts'
@@ -175,4 +176,17 @@ test('pods that exceed one transaction are merged in several', async () => {
     await sizesOf(site),
     [],
   ])
+})
+
+test('a replay and a merge charge the quota before any controller can use it again', async () => {
+  await using sides = await TwoSides.start()
+  const quotasOf = ({ client }: Side) => client.resource(resourcequotas, 'shop')
+  const hard = { pods: '9', 'count/deployments.apps': '3' }
+  await quotasOf(sides).create({ metadata: { name: 'all' }, spec: { hard } })
+  const site = await cut(sides)
+  await run(sides, site, () => Promise.all([create(site, 'a'), create(site, 'b'), change(site, image('web:2'))]))
+  const reopened = await sides.open(site)
+  sides.api.registry.admission.add(resourceQuota(sides.api.registry))
+  await sides.merge(site)
+  for (const side of [reopened, sides]) expect((await quotasOf(side).get('all')).status?.used).toEqual(hard)
 })

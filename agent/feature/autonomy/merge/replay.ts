@@ -2,7 +2,7 @@ import { isEqualJson } from '../../../../api/object/json-value.ts'
 import type { ApiObject } from '../../../../api/object/object.ts'
 import { storedBytes } from '../../../../api/resource/cache/item.ts'
 import { objectKey, parseKey, resourcePrefix } from '../../../../api/resource/cache/key.ts'
-import { namespaces, pods, replicasets } from '../../../../api/schema/generated/resources.ts'
+import { namespaces, pods, replicasets, resourcequotas } from '../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Journal } from '../../../../mesh/branch/branch-rules.ts'
 import type { Entry } from '../../../../mesh/store/store.ts'
@@ -10,6 +10,7 @@ import { parsedObject } from '../../history/index.ts'
 import { reserveMainShare } from '../share/main-share.ts'
 import { decodeMark, isBeyondHorizon, isPending, type Placed, recordsBySubject } from './marks.ts'
 import { mergePods } from './pods.ts'
+import { chargedQuota } from './quota-charges.ts'
 import type { MainState, Writes } from './replica-sets.ts'
 import { mergeChange, namespaceRefusal, squash } from './site-change.ts'
 
@@ -26,6 +27,8 @@ export function replay(
   reserveMainShare(state)
   const sets = base.filter(({ key }) => key.startsWith(resourcePrefix(replicasets)))
   const setsByNamespace = Map.groupBy(sets, ({ key }) => parseKey(key)!.namespace)
+  const quotas = base.filter(({ key }) => key.startsWith(resourcePrefix(resourcequotas)))
+  const quotasByNamespace = Map.groupBy(quotas, ({ key }) => parseKey(key)!.namespace)
   const main: MainState = {
     get: (key) => parsedObject(state.get(key)),
     replicaSetKeys: (namespace, uid) =>
@@ -37,7 +40,12 @@ export function replay(
   for (const [subject, all] of recordsBySubject(journals)) {
     const records = all.filter((record) => isPending(record, markAt) && !isBeyondHorizon(record, markAt))
     if (records.length === 0) continue
-    for (const [key, object] of replaySubject(main, subject, records, isSilent)) {
+    const writes = replaySubject(main, subject, records, isSilent)
+    for (const { key } of quotasByNamespace.get(parseKey(subject)!.namespace) ?? []) {
+      const quota = chargedQuota(main.get(key), main, writes, records.at(-1)!.timeMs)
+      if (quota) state.set(key, storedBytes(quota))
+    }
+    for (const [key, object] of writes) {
       if (object) state.set(key, storedBytes(object))
       else state.delete(key)
     }

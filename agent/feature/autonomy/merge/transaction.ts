@@ -1,16 +1,18 @@
 /** Builds the transaction that merges one subject: its marks, Conflicts, pods, ReplicaSets and the object itself. */
 import { verdictOf } from '../../../../api/object/site.ts'
 import { storedBytes } from '../../../../api/resource/cache/item.ts'
-import { objectKey, resourcePrefix } from '../../../../api/resource/cache/key.ts'
+import { objectKey, parseKey, resourcePrefix } from '../../../../api/resource/cache/key.ts'
 import type { TransactionDraft } from '../../../../api/resource/definition.ts'
 import { nodes, resourcequotas } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Change, Precondition, Revision } from '../../../../mesh/store/store.ts'
 import { readiness } from '../../../control/controller/node/lifecycle.ts'
+import { parsedObject } from '../../history/index.ts'
 import { type Attempt, type Decision, holdsAll } from './decision.ts'
 import { conflictName, conflictOf, type Description, describe } from './description.ts'
 import { isBeyondHorizon, journalMarkKey, markChange, subjectMarkKey } from './marks.ts'
 import { mergePods } from './pods.ts'
+import { chargedQuota } from './quota-charges.ts'
 import type { Writes } from './replica-sets.ts'
 import { squash } from './site-change.ts'
 import { encodeConflict, partKeys } from './stored-conflict.ts'
@@ -36,13 +38,14 @@ export async function transactionOf(attempt: Attempt, decision: Decision): Promi
   const marks = marksOf(attempt, decision.held.length > 0, attempt.isPartial && forbiddenFrom < Infinity)
   const { changes, parts } = await conflictsOf(attempt, decision)
   const preconditions = [...marks.preconditions]
-  for (const [key, object] of podWrites(attempt, decision, forbiddenFrom)) {
+  const adopted = podWrites(attempt, decision, forbiddenFrom)
+  for (const [key, object] of adopted) {
     if (attempt.givesUp && main.bytesOf(key)) continue
     preconditions.push(main.unchanged(key))
     changes.push({ key, value: object ? storedBytes(object) : null })
   }
   // The object comes last, where the history looks for an operation's subject.
-  const write = objectWrite(attempt, decision)
+  const write = withCharges(attempt, objectWrite(attempt, decision), adopted)
   preconditions.push(...write.preconditions)
   changes.push(...write.changes)
   return {
@@ -112,4 +115,27 @@ function objectWrite(attempt: Attempt, { write, held }: Decision): TransactionDr
   const value = main.bytesOf(key)
   const changes = value && value.length <= maxRewrittenBytes ? [{ key, value }] : []
   return { preconditions: [main.unchanged(key)], changes }
+}
+
+/** Adds the adopted pods to the quotas' usage, on top of what admission has charged for the object. */
+function withCharges(
+  { main, subject, options: { registry }, givesUp }: Attempt,
+  write: TransactionDraft,
+  adopted: Writes,
+): TransactionDraft {
+  if (givesUp) return write
+  let { preconditions, changes } = write
+  for (const { key } of registry.cache.of(resourcePrefix(resourcequotas)).list(parseKey(subject)!.namespace)) {
+    const admitted = changes.find((change) => change.key === key)
+    const quota = chargedQuota(
+      admitted ? parsedObject(admitted.value) : main.get(key),
+      main,
+      adopted,
+      registry.clock.nowMs(),
+    )
+    if (!quota) continue
+    if (!admitted) preconditions = [...preconditions, main.unchanged(key)]
+    changes = [{ key, value: storedBytes(quota) }, ...changes.filter((change) => change !== admitted)]
+  }
+  return { preconditions, changes }
 }
