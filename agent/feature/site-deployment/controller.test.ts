@@ -3,8 +3,9 @@ import type { KubernetesObject } from '../../../api/object/object.ts'
 import type { ResourceRef } from '../../../api/object/resource-ref.ts'
 import { siteLabel } from '../../../api/object/site.ts'
 import { sites } from '../../../api/object/site-kind.ts'
-import { customresourcedefinitions, deployments, pods } from '../../../api/schema/generated/resources.ts'
+import { customresourcedefinitions, deployments, nodes, pods } from '../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { readiness } from '../../control/controller/node/lifecycle.ts'
 import { SimulatedCluster } from '../../control/test/cluster.ts'
 import { addNodes, fakeNode } from '../../control/test/fake-worker.ts'
 import { VirtualTime } from '../../control/test/virtual-time.ts'
@@ -103,6 +104,21 @@ test('a rollout stops at the first failure, and a correction continues it', asyn
   await change({ template: template('v2') })
   await untilPhase('Complete')
   expect(await images()).toEqual(['v2', 'v2', 'v2'])
+})
+
+test('a rollout stays stopped when the failed site goes offline', async () => {
+  await create({})
+  await untilPhase('Complete')
+  await change({ template: template('bad') })
+  await untilPhase('Failed')
+  cluster.workers.dead.add('node-a')
+  await until(async () => readiness(await of(nodes).get('node-a')) === 'Unknown')
+  await change({ firstSites: ['a'] })
+  await untilPhase('Failed')
+  expect(await images()).toEqual(['bad', 'v1', 'v1'])
+  await change({ template: template('v2') })
+  await untilPhase('WaitingForSites')
+  expect(await images()).toEqual(['bad', 'v2', 'v2'])
 })
 
 test('an offline site is skipped, and updated when it returns', async () => {

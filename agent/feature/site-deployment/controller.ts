@@ -47,12 +47,14 @@ export function siteDeploymentController({ informers, clock }: ControlContext): 
       if (owner === undefined || isDeleting(owner)) return undefined
       const bySite = Map.groupBy(nodes.list(), siteOf)
       const isSelected = labelPredicate(owner.spec.siteSelector ?? {})
+      const progress = new Map(owner.status?.sites?.map((one) => [one.site, one]))
       const targets = sites.list().flatMap((site): SiteTarget | [] => {
         const members = bySite.get(nameOf(site))
         if (!members || !isSelected({ ...site.metadata?.labels, [siteLabel]: nameOf(site) })) return []
         const wanted = renderDeployment(owner, nameOf(site), site.spec?.values)
         const isOnline = members.some((node) => readiness(node) === 'True')
-        return { site: nameOf(site), isOnline, wanted, ...claim(owner, deployments.get(keyOf(wanted))) }
+        const reported = progress.get(nameOf(site))
+        return { site: nameOf(site), isOnline, wanted, reported, ...claim(owner, deployments.get(keyOf(wanted))) }
       })
       for (const target of targets) await adopt(target, writer)
       for (const target of planRollout(owner.spec, targets).writes) await write(owner, target, writer)

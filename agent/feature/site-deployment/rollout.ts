@@ -12,6 +12,8 @@ export interface SiteTarget {
   current?: Deployment
   /** Why its Deployment cannot be written. */
   obstacle?: string
+  /** Its entry in the last status. */
+  reported?: SiteProgress
 }
 
 export interface RolloutPlan {
@@ -41,8 +43,10 @@ function inOrder(first: readonly string[], targets: readonly SiteTarget[]): Site
   return targets.toSorted((a, b) => rank(a) - rank(b) || (a.site < b.site ? -1 : 1))
 }
 
-function progressOf({ site, isOnline, wanted, current, obstacle }: SiteTarget): SiteProgress {
+function progressOf({ site, isOnline, wanted, current, obstacle, reported }: SiteTarget): SiteProgress {
   const updated = current?.metadata?.annotations?.[hashAnnotation] === wanted.metadata!.annotations![hashAnnotation]
+  // Switching a failed site off must not send the same version to the next site.
+  if (!isOnline && updated && reported?.updated && reported.phase === 'Failed') return reported
   if (!isOnline) return { site, phase: 'Offline', updated }
   if (obstacle !== undefined) return { site, phase: 'Failed', updated, message: obstacle }
   if (current === undefined || !updated) return { site, phase: 'Waiting', updated }
