@@ -1,13 +1,17 @@
 import type { Informer, ObjectKey } from '../../../api/client/informer.ts'
 import type { KubernetesObject } from '../../../api/object/object.ts'
-import { isAutonomous, verdictOf } from '../../../api/object/site.ts'
+import { isAutonomous, siteLabel, type Verdict, verdictOf } from '../../../api/object/site.ts'
 import { namespaces, nodes, pods } from '../../../api/schema/generated/resources.ts'
 import type { Namespace, Node, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { nameOf, namespaceOf } from '../object/meta.ts'
 import type { Watch } from './controller.ts'
 import type { Informers } from './informers.ts'
 
-const isCutOff = (node: KubernetesObject | undefined): boolean => verdictOf(node) === 'cut-off'
+/** The node's verdict as it applies to this pod. No other site can replace a pod that selects its site, so it is never given up. */
+export function verdictFor(pod: Pod, node: KubernetesObject | undefined): Verdict | undefined {
+  const verdict = verdictOf(node)
+  return verdict === 'lost' && pod.spec?.nodeSelector?.[siteLabel] !== undefined ? 'cut-off' : verdict
+}
 
 /**
  * A pod is away if its namespace is autonomous and its node is cut off. The other side of the cut manages it, so this side neither
@@ -25,7 +29,7 @@ export class AwayPods {
   }
 
   readonly has = (pod: Pod): boolean =>
-    isCutOff(this.#nodes.get(pod.spec?.nodeName ?? '')) && this.isInAutonomousNamespace(pod)
+    verdictFor(pod, this.#nodes.get(pod.spec?.nodeName ?? '')) === 'cut-off' && this.isInAutonomousNamespace(pod)
 
   isInAutonomousNamespace(object: KubernetesObject): boolean {
     return isAutonomous(this.#namespaces.get(namespaceOf(object)))
@@ -42,8 +46,8 @@ export class AwayPods {
       {
         ref: nodes,
         added: () => [],
-        updated: (previous, node) => (isCutOff(previous) === isCutOff(node) ? [] : ofNode(node)),
-        deleted: (node) => (isCutOff(node) ? ofNode(node) : []),
+        updated: (previous, node) => (verdictOf(previous) === verdictOf(node) ? [] : ofNode(node)),
+        deleted: (node) => (verdictOf(node) ? ofNode(node) : []),
       },
       {
         ref: namespaces,

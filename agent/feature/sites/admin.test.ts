@@ -1,5 +1,11 @@
 import { expect, test } from 'bun:test'
+import { startLocalApi } from '../../../api/local/local-api.ts'
+import { siteLabel, verdictAnnotation } from '../../../api/object/site.ts'
 import { sites } from '../../../api/object/site-kind.ts'
+import { nodes } from '../../../api/schema/generated/resources.ts'
+import { systemClock as clock } from '../../../mesh/clock/clock.ts'
+import { silentLogger as log } from '../../../mesh/logger/logger.ts'
+import { MemoryStore } from '../../../mesh/store/test/memory.ts'
 import { markLost, readSites, renameSite, setHome, showSite } from './admin.ts'
 import { runCheck } from './run-check.ts'
 import { siteLab } from './test/site-lab.ts'
@@ -23,6 +29,15 @@ test('a renamed site keeps its settings, and its name when a neighbour gets --si
   await expect(setHome(client, 'typo')).rejects.toThrow('there is no site')
   await expect(runCheck(client, [], { namespace: 'typo' })).rejects.toThrow('there is no namespace')
 }, 30_000)
+
+test('a lost site is not renamed, because its branch still uses the old name', async () => {
+  const api = await startLocalApi({ store: new MemoryStore({ clock }), clock, log, peer: 'a' })
+  await using _ = { [Symbol.asyncDispose]: () => api.stop() }
+  const client = api.client('alice')
+  const metadata = { name: 'a', labels: { [siteLabel]: 'shop' }, annotations: { [verdictAnnotation]: 'lost' } }
+  await client.resource(nodes).create({ metadata })
+  await expect(renameSite(client, 'shop', 'store')).rejects.toThrow('is cut off')
+})
 
 test('sites are listed without the CRD, and choosing a home site installs it', async () => {
   await using lab = await siteLab({ voters: ['a', 'b', 'c'], allowsCrds: false })

@@ -85,7 +85,8 @@ export async function renameSite(client: Client, from: string, to: string): Prom
   const flagged = moving.filter((node) => storedAssignment(node)?.namedBy === 'flag').map(nameOf)
   if (flagged.length > 0)
     throw new AdminRefusal(`the name ${from} comes from --site: change that setting on ${flagged.join(', ')}`)
-  if (phase === 'CutOff') throw new AdminRefusal(`the site ${from} is cut off: rename it when it is reachable again`)
+  if (phase === 'CutOff' || phase === 'Lost')
+    throw new AdminRefusal(`the site ${from} is cut off: rename it when it is reachable again`)
   const isResumed = stored.get(to)?.metadata?.annotations?.[renamedFromAnnotation] === from
   if (!isResumed && summaries.some(({ name }) => name === to)) {
     throw new AdminRefusal(`the site ${to} already exists: choose another name`)

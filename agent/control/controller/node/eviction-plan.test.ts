@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { verdictAnnotation } from '../../../../api/object/site.ts'
+import { siteLabel, verdictAnnotation } from '../../../../api/object/site.ts'
 import { timestamp } from '../../../../api/object/time.ts'
 import type { PodSpec, Taint } from '../../../../api/schema/generated/types/core-v1.ts'
 import { verdictTimeAnnotation } from '../../object/failed-over.ts'
@@ -30,6 +30,8 @@ test.each<[string, Case, number | undefined]>([
   ['cut off, but just returned', { verdict: 'cut-off', ready: 'True' }, undefined],
   ['cut off, without tolerations', { verdict: 'cut-off', spec: { tolerations: [] } }, undefined],
   ["cut off, with an administrator's taint", { verdict: 'cut-off', taints: [{ key: 'out', effect: 'NoExecute' }] }, 0],
+  ['lost, but confined to the site', { verdict: 'lost', spec: { nodeSelector: { [siteLabel]: 'shop' } } }, undefined],
+  ['dead, and confined to the site', { spec: { nodeSelector: { [siteLabel]: 'shop' } } }, 0],
   ['lost, with another owner', { verdict: 'lost', owner: 'Rollout' }, 0],
 ])('seconds until eviction: %s', (_, given, seconds) => {
   const { verdict = 'dead', ready = 'Unknown', owner = 'Deployment', createdMs = 0, spec, taints = [] } = given

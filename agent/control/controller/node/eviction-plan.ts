@@ -1,8 +1,9 @@
 /** When a pod leaves a tainted or unreachable node. */
-import { verdictOf } from '../../../../api/object/site.ts'
+
 import { millisOf } from '../../../../api/object/time.ts'
 import type { ReplicaSet } from '../../../../api/schema/generated/types/apps-v1.ts'
 import type { Node, Pod, PodSpec, Taint } from '../../../../api/schema/generated/types/core-v1.ts'
+import { verdictFor } from '../../controller-runtime/away-pods.ts'
 import { creationTimeMs, verdictTimeMs } from '../../object/failed-over.ts'
 import { controllerOf } from '../../object/meta.ts'
 import { claimNamesOf } from '../../object/pod-pvcs.ts'
@@ -34,7 +35,7 @@ const unreachable: Taint = { key: 'node.kubernetes.io/unreachable', effect: 'NoE
 /** Undefined if the pod stays. Verdicts and settings replace only the default toleration of the unreachable taint. */
 export function planEviction(facts: EvictionFacts, nowMs: number): Eviction | undefined {
   const { pod, node, isAutonomous, settings } = facts
-  const verdict = verdictOf(node)
+  const verdict = verdictFor(pod, node)
   const applies = verdict === 'dead' ? isAutonomous || settings.isEnabled : verdict === 'lost' && isAutonomous
   // A node that has just returned still has its verdict.
   const isGivenUp = applies && readiness(node) === 'Unknown'

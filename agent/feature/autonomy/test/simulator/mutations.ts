@@ -47,7 +47,7 @@ export const mutations: Mutation[] = [
   { name: 'controllers act on a part of a merge', violates: 'controllers see whole merges', seed: 115,
     file: `${control}-runtime/controller.ts`, from: 'informer.isBehind', to: 'false' },
   { name: 'no pod is away', violates: "a branch leaves other sites' pods", seed: 2,
-    file: `${control}-runtime/away-pods.ts`, from: "verdictOf(node) === 'cut-off'", to: 'false' },
+    file: `${control}-runtime/away-pods.ts`, from: "=== 'cut-off'", to: '&& false' },
   { name: 'a merge is not authorized', violates: 'forbidden changes are held', seed: 7,
     file: `${merge}/checks.ts`, from: 'authorizer.authorize(request).allowed', to: 'true' },
   { name: "a forbidden change's pods are adopted", violates: 'forbidden changes are held', seed: 7,
