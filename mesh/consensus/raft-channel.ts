@@ -86,6 +86,10 @@ export class RaftChannel implements Transport {
     return this.#readStatus().get(node)?.receivedBytes
   }
 
+  isLocal(node: PeerKey): boolean {
+    return this.#sessions.get(node)?.isLocal === true
+  }
+
   receive(deliver: (from: PeerKey, datagram: Uint8Array) => void): void {
     this.#deliver = deliver
   }

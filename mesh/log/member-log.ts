@@ -72,6 +72,8 @@ export interface MemberLogOptions {
   knownFeatureLevel?: number
   /** Of a payload: it may be committed up to a second later, together with others. Default: none may. */
   mayWait?(payload: Uint8Array): boolean
+  /** Whether nodes that do not wait for the payload may apply it late, although it is committed at once. */
+  mayDelay?(payload: Uint8Array): boolean
   /** Until then a proposal looks for a leader that commits it. Default 8 s, below the store's own deadline. */
   proposeTimeoutMs?: number
   /** At the leader: undefined when the clock may stamp; else resolves when it may. Default: it always may. */
@@ -129,7 +131,8 @@ export class MemberLog implements CommittedLog {
     this.#proposals = new Proposals({
       ...options,
       driver: () => this.#driver,
-      append: (payload, mayWait) => this.#timestamps.propose(payload, undefined, mayWait),
+      append: (payload, mayWait) =>
+        this.#timestamps.propose(payload, undefined, mayWait || options.mayDelay?.(payload)),
       assertOpen: () => this.#assertOpen(),
     })
     this.#delivery = new Delivery({
@@ -304,7 +307,10 @@ export class MemberLog implements CommittedLog {
   /** Pushes operations to a learner until the stream closes. Throws if the first ones are no longer stored. */
   sendFeed(stream: Duplex, policy: FeedPolicy): FeedSender {
     if (policy.from < this.floor) throw new Error(`operations before ${this.floor} are no longer stored here`)
-    const hurried = (seconds: number): void => this.feed.hurry(seconds)
+    const hurried = (seconds: number): void => {
+      this.feed.hurry(seconds)
+      this.#driver.hurry(1000 * seconds)
+    }
     return new FeedSender(stream, { ...policy, operations: this.#operations, clock: this.#options.clock, hurried })
   }
 

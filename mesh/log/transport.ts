@@ -18,6 +18,8 @@ export interface Transport {
    * acknowledgements. It keeps a large message on a thin line from looking like a dead leader. Absent: that is not known.
    */
   receivedBytes?(node: NodeId): number | undefined
+  /** See `Paths.isLocal`. */
+  isLocal?(node: NodeId): boolean
   /** Bytes that were sent to a node and are not yet on their way. Absent: nothing waits. */
   queuedBytes?(to: NodeId): number
   /** `from` is the peer at the other end of the link, proved by its key. */
@@ -38,5 +40,6 @@ export function pathsOf(transport: Transport, tickMs: number): Paths | undefined
       return roundTripMs === undefined ? undefined : roundTripMs / tickMs
     },
     receivedBytes: (node) => transport.receivedBytes?.(node),
+    isLocal: (node) => transport.isLocal?.(node) === true,
   }
 }

@@ -5,6 +5,7 @@ import { type Append, type Heartbeat, routineIf } from './message.ts'
 /** How a node takes what its term's leader sends (AppendEntries, receiver, in figure 2). */
 export class Follower {
   readonly #components: ComponentInterfaces
+  #hurryUntil = 0
 
   constructor(components: ComponentInterfaces) {
     this.#components = components
@@ -40,7 +41,20 @@ export class Follower {
     this.accept(entries)
     const match = previous.index + entries.length
     this.advanceCommit(Math.min(message.commit, match))
-    state.promise({ type: 'append-accepted', to: from, match })
+    state.promise({ type: 'append-accepted', to: from, match, ...(this.#mayLag(from) ? { mayLag: true } : {}) })
+  }
+
+  /** See `Raft.hurry`. The leader responds to a probe with everything that it has deferred. */
+  hurry(ticks: number): void {
+    const { state } = this.#components
+    const { leader } = state
+    if (leader !== null && !state.isFed && this.#mayLag(leader)) state.free({ type: 'probe', to: leader })
+    this.#hurryUntil = Math.max(this.#hurryUntil, state.now + ticks)
+  }
+
+  #mayLag(leader: NodeId): boolean {
+    const { state } = this.#components
+    return state.isLeaderSlow && state.now >= this.#hurryUntil && !state.paths?.isLocal?.(leader)
   }
 
   onHeartbeat({ from, commit, round, response }: Heartbeat): void {

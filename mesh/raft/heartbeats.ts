@@ -115,6 +115,7 @@ export class Heartbeats {
     if (progress === undefined || state.paths === undefined) return
     // The back-off starts again. An active voter's time keeps running, or a flapping link could hold up the quorum check.
     if (!progress.isActive) progress.askedAt = undefined
+    progress.hurry(state.log.lastIndex)
     const { intervalTicks } = progress
     this.review()
     if (progress.intervalTicks === intervalTicks) this.#request(id, progress)
@@ -128,6 +129,11 @@ export class Heartbeats {
   #periodic(id: NodeId, progress: Progress, mayBeRoutine: boolean): void {
     const { state, feed } = this.#components
     if (progress.state !== 'fed') feed.offer(id, progress)
+    if (progress.isWithheld) {
+      progress.releasedIndex = state.log.lastIndex
+      // The append serves as the heartbeat.
+      if (this.#isSettled(id, progress)) return
+    }
     const isLearner = progress.isSlow && !isVoter(state.membership.current, id)
     // The response to a routine heartbeat is not awaited, so its absence shows here.
     const isSilent = state.now - progress.heardAt > 2 * progress.intervalTicks
@@ -169,7 +175,7 @@ export class Heartbeats {
     if (!progress.knowsInterval) return false
     if (progress.state === 'fed') return progress.configurationIndex >= index || index > state.commit
     if (progress.round < reads.round && isVoter(current, id)) return false
-    return progress.inflight.count === 0 && progress.next > state.log.lastIndex
+    return progress.inflight.count === 0 && (progress.next > state.log.lastIndex || progress.isWithheld)
   }
 
   /** When the next heartbeat that asks for a response is due. */

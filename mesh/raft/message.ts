@@ -151,6 +151,8 @@ export interface Vote extends Envelope {
 export interface AppendAccepted extends Envelope {
   readonly type: 'append-accepted'
   readonly match: Index
+  /** No learner waits for this node, so the leader may inform it late of entries that may wait. */
+  readonly mayLag?: boolean
 }
 
 /** Messages that promise nothing that would have to be on the sender's disk. */

@@ -33,7 +33,7 @@ export const defaultLimits: Limits = {
   heartbeatTicks: 1,
   slowVoterTicks: 50,
   slowLearnerTicks: 200,
-  deferredCommitTicks: 12,
+  deferredCommitTicks: 25,
   maxAppendBytes: 1024 * 1024,
   maxInflightAppends: 64,
   maxInflightBytes: 16 * 1024 * 1024,
@@ -51,6 +51,8 @@ export interface Paths {
   roundTripTicks(node: NodeId): number | undefined
   /** A counter that changes whenever anything arrives from the node, including parts of a message. */
   receivedBytes?(node: NodeId): number | undefined
+  /** The node is on the local network, where saving a packet is not worth any delay. */
+  isLocal?(node: NodeId): boolean
 }
 
 export interface RaftOptions {

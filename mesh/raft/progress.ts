@@ -72,6 +72,11 @@ export class Progress {
   toldCommit: Index = 0
   /** It waits to learn that this index is committed. */
   wantedCommit: Index = 0
+  /** See `AppendAccepted.mayLag`. */
+  mayLag = false
+  /** Its unsent entries wait for its next heartbeat. Entries up to `releasedIndex` wait no longer. */
+  isWithheld = false
+  releasedIndex: Index = 0
   /** When it has to be told a commit index that was deferred. */
   commitDueAt = Number.POSITIVE_INFINITY
   /** The last read round it confirmed. */
@@ -115,6 +120,12 @@ export class Progress {
     this.knowsInterval = false
   }
 
+  /** Ends all deferrals, until the member accepts an entry after `index` and allows them again. */
+  hurry(index: Index): void {
+    this.wantedCommit = Math.max(this.wantedCommit, index)
+    this.mayLag = false
+  }
+
   tellCommit(commit: Index): void {
     this.toldCommit = commit
     this.commitDueAt = Number.POSITIVE_INFINITY
@@ -124,6 +135,7 @@ export class Progress {
     this.state = 'probe'
     this.next = Math.max(next, this.match + 1)
     this.isPaused = false
+    this.isWithheld = false
     this.mustVerify = false
     this.snapshot = undefined
     this.inflight.clear()

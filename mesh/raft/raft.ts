@@ -153,6 +153,11 @@ export class Raft {
     if (state.role === 'follower' && state.leader === peer) suspicion.clear()
   }
 
+  /** A learner that this node feeds is reading or writing, so this node needs all commits promptly for this long. */
+  hurry(ticks: number): void {
+    this.parts.follower.hurry(ticks)
+  }
+
   /** Appends a command to the leader's log. The position is where it stands if it is ever committed. `mayWait`: followers may learn of its commit late. */
   propose(data: Uint8Array, mayWait = false): LogPosition | Refusal {
     const { state, replication } = this.parts

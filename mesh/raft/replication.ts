@@ -1,10 +1,12 @@
 import type { ComponentInterfaces } from './component-interfaces.ts'
-import { isVoter, majorityIndex } from './configuration.ts'
+import { hasMajority, isVoter, majorityIndex } from './configuration.ts'
 import { type Entry, type EntryKind, type Index, type NodeId, sizeBytesOf } from './entry.ts'
 import type { AppendAccepted, AppendRejected, HeartbeatResponse } from './message.ts'
 import type { Progress } from './progress.ts'
 
 const noData = new Uint8Array()
+/** Entries are withheld from a voter only if the quorum without it is at most this much further away. */
+const maxDetourTicks = 0.5
 
 /** How a leader spreads its log and decides what is committed (sections 5.3 and 5.4.2). */
 export class Replication {
@@ -14,7 +16,10 @@ export class Replication {
   /** When the last batch of entries was appended, and how long after the one before. */
   #appendedAt = 0
   #gapTicks = 0
+  #electedAt = 0
   #uncommittedBytes = 0
+  /** Since when the log has had uncommitted entries without a break. */
+  #uncommittedSince = 0
 
   constructor(components: ComponentInterfaces) {
     this.#components = components
@@ -23,19 +28,24 @@ export class Replication {
   /** The first act of a new leader. */
   lead(): void {
     this.#uncommittedBytes = 0
+    this.#electedAt = this.#components.state.now
     this.append('empty', noData)
   }
 
   append(kind: EntryKind, data: Uint8Array, mayWait = false): Entry {
     const { state } = this.#components
     const entry: Entry = { index: state.log.lastIndex + 1, term: state.term, kind, data }
+    if (state.commit === state.log.lastIndex) this.#uncommittedSince = state.now
     state.log.append([entry])
     if (state.now - this.#appendedAt >= 1) {
       this.#gapTicks = state.now - this.#appendedAt
       this.#appendedAt = state.now
     }
     // Deferring pays only if another append follows in time. Otherwise a prompt notice shares the transport's acknowledgement.
-    if (!mayWait || this.#gapTicks > state.limits.deferredCommitTicks) this.#urgentIndex = entry.index
+    const isSparse = this.#gapTicks > state.limits.deferredCommitTicks
+    // After a failover, waiting learners move their feeds and have not hurried their new sources yet.
+    const isNewTerm = state.now - this.#electedAt < state.limits.electionTicks
+    if (!mayWait || isSparse || isNewTerm) this.#urgentIndex = entry.index
     this.#uncommittedBytes += sizeBytesOf(entry)
     return entry
   }
@@ -47,11 +57,12 @@ export class Replication {
     )
   }
 
-  /** Makes sure that this node can apply what is committed without delay. A learner may get its entries from any voter. */
+  /** Makes sure that this node can apply what is committed without delay. A fed learner hurries its source itself. */
   hurryCommit(id: NodeId): void {
     const { state } = this.#components
     const progress = state.progress.get(id)
-    if (progress !== undefined && isVoter(state.membership.current, id)) progress.wantedCommit = state.commit
+    if (progress?.isSlow) progress.hurry(state.commit)
+    // A learner of an earlier release does not, and any voter may be its source.
     else if (progress !== undefined) this.#urgentIndex = Math.max(this.#urgentIndex, state.commit)
   }
 
@@ -60,9 +71,13 @@ export class Replication {
     const { state, heartbeats, feed } = this.#components
     heartbeats.flush()
     for (const [id, progress] of state.supplied) {
-      while (this.#appendTo(id, progress)) {}
+      progress.isWithheld = this.#mayWithhold(id, progress)
+      while (!progress.isWithheld && this.#appendTo(id, progress)) {}
       if (Math.min(progress.match, state.commit) > progress.toldCommit) {
-        const mayWait = progress.isSlow && progress.toldCommit >= Math.max(this.#urgentIndex, progress.wantedCommit)
+        const mayWait =
+          progress.isSlow &&
+          progress.mayLag &&
+          progress.toldCommit >= Math.max(this.#urgentIndex, progress.wantedCommit)
         if (mayWait) progress.commitDueAt = Math.min(progress.commitDueAt, state.now + state.limits.deferredCommitTicks)
         else heartbeats.notify(id, progress)
       }
@@ -70,13 +85,15 @@ export class Replication {
     }
   }
 
-  onAccepted({ from, match }: AppendAccepted): void {
+  onAccepted({ from, match, mayLag = false }: AppendAccepted): void {
     const { state, transfer } = this.#components
     const progress = state.progress.get(from)
     if (progress === undefined) return
     progress.responded(state.now)
     progress.isPaused = false
     if (match > progress.match) {
+      // An acceptance waits for the disk, so a later request to hurry can overtake it.
+      progress.mayLag = mayLag && match > progress.wantedCommit
       progress.match = match
       progress.next = Math.max(progress.next, match + 1)
       progress.inflight.freeTo(match)
@@ -131,6 +148,25 @@ export class Replication {
   mayCommit(index: Index): boolean {
     const { log, term } = this.#components.state
     return log.term(index) === term
+  }
+
+  /** Entries that may wait go at once to only a quorum. The other voters get them in place of their next heartbeat. */
+  #mayWithhold(id: NodeId, progress: Progress): boolean {
+    const { state, transfer } = this.#components
+    const { next, wantedCommit, releasedIndex, waitingSince } = progress
+    const { lastIndex } = state.log
+    if (next > lastIndex || next <= Math.max(this.#urgentIndex, wantedCommit, releasedIndex)) return false
+    if (!progress.mayLag || !progress.isSlow || progress.state !== 'replicate' || progress.inflight.count > 0)
+      return false
+    if (waitingSince !== undefined || transfer.isUnderWay || !isVoter(state.membership.current, id)) return false
+    if (state.commit === lastIndex) return true
+    if (state.now - this.#uncommittedSince >= state.responseTicks(id)) return false
+    return hasMajority(state.membership.current, (voter) => {
+      const other = state.progress.get(voter)
+      if (other === undefined) return voter === state.id
+      const isNear = state.roundTripTicks(voter) <= state.roundTripTicks(id) + maxDetourTicks
+      return voter !== id && isNear && !other.isWithheld && other.match >= state.commit
+    })
   }
 
   /** Sends one append when there is something to send and room for it. Returns whether another may follow. */

@@ -175,6 +175,10 @@ export class RaftDriver {
     this.#run(() => this.#raft.proposalCommitted(peer))
   }
 
+  hurry(durationMs: number): void {
+    this.#run(() => this.#raft.hurry(durationMs / (this.#options.tickMs ?? defaultTickMs)))
+  }
+
   receive(message: Message): void {
     this.#run(() => this.#raft.step(message))
   }

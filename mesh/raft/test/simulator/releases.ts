@@ -31,6 +31,7 @@ export class Releases {
   decode(message: Message): Message | undefined {
     if (this.#upgraded.has(message.to)) return message
     if (message.type === 'alarm' || message.type === 'probe' || message.type === 'not-leader') return undefined
+    if (message.type === 'append-accepted') return { ...message, mayLag: undefined }
     return 'nextTicks' in message
       ? { ...message, nextTicks: undefined, response: undefined, stallTicks: undefined }
       : message
