@@ -118,8 +118,8 @@ export class Consensus {
     this.clock = new ClusterClock(clock)
     this.#leaderHeardMs = clock.monotonicMs()
     this.tree = new Tree({ ...options, clock: this.clock, tickMs }, () => this.#log)
-    const { router, planner } = this.tree
-    this.#channel = new RaftChannel({ ...options, router, identity: options })
+    const { router, planner, feeds } = this.tree
+    this.#channel = new RaftChannel({ ...options, router, identity: options, busy: () => feeds.markBusy() })
     this.#own = new OwnReport({
       ...options,
       tickMs,

@@ -14,6 +14,8 @@ export interface RaftChannelOptions {
   /** Datagrams are exchanged only with nodes of the same log. */
   identity: LogIdentity
   isSecret?: IsSecret
+  /** Called every half minute or so while this learner sends many requests to the leader. */
+  busy(): void
   clock: Clock
   logger: Logger
 }
@@ -132,7 +134,9 @@ export class RaftChannel implements Transport {
     }
     const wasBusy = usage.bytes >= busy.bytes
     usage.bytes += sizeBytes + busy.headerBytes
-    if (!wasBusy && usage.bytes >= busy.bytes) links.hold(to)()
+    if (wasBusy || usage.bytes < busy.bytes) return
+    links.hold(to)()
+    if (!isRoot) this.#options.busy()
   }
 
   #readStatus(): ReadonlyMap<PeerKey, LinkStatus> {

@@ -52,3 +52,25 @@ test('a server without a link to any voter writes, reads and is seen alive, also
   clearInterval(living)
   await cluster.close()
 }, 120_000)
+
+test('the leader feeds two busy learners, which return to their parents when they are quiet', async () => {
+  const cluster = new TestCluster(mkdtempSync(join(root, 'cluster-')))
+  cluster.setMembers('123')
+  for (const id of '123') await cluster.start(id)
+  await cluster.settled('123/')
+  cluster.setMembers('123456')
+  for (const id of '456') await cluster.start(id)
+  const { leader } = (await cluster.settled('123/456')).log.leadership
+  const learners = [...'456'].map((id) => cluster.nodes.get(id)!)
+  const fedByLeader = () => learners.filter(({ log }) => log.feed.peer === leader).length
+  const areWithParents = async () => learners.every(({ log }) => ![undefined, leader].includes(log.feed.peer))
+  await until('all are fed by their parents', areWithParents)
+  for (const { log } of learners) await log.propose(Buffer.alloc(10_000))
+  await until('two are fed by the leader', async () => fedByLeader() >= 2)
+  for (const { consensus } of learners) consensus.tree.check()
+  for (const { log } of learners) await log.propose(Buffer.from('busy'))
+  for (const id of '456') expect(await cluster.caughtUp(id)).toContain('busy')
+  expect(fedByLeader()).toBe(2)
+  await until('all are back with their parents', areWithParents, 100_000)
+  await cluster.close()
+}, 120_000)

@@ -10,7 +10,6 @@ import { type FeedTunnelOptions, FeedTunnels } from './feed-tunnel.ts'
 interface TreeOptions extends FeedTunnelOptions {
   /** Cluster time. */
   clock: Clock
-  tickMs: number
 }
 
 /** The pulse is the only regular traffic between sites. It is frequent enough for NATs that forget a mapping after 30 s. */
@@ -46,6 +45,7 @@ export class Tree {
   check(): void {
     const { configuration, leader = null, term = 0, role } = this.#log()?.status ?? {}
     this.planner.setRaft({ voters: configuration === undefined ? [] : votersOf(configuration), leader, term })
+    this.feeds.check()
     if (role === 'leader') this.#pulseTimer ??= this.#planPulse()
   }
 
