@@ -167,7 +167,8 @@ export class MemberPaths {
       const link = this.#links.linkOf(name)
       const isSameLink = link.sessionId === path.link.sessionId && link.status.state === path.link.status.state
       const isSame = isSameLink && link.heard === path.link.heard && Bun.deepEquals(node, path.node)
-      if (known === undefined || !isSame || link.status.isLocal !== path.link.status.isLocal) this.#pending.add(path)
+      const isSameWay = link.status.isLocal === path.link.status.isLocal && link.status.via === path.link.status.via
+      if (known === undefined || !isSame || !isSameWay) this.#pending.add(path)
       path.node = node
       this.all.set(name, path)
     }
