@@ -159,6 +159,8 @@ export class Replication {
     if (!progress.mayLag || !progress.isSlow || progress.state !== 'replicate' || progress.inflight.count > 0)
       return false
     if (waitingSince !== undefined || transfer.isUnderWay || !isVoter(state.membership.current, id)) return false
+    // A learner of an earlier release would take the delay for a stall of the voter that feeds it.
+    if (state.progress.values().some(({ isSlow }) => !isSlow)) return false
     if (state.commit === lastIndex) return true
     if (state.now - this.#uncommittedSince >= state.responseTicks(id)) return false
     return hasMajority(state.membership.current, (voter) => {
