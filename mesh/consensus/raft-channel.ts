@@ -15,7 +15,7 @@ export interface RaftChannelOptions {
   identity: LogIdentity
   isSecret?: IsSecret
   /** Called every half minute or so while this learner sends many requests to the leader. */
-  busy(): void
+  busy?(): void
   clock: Clock
   logger: Logger
 }
@@ -136,7 +136,7 @@ export class RaftChannel implements Transport {
     usage.bytes += sizeBytes + busy.headerBytes
     if (wasBusy || usage.bytes < busy.bytes) return
     links.hold(to)()
-    if (!isRoot) this.#options.busy()
+    if (!isRoot) this.#options.busy?.()
   }
 
   #readStatus(): ReadonlyMap<PeerKey, LinkStatus> {

@@ -20,6 +20,7 @@ test('an idle path reports the present way of its link', async () => {
     forcedTransport: undefined,
     idleAfterMs: 60_000,
     changed: () => {},
+    updated: () => {},
     log,
   })
   // A real tunnel needs root, and an idle path sends nothing through it.
