@@ -38,7 +38,7 @@ export class Branch {
 
   get status(): BranchStatus {
     const { lifecycle, storage, quorum, maxJournalBytes = defaultMaxJournalBytes } = this.#context
-    const { phase, sinceMs, members, lastError = storage.damage } = lifecycle
+    const { phase, sinceMs, members, lastError } = lifecycle
     return {
       phase,
       sinceMs,
@@ -49,6 +49,7 @@ export class Branch {
       isFull: storage.bytes >= maxJournalBytes,
       failedMerges: quorum.failedMerges,
       lastError,
+      damage: storage.damage,
     }
   }
 

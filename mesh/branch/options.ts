@@ -63,6 +63,8 @@ export interface BranchStatus {
   /** Since this node left main. */
   failedMerges: number
   lastError: string | undefined
+  /** Describes a damaged file that was found at the start. */
+  damage: string | undefined
 }
 
 /** The replicated store, as this node sees it. */

@@ -12,7 +12,7 @@ import { BranchFollower } from './branch-follower.ts'
 import type { Needs } from './needs.ts'
 import { pollUntil } from './poll.ts'
 import type { BranchReport } from './status.ts'
-import { branchFailing, branchFull, siteOnBranch, sitePortUnavailable } from './warnings.ts'
+import { branchDamaged, branchFailing, branchFull, siteOnBranch, sitePortUnavailable } from './warnings.ts'
 
 /** How long a starting node looks for a quorum or a neighbour's branch. Either may have replaced its pods. */
 const discoveryMs = 8000
@@ -123,9 +123,10 @@ export class SiteBranch {
   }
 
   get warnings(): Warning[] {
-    const { phase, isFull, lastError, failedMerges } = this.#branch.status
+    const { phase, isFull, lastError, failedMerges, damage } = this.#branch.status
     const port = this.#node.options.sitePort
     const warnings = this.#port.failedHosts.map((host) => sitePortUnavailable(formatEndpoint({ host, port })))
+    if (damage !== undefined) warnings.push(branchDamaged(damage))
     if (phase === 'main') return warnings
     warnings.push(siteOnBranch(this.#site ?? ''))
     if (isFull) warnings.push(branchFull())

@@ -79,3 +79,14 @@ export const branchFailing = defineWarning(
   },
   (error: string) => ({ text: `the site's branch could not be opened or merged (${error})` }),
 )
+
+export const branchDamaged = defineWarning(
+  {
+    code: 'branch-damaged',
+    severity: 'critical',
+    scope: 'node',
+    summary: "A file of the site's branch was damaged. Changes that only this node had stored may be lost.",
+    remedy: 'Check the disk, and check with "skein log" that the changes were merged. A restart clears the warning.',
+  },
+  (text: string) => ({ text }),
+)
