@@ -1,5 +1,6 @@
 import { expect, test } from 'bun:test'
 import { join } from 'node:path'
+import { nodes } from '../../../../api/schema/generated/resources.ts'
 import { fileDisk } from '../../../../mesh/branch/adapter/file-disk.ts'
 import type { JournalRecord } from '../../../../mesh/branch/branch-rules.ts'
 import { readContents } from '../../../../mesh/branch/file-format.ts'
@@ -15,6 +16,7 @@ test('a partly merged branch of format 1 is merged to its end', async () => {
   const { header, items } = await readContents<{ primary: string }, JournalRecord>(disk, 'journal-1.journal')
   await using sides = await TwoSides.start()
   for (const { key, value } of base.items) await put(sides.store, key, value)
+  await sides.client.resource(nodes).create({ metadata: { name: 'n4' } })
   await sides.merge({ journal: { id: 'journal-1', primary: header!.primary, records: items } })
   expect(await sides.reasons()).toEqual(['hours: FieldConflict'])
   expect(await dataOf(sides, 'prices')).toEqual({ tea: '2' })
