@@ -165,3 +165,17 @@ test('old events of namespaces go, and a quiet watch still knows whether its nam
   await roomy.stop()
   await own.close()
 })
+
+test.each([
+  ['main', 0, 1],
+  ['a branch, whose store closes with every opening', 2 ** 52, 0],
+])('warnings about the closed store of %s', async (_, firstRevision, count) => {
+  const warnings: string[] = []
+  const closing = new MemoryStore({ clock: systemClock, firstRevision })
+  const own = new Cache(closing, { ...silentLogger, warn: (message) => warnings.push(message) })
+  await own.start()
+  await closing.close()
+  await new Promise(setImmediate)
+  await own.stop()
+  expect(warnings).toHaveLength(count)
+})

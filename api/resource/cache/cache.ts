@@ -199,7 +199,11 @@ export class Cache {
       load: () => this.#load(),
       apply: (events, revision) => this.#apply(events, revision),
       failed: ({ message }) => this.#log.warn('reloading the cache from the store', { error: message }),
-      closed: () => this.#log.warn('the store is closed: the API serves cached data and rejects writes'),
+      closed: () => {
+        // A branch's store closes with every opening, and another API takes over.
+        if (!isBranchRevision(this.#revision))
+          this.#log.warn('the store is closed: the API serves cached data and rejects writes')
+      },
     })
   }
 
