@@ -10,14 +10,14 @@ export async function playImageConflict({ shop, print }: SceneContext): Promise<
   const { office } = shop
   const local = shop.servers[0]!
   const untilRunning = (server: Server, image: string, count: number) =>
-    shop.until(`${server.name} sees ${count} of 4 pods with ${image}`, async () => {
+    shop.until(`${server.name} sees ${count} ready pods with ${image}`, async () => {
       const pods = await shop.pods(server)
-      const updated = pods.filter((pod) => isServing(pod) && pod.spec!.containers[0]!.image === image)
-      return pods.length === 4 && updated.length === count
+      return pods.filter((pod) => isServing(pod) && pod.spec!.containers[0]!.image === image).length >= count
     })
   await shop.create(webDeployment('web', 4))
   await untilServing(shop, local, 4)
   await openBranch(shop)
+  // Main has not judged the shop to be cut off yet, so it still binds pods there.
   await shop.kubectl(local, 'set', 'image', 'deployment/web', `main=${images.site}`)
   await shop.kubectl(office, 'set', 'image', 'deployment/web', `main=${images.main}`)
   await untilRunning(local, images.site, 2)
@@ -32,6 +32,7 @@ export async function playImageConflict({ shop, print }: SceneContext): Promise<
   const resolveMs = Date.now()
   print((await office.ask('resolve', names[0]!, '--keep', 'site')).trim())
   await untilRunning(office, images.site, 4)
+  await untilServing(shop, office, 4)
   assert.deepEqual(await conflictNames(shop), [])
   return `1 Conflict, rolled out ${secondsSince(resolveMs)} s after its resolution`
 }

@@ -97,7 +97,12 @@ async function reconcile(scope: Scope, key: string, writer: Writer): Promise<num
   const podsOf = (rs: ReplicaSet) => scope.pods.of(rs)
   const unbound = branch ? unboundReplicasOf(deployment, informers.of(namespaces).get(namespace), branch.site) : 0
   // Planned before the first await, so that the ReplicaSets and their pods are of one revision.
-  const plan = planShare(deployment, found.owned, { podsOf, isAway: away.has, unbound }, context.clock.nowMs())
+  const plan = planShare(
+    deployment,
+    found.owned,
+    { podsOf, isAway: away.has, unbound, isOnMain: !branch },
+    context.clock.nowMs(),
+  )
   if (await adoptAndRelease(context, writer, deployments, deployment, replicasets, found)) return 1
   if (!(await createReplicaSet(scope, deployment, plan, writer))) return undefined
   for (const rs of plan.update) await writer.update(replicasets, rs)

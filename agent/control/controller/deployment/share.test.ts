@@ -105,6 +105,23 @@ test.each([
   expect(await progress()).toBe('NewReplicaSetAvailable')
 })
 
+test('a rollout that binds pods across the cut before the verdict does not shrink the local share', async () => {
+  await start()
+  await setCut(false)
+  cluster.workers.dead.add('node-1')
+  const cordon = (unschedulable: boolean) =>
+    cluster.client.resource(nodes).patch('node-0', { spec: { unschedulable } }, merge)
+  await cordon(true)
+  await change({ template: template('b') })
+  await setCut(true)
+  await cordon(false)
+  await rest()
+  expect(await images()).toStartWith('bb|')
+  cluster.workers.revive('node-1')
+  await setCut(false)
+  expect((await images()).replace('|', '')).toBe('bbbb')
+})
+
 test('scaling changes only the local share, which keeps one replica', async () => {
   await start()
   expect(await change({ replicas: 5 })).toBe('aaa|aa')

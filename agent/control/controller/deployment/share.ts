@@ -25,13 +25,14 @@ export interface Division {
   isAway(pod: Pod): boolean
   /** Replicas that belong to the other side although they have no away pod. */
   unbound: number
+  isOnMain: boolean
 }
 
 /** Plans as `planDeployment` does, for the replicas that are not across a cut. A ReplicaSet's `replicas` includes its away pods. */
 export function planShare(
   deployment: Deployment,
   sets: readonly ReplicaSet[],
-  { podsOf, isAway, unbound }: Division,
+  { podsOf, isAway, unbound, isOnMain }: Division,
   nowMs: number,
 ): DeploymentPlan {
   const away = new Map(sets.map((rs) => [nameOf(rs), podsOf(rs).filter((pod) => isAway(pod) && isActive(pod)).length]))
@@ -45,7 +46,8 @@ export function planShare(
     const status = replicaSetStatus(rs, pods, undefined, nowMs)
     return { ...withSize(rs, Math.max(0, replicasOf(rs) - awayOf(rs))), status }
   })
-  const share = shareOf(deployment, localSets, awayCount + unbound)
+  const undelivered = isOnMain ? undeliveredCount(sets.map((rs) => podsOf(rs).filter(isAway))) : 0
+  const share = shareOf(deployment, localSets, awayCount + unbound - undelivered)
   const annotated = localSets.map((rs) => sizedFor(share, rs))
   const plan = planDeployment(share, annotated, podsOf, nowMs)
   const held = heldSizes(deployment, share, sets, localSets, awayOf)
@@ -67,6 +69,18 @@ export function planShare(
   const status = dividedStatus(deployment, create ? [...sets, create] : sets, isDone || held !== undefined, nowMs)
   const remove = plan.remove.filter((rs) => podsOf(rs).length === 0)
   return { create, update, remove, events, annotations: plan.annotations, ...status }
+}
+
+/**
+ * Between a cut and its verdict, a rollout may bind and delete pods in the site, which learns of neither. Returns by how many pods main
+ * then overestimates the site. Only ReplicaSets of which the site has reported no pod count.
+ */
+function undeliveredCount(awayBySet: readonly Pod[][]): number {
+  const isReported = ({ status }: Pod) => status?.startTime !== undefined
+  const reported = awayBySet.flat().filter(isReported)
+  if (reported.length === 0) return 0
+  const unknown = awayBySet.filter((pods) => !pods.some(isReported)).flat()
+  return Math.max(0, unknown.filter(isActive).length - reported.filter(isDeleting).length)
 }
 
 /** The Deployment with the replicas of this side. A side that has a replica keeps one, also during a rolling update. */
