@@ -85,7 +85,8 @@ const nodeCommands: readonly CommandEntry[] = [
   },
   {
     name: 'volumes',
-    summary: "list this node's local-path volumes, and recover orphaned ones",
+    aliases: ['volume'],
+    summary: 'list, back up and restore local-path volumes',
     load: () => import('./commands/volumes.ts'),
   },
 ]

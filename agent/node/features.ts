@@ -4,7 +4,7 @@ import { alerts } from '../feature/alerts/feature.ts'
 import { audit } from '../feature/audit/feature.ts'
 import { conflicts } from '../feature/autonomy/conflicts/feature.ts'
 import { autonomy } from '../feature/autonomy/feature.ts'
-import { backup, snapshotSave } from '../feature/backup/feature.ts'
+import { backup, snapshotSave, volumeBackup } from '../feature/backup/feature.ts'
 import { dashboard } from '../feature/dashboard/feature.ts'
 import { diskHealth } from '../feature/disk-health/feature.ts'
 import { failover } from '../feature/failover/feature.ts'
@@ -84,4 +84,5 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(monitoring)
   .with(ingress)
   .with(core.runtime)
+  .with(volumeBackup)
   .with(core.firstSecrets)

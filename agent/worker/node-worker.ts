@@ -33,6 +33,7 @@ import { localPodStreams } from './stream/pod-streams.ts'
 import type { VolumeFolder } from './volume/local-path/folder-report.ts'
 import { LocalPathProvisioner } from './volume/local-path/provisioner.ts'
 import { SourceWatch, usesObject, type VolumeSourceHandler } from './volume/projected/source-watch.ts'
+import { type VolumeUsers, volumeUsers } from './volume-users.ts'
 import type { Worker, WorkerOptions, WorkerStatus } from './worker-options.ts'
 
 const registrationPatienceMs = 10_000
@@ -59,6 +60,7 @@ export interface NodeWorkerDependencies {
 export class NodeWorker implements Worker {
   readonly podStreams: PodStreams
   readonly prefetcher: ImagePrefetcher
+  readonly volumeUsers: VolumeUsers
   readonly #given: NodeWorkerDependencies
   readonly #podWorkers: PodWorkers
   readonly #images: ImageGarbageCollector
@@ -73,6 +75,7 @@ export class NodeWorker implements Worker {
     this.#given = given
     const { options, parts, runtime, podInformer, stateDirectory } = given
     this.#podWorkers = new PodWorkers(parts, podInformer)
+    this.volumeUsers = volumeUsers(parts, () => this.pods)
     const { dataDirectory, podManifestPath } = options
     const pages = new StatsEndpoints(parts, this.#podWorkers, podInformer, dataDirectory)
     this.prefetcher = neighbourImages(parts, options, () => given.registration.refresh())

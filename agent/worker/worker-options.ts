@@ -15,6 +15,7 @@ import type { ListedImage } from './image/listing.ts'
 import type { Threshold } from './model/eviction-thresholds.ts'
 import type { ShutdownGrace } from './shutdown/graceful-shutdown.ts'
 import type { VolumeFolder } from './volume/local-path/folder-report.ts'
+import type { VolumeUsers } from './volume-users.ts'
 
 export interface WorkerOptions {
   /** Wraps each pull from a registry, so that its traffic is attributed. */
@@ -89,6 +90,7 @@ export interface Worker {
   /** Since the start, automatically or by command. */
   readonly removedImageCount: number
   readonly prefetcher: { readonly missingCount: number }
+  readonly volumeUsers: VolumeUsers
   /** Of the class local-path. */
   volumeFolders(): VolumeFolder[]
   /** What `skein status` says of it. */

@@ -5,10 +5,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { manifestPath, type PayloadManifest } from '../../agent/payload/manifest.ts'
 import { proxyArchive } from '../../agent/payload/proxy-program.ts'
+import { resticArchive } from '../../agent/payload/restic-program.ts'
 import { writeTar } from '../../agent/payload/tar.ts'
 import { type FetchedPackage, fetchDebianPackages, sha256 } from '../debian/fetch.ts'
 import { withOlderGlibc } from './older-glibc.ts'
-import { debianNames, type PackagePin, packagePins, proxyPins, runtimePins, type Target } from './packages.ts'
+import {
+  debianNames,
+  type PackagePin,
+  packagePins,
+  proxyPins,
+  resticPin,
+  runtimePins,
+  type Target,
+} from './packages.ts'
 
 interface PackedFile {
   path: string
@@ -37,27 +46,32 @@ function extract(pin: PackagePin, packages: FetchedPackage[], target: Target) {
   }
 }
 
-/** Every build packs the proxy to learn the checksum: a level that takes less than a second. */
-const proxyLevel = 10
+/** Every build packs the nested archives to learn the checksum: a level that takes about a second. */
+const nestedLevel = 10
 
 function payloadFiles(packages: FetchedPackage[], target: Target): PackedFile[] {
   const runtime = runtimePins.map((pin) => extract(pin, packages, target))
   const proxy = proxyPins.map((pin) => extract(pin, packages, target))
   const { firstGlibc } = debianNames[target]
   const proxyTar = writeTar(proxy.flatMap(({ files }) => files))
+  const restic = extract(resticPin, packages, target)
+  const forOlderGlibc = (file: PackedFile & { content: Buffer }) => ({
+    ...file,
+    content: withOlderGlibc(file.content, firstGlibc),
+  })
+  const resticTar = writeTar(restic.files.map(forOlderGlibc))
   return [
-    ...runtime
-      .flatMap(({ files }) => files)
-      .map((file) => ({ ...file, content: withOlderGlibc(file.content, firstGlibc) })),
-    { path: proxyArchive, mode: 0o644, content: Bun.zstdCompressSync(proxyTar, { level: proxyLevel }) },
-    ...[...runtime, ...proxy].map(({ licence }) => licence),
+    ...runtime.flatMap(({ files }) => files).map(forOlderGlibc),
+    { path: proxyArchive, mode: 0o644, content: Bun.zstdCompressSync(proxyTar, { level: nestedLevel }) },
+    { path: resticArchive, mode: 0o644, content: Bun.zstdCompressSync(resticTar, { level: nestedLevel }) },
+    ...[...runtime, ...proxy, restic].map(({ licence }) => licence),
   ]
 }
 
 /** The payload's packages for a target, from the cache or Debian; `update` asks for Debian's newest revisions. */
 export function fetchPackages(target: Target, update: boolean): FetchedPackage[] {
   const { architecture } = debianNames[target]
-  return Object.entries({ payload: runtimePins, proxy: proxyPins }).flatMap(([cache, pins]) => {
+  return Object.entries({ payload: runtimePins, proxy: proxyPins, restic: [resticPin] }).flatMap(([cache, pins]) => {
     const wishes = pins.map(({ name, suite, upstream, fixed }) => ({ name, suite, upstream, fixed }))
     return fetchDebianPackages({ cache, architecture, wishes, update })
   })

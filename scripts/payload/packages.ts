@@ -116,7 +116,15 @@ export const proxyPins: readonly PackagePin[] = [
   trixieLibrary('gcc-14-base', '14.2.0'),
 ]
 
-export const packagePins: readonly PackagePin[] = [...runtimePins, ...proxyPins]
+/** restic backs up volumes. It goes into an archive of its own, and needs only the host's C library. */
+export const resticPin: PackagePin = {
+  name: 'restic',
+  suite: 'trixie',
+  upstream: '0.18.0',
+  files: { 'bin/restic': 'usr/bin/restic' },
+}
+
+export const packagePins: readonly PackagePin[] = [...runtimePins, ...proxyPins, resticPin]
 
 function libraryFiles(sonames: string[]): Record<string, string> {
   return Object.fromEntries(sonames.map((soname) => [`lib/${soname}`, `usr/lib/{triplet}/${soname}`]))

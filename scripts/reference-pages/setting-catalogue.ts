@@ -32,6 +32,15 @@ export const settingDescriptions: Record<string, { about?: string; keys?: Record
     about: "Configures the cluster's [private CA](../tasks/certificates.md#use-the-private-ca-for-internal-names).",
     keys: { domains: 'Additional domains that the CA may sign for, separated by commas or white space. No wildcards.' },
   },
+  'ConfigMap skein-volume-backups': {
+    about:
+      'The settings of [volume backups](../tasks/volume-backups.md). `skein snapshot schedule` writes this object.',
+    keys: {
+      enabled:
+        '`true` backs up volumes with each snapshot. `false` also turns off the warning about volumes without a backup.',
+      rate: "The limit of each node's uploads in bytes per second, from `20k`, or `none`.",
+    },
+  },
   'ConfigMap skein-snapshots': {
     about: 'The [backup](../tasks/backup.md) schedule. `skein snapshot schedule` writes this object.',
     keys: {

@@ -96,6 +96,9 @@ describe('the commands of README and docs', () => {
       'skein images remove app:1': 'no such image',
       'skein token remove 3f9a1c0b7d2e': 'no token',
       'skein volumes manifest pvc-5d41402a': 'no such volume folder',
+      'skein volumes backups shop/data': 'no node has a backup destination',
+      'skein volumes forget shop/data --keep 0': 'only a node with --snapshots',
+      'skein volumes backup-password ./usb --recovery-key-file ./key': 'no such file',
       'skein certificate remove-issuer': 'default',
       'skein snapshot restore ./skein.snapshot': first.dataDirectory,
       // Nothing listens at the webhook's address.

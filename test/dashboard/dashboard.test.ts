@@ -3,8 +3,10 @@ import { afterAll, afterEach, beforeAll, expect, setDefaultTimeout, test } from 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
+import { volumeFor } from '../../agent/worker/volume/local-path/provisioner.ts'
 import { openBrowser } from '../lab/browser.ts'
 import { Lab } from '../lab/lab.ts'
+import { claim } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { pageLink, Visit } from './visit.ts'
 
@@ -85,6 +87,22 @@ test("a feature's view is in the navigation and the palette, with its styles", a
   expect(await visit.page.evaluate('getComputedStyle(document.querySelector(".operation > summary")).display')).toBe(
     'grid',
   )
+})
+
+test("the page Backups shows a volume's last backup", async () => {
+  const create = (object: object) =>
+    server.kubectl(['create', '-f', '-', '-o', 'json'], { stdin: JSON.stringify(object) })
+  const volume = volumeFor(JSON.parse(await create(claim('stock'))), server.name, '/stock', 'Retain')
+  await create(volume)
+  await visit.go('backup')
+  await visit.sees('No backup')
+  await server.kubectl([
+    'annotate',
+    'pv',
+    volume.metadata!.name!,
+    `skein.local/last-backup=${new Date().toISOString()}`,
+  ])
+  await visit.sees('Backed up')
 })
 
 test("an object's history is a tab, and stays on its page after its deletion", async () => {

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { unpackProxy } from '../../agent/payload/proxy-program.ts'
+import { unpackRestic } from '../../agent/payload/restic-program.ts'
 import { dist, type Ended, makeScratch, mustRun, root, run } from './built.ts'
 
 /** Runs a program for arm64 on this machine; on arm64 itself, directly. */
@@ -47,6 +48,11 @@ describe('the executable for arm64', () => {
     const nft = version('nft', '--version')
     expect(nft.out + nft.err).toMatch(/nftables v1\.1\.3|Unable to initialize Netlink socket/)
     expect(version('pause', '-V').out).toContain('catatonit')
+  }, 300_000)
+
+  test('its restic runs', async () => {
+    const payload = { path: (name: string) => join(data, 'payload/current', name) }
+    expect(arm64(await unpackRestic(payload, join(scratch.path, 'restic')), 'version').out).toContain('restic 0.18')
   }, 300_000)
 
   test('its proxy runs with its own libraries', async () => {

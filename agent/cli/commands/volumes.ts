@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { volumeBackupSubcommands } from '../../feature/backup/index.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
 import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../framework/command.ts'
@@ -41,4 +42,7 @@ const manifest: Subcommand<RunningNodeFlags & { pvc?: string }> = {
   },
 }
 
-export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [list, manifest] }
+export const command: CommandGroup = {
+  declare: declareDataDirectory,
+  subcommands: [list, manifest, ...volumeBackupSubcommands],
+}

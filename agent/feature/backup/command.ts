@@ -25,6 +25,7 @@ import {
 import { snapshotsAmong } from './scheduled/name.ts'
 import { newestFor } from './scheduled/newest.ts'
 import type { Listing } from './scheduled/report.ts'
+import { scheduleVolumes, volumeScheduleLines } from './volume/command/schedule.ts'
 
 interface DestinationFlags extends RunningNodeFlags {
   snapshotsCredentials?: string
@@ -34,6 +35,8 @@ interface ScheduleFlags extends RunningNodeFlags {
   every?: string
   keep?: string
   prune?: boolean
+  volumes?: boolean
+  volumeRate?: string
 }
 
 interface RestoreFlags extends DestinationFlags {
@@ -88,6 +91,8 @@ const schedule: Subcommand<ScheduleFlags> = {
   description: 'The schedule applies to the whole cluster.',
   examples: {
     'skein snapshot schedule --every 6h --keep 28': 'Take a snapshot every six hours and keep those of one week.',
+    'skein snapshot schedule --volumes --volume-rate 2M':
+      'Also back up the data of local-path volumes with each snapshot, at up to 2 MB per second.',
     'skein snapshot schedule': 'Show the schedule.',
   },
   ignoredFlags: ['--plain', ...restoreFlags],
@@ -96,14 +101,18 @@ const schedule: Subcommand<ScheduleFlags> = {
       .option('--every <duration>', 'interval between snapshots, or never (initially 1d)')
       .option('--keep <number>', 'number of snapshots to keep on each node and destination (initially 7)')
       .option('--prune', 'remove all snapshots that exceed --keep now, and list the rest')
+      .option('--volumes', 'back up local-path volumes with each snapshot')
+      .option('--no-volumes', 'do not back up volumes, and do not warn about that')
+      .option('--volume-rate <bytes>', "limit of each node's volume uploads per second, such as 500k, or none")
   },
   async run(flags, _args, context) {
     const { every, keep } = await askNode(flags, scheduleCall, { every: flags.every, keep: flags.keep })
+    const volumes = await scheduleVolumes(flags)
     if (flags.prune) return show(await prune(flags), context)
     const when = every === 'never' ? 'automatic snapshots are off' : `a snapshot is taken every ${every}`
-    const lines = [`${when}; the newest ${keep} are kept`]
+    const lines = [`${when}; the newest ${keep} are kept`, ...volumeScheduleLines(volumes)]
     if (flags.keep !== undefined) lines.push('if more are stored already, skein snapshot schedule --prune removes them')
-    context.print(context.output === 'json' ? JSON.stringify({ every, keep: Number(keep) }) : lines.join('\n'))
+    context.print(context.output === 'json' ? JSON.stringify({ every, keep: Number(keep), volumes }) : lines.join('\n'))
     return 0
   },
 }

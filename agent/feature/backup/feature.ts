@@ -23,3 +23,11 @@ export const snapshotSave = defineFeature({
   name: 'backup-save',
   load: () => import('./save.ts'),
 })
+
+/** Backs up the data of local-path volumes to the snapshots' destinations, and restores it. Starts after the worker. */
+export const volumeBackup = defineFeature({
+  name: 'backup-volumes',
+  settings: () => import('./volume/model/settings.ts'),
+  warnings: () => [import('./volume/model/warnings.ts')],
+  load: () => import('./volume/start.ts'),
+})

@@ -25,6 +25,7 @@ import {
   scheduleCall,
   takeSnapshotCall,
 } from './rpc.ts'
+import type { SnapshotFeed } from './scheduled/feed.ts'
 import { servePeerCalls } from './scheduled/peer-rpc.ts'
 import type { SnapshotStatus } from './scheduled/report.ts'
 import type { SnapshotScheduler } from './scheduled/scheduler.ts'
@@ -55,7 +56,7 @@ export async function start({
   cluster,
   localApi,
   ...node
-}: Needs): Promise<Started> {
+}: Needs): Promise<Started<{ snapshots: SnapshotFeed }>> {
   const log = node.log.child('snapshots')
   const client = localApi.client('system:skein:snapshots')
   const { namespace, name } = scheduleObject
@@ -65,12 +66,22 @@ export async function start({
   const runTransfer = node.attribution.transfers('backups')
   const peers = { links: mesh.links, tunnels, members: () => cluster.membership.members }
   let keeper: SnapshotScheduler | undefined
+  const snapshots: SnapshotFeed = { ...options.snapshots, status: () => keeper?.status.snapshots }
+  const reported = () => snapshots.onStatus?.()
   const open = async () => {
     const [{ SnapshotScheduler }] = await Promise.all([import('./scheduled/scheduler.ts'), schedules.synced()])
     const sources = { store: cluster.store, keyring, assignment, clock: mesh.consensus.clock, runTransfer, log }
     const files = { folder: directory.snapshots, dueFile: directory.snapshotDue }
     const readSchedule = () => currentSchedule(client)
-    keeper ??= new SnapshotScheduler({ ...sources, ...options.snapshots, ...files, peers, schedule, readSchedule })
+    keeper ??= new SnapshotScheduler({
+      ...sources,
+      ...options.snapshots,
+      ...files,
+      peers,
+      schedule,
+      readSchedule,
+      reported,
+    })
     return keeper
   }
   servePeerCalls(tunnels, open)
@@ -84,6 +95,7 @@ export async function start({
   const wake = () => reconciler.wake()
   schedules.addHandler({ added: wake, updated: wake, deleted: wake })
   return {
+    gives: { snapshots },
     runnables: [{ runsOn: 'one-node', reconciler, firstDelayMs: firstPauseMs[situation] }],
     async stop() {
       schedules.stop()

@@ -8,6 +8,7 @@ import type { RunningNode, Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import type { TrafficAttribution } from '../../framework/traffic-attribution.ts'
 import { controllerWarnings, readCgroupControllerInfo } from '../../worker/runtime/cgroup-controllers.ts'
+import type { VolumeUsers } from '../../worker/volume-users.ts'
 import type { WorkerOptions } from '../../worker/worker.ts'
 import { storageMetrics } from '../metrics/storage.ts'
 
@@ -24,7 +25,7 @@ interface Needs extends ComponentSources {
 }
 
 /** The worker, which runs this node's pods. */
-export async function start(node: Needs): Promise<Started> {
+export async function start(node: Needs): Promise<Started<{ volumeUsers: VolumeUsers }>> {
   // The worker's runtime clients are slow to load, so they are imported after the API has started.
   const { startWorker } = await import('../../worker/worker.ts')
   const { workerAdmin } = await import('../../worker/admin.ts')
@@ -48,6 +49,7 @@ export async function start(node: Needs): Promise<Started> {
   node.podStreams.connect(worker.podStreams)
   const ofCgroups = controllerWarnings(readCgroupControllerInfo())
   return {
+    gives: { volumeUsers: worker.volumeUsers },
     stop: () => worker.stop(),
     status: async () => ({ pulls: await worker.pulls() }),
     warnings: () => [...ofCgroups, ...worker.warnings],

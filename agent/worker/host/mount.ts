@@ -59,6 +59,7 @@ export function mount(source: string, target: string, type: string, flags: numbe
 /** Numbers of system calls without a libc wrapper; the same on all architectures. */
 const calls = { openTree: 428, moveMount: 429, mountSetattr: 442 } as const
 const [atCwd, emptyPath, recursive] = [-100, 0x1000, 0x8000]
+const closeOnExec = 0o2000000
 
 /** The attributes of a recursive bind mount. */
 export interface TreeAttributes {
@@ -75,7 +76,6 @@ export interface TreeAttributes {
 /** Recursively bind-mounts `source` at `target`. Throws if a file system does not support the attributes. */
 export function bindTree(source: string, target: string, { isReadOnly = false, userNamespace }: TreeAttributes): void {
   const what = `cannot recursively mount ${source} ${isReadOnly ? 'read-only' : 'with an ID mapping'}`
-  const closeOnExec = 0o2000000
   const tree = Number(libc.syscall(calls.openTree, atCwd, text(source), 1 | closeOnExec | recursive, 0, 0))
   check(tree, what)
   try {
@@ -88,6 +88,26 @@ export function bindTree(source: string, target: string, { isReadOnly = false, u
     check(libc.syscall(calls.moveMount, tree, text(''), atCwd, text(target), 4), what)
   } finally {
     closeSync(tree)
+  }
+}
+
+/**
+ * Opens a read-only copy of a directory's mounts in which the kernel follows no symbolic link and opens no device. Root
+ * can walk it while a pod replaces directories with links. It is attached nowhere, and ends with the returned descriptor.
+ */
+export function openTreeWithoutLinks(source: string): number {
+  const what = `cannot open ${source} without symbolic links (this needs Linux 5.14 or later)`
+  const tree = Number(libc.syscall(calls.openTree, atCwd, text(source), 1 | closeOnExec | recursive, 0, 0))
+  check(tree, what)
+  try {
+    const [readOnly, noDev, noSymfollow] = [1n, 4n, 0x200000n]
+    const attributes = new BigUint64Array([readOnly | noDev | noSymfollow, 0n, BigInt(mountFlags.private), 0n])
+    const flags = emptyPath | recursive
+    check(libc.syscall(calls.mountSetattr, tree, text(''), flags, ptr(attributes), attributes.byteLength), what)
+    return tree
+  } catch (error) {
+    closeSync(tree)
+    throw error
   }
 }
 

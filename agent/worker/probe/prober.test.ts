@@ -41,3 +41,26 @@ test('a probe that runs once in a month runs once', async () => {
   prober.stopAll()
   await server.stop(true)
 })
+
+test('a probe that overlaps a pause does not count', async () => {
+  const prober = new Prober({} as RuntimeConnection)
+  let requests = 0
+  await using server = Bun.serve({
+    port: 0,
+    hostname: '127.0.0.1',
+    fetch() {
+      if (requests++ > 0) return new Response()
+      prober.pause('uid')()
+      return new Response(null, { status: 500 })
+    },
+  })
+  const livenessProbe = { httpGet: { port: server.port! }, periodSeconds: 1, timeoutSeconds: 60, failureThreshold: 1 }
+  const containers = [{ name: 'main', livenessProbe }]
+  const pod = { metadata: { name: 'p', uid: 'uid' }, spec: { containers } }
+  const running = [{ id: 'c', name: 'main', state: 'running' } as ContainerState]
+  const memory = newPodWorkerState()
+  prober.sync({ pod, memory, podIP: '127.0.0.1', running, isEnding: () => false, changed() {}, tell() {} }, containers)
+  await until('the probe has run again or failed', () => requests > 1 || memory.probes.get('c')?.liveness === 'failure')
+  prober.stopAll()
+  expect(memory.probes.get('c')?.liveness).toBe('success')
+})

@@ -38,6 +38,9 @@ export class Prober {
   readonly #connection: RuntimeConnection
   /** By container id. */
   readonly #schedules = new Map<string, Schedule[]>()
+  /** The UIDs of the pods whose probes are paused. */
+  readonly #paused = new Set<string>()
+  readonly #inFlight = new Set<{ uid: string; isIgnored: boolean }>()
 
   constructor(connection: RuntimeConnection) {
     this.#connection = connection
@@ -73,6 +76,13 @@ export class Prober {
     this.#schedules.delete(containerId)
   }
 
+  /** For a frozen pod: starts no probe until the returned function is called, and ignores those in flight. */
+  pause(uid: string): () => void {
+    this.#paused.add(uid)
+    for (const attempt of this.#inFlight) if (attempt.uid === uid) attempt.isIgnored = true
+    return () => void this.#paused.delete(uid)
+  }
+
   stopAll(): void {
     for (const id of [...this.#schedules.keys()]) this.stop(id)
   }
@@ -91,8 +101,12 @@ export class Prober {
     const once = async (): Promise<void> => {
       if (kind === 'startup' ? hasStarted() : results[kind] === 'failure' && kind === 'liveness') return
       if (kind !== 'readiness' && probed.isEnding()) return
+      const attempt = { uid: probed.pod.metadata?.uid ?? '', isIgnored: false }
+      if (this.#paused.has(attempt.uid)) return
+      this.#inFlight.add(attempt)
       const outcome = await runProbe(this.#connection, probe, target, timeoutMs)
-      if (stopped) return
+      this.#inFlight.delete(attempt)
+      if (stopped || attempt.isIgnored) return
       const { succeeded, isWarning, message } = outcome
       countProbe(probed, container.name, title, succeeded)
       if (!succeeded) probed.tell('Unhealthy', container.name, `${title} probe failed: ${message}`)

@@ -95,6 +95,12 @@ export class PodCgroups {
     }
   }
 
+  /** The file that freezes and thaws all of the pod's processes. */
+  freezerOf(pod: Pod): string {
+    const [controller, file] = this.#facts.cgroupVersion === 2 ? ['', 'cgroup.freeze'] : ['freezer', 'freezer.state']
+    return join(hierarchy, controller, this.#path(cgroupNames(pod)), file)
+  }
+
   /** With all threads; undefined where the kernel does not count them. */
   processCountOf(pod: Pod): number | undefined {
     const path = this.#path(cgroupNames(pod))

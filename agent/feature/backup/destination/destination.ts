@@ -1,8 +1,15 @@
-/** A place to store snapshots: a local folder, a folder on an SFTP server, or a prefix in an S3 bucket. */
+/**
+ * A place to store backups: a local folder, a folder on an SFTP server, or a prefix in an S3 bucket. Names may contain
+ * subfolders, which `write` creates. They are not validated here.
+ */
 export interface Destination {
-  /** All its files, including those that are not Skein's. */
-  list(): Promise<StoredFile[]>
-  read(name: string): AsyncIterable<Uint8Array>
+  /** The files at the top or in a subfolder, including those that are not Skein's. A missing subfolder is empty. */
+  list(folder?: string): Promise<StoredFile[]>
+  /** The names of the folders in a subfolder. */
+  folders(folder: string): Promise<string[]>
+  /** Undefined if the file does not exist. */
+  sizeOf(name: string): Promise<number | undefined>
+  read(name: string, range?: ByteRange): AsyncIterable<Uint8Array>
   /** Writes atomically: the name never refers to a partial file. */
   write(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void>
   /** A missing file is not an error, because several nodes may share a destination. */
@@ -13,6 +20,18 @@ export interface Destination {
 export interface StoredFile {
   name: string
   sizeBytes: number
+}
+
+/** Not empty, and inside the file. `end` is exclusive. */
+export interface ByteRange {
+  start: number
+  end: number
+}
+
+/** `a` and `a/b` for `a/b/file`. */
+export function parentsOf(name: string): string[] {
+  const parts = name.split('/').slice(0, -1)
+  return parts.map((_, index) => parts.slice(0, index + 1).join('/'))
 }
 
 /** The timeout for each response of a server. */

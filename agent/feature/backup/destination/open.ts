@@ -9,7 +9,7 @@ export async function withDestination<T>(
   credentialsFile: string | undefined,
   work: (destination: Destination) => Promise<T>,
 ): Promise<T> {
-  const destination = await open(address, credentialsFile)
+  const destination = await openDestination(address, credentialsFile)
   try {
     return await work(destination)
   } finally {
@@ -17,7 +17,8 @@ export async function withDestination<T>(
   }
 }
 
-async function open(address: Address, credentialsFile: string | undefined): Promise<Destination> {
+/** The caller closes it. */
+export async function openDestination(address: Address, credentialsFile: string | undefined): Promise<Destination> {
   if (address.kind === 'folder') return folderAt(address.path)
   const credentials = await readCredentials(credentialsFile)
   if (address.kind === 's3') return (await import('./s3.ts')).bucketAt(address, credentials)

@@ -11,23 +11,34 @@ const partPatienceMs = 15 * 60_000
 /** An S3 destination, using Bun's client. The bucket must exist. */
 export function bucketAt({ bucket, prefix }: Address & { kind: 's3' }, credentials: Credentials): Destination {
   const client = new Bun.S3Client({ bucket, ...accessOf(credentials) })
+  const entriesOf = async (folder: string) => {
+    const below = folder === '' ? prefix : `${prefix}${folder}/`
+    const files: StoredFile[] = []
+    const folders: string[] = []
+    let continuationToken: string | undefined
+    do {
+      const page = await answered(client.list({ prefix: below, delimiter: '/', continuationToken }))
+      for (const { key, size = 0 } of page.contents ?? [])
+        files.push({ name: key.slice(below.length), sizeBytes: size })
+      for (const common of page.commonPrefixes ?? []) folders.push(common.prefix.slice(below.length, -1))
+      continuationToken = page.isTruncated ? page.nextContinuationToken : undefined
+    } while (continuationToken !== undefined)
+    return { files, folders }
+  }
   return {
-    async list() {
-      const files: StoredFile[] = []
-      let continuationToken: string | undefined
-      do {
-        const page = await answered(client.list({ prefix, delimiter: '/', continuationToken }))
-        for (const { key, size = 0 } of page.contents ?? [])
-          files.push({ name: key.slice(prefix.length), sizeBytes: size })
-        continuationToken = page.isTruncated ? page.nextContinuationToken : undefined
-      } while (continuationToken !== undefined)
-      return files
+    list: async (folder = '') => (await entriesOf(folder)).files,
+    folders: async (folder) => (await entriesOf(folder)).folders,
+    async sizeOf(name) {
+      const found = client.stat(prefix + name).catch((error: NodeJS.ErrnoException) => {
+        if (error.code !== 'NoSuchKey') throw error
+      })
+      return (await answered(found))?.size
     },
-    async *read(name) {
+    async *read(name, range) {
       const file = client.file(prefix + name)
-      const { size } = await answered(file.stat())
-      for (let at = 0; at < size; at += partBytes) {
-        yield await answered(file.slice(at, Math.min(at + partBytes, size)).bytes(), partPatienceMs)
+      const { start, end } = range ?? { start: 0, end: (await answered(file.stat())).size }
+      for (let at = start; at < end; at += partBytes) {
+        yield await answered(file.slice(at, Math.min(at + partBytes, end)).bytes(), partPatienceMs)
       }
     },
     async write(name, chunks) {

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { Client, type FileEntryWithStats, type SFTPWrapper } from 'ssh2'
+import { Client, type FileEntryWithStats, type SFTPWrapper, type Stats } from 'ssh2'
 import { within } from '../../../../mesh/clock/deadline.ts'
 import type { Address } from './address.ts'
 import type { Credentials } from './credentials.ts'
-import { type Destination, destinationTimeoutMs, partialName } from './destination.ts'
+import { type Destination, destinationTimeoutMs, parentsOf, partialName } from './destination.ts'
 
 type SftpAddress = Address & { kind: 'sftp' }
 
@@ -61,27 +61,49 @@ function filesOf(sftp: SFTPWrapper, folder: string): Destination {
     call((done) => sftp.unlink(pathOf(name), done)).catch((error) => {
       if (error.code !== noSuchFile) throw error
     })
+  const entriesOf = (below: string) =>
+    call<FileEntryWithStats[]>((done) => sftp.readdir(below === '' ? folder : pathOf(below), done)).catch((error) => {
+      if (error.code !== noSuchFile) throw error
+      if (below === '') throw new Error('the server has no such folder: create it')
+      return []
+    })
+  const sizeOf = (name: string) =>
+    call<Stats>((done) => sftp.stat(pathOf(name), done)).then(
+      ({ size }) => size,
+      (error): undefined => {
+        if (error.code !== noSuchFile) throw error
+      },
+    )
   return {
-    async list() {
-      const entries = await call<FileEntryWithStats[]>((done) => sftp.readdir(folder, done)).catch((error) => {
-        throw error.code === noSuchFile ? new Error('the server has no such folder: create it') : error
-      })
-      return entries.flatMap(({ filename, attrs }) =>
+    sizeOf,
+    list: async (below = '') =>
+      (await entriesOf(below)).flatMap(({ filename, attrs }) =>
         attrs.isFile() ? [{ name: filename, sizeBytes: attrs.size }] : [],
-      )
-    },
-    async *read(name) {
-      // Handles that are left open end with the connection.
+      ),
+    folders: async (below) =>
+      (await entriesOf(below)).flatMap(({ filename, attrs }) => (attrs.isDirectory() ? filename : [])),
+    async *read(name, { start, end } = { start: 0, end: Number.POSITIVE_INFINITY }) {
       const handle = await call<Buffer>((done) => sftp.open(pathOf(name), 'r', done))
-      for (let at = 0; ; ) {
-        const buffer = Buffer.alloc(readBytes)
-        const count = await call<number>((done) => sftp.read(handle, buffer, 0, readBytes, at, done))
-        if (count === 0) return
-        at += count
-        yield buffer.subarray(0, count)
+      try {
+        for (let at = start; at < end; ) {
+          const buffer = Buffer.alloc(Math.min(readBytes, end - at))
+          const count = await call<number>((done) => sftp.read(handle, buffer, 0, buffer.length, at, done))
+          if (count === 0) return
+          at += count
+          yield buffer.subarray(0, count)
+        }
+      } finally {
+        // If this fails, the handle ends with the connection.
+        call((done) => sftp.close(handle, done)).catch(() => {})
       }
     },
     async write(name, chunks) {
+      const parents = parentsOf(name)
+      if (parents.length > 0 && (await sizeOf(parents.at(-1)!)) === undefined) {
+        // SFTP has no error code for a folder that exists. Any other problem also fails the write.
+        for (const parent of parents)
+          await call((done) => sftp.mkdir(pathOf(parent), { mode: 0o700 }, done)).catch(() => {})
+      }
       const partial = partialName(name)
       const handle = await call<Buffer>((done) => sftp.open(pathOf(partial), 'wx', 0o600, done))
       try {

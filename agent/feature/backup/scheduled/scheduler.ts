@@ -42,6 +42,8 @@ export interface SnapshotSchedulerOptions extends SnapshotRepositoryOptions {
   readSchedule(): Promise<Record<string, string> | undefined>
   /** A file that exists from a restore or recovery until a snapshot of the new state is taken. */
   dueFile: string
+  /** Called when `status` has been updated. */
+  reported?(): void
 }
 
 const weekMs = 7 * 24 * hourMs
@@ -302,6 +304,7 @@ export class SnapshotScheduler {
       ...unreached.map(({ address, problem }) => snapshotUploadFailed(address, problem!)),
     ]
     this.status = { snapshots: statusOf(situation) }
+    this.#options.reported?.()
     return situation
   }
 

@@ -1,0 +1,1 @@
+export { volumeBackupSubcommands } from './volume/command/subcommands.ts'

@@ -1,0 +1,75 @@
+/** What PVs and PVCs say about backups, and what follows from it. Pure. */
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
+
+/** On a PVC. */
+export const backupAnnotation = 'skein.local/backup'
+/** These are on the PV, where tenants cannot write. */
+export const lastBackupAnnotation = 'skein.local/last-backup'
+export const consistencyAnnotation = 'skein.local/last-backup-consistency'
+export const holderAnnotation = 'skein.local/backup-holder'
+
+/** A bound local-path volume. */
+export interface LocalVolume {
+  object: PersistentVolume
+  name: string
+  namespace: string
+  claimName: string
+  /** NAMESPACE/NAME. */
+  claim: string
+  repository: string
+  node: string
+  path: string
+  createdMs: number
+  lastBackupMs?: number
+  isInconsistent: boolean
+  /** The key of the node that last backed it up or restored it. */
+  holder?: string
+  isExcluded: boolean
+}
+
+/** Leaves out generic ephemeral volumes, whose data ends with their pod. */
+export function localVolumes(
+  volumes: readonly PersistentVolume[],
+  claimOf: (key: string) => PersistentVolumeClaim | undefined,
+): LocalVolume[] {
+  return volumes.flatMap((object) => {
+    const { name = '', annotations = {}, creationTimestamp } = object.metadata ?? {}
+    const { claimRef: { namespace = '', name: claimName = '', uid } = {}, local, nodeAffinity } = object.spec ?? {}
+    const claim = `${namespace}/${claimName}`
+    const owner = claimOf(claim)?.metadata
+    const node = nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
+    if (annotations['pv.kubernetes.io/provisioned-by'] !== 'skein/local-path' || !local || !node) return []
+    if (owner === undefined || owner.uid !== uid) return []
+    if (owner.ownerReferences?.some(({ kind, name: pod }) => kind === 'Pod' && claimName.startsWith(`${pod}-`)))
+      return []
+    return {
+      object,
+      name,
+      namespace,
+      claimName,
+      claim,
+      node,
+      repository: `${claim}/${name}`,
+      path: local.path,
+      createdMs: Date.parse(creationTimestamp ?? ''),
+      lastBackupMs: Date.parse(annotations[lastBackupAnnotation] ?? '') || undefined,
+      isInconsistent: annotations[consistencyAnnotation] === 'inconsistent',
+      holder: annotations[holderAnnotation],
+      isExcluded: owner.annotations?.[backupAnnotation] === 'false',
+    }
+  })
+}
+
+/** Whether the cluster's newest snapshot is newer than the last backup. A time in the future must not stop backups. */
+export function isDue({ lastBackupMs = 0, createdMs }: LocalVolume, snapshotMs: number, nowMs: number): boolean {
+  const past = (ms: number) => (ms > nowMs + 60_000 ? 0 : ms)
+  return past(lastBackupMs) < snapshotMs && past(createdMs) <= snapshotMs
+}
+
+/**
+ * Whether the volume belonged to an earlier node of this name. Only then is a missing folder restored automatically.
+ * Otherwise its disk may just not be mounted, and a restore would silently take the application back in time.
+ */
+export function isInherited({ holder, createdMs }: LocalVolume, self: { key: string; joinedMs: number }): boolean {
+  return holder === undefined ? createdMs + 1000 < self.joinedMs : holder !== self.key
+}

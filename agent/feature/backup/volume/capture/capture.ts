@@ -1,0 +1,96 @@
+import { closeSync } from 'node:fs'
+import { mkdir, realpath, stat, statfs } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import type { Clock } from '../../../../../mesh/clock/clock.ts'
+import { OwnDirectory } from '../../../../../mesh/removal/own-directory.ts'
+import { openTreeWithoutLinks } from '../../../../worker/host/mount.ts'
+import type { VolumeUsers } from '../../../../worker/volume-users.ts'
+import type { LocalVolume } from '../../shared/volume.ts'
+import type { Consistency, ReportProgress } from '../model/backup.ts'
+import type { Outcome } from '../model/rpc.ts'
+import type { RepositoryFiles } from '../restic/files.ts'
+import type { Restic } from '../restic/restic.ts'
+import { tagsOf } from '../restic/snapshots.ts'
+import { markBusyFiles } from './busy-files.ts'
+import type { Exec } from './hooks.ts'
+import { Quiescence } from './quiescence.ts'
+import { Spool } from './spool.ts'
+
+export interface CaptureOptions {
+  restic: Restic
+  users: VolumeUsers
+  exec: Exec
+  /** Holds the spool. One capture runs at a time. */
+  directory: string
+  /** See `Release`. */
+  releaseFile: string
+  clock: Clock
+  signal: AbortSignal
+}
+
+/** With a `problem`, the backup is stored but a post-backup command has failed. */
+export type Captured = Required<Pick<Outcome, 'backup'>> & Pick<Outcome, 'problem'>
+
+const maxSpoolBytes = 2 * 1024 ** 3
+
+/** Makes one backup of a volume. DESIGN.md explains the two passes. */
+export async function capture(
+  options: CaptureOptions,
+  volume: LocalVolume,
+  files: RepositoryFiles,
+  progress: ReportProgress,
+): Promise<Captured> {
+  const { restic, directory, clock, signal } = options
+  const path = await realpath(volume.path)
+  const spoolFolder = join(directory, 'spool')
+  const clearSpool = () => new OwnDirectory(directory).remove(spoolFolder)
+  await clearSpool()
+  await mkdir(spoolFolder)
+  const spool = new Spool(files, spoolFolder)
+  const usersNow = () => options.users.of(volume.namespace, volume.claimName)
+  const tree = openTreeWithoutLinks(dirname(path))
+  const pass = async (step: string, flags: string[]) => {
+    const time = new Date(clock.nowMs()).toISOString()
+    const args = [
+      'backup',
+      '--host=skein',
+      `--time=${time.replace('T', ' ').replace('Z', '')}`,
+      ...flags,
+      '--',
+      basename(path),
+    ]
+    progress(step)
+    const { output, isIncomplete } = await restic.run(spool, args, {
+      cwd: `/proc/${process.pid}/fd/${tree}`,
+      progress: (done, total) => progress(step, done, total),
+    })
+    const summary = JSON.parse(output) as { snapshot_id: string; total_bytes_processed: number }
+    return { id: summary.snapshot_id, sizeBytes: summary.total_bytes_processed, time, isIncomplete }
+  }
+  try {
+    // File timestamps are coarse, and a write may have begun earlier.
+    const sinceMs = Date.now() - 10_000
+    const first = new Quiescence(options, usersNow).disturbsPods ? await pass('copying', []) : undefined
+    for (const { freezer } of usersNow()) await markBusyFiles(dirname(freezer), (await stat(path)).dev, sinceMs)
+    const { bavail, bsize } = await statfs(directory)
+    if (first) spool.holdData(Math.min(maxSpoolBytes, (bavail * bsize) / 8))
+    const pods = new Quiescence(options, usersNow)
+    spool.beforeReading = () => pods.freeze()
+    spool.afterReading = () => pods.thaw()
+    const flags = [`--tag=${tagsOf(volume, pods.expected)}`, ...(first ? [`--parent=${first.id}`] : [])]
+    const { id, isIncomplete, ...facts } = await pods.withHooks(() =>
+      pass(first ? 'copying changes' : 'copying', flags),
+    )
+    const consistency: Consistency = isIncomplete ? 'inconsistent' : pods.achieved
+    if (first) await spool.remove(`snapshots/${first.id}`)
+    if (consistency !== pods.expected) await restic.run(spool, ['tag', `--set=${tagsOf(volume, consistency)}`, id])
+    await spool.flush((done, total) => progress('uploading changes', done, total), signal)
+    return {
+      backup: { ...facts, consistency, uploadedBytes: spool.uploadedBytes, frozenMs: pods.frozenMs },
+      problem: pods.problem,
+    }
+  } finally {
+    closeSync(tree)
+    await clearSpool()
+  }
+}

@@ -1,0 +1,41 @@
+import { realpathSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
+import type { Client } from '../../../../api/client/client.ts'
+import type { Keyring } from '../../../../mesh/identity/keyring.ts'
+import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { Peers } from '../../../framework/peer-rpc.ts'
+import type { RunTransfer } from '../../../framework/traffic-attribution.ts'
+import type { Payload } from '../../../payload/payload.ts'
+import type { SnapshotFeed } from '../scheduled/feed.ts'
+import type { LocalVolume } from '../shared/volume.ts'
+import type { CaptureOptions } from './capture/capture.ts'
+import type { VolumeSettings } from './model/settings.ts'
+
+/** What volume backups use of their node. */
+export interface BackupContext extends Omit<CaptureOptions, 'restic'> {
+  nodeName: string
+  /** The folder of this node's local-path volumes. */
+  storage: string
+  socketDirectory: string
+  client: Client
+  peers: Peers
+  keyring: Keyring
+  payload: Pick<Payload, 'path'> | undefined
+  snapshots: SnapshotFeed
+  runTransfer: RunTransfer
+  /** Of the whole cluster. */
+  volumes(): LocalVolume[]
+  settings(): VolumeSettings
+  log: Logger
+}
+
+/** Whether the volume's folder belongs in this node's storage folder. No other path is ever read or written. */
+export function isHere({ nodeName, storage }: BackupContext, { node, name, path }: LocalVolume): boolean {
+  if (node !== nodeName || basename(path) !== name) return false
+  try {
+    return dirname(path) === storage || realpathSync(dirname(path)) === realpathSync(storage)
+  } catch {
+    // The path is from a server with another data directory.
+    return false
+  }
+}

@@ -1,0 +1,41 @@
+/** The warnings that follow from the cluster's objects, so that they also cover nodes that are down or older. Pure. */
+import type { Warning } from '../../../../framework/warning.ts'
+import type { LocalVolume } from '../../shared/volume.ts'
+import { volumeBackupInconsistent, volumeBackupOverdue, volumeNodeLost, volumesWithoutBackup } from './warnings.ts'
+
+export interface Coverage {
+  volumes: readonly LocalVolume[]
+  members: readonly string[]
+  enabled?: boolean
+  /** When the settings were created. */
+  sinceMs: number
+  /** The interval of scheduled snapshots, if there are any. */
+  everyMs?: number
+  nowMs: number
+}
+
+const hourMs = 3600_000
+const maxNamed = 5
+
+export function coverageWarnings({ volumes, members, enabled, sinceMs, everyMs, nowMs }: Coverage): Warning[] {
+  const warn = (raise: (list: string) => Warning, applies: (volume: LocalVolume) => boolean) => {
+    const names = volumes
+      .filter((volume) => !volume.isExcluded && applies(volume))
+      .map(({ claim, node }) => `${claim} on ${node}`)
+      .sort()
+    const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : ''
+    return names.length === 0 ? [] : [raise(names.slice(0, maxNamed).join(', ') + more)]
+  }
+  const isForgotten = ({ lastBackupMs, createdMs }: LocalVolume) => !lastBackupMs && nowMs - createdMs > 24 * hourMs
+  const isOverdue = (volume: LocalVolume) => {
+    if (everyMs === undefined) return isForgotten(volume)
+    const ageMs = nowMs - Math.max(volume.lastBackupMs ?? volume.createdMs, sinceMs)
+    return ageMs > everyMs + Math.max(hourMs, everyMs / 2)
+  }
+  return [
+    ...(enabled === undefined ? warn(volumesWithoutBackup, isForgotten) : []),
+    ...(enabled ? warn(volumeBackupOverdue, isOverdue) : []),
+    ...(enabled ? warn(volumeBackupInconsistent, ({ isInconsistent }) => isInconsistent) : []),
+    ...warn(volumeNodeLost, ({ node, lastBackupMs }) => Boolean(enabled || lastBackupMs) && !members.includes(node)),
+  ]
+}

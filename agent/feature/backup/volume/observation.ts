@@ -1,0 +1,61 @@
+import { existsSync } from 'node:fs'
+import type { MetricSample } from '../../../../api/server/metrics.ts'
+import { gauge } from '../../../framework/metrics.ts'
+import type { Warning } from '../../../framework/warning.ts'
+import type { BackupContext } from './context.ts'
+import type { Engine } from './engine.ts'
+import type { Progress } from './model/backup.ts'
+import { coverageWarnings } from './model/report.ts'
+import { volumeBackupFailed, volumeRestoreFailed } from './model/warnings.ts'
+import { ownVolumes } from './rounds.ts'
+
+export const progressOf = (engine: Engine | undefined): Progress[] =>
+  [engine?.backups, engine?.restores].flatMap((part) => part?.jobs.progress ?? [])
+
+/** @param sinceMs when the settings were created */
+export function warningsOf(context: BackupContext, engine: Engine | undefined, sinceMs: number): Warning[] {
+  const { enabled } = context.settings()
+  const failures = (engine ? ownVolumes(context) : []).flatMap(({ name, claim, path }) => {
+    const [backup, restore] = [engine?.backups, engine?.restores].map((part) => part?.jobs.failures.get(name))
+    if (restore && !existsSync(path)) return volumeRestoreFailed(claim, restore.reason)
+    return backup && enabled ? volumeBackupFailed(claim, backup.reason) : []
+  })
+  const coverage = coverageWarnings({
+    volumes: context.volumes(),
+    members: context.peers.members().map(({ name }) => name),
+    enabled,
+    sinceMs,
+    everyMs: context.snapshots.status()?.everyMs,
+    nowMs: context.clock.nowMs(),
+  })
+  return [...coverage, ...failures]
+}
+
+export function metricsOf(context: BackupContext, engine: Engine | undefined): MetricSample[] {
+  const ofVolumes = ownVolumes(context).flatMap(
+    ({ name, namespace, claimName: persistentvolumeclaim, lastBackupMs = 0 }) => [
+      gauge(
+        'skein_volume_last_backup_timestamp_seconds',
+        'When a volume of this node was last backed up; 0 if never.',
+        lastBackupMs / 1000,
+        { namespace, persistentvolumeclaim },
+      ),
+      gauge(
+        'skein_volume_backup_failed',
+        'Whether the last attempt to back up a volume has failed.',
+        engine?.backups.jobs.failures.has(name) ? 1 : 0,
+        { namespace, persistentvolumeclaim },
+      ),
+    ],
+  )
+  const ofJobs = progressOf(engine).map(({ claim, step, doneBytes = 0, totalBytes }) => {
+    const [namespace = '', persistentvolumeclaim = ''] = claim.split('/')
+    return gauge(
+      'skein_volume_transfer_progress_ratio',
+      'Progress of the current step of a running backup or restore.',
+      totalBytes ? doneBytes / totalBytes : 0,
+      { namespace, persistentvolumeclaim, step },
+    )
+  })
+  return [...ofVolumes, ...ofJobs]
+}

@@ -1,0 +1,129 @@
+/** Serves the commands. Only these ask other nodes about their volumes. */
+
+import { configmaps } from '../../../../api/schema/generated/resources.ts'
+import { UnknownPurposeError } from '../../../../mesh/tunnel/refusal.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import type { SettingsData } from '../../../framework/settings.ts'
+import type { LocalVolume } from '../shared/volume.ts'
+import type { BackupContext } from './context.ts'
+import type { Engine } from './engine.ts'
+import type { Progress } from './model/backup.ts'
+import type { BackupListing, RestoreRequest, Update, VolumeSchedule } from './model/rpc.ts'
+import { settingsObject, settingsSchema } from './model/settings.ts'
+import { backUpStream, progressCall } from './peer-rpc.ts'
+import { noDestination } from './store/stores.ts'
+
+export async function changeSettings(
+  engine: Engine,
+  stored: SettingsData | undefined,
+  changes: SettingsData,
+): Promise<VolumeSchedule> {
+  const data = { ...stored, ...changes }
+  const {
+    values,
+    problems: [invalid],
+  } = settingsSchema.inspect(data)
+  if (invalid) throw new AdminRefusal(`volume ${invalid.key}: ${invalid.message}`)
+  if (changes.enabled === 'true' && (await engine.stores.all()).size === 0) {
+    throw new AdminRefusal(`${noDestination}; if a node has one, upgrade that node`)
+  }
+  const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: settingsObject, data }
+  await engine.context.client
+    .resource(configmaps, settingsObject.namespace)
+    .patch(settingsObject.name, object, { type: 'apply', force: true, fieldManager: 'skein' })
+  return { ...values, problems: changes.enabled === 'true' ? (await askHolders(engine)).problems : [] }
+}
+
+export async function* backUp(
+  { context, backups }: Engine,
+  claim: string | undefined,
+  signal: AbortSignal,
+): AsyncGenerator<Update> {
+  const volumes = claim ? [volumeOf(context, claim)] : context.volumes().filter(({ isExcluded }) => !isExcluded)
+  for (const volume of volumes) {
+    try {
+      if (volume.node === context.nodeName) yield* backups.jobs.follow(backups.backUp(volume))
+      else yield* backUpStream.ask(context.peers.tunnels, keyOf(context, volume.node), volume.claim, signal)
+    } catch (error) {
+      yield { outcome: { claim: volume.claim, problem: problemWith(volume.node, error) } }
+    }
+  }
+}
+
+export async function* restore(
+  { context, restores }: Engine,
+  { claim, to, ...choice }: RestoreRequest,
+  signal: AbortSignal,
+): AsyncGenerator<Update> {
+  if (claim && to) return yield* restores.jobs.follow(restores.intoNewClaim(claim, to, choice, signal))
+  const volumes = claim
+    ? [volumeOf(context, claim, 'restore its backup into a new PVC with --to')]
+    : context.volumes().filter((volume) => !volume.isExcluded && restores.isLost(volume))
+  for (const volume of volumes) yield* restores.jobs.follow(restores.inPlace(volume, choice, signal))
+}
+
+export async function list(engine: Engine, only: string | undefined): Promise<BackupListing> {
+  if (only) {
+    if ((await engine.stores.all()).size === 0) throw new AdminRefusal(noDestination)
+    const { backups, problems } = await engine.stores.find(only)
+    return { volumes: [], backups: backups.map(({ files: _, ...backup }) => backup), problems }
+  }
+  const rows = new Map<string, BackupListing['volumes'][number]>()
+  const rowOf = (claim: string) => rows.get(claim) ?? rows.set(claim, { claim, destinations: [] }).get(claim)!
+  for (const { claim, node, lastBackupMs } of engine.context.volumes()) {
+    Object.assign(rowOf(claim), { node, lastBackup: lastBackupMs && new Date(lastBackupMs).toISOString() })
+  }
+  const unlisted = await engine.stores.visit(async (store) => {
+    const claims = (await store.repositories()).map((repository) => repository.split('/', 2).join('/'))
+    for (const claim of new Set(claims)) rowOf(claim).destinations.push(store.name)
+  })
+  const { running, problems } = await askHolders(engine)
+  for (const progress of running) rowOf(progress.claim).progress = progress
+  return { volumes: [...rows.keys()].sort().map(rowOf), backups: [], problems: [...unlisted, ...problems] }
+}
+
+export async function forget({ stores }: Engine, claim: string, keep: number): Promise<{ removed: number }> {
+  if (!Number.isInteger(keep) || keep < 0) throw new AdminRefusal('--keep: expected a whole number')
+  if (stores.own.length === 0) throw new AdminRefusal('only a node with --snapshots can remove backups: run this there')
+  let removed = 0
+  for (const store of stores.own) removed += await store.forget(claim, keep)
+  return { removed }
+}
+
+/** Asks the nodes that have volumes what they are doing, which also shows those that cannot make backups. */
+async function askHolders({
+  context,
+  backups,
+  restores,
+}: Engine): Promise<{ running: Progress[]; problems: string[] }> {
+  const running = [backups, restores].flatMap(({ jobs }) => jobs.progress ?? [])
+  const problems: string[] = []
+  const others = context.volumes().filter(({ node, isExcluded }) => !isExcluded && node !== context.nodeName)
+  const ask = async (node: string) => {
+    try {
+      running.push(...(await progressCall.ask(context.peers.tunnels, keyOf(context, node), {})))
+    } catch (error) {
+      problems.push(problemWith(node, error))
+    }
+  }
+  await Promise.all([...new Set(others.map(({ node }) => node))].map(ask))
+  return { running, problems: problems.sort() }
+}
+
+export function volumeOf({ volumes }: BackupContext, claim: string, advice = 'see skein volumes backups'): LocalVolume {
+  const volume = volumes().find((other) => other.claim === claim)
+  if (!volume) throw new AdminRefusal(`there is no bound local-path PVC ${claim}: ${advice}`)
+  return volume
+}
+
+function keyOf({ peers }: BackupContext, node: string): string {
+  const member = peers.members().find(({ name }) => name === node)
+  if (!member) throw new Error('this node is not a member of the cluster')
+  return member.key
+}
+
+function problemWith(node: string, error: unknown): string {
+  return error instanceof UnknownPurposeError
+    ? `${node} cannot back up its volumes: it is still starting, or runs an earlier release and needs an upgrade`
+    : `${node}: ${(error as Error).message}`
+}

@@ -1,0 +1,147 @@
+import { join } from 'node:path'
+import { withUsualPriority } from '../../../../../mesh/thread/priority.ts'
+import { linesOf } from '../../../../framework/admin-socket/client.ts'
+import type { RepositoryFiles } from './files.ts'
+import { serveRest } from './rest-server.ts'
+
+export interface ResticOptions {
+  program(): Promise<string>
+  password: string
+  /** For restic's cache and temporary files. */
+  directory: string
+  /** A private directory with a short path. */
+  socketDirectory: string
+  /** Kills every run. */
+  signal: AbortSignal
+}
+
+export interface RunOptions {
+  cwd?: string
+  signal?: AbortSignal
+  progress?(doneBytes: number, totalBytes: number): void
+}
+
+export interface RunResult {
+  /** The last line of output that is not a progress report. */
+  output: string
+  /** A backup was made, but some files could not be read. */
+  isIncomplete: boolean
+}
+
+const exitCodes = { incomplete: 3, locked: 11 }
+/** Small packs and two connections bound the memory of both restic and the agent. */
+const commonFlags = [
+  '--json',
+  '--pack-size=4',
+  '--option=rest.connections=2',
+  '--stuck-request-timeout=2h',
+  '--cleanup-cache',
+]
+
+class LockedError extends Error {}
+
+/** Runs restic. It reaches a repository only through this process, and never sees a destination's credentials. */
+export class Restic {
+  readonly #options: ResticOptions
+
+  constructor(options: ResticOptions) {
+    this.#options = options
+  }
+
+  async run(files: RepositoryFiles, args: string[], options: RunOptions = {}): Promise<RunResult> {
+    try {
+      return await this.#runOnce(files, args, options)
+    } catch (error) {
+      if (!(error instanceof LockedError)) throw error
+      // This removes only stale locks, such as those from before a power cut.
+      await this.#runOnce(files, ['unlock'], options)
+      return this.#runOnce(files, args, options)
+    }
+  }
+
+  async #runOnce(files: RepositoryFiles, args: string[], options: RunOptions): Promise<RunResult> {
+    const { directory, password, socketDirectory } = this.#options
+    const program = await this.#options.program()
+    const failure = new AbortController()
+    const signal = AbortSignal.any([failure.signal, this.#options.signal, options.signal ?? failure.signal])
+    signal.throwIfAborted()
+    const socket = join(socketDirectory, crypto.randomUUID().slice(0, 4))
+    const stopServing = serveRest(socket, files, (error) => failure.abort(error))
+    const env = {
+      RESTIC_REPOSITORY: `rest:http+unix://${socket}:/`,
+      RESTIC_PASSWORD: password,
+      RESTIC_CACHE_DIR: join(directory, 'cache'),
+      RESTIC_PROGRESS_FPS: '1',
+      TMPDIR: directory,
+      TZ: 'UTC',
+      GOGC: '30',
+      // A detached mount has no path that getcwd could return.
+      PWD: '/proc/self/cwd',
+    }
+    try {
+      const child = withUsualPriority(() =>
+        Bun.spawn([program, ...commonFlags, ...args], {
+          cwd: options.cwd ?? directory,
+          env,
+          signal,
+          killSignal: 'SIGKILL',
+          stderr: 'pipe',
+        }),
+      )
+      const [output, reason, code] = await Promise.all([
+        readOutput(child.stdout, options),
+        readReason(child.stderr),
+        child.exited,
+      ])
+      signal.throwIfAborted()
+      const isIncomplete = code === exitCodes.incomplete && args[0] === 'backup'
+      if (code === 0 || isIncomplete) return { output, isIncomplete }
+      const message = `restic ${args[0]} failed: ${reason || (child.signalCode ?? `exit status ${code}`)}`
+      throw code === exitCodes.locked ? new LockedError(message) : new Error(message)
+    } finally {
+      await stopServing()
+    }
+  }
+}
+
+async function readOutput(stream: AsyncIterable<Uint8Array>, { progress }: RunOptions): Promise<string> {
+  let output = ''
+  for await (const line of linesOf(stream)) {
+    const message = parsed(line)
+    if (message?.message_type !== 'status') output = line
+    else progress?.(message.bytes_done ?? message.bytes_restored ?? 0, message.total_bytes ?? 0)
+  }
+  return output
+}
+
+/** The first error, which is usually the cause, and the last one. */
+async function readReason(stream: AsyncIterable<Uint8Array>): Promise<string> {
+  const reasons: string[] = []
+  for await (const line of linesOf(stream)) {
+    const message = parsed(line)
+    const text = (message?.error?.message ?? message?.message ?? line)
+      .slice(0, 300)
+      .replace(/\p{Cc}/gu, ' ')
+      .trim()
+    if (text !== '') reasons[Math.min(reasons.length, 1)] = text
+  }
+  return reasons.join('; ')
+}
+
+interface Message {
+  message_type?: string
+  bytes_done?: number
+  bytes_restored?: number
+  total_bytes?: number
+  message?: string
+  error?: { message?: string }
+}
+
+function parsed(line: string): Message | undefined {
+  try {
+    return JSON.parse(line)
+  } catch {
+    // Some commands print plain text in spite of --json.
+    return undefined
+  }
+}

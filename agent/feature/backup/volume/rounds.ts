@@ -1,0 +1,70 @@
+/** The automatic work of a node. Each round returns the delay until its next retry, and loads the engine only for work. */
+import { existsSync } from 'node:fs'
+import { isDue, isInherited, type LocalVolume } from '../shared/volume.ts'
+import { type BackupContext, isHere } from './context.ts'
+import type { Engine } from './engine.ts'
+import type { Jobs } from './jobs.ts'
+
+export interface LazyEngine {
+  loaded?: Engine
+  open(): Promise<Engine>
+}
+
+/** Backs up the volumes whose last backup is older than the cluster's newest snapshot, or has failed. */
+export async function backupRound(context: BackupContext, engine: LazyEngine): Promise<number | undefined> {
+  const snapshotMs = Date.parse(context.snapshots.status()?.newest?.taken ?? '') || 0
+  const hasFailed = (name: string) => engine.loaded?.backups.jobs.failures.has(name)
+  const wanted = () =>
+    (context.settings().enabled ? ownVolumes(context) : []).filter(
+      (volume) =>
+        (isDue(volume, snapshotMs, context.clock.nowMs()) || hasFailed(volume.name)) && existsSync(volume.path),
+    )
+  forgetRemoved(context, engine)
+  if (wanted().length === 0) return undefined
+  const { backups } = await engine.open()
+  return workThrough(wanted, backups.jobs, (volume) => backups.backUp(volume, snapshotMs))
+}
+
+/** Restores the volumes that were lost with an earlier server of this node's name. */
+export async function restoreRound(context: BackupContext, engine: LazyEngine): Promise<number | undefined> {
+  const { peers, settings, signal, log } = context
+  const self = peers.members().find(({ key }) => key === peers.links.self)
+  const wanted = () =>
+    ownVolumes(context).filter(
+      (volume) =>
+        (settings().enabled || volume.lastBackupMs) && self && isInherited(volume, self) && !existsSync(volume.path),
+    )
+  if (wanted().length === 0) return undefined
+  const { restores } = await engine.open()
+  return workThrough(wanted, restores.jobs, async (volume) => {
+    const error = restores.jobs.note(volume.name, await restores.inPlace(volume, {}, signal))
+    if (error && !signal.aborted)
+      log.warn('a lost volume was not restored; trying again', { claim: volume.claim, error })
+  })
+}
+
+export function ownVolumes(context: BackupContext): LocalVolume[] {
+  return context.volumes().filter((volume) => !volume.isExcluded && isHere(context, volume))
+}
+
+/** A job can take hours, so each volume is looked up again before its turn. */
+async function workThrough(
+  wanted: () => LocalVolume[],
+  jobs: Jobs,
+  work: (volume: LocalVolume) => Promise<unknown>,
+): Promise<number | undefined> {
+  for (const { name } of wanted()) {
+    const volume = wanted().find((other) => other.name === name)
+    if (volume && jobs.untilRetryMs(name) === 0) await work(volume)
+  }
+  const delays = wanted().flatMap(({ name }) => (jobs.failures.has(name) ? jobs.untilRetryMs(name) : []))
+  return delays.length === 0 ? undefined : Math.min(...delays)
+}
+
+function forgetRemoved(context: BackupContext, { loaded }: LazyEngine): void {
+  if (!loaded) return
+  const present = new Set(context.volumes().map(({ name }) => name))
+  for (const byVolume of [loaded.backups.outcomes, loaded.backups.jobs.failures, loaded.restores.jobs.failures]) {
+    for (const name of byVolume.keys()) if (!present.has(name)) byVolume.delete(name)
+  }
+}

@@ -1,0 +1,116 @@
+import type { Client } from '../../../../../api/client/client.ts'
+import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import { backoffMs } from '../../../../../mesh/clock/backoff.ts'
+import type { Peers } from '../../../../framework/peer-rpc.ts'
+import { type LocatedBackup, newestFirst } from '../model/backup.ts'
+import type { RepositoryFiles } from '../restic/files.ts'
+import type { Restic } from '../restic/restic.ts'
+import { listBackups } from '../restic/snapshots.ts'
+import { announcedStores } from './announcement.ts'
+import type { LocalStore } from './local-store.ts'
+import { remoteStore } from './peer-rpc.ts'
+import type { RateLimit } from './rate-limit.ts'
+import type { BackupStore } from './store.ts'
+
+export const noDestination = 'no node has a backup destination: add one with skein install --snapshots DESTINATION'
+
+export interface StoresOptions {
+  own: LocalStore[]
+  client: Client
+  peers: Peers
+  limit: RateLimit
+  restic: Restic
+}
+
+export interface FoundBackups {
+  backups: (LocatedBackup & { files: RepositoryFiles })[]
+  problems: string[]
+}
+
+/** All destinations of the cluster. */
+export class Stores {
+  readonly own: LocalStore[]
+  readonly #options: StoresOptions
+
+  constructor(options: StoresOptions) {
+    this.own = options.own
+    this.#options = options
+  }
+
+  /** By name, with one entry for each node that has the destination. This node comes first. */
+  async all(): Promise<Map<string, BackupStore[]>> {
+    const { client, peers, limit } = this.#options
+    const { items } = await client.resource(nodes).list({ resourceVersion: '0' })
+    const remote = items.flatMap((node) => {
+      const key = peers.members().find(({ name }) => name === node.metadata?.name)?.key
+      if (key === undefined || key === peers.links.self) return []
+      return announcedStores(node).map((name) => remoteStore(peers.tunnels, key, name, limit))
+    })
+    return Map.groupBy([...this.own, ...remote], ({ name }) => name)
+  }
+
+  /** Runs `work` once for each destination, and returns the problems. */
+  async visit(work: (store: BackupStore) => Promise<void>): Promise<string[]> {
+    const all = await this.all()
+    const problems = all.size === 0 ? [noDestination] : []
+    for (const [name, routes] of all) {
+      await firstWorking(routes, work).catch((error: Error) => problems.push(`${name}: ${error.message}`))
+    }
+    return problems
+  }
+
+  /** The backups of all PVCs that have had this name, or of one repository among them. Newest first. */
+  async find(claim: string, only?: string): Promise<FoundBackups> {
+    const backups: FoundBackups['backups'] = []
+    const problems = await this.visit(async (store) => {
+      const found: typeof backups = []
+      for (const repository of await store.repositories(claim)) {
+        if (repository !== (only ?? repository)) continue
+        const place = { repository, destination: store.name, files: withRetries(store.files(repository)) }
+        for (const backup of await listBackups(this.#options.restic, place.files)) found.push({ ...backup, ...place })
+      }
+      backups.push(...found)
+    })
+    return { backups: newestFirst(backups), problems }
+  }
+}
+
+/** The first route to a destination on which `work` succeeds. Throws the first error if there is none. */
+export async function firstWorking(
+  routes: BackupStore[],
+  work: (store: BackupStore) => Promise<void>,
+): Promise<BackupStore> {
+  let failure: unknown
+  for (const store of routes) {
+    try {
+      await work(store)
+      return store
+    } catch (error) {
+      failure ??= error
+    }
+  }
+  throw failure
+}
+
+const retries = 4
+
+/** Repeats failed requests, so that a short outage does not end a transfer of hours. */
+export function withRetries(files: RepositoryFiles): RepositoryFiles {
+  const retried = async <T>(request: () => Promise<T>): Promise<T> => {
+    for (let failures = 0; ; failures++) {
+      try {
+        return await request()
+      } catch (error) {
+        if (failures === retries) throw error
+        await Bun.sleep(backoffMs({ firstMs: 500, maxMs: 15_000, factor: 3 }, failures))
+      }
+    }
+  }
+  return {
+    list: (type) => retried(() => files.list(type)),
+    sizeOf: (file) => retried(() => files.sizeOf(file)),
+    read: (file, range) => retried(() => files.read(file, range)),
+    write: (file, content) => retried(() => files.write(file, content)),
+    remove: (file) => retried(() => files.remove(file)),
+  }
+}

@@ -1,0 +1,125 @@
+/** The feature with real restic on nodes in this process. The tests build on each other. */
+import { afterAll, expect, setDefaultTimeout, test } from 'bun:test'
+import { randomBytes } from 'node:crypto'
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  readFileSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { configmaps } from '../../../../api/schema/generated/resources.ts'
+import { scheduleObject } from '../scheduled/settings.ts'
+import { backUpCall, forgetCall, listBackupsCall, restoreCall, volumeScheduleCall } from './model/rpc.ts'
+import { backupLab } from './test/backup-lab.ts'
+import { testCgroup } from './test/test-cgroup.ts'
+
+setDefaultTimeout(300_000)
+const lab = await backupLab()
+afterAll(() => lab.close())
+const { s1, s2 } = lab
+const claim = 'shop/data'
+const folder = await lab.addVolume('data', 's2')
+const backUp = async () => (await s1.run(backUpCall, { claim }))[0]!
+const listed = async () => (await s2.admin.call(listBackupsCall, { claim }))!.backups
+const useBy = (freezer: string, annotations: Record<string, string>) => {
+  lab.users[0] = {
+    pod: { metadata: { name: 'db', annotations } },
+    freezer,
+    isWriter: true,
+    running: ['main'],
+    pauseProbes: () => () => {},
+  }
+}
+let firstMs = 0
+
+test('idle nodes call nobody and unpack nothing, and a node of an earlier release is reported', async () => {
+  expect([lab.calls, s1.hasRestic(), s2.hasRestic()]).toEqual([[], false, false])
+  await lab.addVolume('old', 's3')
+  const earlier = expect.stringContaining('s3 cannot back up')
+  expect((await s1.admin.call(volumeScheduleCall, { enabled: 'true' }))!.problems).toEqual([earlier])
+  expect(await s1.run(backUpCall, { claim: 'shop/old' })).toEqual([{ claim: 'shop/old', problem: earlier }])
+})
+
+test('a volume is backed up through another node, and the second backup is incremental', async () => {
+  writeFileSync(join(folder, 'large'), randomBytes(6e6))
+  writeFileSync(join(folder, 'word'), 'first\n')
+  symlinkSync(lab.root, join(folder, 'link'))
+  chownSync(folder, 70, 70)
+  chmodSync(folder, 0o700)
+  const first = await backUp()
+  expect([first.problem, first.backup?.consistency]).toEqual([undefined, 'consistent'])
+  firstMs = Date.parse(first.backup!.time)
+  expect(s2.attribution.takeCarried().find(({ peer }) => peer === 's1')!.sentBytes).toBeGreaterThan(6e6)
+  await using pod = testCgroup(['sleep', '600'])
+  useBy(pod.freezer, {
+    'skein.local/pre-backup': `echo second >${folder}/word`,
+    'skein.local/post-backup': `echo after >${folder}/word`,
+  })
+  const second = await backUp()
+  expect([second.problem, second.backup?.consistency]).toEqual([undefined, 'consistent'])
+  expect(second.backup!.uploadedBytes).toBeLessThan(20_000)
+  expect(readFileSync(join(folder, 'word'), 'utf8')).toBe('after\n')
+})
+
+test('a restore as of a time creates a new PVC, with owners, modes and links', async () => {
+  expect((await s2.run(restoreCall, { claim, to: 'data' }))[0]!.problem).toContain('exists already')
+  expect((await s2.run(restoreCall, { claim }))[0]!.problem).toContain('not lost')
+  expect((await s2.run(restoreCall, { claim, to: 'copy', asOfMs: firstMs }))[0]!.problem).toBeUndefined()
+  const copy = await lab.folderOf('copy')
+  expect(readFileSync(join(copy, 'word'), 'utf8')).toBe('first\n')
+  expect(readFileSync(join(copy, 'large')).equals(readFileSync(join(folder, 'large')))).toBe(true)
+  expect(readlinkSync(join(copy, 'link'))).toBe(lab.root)
+  expect(statSync(copy)).toMatchObject({ uid: 70, mode: 0o40700 })
+})
+
+test('a failed freeze marks the backup, and retention then keeps the last consistent one', async () => {
+  await lab.client.resource(configmaps, 'kube-system').create({ metadata: scheduleObject, data: { keep: '1' } })
+  useBy(join(lab.root, 'gone/cgroup.freeze'), {})
+  const { problem, backup } = await backUp()
+  expect([problem, backup?.consistency]).toEqual([undefined, 'inconsistent'])
+  expect((await listed()).map(({ consistency }) => consistency)).toEqual(['inconsistent', 'consistent'])
+  expect((await s1.started.warnings!()).map(({ code }) => code)).toEqual(['volume-backup-inconsistent'])
+})
+
+test('a missing destination raises a warning and is not created', async () => {
+  renameSync(lab.destination, `${lab.destination}.away`)
+  expect((await backUp()).problem).toContain('no such folder')
+  expect((await s2.started.warnings!()).map(({ code }) => code)).toContain('volume-backup-failed')
+  expect(existsSync(lab.destination)).toBe(false)
+  renameSync(`${lab.destination}.away`, lab.destination)
+})
+
+test("a lost node's volume moves to another node, from an inconsistent backup only on request", async () => {
+  const [, consistent] = await listed()
+  rmSync(folder, { recursive: true })
+  lab.membership.members.splice(1, 1)
+  expect((await s1.run(restoreCall, { claim }))[0]!.problem).toContain('is inconsistent')
+  expect((await s1.run(restoreCall, { claim, id: consistent!.id }))[0]!.problem).toBeUndefined()
+  expect(await lab.folderOf('data')).toStartWith(join(lab.root, 's1'))
+  expect(readFileSync(join(await lab.folderOf('data'), 'word'), 'utf8')).toBe('second\n')
+})
+
+test('the first backup of a week finds damage, and nothing is pruned until the check passes', async () => {
+  lab.users.length = 0
+  lab.time.aheadMs = 8 * 24 * 3600_000
+  const packs = [...new Bun.Glob('**/data/??/*').scanSync({ cwd: lab.destination, absolute: true })]
+  const pack = packs.find((path) => statSync(path).size > 1e6)!
+  const content = readFileSync(pack)
+  writeFileSync(pack, Buffer.from(content).fill(0, 100, 200))
+  expect((await backUp()).problem).toContain('restic check failed')
+  writeFileSync(pack, content)
+  expect((await backUp()).problem).toBeUndefined()
+})
+
+test('only the node with the destination removes backups', async () => {
+  await expect(s2.admin.call(forgetCall, { claim, keep: 0 })).rejects.toThrow('only a node with --snapshots')
+  expect(await s1.admin.call(forgetCall, { claim, keep: 0 })).toEqual({ removed: 3 })
+  expect(await listed()).toEqual([])
+})
