@@ -46,7 +46,14 @@ export function planShare(
     const status = replicaSetStatus(rs, pods, undefined, nowMs)
     return { ...withSize(rs, Math.max(0, replicasOf(rs) - awayOf(rs))), status }
   })
-  const undelivered = isOnMain ? undeliveredCount(sets.map((rs) => podsOf(rs).filter(isAway))) : 0
+  const awayBySet = sets.map((rs) => podsOf(rs).filter(isAway))
+  const surplus = sumReplicas(localSets) + awayCount + unbound - replicasOf(deployment)
+  // The nodes of a site return one by one. A running pod must not make room for one that never started on a node that is still away.
+  const isRolledOut = localSets.filter((rs) => replicasOf(rs) > 0).length === 1
+  const unstarted = awayBySet.flat().filter((pod) => isActive(pod) && !isReported(pod)).length
+  const undelivered = isOnMain
+    ? Math.max(undeliveredCount(awayBySet), isRolledOut ? Math.min(surplus, unstarted) : 0)
+    : 0
   const share = shareOf(deployment, localSets, awayCount + unbound - undelivered)
   const annotated = localSets.map((rs) => sizedFor(share, rs))
   const plan = planDeployment(share, annotated, podsOf, nowMs)
@@ -76,11 +83,14 @@ export function planShare(
  * then overestimates the site. Only ReplicaSets of which the site has reported no pod count.
  */
 function undeliveredCount(awayBySet: readonly Pod[][]): number {
-  const isReported = ({ status }: Pod) => status?.startTime !== undefined
   const reported = awayBySet.flat().filter(isReported)
   if (reported.length === 0) return 0
   const unknown = awayBySet.filter((pods) => !pods.some(isReported)).flat()
   return Math.max(0, unknown.filter(isActive).length - reported.filter(isDeleting).length)
+}
+
+function isReported({ status }: Pod): boolean {
+  return status?.startTime !== undefined
 }
 
 /** The Deployment with the replicas of this side. A side that has a replica keeps one, also during a rolling update. */

@@ -6,8 +6,10 @@ import { scenarios, simulate } from './simulation.ts'
 
 /** The halves of a split site merge a forbidden change and its pods separately. */
 const splitAfterForbiddenChange = 167
+/** Main binds pods to the site just before its verdict, and the nodes of the site return one by one. */
+const returnWithUnstartedPods = 2841
 
-test.each([...scenarios.keys(), splitAfterForbiddenChange])(
+test.each([...scenarios.keys(), splitAfterForbiddenChange, returnWithUnstartedPods])(
   'seed %d keeps the invariants',
   async (seed) => {
     expect((await simulate(seed)).failure).toBeUndefined()
