@@ -1,8 +1,8 @@
-import { defaultSitePort } from '../../feature/autonomy/flags.ts'
 import { resolve } from 'node:path'
 import { parseKeyring } from '../../../mesh/identity/keyring.ts'
 import { readPrivateFile } from '../../../mesh/identity/private-file.ts'
 import { createKubeconfig } from '../../cluster/certificate/kubeconfig.ts'
+import { defaultSitePort } from '../../feature/autonomy/flags.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
 import { readStatus } from '../../framework/status.ts'
@@ -17,7 +17,8 @@ interface Flags {
 }
 
 export const command: CommandModule<Flags> = {
-  description: 'Without --user and --group, the certificate is that of a cluster administrator. The second context, "site", keeps working in a cut-off site, once a namespace is autonomous.',
+  description:
+    'Without --user and --group, the certificate is that of a cluster administrator. The second context, "site", keeps working in a cut-off site, once a namespace is autonomous.',
   examples: {
     'skein kubeconfig > ~/.kube/config': 'Use kubectl on this server as an administrator.',
     'skein kubeconfig --user alice --group developers --days 30 --server https://server-1:6443':
@@ -30,7 +31,10 @@ export const command: CommandModule<Flags> = {
         '--server <url>',
         "URL of the API in the kubeconfig (default: the node's --api-address, or https://127.0.0.1:6443)",
       )
-      .option('--site-server <url>', 'URL of the API in the context "site" (default: the host of --server or 127.0.0.1, with the node\'s --site-port)')
+      .option(
+        '--site-server <url>',
+        'URL of the API in the context "site" (default: the host of --server or 127.0.0.1, with the node\'s --site-port)',
+      )
       .option('--user <name>', 'name of the user', 'admin')
       .option('--group <names...>', 'groups of the user (default: system:masters for admin, none for other users)')
       .option('--days <number>', 'how long the certificate is valid', '365')

@@ -7,6 +7,8 @@ export const autonomyFlags = flagGroup({
     help: 'port of the API that keeps working in a cut-off site, on the addresses of --listen; open only if a namespace is autonomous',
     default: `${defaultSitePort}`,
     parse: (text, name) =>
-      /^[1-9]\d{0,4}$/.test(text) && Number(text) < 65_536 ? Number(text) : refuse(name, text, 'a port from 1 to 65535'),
+      /^[1-9]\d{0,4}$/.test(text) && Number(text) < 65_536
+        ? Number(text)
+        : refuse(name, text, 'a port from 1 to 65535'),
   }),
 })

@@ -53,7 +53,10 @@ export async function playAutonomyScene(shop: Shop, options: SceneOptions = {}):
   await shop.powerOff(victim)
   await settledPods(shop, survivor, 'the pods are replaced', isSpared)
   const failoverSeconds = secondsSince(powerOffMs)
-  await show(`the shop's line was cut and ${victim.name} lost power; its pods ran on ${survivor.name} after ${failoverSeconds} s`, survivor)
+  await show(
+    `the shop's line was cut and ${victim.name} lost power; its pods ran on ${survivor.name} after ${failoverSeconds} s`,
+    survivor,
+  )
 
   await shop.kubectl(survivor, 'set', 'env', 'deployment/till', 'VERSION=2')
   await shop.kubectl(survivor, 'patch', 'configmap', 'hours', '-p', '{"data":{"closes":"22:00"}}')
@@ -118,5 +121,8 @@ async function assertNoSurplus(shop: Shop, containers: string[]): Promise<void> 
   const query = ['--field-selector', 'reason=SuccessfulCreate', '-o', 'jsonpath={.items[*].message}']
   const messages = await shop.kubectl(shop.office, 'get', 'events', ...query)
   for (const [, name] of messages.matchAll(/Created pod: (\S+)/g))
-    assert(containers.some((known) => known.startsWith(`${name} `)), `main created the surplus pod ${name}`)
+    assert(
+      containers.some((known) => known.startsWith(`${name} `)),
+      `main created the surplus pod ${name}`,
+    )
 }
