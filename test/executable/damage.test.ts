@@ -49,7 +49,7 @@ describe('what goes wrong with the unpacked payload', () => {
   test('a full disk gives one clear error and leaves the last good copy', () => {
     const disk = join(scratch.path, 'disk')
     mkdirSync(disk)
-    mustRun(['mount', '-t', 'tmpfs', '-o', 'size=110m,mode=0700', 'tmpfs', disk])
+    mustRun(['mount', '-t', 'tmpfs', '-o', 'size=130m,mode=0700', 'tmpfs', disk])
     try {
       const directory = join(disk, 'data')
       expect(check(directory).payload.state).toBe('ok')
