@@ -17,6 +17,7 @@ import { siteCertificates } from '../feature/site-certificates/feature.ts'
 import { siteDeployment } from '../feature/site-deployment/feature.ts'
 import { sites } from '../feature/sites/feature.ts'
 import { traffic } from '../feature/traffic/feature.ts'
+import { volumes } from '../feature/volumes/feature.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { type Feature, FeatureList } from '../framework/feature.ts'
 import type { RunningFeatures } from '../framework/running-features.ts'
@@ -50,6 +51,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(core.mesh)
   .with(core.podStreams)
   .with(audit)
+  .with(volumes)
   .with(core.networkLinks)
   .with(core.store)
   .with(core.health)

@@ -4,7 +4,7 @@ import { ImageRemovalError } from './image/listing.ts'
 import { ArchiveError } from './oci/archive.ts'
 import { importImagesCall, listImagesCall, listVolumesCall, removeImagesCall, volumeManifestCall } from './rpc.ts'
 import { runtimeMessage } from './runtime/connection.ts'
-import { manifestFor } from './volume/local-path/folder-manifest.ts'
+import { claimNamed, manifestFor } from './volume/local-path/folder-manifest.ts'
 import type { Worker } from './worker.ts'
 
 /** Answers `skein images` and `skein volumes`. */
@@ -39,10 +39,4 @@ export function workerAdmin(worker: Worker, nodeName: string): AdminHandler[] {
       return { apiVersion: 'v1', kind: 'List', items: manifestFor(folder, owner, nodeName) }
     }),
   ]
-}
-
-function claimNamed(text: string): { namespace: string; name: string } {
-  const [namespace, name, ...rest] = text.split('/')
-  if (!namespace || !name || rest.length > 0) throw new AdminRefusal(`--pvc ${text}: expected NAMESPACE/NAME`)
-  return { namespace, name }
 }

@@ -32,6 +32,7 @@ import { killOrphanedExecs } from './stream/exec.ts'
 import { localPodStreams } from './stream/pod-streams.ts'
 import type { VolumeFolder } from './volume/local-path/folder-report.ts'
 import { LocalPathProvisioner } from './volume/local-path/provisioner.ts'
+import { VolumeTrash } from './volume/local-path/trash.ts'
 import { SourceWatch, usesObject, type VolumeSourceHandler } from './volume/projected/source-watch.ts'
 import { type VolumeUsers, volumeUsers } from './volume-users.ts'
 import type { Worker, WorkerOptions, WorkerStatus } from './worker-options.ts'
@@ -58,6 +59,7 @@ export interface NodeWorkerDependencies {
 
 /** The running worker, created once the container runtime responds. */
 export class NodeWorker implements Worker {
+  readonly trash: VolumeTrash
   readonly podStreams: PodStreams
   readonly prefetcher: ImagePrefetcher
   readonly volumeUsers: VolumeUsers
@@ -82,8 +84,14 @@ export class NodeWorker implements Worker {
     this.#images = imageCollector(given, this.#podWorkers, this.prefetcher)
     this.#imports = new ImageImports(parts, options.imageDirectory, join(dataDirectory, 'image-archives.json'))
     const storage = join(resolve(dataDirectory), 'storage')
-    this.#localPath = new LocalPathProvisioner(options.client, options.nodeName, storage, options.log)
-    this.#companions = [pages, this.#localPath, this.prefetcher, ...companions(given, this.#podWorkers, this.#images)]
+    this.trash = new VolumeTrash(storage, parts)
+    this.#localPath = new LocalPathProvisioner(options.client, options.nodeName, storage, options.log, this.trash)
+    this.#companions = [
+      pages,
+      this.#localPath,
+      this.prefetcher,
+      ...companions(given, this.#podWorkers, this.#images, this.trash),
+    ]
     this.#staticPods = podManifestPath
       ? new StaticPods(parts, this.#podWorkers, podInformer, podManifestPath)
       : undefined
@@ -245,6 +253,7 @@ function companions(
   { options, parts, runtime, stateDirectory }: NodeWorkerDependencies,
   podWorkers: PodWorkers,
   images: ImageGarbageCollector,
+  trash: VolumeTrash,
 ): Companion[] {
   const { client, dataDirectory, log } = options
   const { connection } = runtime
@@ -283,7 +292,7 @@ function companions(
     new LogRotation(connection, podWorkers, log),
     new StorageLimits(connection, podWorkers, parts.volumes, log),
     images,
-    new EvictionManager({ parts, podWorkers, dataDirectory, thresholds, images }),
+    new EvictionManager({ parts, podWorkers, dataDirectory, thresholds, images, trash }),
     ...(runtime.containerd ? [new OrphanedShims(connection, log)] : []),
     { start() {}, stop: async () => parts.prober.stopAll() },
   ]

@@ -15,6 +15,7 @@ import type { ListedImage } from './image/listing.ts'
 import type { Threshold } from './model/eviction-thresholds.ts'
 import type { ShutdownGrace } from './shutdown/graceful-shutdown.ts'
 import type { VolumeFolder } from './volume/local-path/folder-report.ts'
+import type { VolumeTrash } from './volume/local-path/trash.ts'
 import type { VolumeUsers } from './volume-users.ts'
 
 export interface WorkerOptions {
@@ -93,6 +94,7 @@ export interface Worker {
   readonly volumeUsers: VolumeUsers
   /** Of the class local-path. */
   volumeFolders(): VolumeFolder[]
+  readonly trash: VolumeTrash
   /** What `skein status` says of it. */
   status(): WorkerStatus
   /** Of static pods, graceful shutdown, images and volumes. */

@@ -79,7 +79,28 @@ test('a volume keeps its data while its objects are deleted, saved, made again a
 
   await patch('merge', { spec: { persistentVolumeReclaimPolicy: 'Delete' } })
   await kubectl('delete', 'pvc', 'second')
-  await until('its folder is gone', () => readdirSync(storage).length === 0)
+  const trashed = async () => {
+    await until('its PV is gone', async () => (await kubectl('get', 'pv', '-o', 'name')) === '')
+    expect(readdirSync(storage)).toEqual(['.trash'])
+  }
+  await trashed()
+  expect(await server.ask('volumes', 'list')).toMatch(/In the trash:\n.*\npvc-\S+ +s1 +default\/second .* 7d0h/)
+
+  // Back from the trash: by a command, and by undoing the deletion.
+  await server.ask('volumes', 'undelete', 'default/second', '--pvc', 'default/third')
+  await waitBound('third')
+  await kubectl('delete', 'pvc', 'third')
+  await trashed()
+  await server.ask('undo', '--last')
+  await waitBound('third')
+  await write('third')
+  expect(text()).toBe('first\nfirst\nfirst\nsecond\nthird\n')
+
+  await kubectl('delete', 'pvc', 'third')
+  await trashed()
+  await server.ask('volumes', 'purge', name)
+  expect(readdirSync(storage)).toEqual([])
+  await until('the purge is reported', async () => (await kubectl('get', 'events', '-A')).includes('VolumePurged'))
 }, 300_000)
 
 test('volumes made by hand as if by the node, with policy Delete, take nothing along that lies elsewhere', async () => {

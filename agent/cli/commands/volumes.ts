@@ -1,26 +1,9 @@
 import { basename } from 'node:path'
 import { volumeBackupSubcommands } from '../../feature/backup/index.ts'
+import { list, purge, undelete } from '../../feature/volumes/subcommands.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
-import { tableText } from '../../framework/command/table-text.ts'
 import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../framework/command.ts'
-import { listVolumesCall, volumeManifestCall } from '../../worker/rpc.ts'
-
-const list: Subcommand<RunningNodeFlags> = {
-  name: 'list',
-  summary: "list this node's volume folders, with their state and PVC",
-  examples: { 'skein volumes list': 'Find orphaned folders, which no PV refers to.' },
-  async run(flags, _args, context) {
-    const { folders } = await askNode(flags, listVolumesCall)
-    const rows = folders.map(({ path, state, owner }) => [
-      path,
-      state,
-      owner ? `${owner.namespace}/${owner.name}` : '-',
-    ])
-    const text = rows.length === 0 ? 'this node has no volume folders' : tableText(['FOLDER', 'STATE', 'PVC'], rows)
-    context.print(context.output === 'json' ? JSON.stringify({ folders }) : text)
-    return 0
-  },
-}
+import { volumeManifestCall } from '../../worker/rpc.ts'
 
 const manifest: Subcommand<RunningNodeFlags & { pvc?: string }> = {
   name: 'manifest',
@@ -44,5 +27,5 @@ const manifest: Subcommand<RunningNodeFlags & { pvc?: string }> = {
 
 export const command: CommandGroup = {
   declare: declareDataDirectory,
-  subcommands: [list, manifest, ...volumeBackupSubcommands],
+  subcommands: [list, undelete, purge, manifest, ...volumeBackupSubcommands],
 }

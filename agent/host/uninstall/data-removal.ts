@@ -5,9 +5,11 @@ import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { OwnDirectory, RemovalError } from '../../../mesh/removal/own-directory.ts'
 import { digestOf, recordName } from '../../cluster/node-record.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
+import { trashName } from '../../worker/volume/local-path/trash-directory.ts'
 
 /** The folder name of a provisioned volume, see worker/volume/local-path. */
 const volumeName = /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
+const holdsVolumeData = (name: string): boolean => volumeName.test(name) || name === trashName
 
 /** Whether a node has used this directory. If not, nothing in it may be removed. */
 export function hasNode(directory: DataDirectory): boolean {
@@ -28,10 +30,10 @@ export function wasReset({ root }: DataDirectory): boolean {
   return existsSync(join(root, resetName))
 }
 
-/** The folders of this node's local-path volumes. */
+/** The folders of this node's local-path volumes, and their trash. */
 export function localVolumes({ volumes }: DataDirectory): string[] {
   return namesIn(volumes)
-    .filter((name) => volumeName.test(name))
+    .filter(holdsVolumeData)
     .map((name) => join(volumes, name))
 }
 
@@ -119,7 +121,7 @@ async function removeFrom(
   const ownNames = new Set([...foldersOf(directory), dirname(nodeKey), snapshots].map((path) => basename(path)))
   return [
     ...stays,
-    ...othersIn(storage, (name) => volumeName.test(name)),
+    ...othersIn(storage, holdsVolumeData),
     ...othersIn(registries, () => false),
     ...othersIn(directory.root, (name) => ownNames.has(name) || isKeptByReset(name)),
   ]

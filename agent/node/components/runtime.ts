@@ -29,10 +29,13 @@ export async function start(node: Needs): Promise<Started<{ volumeUsers: VolumeU
   // The worker's runtime clients are slow to load, so they are imported after the API has started.
   const { startWorker } = await import('../../worker/worker.ts')
   const { workerAdmin } = await import('../../worker/admin.ts')
+  const { trashAdmin } = await import('../../worker/volume/local-path/trash-admin.ts')
+  const { nodeName } = node.assignment
+  const client = node.siteSwitch.client(`system:node:${nodeName}`)
   const { consensus } = node.mesh
   const worker = await startWorker({
     ...workerOptions({ ...node, clock: consensus.clock }),
-    client: node.siteSwitch.client(`system:node:${node.assignment.nodeName}`),
+    client,
     branch: node.siteSwitch,
     clockSkewMs: () => consensus.status.skewMs,
     // A node with a stopped store cannot mark itself as not ready. It stops its heartbeat, so the leader does.
@@ -53,7 +56,7 @@ export async function start(node: Needs): Promise<Started<{ volumeUsers: VolumeU
     stop: () => worker.stop(),
     status: async () => ({ pulls: await worker.pulls() }),
     warnings: () => [...ofCgroups, ...worker.warnings],
-    admin: workerAdmin(worker, node.assignment.nodeName),
+    admin: [...workerAdmin(worker, nodeName), ...trashAdmin(client, nodeName, worker.trash)],
     metrics: () => [
       ...storageMetrics(worker),
       gauge(

@@ -1,4 +1,5 @@
 import { nodes } from '../../../api/schema/generated/resources.ts'
+import { within } from '../../../mesh/clock/deadline.ts'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
 import type { ImageGarbageCollector } from '../image/gc/garbage-collector.ts'
@@ -8,6 +9,7 @@ import type { WorkerContext } from '../pod/context/worker-context.ts'
 import type { PodWorker } from '../pod/pod-worker.ts'
 import type { PodWorkers } from '../pod/pod-workers.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
+import type { VolumeTrash } from '../volume/local-path/trash.ts'
 import { type NodeObservations, observe } from './observe.ts'
 import { measurePods } from './pod-usage.ts'
 import { emptyThresholdHistory, evaluatePressure, type PressureEvaluation } from './pressure.ts'
@@ -22,6 +24,8 @@ const patienceMs = 30_000
  * status update.
  */
 const endedPatienceMs = 2000
+/** Purging a large volume must not delay the reaction to low memory. */
+const trashPatienceMs = 2000
 
 export interface EvictionManagerOptions {
   parts: WorkerContext
@@ -29,6 +33,7 @@ export interface EvictionManagerOptions {
   dataDirectory: string
   thresholds: readonly Threshold[]
   images: Pick<ImageGarbageCollector, 'collect'>
+  trash?: Pick<VolumeTrash, 'maintain'>
   /** Replaces the observation of the real machine. */
   look?: () => Promise<NodeObservations>
 }
@@ -78,8 +83,16 @@ export class EvictionManager {
     return { ...seen, ...judged }
   }
 
+  /** Whether the trash has just freed disk space, or is still doing so. */
+  async #maintainTrash(): Promise<boolean> {
+    const { trash, thresholds } = this.#options
+    if (!trash) return false
+    return within(trashPatienceMs, trash.maintain(thresholds), () => new Error('still purging')).catch(() => true)
+  }
+
   async #check(): Promise<void> {
     const { parts, podWorkers, images } = this.#options
+    const isFreeingSpace = await this.#maintainTrash()
     const { starved } = await this.#look()
     if (podWorkers.all().some(({ isEvicted }) => isEvicted)) this.#waitsSinceMs ??= parts.clock.monotonicMs()
     else this.#waitsSinceMs = undefined
@@ -107,6 +120,7 @@ export class EvictionManager {
       })
       // The runtime deletes the files of an evicted pod's containers in the background: the next check sees what that freed.
       if (holders.some(({ memory }) => memory.isReclaimed)) return
+      if (isFreeingSpace || (await this.#maintainTrash())) return
     }
     await this.#evict()
   }

@@ -5,7 +5,7 @@ import { declareReversalFlags, type ReversalFlags, runReversal } from './reversa
 
 export const command = onNode<ReversalFlags & { to: string }>({
   description:
-    'On a terminal, the command shows the changes and asks before it applies them. It does not restore the contents of volumes.',
+    'On a terminal, the command shows the changes and asks before it applies them. A deleted PVC gets its data back while its volume is in the trash. The files in an existing volume are not changed.',
   examples: {
     'skein restore --to "tuesday 14:00" -n shop': 'Restore a whole namespace.',
     'skein restore --to -2h deployment/web -n shop --dry-run': 'Show what restoring one object would change.',

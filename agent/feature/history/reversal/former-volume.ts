@@ -4,25 +4,35 @@ import { claims, statefulSets, volumes } from './data/cluster-state.ts'
 import { plannedState } from './data/planned-state.ts'
 import { hasOrdinal, setsOfClaim } from './data/workloads.ts'
 import type { Plan } from './plan/plan.ts'
+import { lookInTrash } from './trashed-volumes.ts'
 
 /**
  * A PVC is the same only if its volume is: a StatefulSet replaces a deleted PVC with an empty one of the same name. Tells the
  * user where the data is. Returns whether the PVC was replaced.
  */
-export function reportReplacedClaim(plan: Plan, key: string, before: ApiObject, now: ApiObject): boolean {
+export async function reportReplacedClaim(
+  plan: Plan,
+  key: string,
+  before: ApiObject,
+  now: ApiObject,
+): Promise<boolean> {
   const former = before.spec?.volumeName as string | undefined
   const present = now.spec?.volumeName as string | undefined
   if (nameOf(key)!.resource !== claims || !former || former === present) return false
   const replaced = `was created again ${present ? `with another volume, ${present}` : 'and has no volume yet'}`
   const volume = plan.present(keyOf(volumes, '', former))
   const holder = volume && claimKeyOf(volume)
-  if (volume === undefined) plan.note(key, `${replaced}; its former volume ${former} is gone`)
+  const trashed = volume ? undefined : await lookInTrash(plan, before)
+  if (trashed && !trashed.location)
+    plan.note(key, `${replaced}; its former volume ${former} ${trashed.problem}: see skein volumes list`)
+  else if (!volume && !trashed) plan.note(key, `${replaced}; its former volume ${former} is gone`)
   else if (holder !== undefined && holder !== key)
     plan.note(key, `${replaced}; its former volume ${former} belongs to another PVC now`)
   else {
+    const place = volume ? `the ${volume.status?.phase} volume` : 'the trash, as volume'
     plan.unfinished.set(
       key,
-      `it ${replaced}. Its data is still in the ${volume.status?.phase} volume ${former}. To get the data back, scale the workload to 0, delete the new PVC (save what was written to it first), and run ${plan.command} again`,
+      `it ${replaced}. Its data is still in ${place} ${former}. To get the data back, scale the workload to 0, delete the new PVC (save what was written to it first), and run ${plan.command} again`,
     )
   }
   return true

@@ -4,6 +4,7 @@ import type { PersistentVolume } from '../../../../api/schema/generated/types/co
 import { keyOf, living } from '../model/stored-object.ts'
 import { annotation, type Path, without } from './plan/content.ts'
 import type { Plan, Step } from './plan/plan.ts'
+import { pendingAdvice } from './trashed-volumes.ts'
 
 export const serviceAddresses: Path[] = [
   ['spec', 'clusterIP'],
@@ -111,6 +112,13 @@ const claimIdentity: Path[] = [
 function reviveClaim(plan: Plan, { key, name }: Step, claim: ApiObject): Path[] {
   const volumeName = claim.spec?.volumeName as string | undefined
   if (!volumeName) return bindingAnnotations
+  const trashed = plan.trashed.get(key)
+  if (trashed) {
+    if (trashed.location) plan.note(key, `gets its data back from the trash of node ${trashed.location.node}`)
+    else plan.unfinished.set(key, pendingAdvice(key, volumeName, trashed.problem))
+    // A PVC that names its volume is never given an empty one.
+    return bindingAnnotations
+  }
   const volumeKey = keyOf('persistentvolumes', '', volumeName)
   const planned = plan.steps.get(volumeKey)
   const now = living(plan.present(volumeKey))

@@ -57,7 +57,7 @@ export async function planRestore(
     const name = nameOf(key)!
     const now = living(plan.present(key))
     const known = now ?? (before === 'unknown' ? undefined : before)
-    if (now && before && before !== 'unknown') reportReplacedClaim(plan, key, before, now)
+    if (now && before && before !== 'unknown') await reportReplacedClaim(plan, key, before, now)
     if (known && isDerived(name, known)) {
       if (isNamed) plan.note(key, 'is managed by a controller: restore its owner')
     } else if (before === 'unknown') plan.missUnknown(key)

@@ -20,6 +20,7 @@ import { adaptRecreated } from './recreation.ts'
 import { guardRemovals } from './removal.ts'
 import { planRestore } from './restore.ts'
 import { Staging } from './staging.ts'
+import { findTrashedVolumes, undeleteVolumes } from './trashed-volumes.ts'
 import { planUndo } from './undo.ts'
 import { authorize, inOrder, stage } from './writes.ts'
 
@@ -34,11 +35,9 @@ type Options = Pick<WriteContext, 'dryRun' | 'annotate'>
 export async function reverse(inquiry: QueryContext, spec: ReversalSpec, options: Options): Promise<ReversalStatus> {
   checkSpec(spec)
   await inquiry.registry.refresh()
-  const plan = guarded(await (spec.to ? planRestore(inquiry, spec.to, spec) : planUndo(inquiry, spec)), spec)
+  const plan = await guarded(await (spec.to ? planRestore(inquiry, spec.to, spec) : planUndo(inquiry, spec)), spec)
   const unfinished = [...plan.unfinished].map(([key, message]) => ({ ...nameOf(key)!, message }))
   if (plan.steps.size === 0) plan.obstacles.push(...unfinished.splice(0))
-  // Also as notes, for the clients of earlier releases.
-  for (const one of unfinished) plan.notes.add(`${nameText(one)}: ${one.message}`)
   const steps = inOrder(plan)
   const changes = await diffsOf(plan, steps)
   const digest = Bun.SHA256.hash(JSON.stringify(changes), 'hex')
@@ -58,14 +57,18 @@ export async function reverse(inquiry: QueryContext, spec: ReversalSpec, options
     warn: (text: string) => plan.notes.add(text),
   }
   const revision = await carryOut(plan, steps, context, spec.reason)
+  if (revision !== undefined) unfinished.push(...(await undeleteVolumes(plan)))
+  // Also as notes, for the clients of earlier releases.
+  for (const one of unfinished) plan.notes.add(`${nameText(one)}: ${one.message}`)
   const { message, obstacles, notes } = plan
   return { message, changes, obstacles, notes: [...notes], digest, revision, ...(unfinished[0] && { unfinished }) }
 }
 
 /** The plan as it may be written: it fits the cluster of today, and deletes no data unless the user allows that. */
-function guarded(plan: Plan, { to, discardData }: ReversalSpec): Plan {
+async function guarded(plan: Plan, { to, discardData }: ReversalSpec): Promise<Plan> {
   // An undo is done as a whole. A restore goes on without the PVCs that have another volume now.
   if (plan.terminating.size > 0 || (plan.unfinished.size > 0 && !to)) return postponed(plan)
+  await findTrashedVolumes(plan)
   adaptRecreated(plan)
   fitOwners(plan)
   if (!discardData) guardData(plan, to !== undefined)

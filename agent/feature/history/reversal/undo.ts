@@ -52,7 +52,7 @@ export async function planUndo(inquiry: QueryContext, spec: ReversalSpec): Promi
     hasChanged = true
     const { key, before, after } = change
     const now = living(plan.present(key))
-    if (before && !after && now && reportReplacedClaim(plan, key, before, now)) hasReplacedClaim = true
+    if (before && !after && now && (await reportReplacedClaim(plan, key, before, now))) hasReplacedClaim = true
     else await takeBack(plan, change)
     if (after === undefined) deleted.push(change)
   }
@@ -181,6 +181,6 @@ async function reportReplacedClaimsOf(plan: Plan, { key, first, before }: Change
     const now = living(plan.present(claimKey))
     if (claim === undefined || claim === 'unknown' || now === undefined) continue
     const wentWithIt = isNamespace || claim.metadata.ownerReferences?.some(({ uid }) => uid === before?.metadata.uid)
-    if (wentWithIt) reportReplacedClaim(plan, claimKey, claim, now)
+    if (wentWithIt) await reportReplacedClaim(plan, claimKey, claim, now)
   }
 }

@@ -197,6 +197,7 @@ test('undo says so when the former volume of a replaced PVC is gone', async () =
   const volume = await t.volumeOf('data-db-0')
   const revision = await t.delete(claims, 'data-db-0')
   await t.delete(pods, 'db-0')
+  await t.trash.purge(volume)
   expect(await messageOf(t.reverse({ revision }))).toContain(`its former volume ${volume} is gone`)
 })
 

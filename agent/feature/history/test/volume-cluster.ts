@@ -19,6 +19,10 @@ import { seededRandom } from '../../../../test/random/random.ts'
 import { SimulatedCluster } from '../../../control/test/cluster.ts'
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
 import { LocalPathProvisioner, localPathClass } from '../../../worker/volume/local-path/provisioner.ts'
+import type { VolumeTrash } from '../../../worker/volume/local-path/trash.ts'
+import { trashName } from '../../../worker/volume/local-path/trash-directory.ts'
+import { type UndeleteRequest, undelete } from '../../../worker/volume/local-path/undelete.ts'
+import type { VolumeListing } from '../../volumes/index.ts'
 import { Permissions, rootUser } from '../model/permissions.ts'
 import { reverse } from '../reversal/reversal.ts'
 import type { ReversalSpec, ReversalStatus } from '../shared/kinds.ts'
@@ -100,6 +104,10 @@ export class VolumeCluster {
     const inquiry = {
       past,
       registry: api.registry,
+      clusterVolumes: {
+        list: async () => this.#listing(),
+        undelete: (_: string, request: UndeleteRequest) => this.undelete(request),
+      },
       rights: new Permissions(rootUser, store, authorizer),
       store: Object.assign(store, { past }) as unknown as ReplicatedStore,
     }
@@ -108,9 +116,27 @@ export class VolumeCluster {
     return status
   }
 
-  /** The data that exists: the folders of volumes by the name of their PV, and the operator's databases. */
+  get trash(): VolumeTrash {
+    return this.#provisioner!.trash
+  }
+
+  async undelete(request: UndeleteRequest): Promise<{ pvc: string }> {
+    return { pvc: await undelete(this.cluster.api.client(`system:node:${nodeName}`), nodeName, this.trash, request) }
+  }
+
+  #listing(): VolumeListing {
+    if (!this.#provisioner)
+      return { volumes: [], trash: [], unanswered: [{ node: nodeName, reason: 'unreachable', message: 'it is off' }] }
+    return { volumes: [], trash: this.trash.list().map((one) => ({ ...one, node: nodeName })), unanswered: [] }
+  }
+
+  #folders(): string[] {
+    return readdirSync(this.#directory).filter((name) => name !== trashName)
+  }
+
+  /** The data outside the trash: the folders of volumes by the name of their PV, and the operator's databases. */
   data(): string[] {
-    return [...readdirSync(this.#directory), ...this.#databases].sort()
+    return [...this.#folders(), ...this.#databases].sort()
   }
 
   async volumeOf(claim: string): Promise<string> {
@@ -125,7 +151,7 @@ export class VolumeCluster {
       await new Promise((resolve) => setTimeout(resolve, quietMs))
       await this.#finishProvisioning()
     }
-    for (const folder of readdirSync(this.#directory)) writeFileSync(join(this.#directory, folder, 'orders'), 'data')
+    for (const folder of this.#folders()) writeFileSync(join(this.#directory, folder, 'orders'), 'data')
   }
 
   async #write(write: () => Promise<unknown>): Promise<number> {

@@ -1,4 +1,5 @@
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { FolderOwner } from './folder-owner.ts'
 import { localPathClass, volumeFor } from './provisioner.ts'
 
@@ -21,4 +22,10 @@ export function manifestFor(
   }
   const volume = volumeFor(claim, nodeName, path, 'Retain')
   return [{ ...volume, metadata: { ...volume.metadata, name: volumeName } }, claim]
+}
+
+export function claimNamed(text: string): { namespace: string; name: string } {
+  const [namespace, name, ...rest] = text.split('/')
+  if (!namespace || !name || rest.length > 0) throw new AdminRefusal(`--pvc ${text}: expected NAMESPACE/NAME`)
+  return { namespace, name }
 }

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, realpathSync } from 'node:fs'
+import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { chmod, mkdir, readdir } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import type { Client } from '../../../../api/client/client.ts'
@@ -13,11 +13,14 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../api/schema/generated/types/storage-v1.ts'
+import { systemClock } from '../../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import { type FolderOwner, readOwner, writeOwner } from './folder-owner.ts'
+import { readOwner, writeOwner } from './folder-owner.ts'
 import { folderWarnings, type VolumeFolder } from './folder-report.ts'
+import { VolumeTrash } from './trash.ts'
+import { originOf, ownerOf, returnToVolume } from './volume-origin.ts'
 import { volumeFoldersUnreadable } from './warnings.ts'
 
 export const localPathProvisioner = 'skein/local-path'
@@ -100,14 +103,7 @@ function wasBound({ status }: PersistentVolume): boolean {
   return status?.phase === 'Bound' || (status?.phase === 'Released' && status.reason !== neverBound)
 }
 
-/** Undefined for a volume that names no PVC. */
-function ownerOf({ spec = {} }: PersistentVolume): FolderOwner | undefined {
-  const { claimRef: { namespace, name } = {}, capacity, accessModes, storageClassName } = spec
-  if (!namespace || !name) return undefined
-  return { namespace, name, storage: capacity?.storage?.toString(), accessModes, storageClassName }
-}
-
-/** Creates and deletes this node's directories for PVCs of the class local-path. */
+/** Creates this node's directories for PVCs of the class local-path, and moves them to the trash. */
 export class LocalPathProvisioner {
   readonly #client: Client
   readonly #nodeName: string
@@ -120,11 +116,16 @@ export class LocalPathProvisioner {
   readonly #queue: WorkQueue
   #isSynced = false
 
-  constructor(client: Client, nodeName: string, directory: string, log: Logger) {
+  constructor(
+    client: Client,
+    nodeName: string,
+    directory: string,
+    log: Logger,
+    readonly trash = new VolumeTrash(directory, { nodeName, log, clock: systemClock }),
+  ) {
     this.#client = client
     this.#nodeName = nodeName
     this.#directory = directory
-    mkdirSync(directory, { recursive: true })
     this.#own = new OwnDirectory(directory)
     this.#log = log
     this.#queue = createWorkQueue({ log, work: (key) => this.#work(key) })
@@ -214,6 +215,7 @@ export class LocalPathProvisioner {
   async #reclaim(name: string): Promise<void> {
     const known = this.#volumes.get(name)
     if (!known || !this.#isOurs(known)) return
+    await returnToVolume(this.#client, this.trash, known)
     this.#label(known)
     const isDeleting = known.metadata?.deletionTimestamp !== undefined
     if (known.spec?.persistentVolumeReclaimPolicy === 'Delete') {
@@ -290,12 +292,12 @@ export class LocalPathProvisioner {
   }
 
   async #remove(volume: PersistentVolume): Promise<void> {
-    const { name, uid } = volume.metadata!
+    const { name, uid, resourceVersion } = volume.metadata!
     const other = await this.#otherIn(name!)
-    if (other === undefined) await this.#own.remove(join(this.#own.path, name!))
+    if (other === undefined) await this.trash.add(await originOf(this.#client, volume))
     else this.#log.warn('the data of a local volume is kept, because another volume shares it', { volume: name, other })
     try {
-      await this.#client.resource(persistentvolumes).delete(name!, { preconditions: { uid } })
+      await this.#client.resource(persistentvolumes).delete(name!, { preconditions: { uid, resourceVersion } })
       await this.#hold(await this.#client.resource(persistentvolumes).get(name!), false)
     } catch (error) {
       if (!isReason(error, 'NotFound')) throw error

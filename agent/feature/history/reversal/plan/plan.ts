@@ -21,6 +21,11 @@ export interface Step {
   managedFields?: unknown[]
 }
 
+/** Where a PVC's deleted volume is, or why it cannot be brought back now. */
+export type TrashLookup =
+  | { volume: string; location: { node: string; id: string } }
+  | { volume: string; location?: undefined; problem: string }
+
 const maxSteps = 20_000
 const maxBytes = 100_000_000
 const maxShownLength = 80
@@ -34,6 +39,8 @@ export class Plan {
   readonly terminating = new Map<string, ApiObject>()
   /** By key, why an object stays different from what was asked for, and what the user can do about it. */
   readonly unfinished = new Map<string, string>()
+  /** By key, the recreated PVCs whose volume is, or may be, in a node's trash. */
+  readonly trashed = new Map<string, TrashLookup>()
   #bytes = 0
 
   /** `message` describes the operation in the log. `command` is the command line that repeats it. */

@@ -1,0 +1,12 @@
+import { PeerCall } from '../../framework/peer-rpc.ts'
+import type { VolumeFolder } from '../../worker/volume/local-path/folder-report.ts'
+import type { TrashedVolume } from '../../worker/volume/local-path/trash-policy.ts'
+import type { UndeleteRequest } from '../../worker/volume/local-path/undelete.ts'
+
+export const listCall = new PeerCall<object, { folders: VolumeFolder[]; trash: TrashedVolume[] }>(
+  'volumes-list',
+  10_000,
+)
+export const undeleteCall = new PeerCall<UndeleteRequest, { pvc: string }>('volumes-undelete', 30_000)
+/** The response comes when the files are deleted. */
+export const purgeCall = new PeerCall<{ id: string }, { id: string }>('volumes-purge', 600_000)

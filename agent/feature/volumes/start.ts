@@ -1,0 +1,46 @@
+import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
+import type { Mesh } from '../../cluster/mesh.ts'
+import { AdminRefusal, handle } from '../../framework/admin-rpc.ts'
+import type { RunningNode, Started } from '../../framework/feature.ts'
+import { type ClusterVolumes, serveClusterVolumes } from './cluster-volumes.ts'
+import { findTrashed } from './listing.ts'
+import { listClusterVolumesCall, purgeVolumeCall, undeleteVolumeCall } from './rpc.ts'
+
+interface Needs {
+  mesh: Mesh
+  assignment: NodeAssignment
+  running: RunningNode
+}
+
+export async function start({
+  mesh,
+  assignment: { nodeName },
+  running,
+}: Needs): Promise<Started<{ clusterVolumes: ClusterVolumes }>> {
+  const members = () => mesh.membership?.members ?? []
+  const clusterVolumes = serveClusterVolumes({ nodeName, tunnels: mesh.tunnels, members, admin: running.admin })
+  const list = (node: string | undefined) => {
+    if (node === undefined) return clusterVolumes.list()
+    if (members().some(({ name }) => name === node)) return clusterVolumes.list([node])
+    throw new AdminRefusal(`--node ${node}: this cluster has no such node; see kubectl get nodes`)
+  }
+  const failedOn = (node: string) => (error: Error) => {
+    throw new AdminRefusal(`node ${node}: ${error.message}`)
+  }
+  return {
+    gives: { clusterVolumes },
+    admin: [
+      handle(listClusterVolumesCall, async ({ node }) => ({ ...(await list(node)), self: nodeName })),
+      handle(undeleteVolumeCall, async (request) => {
+        const { id, node } = findTrashed(await list(request.node), request.volume)
+        const { pvc } = await clusterVolumes.undelete(node, { id, pvc: request.pvc }).catch(failedOn(node))
+        return { id, node, pvc }
+      }),
+      handle(purgeVolumeCall, async (request) => {
+        const { id, node } = findTrashed(await list(request.node), request.volume)
+        await clusterVolumes.purge(node, { id }).catch(failedOn(node))
+        return { id, node }
+      }),
+    ],
+  }
+}

@@ -1,0 +1,15 @@
+/** The admin calls about this node's trash. agent/feature/volumes makes them available to the other nodes. */
+
+import { adminCall } from '../../../framework/admin-rpc.ts'
+import { field } from '../../../framework/request-schema.ts'
+import type { TrashedVolume } from './trash-policy.ts'
+
+export const listTrashCall = adminCall('trash-list').returns<{ trash: TrashedVolume[] }>()
+
+export const undeleteTrashedCall = adminCall('trash-undelete', {
+  id: field.string,
+  pvc: field.optional(field.string),
+  claimUid: field.optional(field.string),
+}).returns<{ pvc: string }>()
+
+export const purgeTrashedCall = adminCall('trash-purge', { id: field.string }).returns<{ id: string }>()

@@ -1,0 +1,62 @@
+/** What the trash records about a deleted volume, and when it gives the volume up. Pure. */
+
+import { type Threshold, thresholdQuantity } from '../../model/eviction-thresholds.ts'
+import type { FolderOwner } from './folder-owner.ts'
+
+export const retentionMs = 7 * 24 * 3_600_000
+export const maxTrashedVolumes = 1000
+
+export interface VolumeOrigin {
+  /** The name of the PV and of its folder. */
+  volume: string
+  volumeUid?: string
+  owner?: FolderOwner
+  claimUid?: string
+  /** Absent if the PVC's namespace was already gone. */
+  namespaceUid?: string
+}
+
+export interface TrashedVolume extends VolumeOrigin {
+  /** The volume's name, with a suffix if the trash already had a volume of that name. */
+  id: string
+  /** RFC 3339. It is only displayed. */
+  deletedAt?: string
+  /** How much longer the node has to run before the volume expires. */
+  remainingMs: number
+}
+
+export const purgeReasons = {
+  expired: 'it was kept for 7 days',
+  'disk-pressure': 'the disk is nearly full',
+  limit: `the trash holds at most ${maxTrashedVolumes} volumes`,
+  command: 'an administrator purged it',
+}
+
+export type PurgeReason = keyof typeof purgeReasons
+
+export type DiskSpace = Record<'bavail' | 'blocks' | 'bsize' | 'ffree' | 'files', number>
+
+/** How much the trash has to free. It stays ahead of the eviction thresholds, so that it does not cause an eviction. */
+export function shortage(disk: DiskSpace, thresholds: readonly Threshold[]): { bytes: number; inodes: number } {
+  const missing = (suffix: string, available: number, capacity: number) => {
+    // A file system that allocates inodes on demand reports none.
+    if (capacity <= 0) return 0
+    const margin = capacity * 0.05
+    const limits = thresholds
+      .filter(({ signal }) => signal.endsWith(suffix))
+      .map((one) => thresholdQuantity(one, capacity))
+    const limit = Math.max(0, ...limits)
+    return Math.max(0, limit + Math.min(limit || margin, margin) - available)
+  }
+  return {
+    bytes: missing('fs.available', disk.bavail * disk.bsize, disk.blocks * disk.bsize),
+    inodes: missing('fs.inodesFree', disk.ffree, disk.files),
+  }
+}
+
+/** Over the limit, the oldest volume of the namespace that has the most, so that one tenant does not displace the others. */
+export function excessVolume(oldestFirst: readonly TrashedVolume[]): TrashedVolume | undefined {
+  if (oldestFirst.length <= maxTrashedVolumes) return undefined
+  const groups = [...Map.groupBy(oldestFirst, ({ owner }) => owner?.namespace).values()]
+  return groups.sort((a, b) => b.length - a.length)[0]![0]
+}

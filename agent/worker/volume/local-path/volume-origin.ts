@@ -1,0 +1,43 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Client } from '../../../../api/client/client.ts'
+import { isReason } from '../../../../api/object/api-error.ts'
+import { namespaces, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
+import type { PersistentVolume } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { FolderOwner } from './folder-owner.ts'
+import type { VolumeTrash } from './trash.ts'
+import type { VolumeOrigin } from './trash-policy.ts'
+
+export function ignoreNotFound(error: unknown): undefined {
+  if (!isReason(error, 'NotFound')) throw error
+}
+
+/** Undefined for a volume that names no PVC. */
+export function ownerOf({ spec = {} }: PersistentVolume): FolderOwner | undefined {
+  const { claimRef: { namespace, name } = {}, capacity, accessModes, storageClassName } = spec
+  if (!namespace || !name) return undefined
+  return { namespace, name, storage: capacity?.storage?.toString(), accessModes, storageClassName }
+}
+
+export async function originOf(client: Client, volume: PersistentVolume): Promise<VolumeOrigin> {
+  const { name, uid, creationTimestamp } = volume.metadata!
+  const owner = ownerOf(volume)
+  const namespace = owner && (await client.resource(namespaces).get(owner.namespace).catch(ignoreNotFound))?.metadata
+  // A namespace that is newer than the volume may have replaced the PVC's namespace while this node was off.
+  const namespaceUid = namespace && namespace.creationTimestamp! <= creationTimestamp! ? namespace.uid : undefined
+  return { volume: name!, volumeUid: uid, owner, claimUid: volume.spec?.claimRef?.uid, namespaceUid }
+}
+
+/**
+ * Gives a folder back to the very PV that it was taken from, if that PV is in use after all: an undo overtook its
+ * deletion, or the cluster was restored from a snapshot.
+ */
+export async function returnToVolume(client: Client, trash: VolumeTrash, known: PersistentVolume): Promise<void> {
+  const { name = '', uid } = known.metadata!
+  if (existsSync(join(trash.directory, name))) return
+  const trashed = trash.list().findLast(({ volumeUid }) => volumeUid === uid)
+  if (!trashed) return
+  const { metadata, spec, status } = (await client.resource(persistentvolumes).get(name).catch(ignoreNotFound)) ?? {}
+  if (metadata?.uid !== uid || metadata?.deletionTimestamp) return
+  if (status?.phase === 'Bound' || spec?.persistentVolumeReclaimPolicy === 'Retain') await trash.takeOut(trashed.id)
+}
