@@ -81,7 +81,8 @@ test('a pod is ended though on a full disk nothing can be removed, and an ended 
   expect(ended).toHaveLength(1)
 })
 
-test('no other pod is ended while the files of an evicted one are being deleted', async () => {
+test('no other pod is ended while the files of an evicted one or of the trash are being deleted', async () => {
+  let isPurging = false
   const ended: string[] = []
   const pod = testPod({})
   const runtime = { containers: [{}] }
@@ -103,10 +104,14 @@ test('no other pod is ended while the files of an evicted one are being deleted'
     dataDirectory: '/none',
     thresholds: hard,
     images: { async collect() {} },
+    trash: { maintain: async () => isPurging },
     look: async () => ({ observations: seen('nodefs.available', 0, 100), hasImageFs: false }),
   })
   await pressure.check()
+  isPurging = true
+  await pressure.check()
   expect(ended).toEqual([])
+  isPurging = false
   await pressure.check()
   expect(ended).toHaveLength(1)
 })
