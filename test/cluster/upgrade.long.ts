@@ -113,7 +113,7 @@ describe('a rolling upgrade', () => {
     await until('its folder is gone', () => !existsSync(join(volume, '../../pods', uid)))
     for (const file of ['file', 'some/part/file']) expect(readFileSync(join(volume, file), 'utf8')).toBe('kept\n')
     await server!.kubectl(['delete', 'pvc', 'data', '--wait'])
-    await until('the data is gone', () => folders().length === 0)
+    await until('the data is in the trash', () => folders().join() === join(volume, '../.trash'))
     await until('the volume is gone', async () => (await server!.kubectl(['get', 'pv', '--output', 'name'])) === '')
   }, 120_000)
 

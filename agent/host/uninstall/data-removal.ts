@@ -34,6 +34,7 @@ export function wasReset({ root }: DataDirectory): boolean {
 export function localVolumes({ volumes }: DataDirectory): string[] {
   return namesIn(volumes)
     .filter(holdsVolumeData)
+    .sort((a, b) => Number(a === trashName) - Number(b === trashName))
     .map((name) => join(volumes, name))
 }
 
