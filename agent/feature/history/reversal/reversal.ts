@@ -20,7 +20,7 @@ import { adaptRecreated } from './recreation.ts'
 import { guardRemovals } from './removal.ts'
 import { planRestore } from './restore.ts'
 import { Staging } from './staging.ts'
-import { findTrashedVolumes, undeleteVolumes } from './trashed-volumes.ts'
+import { findTrashedVolumes, noteTrashedOrdinals, undeleteVolumes } from './trashed-volumes.ts'
 import { planUndo } from './undo.ts'
 import { authorize, inOrder, stage } from './writes.ts'
 
@@ -76,6 +76,7 @@ async function guarded(plan: Plan, { to, discardData }: ReversalSpec): Promise<P
   keepScaledClaims(plan)
   guardRemovals(plan)
   noteReleasedVolumes(plan)
+  await noteTrashedOrdinals(plan)
   notePendingReleases(plan)
   return plan
 }

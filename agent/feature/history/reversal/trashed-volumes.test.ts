@@ -4,9 +4,10 @@ import {
   persistentvolumeclaims as claims,
   namespaces,
   persistentvolumes,
+  statefulsets,
 } from '../../../../api/schema/generated/resources.ts'
 import { messageOf } from '../../../../test/lab/failure.ts'
-import { claim, claimSpec, namespace, VolumeCluster } from '../test/volume-cluster.ts'
+import { claim, claimSpec, namespace, statefulSet, VolumeCluster } from '../test/volume-cluster.ts'
 
 let t: VolumeCluster
 let id: string
@@ -89,4 +90,17 @@ test('an undo works after the node crashed between moving the folder and deletin
   t.startProvisioner()
   await t.settle()
   await expectBack()
+})
+
+test('after a scale-down, a restore brings the data back, and an undo says where it is', async () => {
+  await t.create(
+    statefulsets,
+    statefulSet({ replicas: 1, persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } }),
+  )
+  const [volume, revision] = [await t.volumeOf('data-db-0'), t.cluster.store.revision]
+  const scaleDown = () => t.patch(statefulsets, 'db', { spec: { replicas: 0 } })
+  await scaleDown()
+  await t.reverse({ to: { revision }, namespace })
+  expect(t.data()).toEqual([id, volume].sort())
+  expect((await t.reverse({ revision: await scaleDown() })).notes.join()).toContain(`in the trash, as volume ${volume}`)
 })

@@ -12,8 +12,10 @@ import {
 import type { VolumeListing } from '../../volumes/index.ts'
 import { keyOf, living, nameOf } from '../model/stored-object.ts'
 import type { Obstacle } from '../shared/kinds.ts'
-import { claims, volumes } from './data/cluster-state.ts'
-import type { Plan, TrashLookup } from './plan/plan.ts'
+import { claims, statefulSets, volumes } from './data/cluster-state.ts'
+import { plannedState } from './data/planned-state.ts'
+import { hasOrdinal, setsOfClaim } from './data/workloads.ts'
+import type { Plan, Step, TrashLookup } from './plan/plan.ts'
 
 /** Each node is asked once for a plan. The key '' stands for all nodes. */
 const listings = new WeakMap<Plan, Map<string, Promise<VolumeListing>>>()
@@ -73,6 +75,36 @@ export async function findTrashedVolumes(plan: Plan): Promise<void> {
       if (lookup) plan.trashed.set(key, lookup)
     }),
   )
+}
+
+/** A StatefulSet that is scaled up or comes back creates empty PVCs, even where the trash has an ordinal's data. */
+export async function noteTrashedOrdinals(plan: Plan): Promise<void> {
+  const { clusterVolumes, registry } = plan.inquiry
+  const steps = [...plan.steps.values()]
+  const createsClaims = ({ name, now, wanted }: Step) =>
+    name.resource === statefulSets &&
+    wanted?.spec?.volumeClaimTemplates &&
+    Number(wanted.spec.replicas) > Number(now?.spec?.replicas ?? 0)
+  if (!clusterVolumes || !steps.some(createsClaims)) return
+  const { trash } = await clusterVolumes.list()
+  const state = plannedState(registry, steps)
+  for (const { owner, volume, namespaceUid } of trash) {
+    if (
+      !owner ||
+      !namespaceUid ||
+      plan.present(keyOf('namespaces', '', owner.namespace))?.metadata.uid !== namespaceUid
+    )
+      continue
+    const key = keyOf(claims, owner.namespace, owner.name)
+    const isNeeded = setsOfClaim(state, owner.namespace, owner.name).some(
+      (set) => plan.steps.has(set.key) && hasOrdinal(set.object, set.ordinal),
+    )
+    if (isNeeded && state.get(key) === undefined)
+      plan.note(
+        key,
+        `is created empty by its StatefulSet; its earlier data is in the trash, as volume ${volume}: restore the PVC by its name to get that back`,
+      )
+  }
 }
 
 export function pendingAdvice(key: string, volume: string, problem: string): string {

@@ -40,6 +40,9 @@ export class VolumeTrash {
   readonly #disk: TrashDirectory
   readonly #lock = new Semaphore(1)
   #loaded: { records: Map<string, TrashRecord>; offsetMs: number } | undefined
+  readonly #startedMs: number
+  /** The uptime counter minus the monotonic clock. It is kept when the records are read again. */
+  #offsetMs: number | undefined
   #nextExpiryMs = Number.NEGATIVE_INFINITY
   #maintenance: Promise<boolean> | undefined
 
@@ -49,6 +52,7 @@ export class VolumeTrash {
     private readonly context: TrashContext,
   ) {
     mkdirSync(directory, { recursive: true })
+    this.#startedMs = context.clock.monotonicMs()
     this.#storage = new OwnDirectory(directory)
     this.#disk = new TrashDirectory(this.#storage)
   }
@@ -139,7 +143,8 @@ export class VolumeTrash {
   get #state() {
     if (!this.#loaded) {
       const { records, uptimeMs } = this.#disk.read()
-      this.#loaded = { records, offsetMs: uptimeMs - this.context.clock.monotonicMs() }
+      this.#offsetMs ??= uptimeMs - this.#startedMs
+      this.#loaded = { records, offsetMs: this.#offsetMs }
     }
     return this.#loaded
   }
