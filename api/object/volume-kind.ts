@@ -1,0 +1,108 @@
+/**
+ * The Volume kind: which node may write a `copied` or `mirrored` volume, and which nodes hold its copies. It is named after
+ * its PersistentVolume. It has no status subresource and is changed only by updates with a resourceVersion, so that of two
+ * conflicting decisions exactly one is stored. The CRD is installed at first use.
+ */
+import type { KubernetesObject } from './object.ts'
+import type { ResourceRef } from './resource-ref.ts'
+
+/** The provisioner of both StorageClasses, and `spec.csi.driver` of their PersistentVolumes. */
+export const volumeDriver = 'volumes.skein.local'
+
+export type VolumeMode = 'copied' | 'mirrored'
+
+/** From the parameters of the StorageClass. */
+export interface CopyPolicy {
+  everySeconds: number
+  /** Asynchronous copies, not counting the primary or a mirror. */
+  copies: number
+  failover: 'manual' | 'auto'
+  /** Automatic failover of a `copied` volume is refused if it would lose more than this. */
+  maxLossSeconds: number
+  /** For each transfer. Absent means the default. */
+  rateBytesPerSecond?: number
+}
+
+/** The first content of a volume. Absent means empty. */
+export type VolumeSource =
+  | { kind: 'clone'; volume: string }
+  | { kind: 'snapshot'; volume: string; snapshot: string }
+  | { kind: 'folder'; path: string }
+  | { kind: 'backup'; volume: string; backup?: string }
+
+export interface VolumeSpec {
+  mode: VolumeMode
+  sizeBytes: number
+  claim: { namespace: string; name: string; uid: string }
+  policy: CopyPolicy
+  source?: VolumeSource
+}
+
+/** A planned change of the primary, which loses nothing. */
+export interface Handover {
+  to: string
+  /** Set by the primary once it has stopped all writes for this epoch and `to` has everything on disk. */
+  flushed?: boolean
+}
+
+export interface Mirror {
+  peer: string
+  /** Only a `current` peer has every acknowledged write. */
+  state: 'current' | 'outdated'
+  /** Increased by each fencing, so that the write changes the object even if the peer was outdated already. */
+  fencings: number
+  /** Unique in the cluster. It gives the DRBD minor and port. */
+  slot: number
+}
+
+export interface VolumeState {
+  /** Increased with every change of the primary. Begins at 1. */
+  epoch: number
+  primary: string
+  /** Set by the first primary when the first content is on disk. From then on a missing image is an error. */
+  populated?: boolean
+  /** The size that the primary has made available. */
+  capacityBytes?: number
+  /** The nodes that shall hold an asynchronous copy. */
+  copies: string[]
+  /** Former holders. Each deletes its image only after every node in `copies` has a whole copy, then removes its name. */
+  retiring?: string[]
+  mirror?: Mirror
+  handover?: Handover
+  /** When the PersistentVolume was deleted. The holders keep the data in the trash. */
+  trashedAt?: string
+  /** The trash period is over, or an administrator purged the volume. The holders delete their images. */
+  purged?: boolean
+}
+
+export interface ReplicatedVolume extends KubernetesObject {
+  spec: VolumeSpec
+  status: VolumeState
+}
+
+export const replicatedVolumes: ResourceRef<ReplicatedVolume> = {
+  group: 'skein.local',
+  version: 'v1',
+  resource: 'volumes',
+  kind: 'Volume',
+  namespaced: false,
+}
+
+/** On a Node, written by that node: a `VolumeSupport` as JSON. A node without it is never chosen as a holder. */
+export const volumeSupportAnnotation = 'skein.local/volume-support'
+
+export interface VolumeSupport {
+  modes: VolumeMode[]
+  /** Room for further images. Rounded down coarsely, so that an idle node does not rewrite it. */
+  freeBytes: number
+}
+
+export function holdersOf({ primary, mirror, copies }: VolumeState): string[] {
+  return [primary, ...(mirror ? [mirror.peer] : []), ...copies]
+}
+
+/** The disk space that one holder allocates: the size, a quarter for snapshots, and the filesystem's metadata. */
+export function imageBytesFor(sizeBytes: number): number {
+  const mebibyte = 2 ** 20
+  return (Math.ceil((sizeBytes * 1.25) / mebibyte) + 256) * mebibyte
+}
