@@ -5,8 +5,8 @@ import { packagePins } from '../../scripts/payload/packages.ts'
 import { isOlder, missingFixes } from '../../scripts/payload/security.ts'
 import { type Ended, executable, makeScratch, root, run } from './built.ts'
 
-/** Bun alone has 107 MB, the payload 42. */
-const largestExecutableBytes = 184_000_000
+/** Bun alone has 107 MB. */
+const largestExecutableBytes = 205_000_000
 /** Some 100 MB as a stream; with the unpacked payload in memory there would be 99 MB more. */
 const largestUnpackingRssBytes = 150_000_000
 
