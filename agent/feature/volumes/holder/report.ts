@@ -18,6 +18,10 @@ export interface HolderReport {
   mirror?: { state: 'in-sync' | 'resyncing' | 'disconnected' | 'frozen' | 'split-brain'; resyncPercent?: number }
   /** Versions that this node wrote while another node was primary. */
   diverged?: { snapshot: string; keptAtMs: number }[]
+  /** The Volume names this node as its primary, but the node does not have the data. */
+  missing?: boolean
+  /** The epoch in which this node last was the primary, if it still has that data. */
+  primaryEpoch?: number
   /** Why the node cannot do its part, and what to do. */
   error?: string
 }

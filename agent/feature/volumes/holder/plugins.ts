@@ -1,0 +1,4 @@
+import type { StartPlugin } from './plugin.ts'
+
+/** In the order in which their hooks are called. */
+export const plugins: StartPlugin[] = []
