@@ -56,7 +56,7 @@ export interface Mirror {
 }
 
 export interface VolumeState {
-  /** Increased with every change of the primary. Begins at 1. */
+  /** Increased with every change of the primary, and when a handover is cancelled. Begins at 1. */
   epoch: number
   primary: string
   /** Set by the first primary when the first content is on disk. From then on a missing image is an error. */
@@ -69,6 +69,8 @@ export interface VolumeState {
   retiring?: string[]
   mirror?: Mirror
   handover?: Handover
+  /** Set if the primary took over without a handover. `forced`: of a `mirrored` volume, although it may lack writes. */
+  promotion?: { from: string; forced?: boolean }
   /** When the PersistentVolume was deleted. The holders keep the data in the trash. */
   trashedAt?: string
   /** The trash period is over, or an administrator purged the volume. The holders delete their images. */

@@ -1,0 +1,40 @@
+/** Making another holder the primary without the old primary's help. */
+import { holdersOf, type VolumeMode, type VolumeState } from '../../../../api/object/volume-kind.ts'
+import type { HolderReport } from '../holder/report.ts'
+import { isCurrentPeer } from './handover.ts'
+import { withPrimary } from './primary-change.ts'
+
+/** The acknowledged writes that the new primary lacks. */
+export type Loss =
+  | { kind: 'nothing' }
+  /** Whatever was written after this snapshot. `lagSeconds` bounds that period up to the copy's last contact with the primary. */
+  | { kind: 'since-copy'; takenAtMs: number; lagSeconds?: number }
+  /** Whatever was written since the mirror was fenced. */
+  | { kind: 'since-fencing' }
+
+export type Promotion = { state: VolumeState; loss: Loss } | { refusal: string }
+
+/** @param report The answer of the node to promote. Ask for it after reading `state`. */
+export function promote(state: VolumeState, mode: VolumeMode, report: HolderReport, isForced = false): Promotion {
+  const { node } = report
+  if (state.trashedAt || state.purged) return { refusal: 'the volume is deleted; undelete it first' }
+  if (node === state.primary) return { refusal: `${node} is the primary already` }
+  if (![...holdersOf(state), ...(state.retiring ?? [])].includes(node)) return { refusal: `${node} holds no copy` }
+  if (report.epoch > state.epoch) return { refusal: `${node} has a later epoch than the cluster; try again shortly` }
+  if (state.mirror?.peer === node && report.mirror?.state === 'resyncing')
+    return { refusal: `the mirror on ${node} is partly resynchronized, so it is not consistent` }
+  const loss = lossOf(state, report)
+  if (!loss) return { refusal: `${node} has no complete copy yet` }
+  const breaksGuarantee = mode === 'mirrored' && loss.kind !== 'nothing'
+  if (breaksGuarantee && !isForced)
+    return { refusal: `${node} may lack acknowledged writes; bring ${state.primary} back, or use --force` }
+  const promotion = { from: state.primary, ...(breaksGuarantee && { forced: true }) }
+  return { state: { ...withPrimary(state, node, state.epoch + 1), promotion }, loss }
+}
+
+function lossOf(state: VolumeState, { node, newest, lagSeconds }: HolderReport): Loss | undefined {
+  if (state.mirror?.peer === node) return { kind: isCurrentPeer(state, node) ? 'nothing' : 'since-fencing' }
+  if (!newest) return undefined
+  if (state.handover?.flushed && state.handover.to === node) return { kind: 'nothing' }
+  return { kind: 'since-copy', takenAtMs: newest.takenAtMs, ...(lagSeconds !== undefined && { lagSeconds }) }
+}
