@@ -26,7 +26,7 @@ export interface CopyPolicy {
 /** The first content of a volume. Absent means empty. */
 export type VolumeSource =
   | { kind: 'clone'; volume: string }
-  | { kind: 'snapshot'; volume: string; snapshot: string }
+  | { kind: 'snapshot'; volume: string; snapshot: string; node?: string }
   | { kind: 'folder'; path: string }
   | { kind: 'backup'; volume: string; backup?: string }
 
@@ -55,6 +55,17 @@ export interface Mirror {
   slot: number
 }
 
+/** The data of a VolumeSnapshot. A holder deletes its snapshots that are no longer listed. */
+export interface UserSnapshot {
+  /** Begins with `user-`. */
+  name: string
+  /** The node whose image has it. The primary sets this and the other fields when it has taken the snapshot. */
+  node?: string
+  takenAt?: string
+  /** The size of the volume at that time. */
+  sizeBytes?: number
+}
+
 export interface VolumeState {
   /** Increased with every change of the primary, and when a handover is cancelled. Begins at 1. */
   epoch: number
@@ -69,6 +80,8 @@ export interface VolumeState {
   retiring?: string[]
   mirror?: Mirror
   handover?: Handover
+  /** A volume that has snapshots is not purged. */
+  snapshots?: UserSnapshot[]
   /** Set if the primary took over without a handover. `forced`: of a `mirrored` volume, although it may lack writes. */
   promotion?: { from: string; forced?: boolean }
   /** When the PersistentVolume was deleted. The holders keep the data in the trash. */
