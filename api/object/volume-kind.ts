@@ -83,7 +83,7 @@ export interface VolumeState {
   /** A volume that has snapshots is not purged. */
   snapshots?: UserSnapshot[]
   /** Set if the primary took over without a handover. `forced`: of a `mirrored` volume, although it may lack writes. */
-  promotion?: { from: string; forced?: boolean }
+  promotion?: { from: string; forced?: boolean; accepted?: boolean }
   /** When the PersistentVolume was deleted. The holders keep the data in the trash. */
   trashedAt?: string
   /** The trash period is over, or an administrator purged the volume. The holders delete their images. */

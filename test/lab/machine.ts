@@ -72,10 +72,9 @@ ip link set lo up
 while true; do setsid /usr/local/sbin/serve-commands; done
 `
 
-/** The addresses are those of QEMU's own network, which ends in its process. */
-const networkScript = `set -e
+const networkScript = (address: string, gateway: string): string => `set -e
 card=$(basename /sys/class/net/e*)
-ip address add 10.0.2.15/24 dev $card; ip link set $card up; ip route add default via 10.0.2.2`
+ip address add ${address}/24 dev $card; ip link set $card up; ip route add default via ${gateway}`
 
 export interface MachineOptions {
   /** Names its directory. */
@@ -90,6 +89,14 @@ export interface MachineOptions {
   hardware?: readonly string[]
   /** It reaches what this host reaches, and these ports of the host's loopback lead to it. Without, it has no network. */
   network?: { host: Host; ports: readonly number[] }
+  /** Instead of `network`: it is 192.168.NUMBER.LAST on a router's local network, at the port `hostLAST` of its bridge. */
+  lan?: { router: Host; number: number; last: number }
+  /** 2 by default. A single processor is emulated faster, because it needs no memory barriers. */
+  processors?: number
+  /** 4 by default. */
+  diskGigabytes?: number
+  /** Its filesystem has a journal, so that it boots after a power cut. */
+  hasJournal?: boolean
 }
 
 export class Machine {
@@ -124,8 +131,15 @@ export class Machine {
     }
     equip(root)
     const disk = join(machine.directory, 'disk')
-    await output(['mke2fs', '-q', '-t', 'ext4', '-O', '^has_journal', '-d', root, disk, '4G'], { timeoutMs: 300_000 })
+    const format = ['-t', 'ext4', '-O', options.hasJournal ? 'has_journal' : '^has_journal']
+    await output(['mke2fs', '-q', ...format, '-d', root, disk, `${options.diskGigabytes ?? 4}G`], {
+      timeoutMs: 300_000,
+    })
     rmSync(root, { recursive: true })
+    const port = `host${options.lan?.last}`
+    await options.lan?.router.output(['ip', '-batch', '-'], {
+      stdin: `tuntap add ${port} mode tap\nlink set ${port} master lan up\n`,
+    })
     return machine
   }
 
@@ -140,14 +154,13 @@ export class Machine {
     const emulated = 'no_timer_check tsc=reliable mitigations=off init_on_alloc=0 norandmaps'
     const parameters = `root=/dev/vda rw console=ttyS0 panic=-1 ${emulated}${init} ${kernelParameters}`
     const kernel = ['-kernel', join(directory, 'vmlinuz'), '-initrd', join(directory, 'initrd')]
-    const machine = ['-machine', 'pc,accel=tcg', '-cpu', 'max,la57=off', '-smp', '2', '-m', '2048', '-display', 'none']
+    const { network, lan, processors = 2 } = this.#options
+    const size = ['-smp', `${processors}`, '-m', '2048']
+    const machine = ['-machine', 'pc,accel=tcg', '-cpu', 'max,la57=off', ...size, '-display', 'none']
     const disk = `file=${join(directory, 'disk')},format=raw,if=virtio,cache=unsafe`
-    const { network } = this.#options
-    const forwarded = network?.ports.map((port) => `,hostfwd=tcp:127.0.0.1:${port}-:${port}`).join('')
-    const card = network ? `user,model=virtio-net-pci,ipv6=off${forwarded}` : 'none'
     this.#qemu = Bun.spawn(
       [
-        ...(network?.host.command([]) ?? []),
+        ...((network?.host ?? lan?.router)?.command([]) ?? []),
         'qemu-system-x86_64',
         '-nodefaults',
         '-no-reboot',
@@ -161,7 +174,7 @@ export class Machine {
         '-drive',
         disk,
         '-nic',
-        card,
+        networkCard(this.#options),
         '-serial',
         `file:${join(directory, 'console.log')}`,
         '-serial',
@@ -170,7 +183,9 @@ export class Machine {
       { stdin: 'ignore', stdout: 'inherit', stderr: 'inherit' },
     )
     await this.#connect(socket, timeoutMs)
-    if (network) await this.output(networkScript)
+    // These addresses are those of QEMU's own network, which ends in its process.
+    if (network) await this.output(networkScript('10.0.2.15', '10.0.2.2'))
+    if (lan) await this.output(networkScript(`192.168.${lan.number}.${lan.last}`, `192.168.${lan.number}.1`))
   }
 
   async #connect(socket: string, timeoutMs: number): Promise<void> {
@@ -278,6 +293,15 @@ export class Machine {
       .catch(() => '')
     return log.split('\n').slice(-40).join('\n')
   }
+}
+
+function networkCard({ network, lan }: MachineOptions): string {
+  if (lan) {
+    const mac = `52:54:00:00:00:${lan.last.toString(16).padStart(2, '0')}`
+    return `tap,model=virtio-net-pci,ifname=host${lan.last},script=no,downscript=no,mac=${mac}`
+  }
+  const forwarded = network?.ports.map((port) => `,hostfwd=tcp:127.0.0.1:${port}-:${port}`).join('')
+  return network ? `user,model=virtio-net-pci,ipv6=off${forwarded}` : 'none'
 }
 
 function equip(root: string): void {

@@ -15,7 +15,12 @@ export interface HolderReport {
   /** Of the primary: how far each copy is behind. It is 0 while the volume is unchanged, and absent before the first copy. */
   copies?: { node: string; lagSeconds?: number; error?: string }[]
   transfers?: { to: string; sentBytes: number; totalBytes?: number }[]
-  mirror?: { state: 'in-sync' | 'resyncing' | 'disconnected' | 'frozen' | 'split-brain'; resyncPercent?: number }
+  mirror?: {
+    state: 'in-sync' | 'resyncing' | 'disconnected' | 'frozen' | 'split-brain'
+    resyncPercent?: number
+    /** Of the peer: its own disk says that it may lack acknowledged writes, whatever the Volume says. */
+    isBehind?: boolean
+  }
   /** Versions that this node wrote while another node was primary. */
   diverged?: { snapshot: string; keptAtMs: number }[]
   /** The Volume names this node as its primary, but the node does not have the data. */
