@@ -1,6 +1,7 @@
 import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { configmaps } from '../../../../api/schema/generated/resources.ts'
+import { RateLimit } from '../../../../mesh/concurrency/rate-limit.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import { unpackRestic } from '../../../payload/restic-program.ts'
 import { parseSchedule, scheduleObject } from '../scheduled/settings.ts'
@@ -12,7 +13,6 @@ import { Restores } from './restores.ts'
 import { storeName } from './store/announcement.ts'
 import { sharedConnection } from './store/connection.ts'
 import { LocalStore, resticPassword } from './store/local-store.ts'
-import { RateLimit } from './store/rate-limit.ts'
 import { Stores } from './store/stores.ts'
 
 /** The parts that move data. A node loads them at first use. */

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { until } from '../../../../../test/lab/until.ts'
 import { openTreeWithoutLinks } from '../../../../worker/host/mount.ts'
+import { freeze, isFrozen } from '../../../../worker/pod-freeze.ts'
 import { hierarchies, testCgroup } from '../test/test-cgroup.ts'
 import { markBusyFiles } from './busy-files.ts'
-import { freeze, isFrozen } from './freeze.ts'
 import { type Exec, type PodHook, recordRelease, releaseRecorded } from './hooks.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-capture-'))
@@ -35,7 +35,7 @@ describe.each(hierarchies)('a freeze in %s', (hierarchy) => {
     'ends after the agent gets %s',
     async (signal, limitMs) => {
       await using pod = testCgroup(['sleep', '600'], hierarchy)
-      const script = `const { freeze } = await import('${import.meta.dir}/freeze.ts')
+      const script = `const { freeze } = await import('${import.meta.dir}/../../../../worker/pod-freeze.ts')
       await freeze([{ freezer: '${pod.freezer}', pauseProbes: () => () => {} }], ${limitMs})
       console.log('frozen')
       process.kill(process.pid, '${signal}')`

@@ -1,8 +1,8 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import type { PodRef, PodStreams } from '../../../../../api/server/pod/pod-streams.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
+import { thawAll } from '../../../../worker/pod-freeze.ts'
 import type { Hook } from '../model/pod-policy.ts'
-import { thawAll } from './freeze.ts'
 
 export type PodHook = Hook & { pod: PodRef }
 export type Exec = PodStreams['exec']

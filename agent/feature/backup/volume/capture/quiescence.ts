@@ -1,7 +1,7 @@
+import { freeze, type Thaw } from '../../../../worker/pod-freeze.ts'
 import type { VolumeUser } from '../../../../worker/volume-users.ts'
 import type { Consistency } from '../model/backup.ts'
 import { type Hook, type PodPolicy, podPolicy } from '../model/pod-policy.ts'
-import { freeze, type Thaw } from './freeze.ts'
 import { type Exec, type PodHook, recordRelease, release, runHook } from './hooks.ts'
 
 type User = VolumeUser & PodPolicy

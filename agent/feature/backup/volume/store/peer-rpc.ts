@@ -1,13 +1,13 @@
 /** A destination of another node, used through tunnels. The credentials stay on that node. */
 
 import { within } from '../../../../../mesh/clock/deadline.ts'
+import type { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
 import { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
 import { send, TunnelReader } from '../../../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel, Tunnels } from '../../../../../mesh/tunnel/tunnels.ts'
 import { PeerCall } from '../../../../framework/peer-rpc.ts'
 import type { ByteRange, StoredFile } from '../../destination/destination.ts'
 import { collect } from '../restic/files.ts'
-import type { RateLimit } from './rate-limit.ts'
 import type { BackupStore } from './store.ts'
 
 type InRepository = { store: string; repository: string }

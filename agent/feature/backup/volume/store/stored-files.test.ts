@@ -2,8 +2,8 @@ import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
 import { folderAt } from '../../destination/folder.ts'
-import { RateLimit } from './rate-limit.ts'
 import { storedFiles } from './stored-files.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-stored-'))

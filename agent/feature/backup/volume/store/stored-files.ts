@@ -1,7 +1,7 @@
+import type { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
 import { type Destination, finalName, type StoredFile } from '../../destination/destination.ts'
 import { collect, type RepositoryFiles } from '../restic/files.ts'
 import type { UseDestination } from './connection.ts'
-import type { RateLimit } from './rate-limit.ts'
 
 const types = ['data', 'index', 'keys', 'locks', 'snapshots']
 const isHash = (name: string): boolean => /^[0-9a-f]{64}$/.test(name)

@@ -1,7 +1,7 @@
 import '../../../../../test/lab/needs-root.ts'
 import { existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { thawAll } from '../capture/freeze.ts'
+import { thawAll } from '../../../../worker/pod-freeze.ts'
 
 /** The hierarchies of this machine that can freeze, of both cgroup versions if it has both. */
 export const hierarchies = ['/sys/fs/cgroup', '/sys/fs/cgroup/unified', '/sys/fs/cgroup/freezer'].filter((path) =>

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { VolumeUser } from '../../../../worker/volume-users.ts'
+import type { VolumeUser } from './volume-users.ts'
 
 /**
  * A separate process freezes and thaws, so that the pods also thaw if the agent is killed (the input closes) or hangs

@@ -1,6 +1,6 @@
 const maxChunkBytes = 256 * 1024
 
-/** Shares one rate among all of a node's uploads. */
+/** Shares one rate among several transfers. */
 export class RateLimit {
   readonly #rate: () => number | undefined
   readonly #sleep: (ms: number) => Promise<void>
