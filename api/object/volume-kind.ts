@@ -78,6 +78,8 @@ export interface VolumeState {
   copies: string[]
   /** Former holders. Each deletes its image only after every node in `copies` has a whole copy, then removes its name. */
   retiring?: string[]
+  /** Copies to which the primary cannot send its changes, and the time from which they may lack writes. */
+  behindSince?: Record<string, string>
   mirror?: Mirror
   handover?: Handover
   /** A volume that has snapshots is not purged. */

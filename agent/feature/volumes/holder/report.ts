@@ -12,6 +12,8 @@ export interface HolderReport {
   newest?: { epoch: number; sequence: number; takenAtMs: number }
   /** Of a copy: an upper bound of the period whose writes it lacks, up to the last contact with the primary. Absent if unknown. */
   lagSeconds?: number
+  /** Of a copy: the volumes that were snapshotted together with it, including itself. Promote them to the same node. */
+  set?: string[]
   /** Of the primary: how far each copy is behind. It is 0 while the volume is unchanged, and absent before the first copy. */
   copies?: { node: string; lagSeconds?: number; error?: string }[]
   transfers?: { to: string; sentBytes: number; totalBytes?: number }[]
