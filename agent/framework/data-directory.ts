@@ -33,6 +33,8 @@ export interface DataDirectory {
   worker: string
   /** The folders of local-path volumes. They hold user data, which outlives the node's state. */
   volumes: string
+  /** The images of `copied` and `mirrored` volumes, on the same disk as the local-path volumes. */
+  volumeImages: string
   /** containerd's registry configuration: the user's certificates and mirrors, and Skein's `_default`. */
   registries: string
   network: string
@@ -52,6 +54,8 @@ export interface DataDirectory {
   /** The Unix socket for admin calls, see admin-rpc.ts. */
   adminSocket: string
 }
+
+export const volumeImagesName = '.images'
 
 export const defaultDataDirectory = '/var/lib/skein'
 
@@ -77,6 +81,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     payload: below('payload'),
     worker: below('worker'),
     volumes: below('worker', 'storage'),
+    volumeImages: below('worker', 'storage', volumeImagesName),
     registries: below('worker', 'certs.d'),
     network: below('network'),
     traffic: below('network', 'traffic.json'),

@@ -3,6 +3,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { btrfsArchive } from '../../agent/payload/btrfs-programs.ts'
 import { manifestPath, type PayloadManifest } from '../../agent/payload/manifest.ts'
 import { proxyArchive } from '../../agent/payload/proxy-program.ts'
 import { resticArchive } from '../../agent/payload/restic-program.ts'
@@ -10,6 +11,8 @@ import { writeTar } from '../../agent/payload/tar.ts'
 import { type FetchedPackage, fetchDebianPackages, sha256 } from '../debian/fetch.ts'
 import { withOlderGlibc } from './older-glibc.ts'
 import {
+  btrfsPins,
+  btrfsSharedPins,
   debianNames,
   type PackagePin,
   packagePins,
@@ -49,6 +52,11 @@ function extract(pin: PackagePin, packages: FetchedPackage[], target: Target) {
 /** Every build packs the nested archives to learn the checksum: a level that takes about a second. */
 const nestedLevel = 10
 
+function packBtrfs(packages: FetchedPackage[], target: Target): Uint8Array {
+  const files = [...btrfsPins, ...btrfsSharedPins].flatMap((pin) => extract(pin, packages, target).files)
+  return Bun.zstdCompressSync(writeTar(files), { level: nestedLevel })
+}
+
 function payloadFiles(packages: FetchedPackage[], target: Target): PackedFile[] {
   const runtime = runtimePins.map((pin) => extract(pin, packages, target))
   const proxy = proxyPins.map((pin) => extract(pin, packages, target))
@@ -62,6 +70,8 @@ function payloadFiles(packages: FetchedPackage[], target: Target): PackedFile[] 
   const resticTar = writeTar(restic.files.map(forOlderGlibc))
   return [
     ...runtime.flatMap(({ files }) => files).map(forOlderGlibc),
+    { path: btrfsArchive, mode: 0o644, content: packBtrfs(packages, target) },
+    ...btrfsPins.map((pin) => extract(pin, packages, target).licence),
     { path: proxyArchive, mode: 0o644, content: Bun.zstdCompressSync(proxyTar, { level: nestedLevel }) },
     { path: resticArchive, mode: 0o644, content: Bun.zstdCompressSync(resticTar, { level: nestedLevel }) },
     ...[...runtime, ...proxy, restic].map(({ licence }) => licence),
@@ -71,10 +81,12 @@ function payloadFiles(packages: FetchedPackage[], target: Target): PackedFile[] 
 /** The payload's packages for a target, from the cache or Debian; `update` asks for Debian's newest revisions. */
 export function fetchPackages(target: Target, update: boolean): FetchedPackage[] {
   const { architecture } = debianNames[target]
-  return Object.entries({ payload: runtimePins, proxy: proxyPins, restic: [resticPin] }).flatMap(([cache, pins]) => {
-    const wishes = pins.map(({ name, suite, upstream, fixed }) => ({ name, suite, upstream, fixed }))
-    return fetchDebianPackages({ cache, architecture, wishes, update })
-  })
+  return Object.entries({ payload: runtimePins, proxy: proxyPins, btrfs: btrfsPins, restic: [resticPin] }).flatMap(
+    ([cache, pins]) => {
+      const wishes = pins.map(({ name, suite, upstream, fixed }) => ({ name, suite, upstream, fixed }))
+      return fetchDebianPackages({ cache, architecture, wishes, update })
+    },
+  )
 }
 
 export interface PackedPayload {

@@ -124,7 +124,28 @@ export const resticPin: PackagePin = {
   files: { 'bin/restic': 'usr/bin/restic' },
 }
 
-export const packagePins: readonly PackagePin[] = [...runtimePins, ...proxyPins, resticPin]
+/** btrfs-progs for volume images. Their archive also gets the loader and the libraries of `btrfsSharedPins`. */
+export const btrfsPins: readonly PackagePin[] = [
+  {
+    name: 'btrfs-progs',
+    suite: 'trixie',
+    upstream: '6.14',
+    files: { 'bin/btrfs': 'usr/bin/btrfs', 'bin/mkfs.btrfs': 'usr/sbin/mkfs.btrfs' },
+  },
+  trixieLibrary('libblkid1', '2.41.5', 'libblkid.so.1'),
+  trixieLibrary('libuuid1', '2.41.5', 'libuuid.so.1'),
+  trixieLibrary('libudev1', '257.13', 'libudev.so.1'),
+  trixieLibrary('libcap2', '1:2.75', 'libcap.so.2'),
+  trixieLibrary('liblzo2-2', '2.10', 'liblzo2.so.2'),
+]
+
+/** Packages that are fetched for the proxy. */
+export const btrfsSharedPins: readonly PackagePin[] = proxyPins.flatMap((pin) => {
+  if (pin.name !== 'libc6') return ['zlib1g', 'libzstd1'].includes(pin.name) ? pin : []
+  return { ...pin, files: { ...libraryFiles(['libc.so.6']), 'bin/skein-btrfs': 'usr/lib/{triplet}/{loader}' } }
+})
+
+export const packagePins: readonly PackagePin[] = [...runtimePins, ...proxyPins, ...btrfsPins, resticPin]
 
 function libraryFiles(sonames: string[]): Record<string, string> {
   return Object.fromEntries(sonames.map((soname) => [`lib/${soname}`, `usr/lib/{triplet}/${soname}`]))

@@ -22,6 +22,8 @@ export interface ImageRecord {
   isFormatted?: boolean
   /** The file is below a mirror, and must not be mounted directly. */
   isLayered?: boolean
+  /** The image is still being allocated or filled. The next start deletes it. */
+  isUnfinished?: boolean
   /** Durable state of the plug-ins, by their names. */
   notes?: Record<string, unknown>
 }
@@ -92,10 +94,14 @@ export interface ImageStore {
   /** Allocates an image without mounting it. Rejects if the volume has one, or the disk lacks room. */
   create(image: NewImage): Promise<Image>
   remove(volume: string): Promise<void>
+  /** Closes the image and keeps it as an orphan under another name, so that the volume can get a new image. */
+  setAside(volume: string): Promise<void>
+  /** The images whose records cannot be read, with the reasons, by volume. Only `remove` touches them. */
+  readonly unreadable: ReadonlyMap<string, string>
   /**
    * For a full resend: calls `fill` with a second, mounted image, which then atomically takes the place of the first. If `fill`
-   * rejects, the first stays. If the first has `data` or a snapshot named `diverged...`, it is kept as an orphan.
-   * Rejects while the first has a snapshot named `user-...`.
+   * rejects, the first stays. If the first has `data`, a `diverged...` snapshot, or a `user-...` snapshot
+   * that the second lacks, it is kept as an orphan. The second starts with the notes of the first.
    */
   replace(volume: string, fill: (second: Image) => Promise<void>): Promise<Image>
   /** The command line that runs the bundled `btrfs` with these arguments. */
