@@ -17,6 +17,7 @@ import { siteCertificates } from '../feature/site-certificates/feature.ts'
 import { siteDeployment } from '../feature/site-deployment/feature.ts'
 import { sites } from '../feature/sites/feature.ts'
 import { traffic } from '../feature/traffic/feature.ts'
+import { volumeControl } from '../feature/volumes/control/feature.ts'
 import { volumes } from '../feature/volumes/feature.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { type Feature, FeatureList } from '../framework/feature.ts'
@@ -62,6 +63,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(core.siteClient)
   .with(alerts)
   .with(history)
+  .with(volumeControl)
   .with(core.control)
   .with(core.bootstrap)
   .with(sites)

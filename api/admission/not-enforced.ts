@@ -1,13 +1,14 @@
 import type { ApiObject } from '../object/object.ts'
 import { qualifiedResource } from '../object/status.ts'
+import { volumeDriver } from '../object/volume-kind.ts'
 import type { AdmissionPlugin } from '../resource/admission.ts'
 import type { ClusterView } from '../resource/definition.ts'
 import { csidrivers } from '../schema/generated/resources.ts'
 import { ignoredFields } from './ignored-fields.ts'
 import { warnOfIngress } from './ingress-warnings.ts'
 
-/** Provisioners that need nobody beside Skein: folders on the nodes, and volumes that somebody makes by hand. */
-const knownProvisioners: unknown[] = ['skein/local-path', 'kubernetes.io/no-provisioner']
+/** Provisioners that need nobody beside Skein: its own classes, and volumes that somebody makes by hand. */
+const knownProvisioners: unknown[] = ['skein/local-path', volumeDriver, 'kubernetes.io/no-provisioner']
 
 /** Kinds that work but for some of what they can say: what to tell of this object. */
 const partly: Record<string, ((object: ApiObject, view: ClusterView) => string | undefined) | undefined> = {

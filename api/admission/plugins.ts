@@ -16,6 +16,7 @@ import { policies } from './policy/policies.ts'
 import { portClaims } from './port-claims.ts'
 import { pvcResize } from './pvc-resize.ts'
 import { resourceQuota } from './quota/resource-quota.ts'
+import { replicatedVolumeRules } from './replicated-volumes.ts'
 import { runtimeClass } from './runtime-class.ts'
 import { serviceAccountAdmission } from './service-account.ts'
 import { storageProtection } from './storage-protection.ts'
@@ -47,6 +48,7 @@ export function admissionPlugins(
     pvcResize,
     podResize,
     notEnforced,
+    replicatedVolumeRules,
     permissions(authorizer),
     policies(registry, authorizer, log),
     webhooks(registry, authorizer, log),

@@ -34,6 +34,8 @@ export interface VolumeSpec {
   mode: VolumeMode
   sizeBytes: number
   claim: { namespace: string; name: string; uid: string }
+  /** What an undelete needs once the PVC and the PersistentVolume are gone. */
+  origin?: { namespaceUid?: string; storageClassName?: string; accessModes?: string[] }
   policy: CopyPolicy
   source?: VolumeSource
 }

@@ -1,4 +1,5 @@
 /** CRDs that belong to Skein's own features, and controllers that wait for them. */
+
 import { isAutonomous } from '../../../api/object/site.ts'
 import { customresourcedefinitions, namespaces } from '../../../api/schema/generated/resources.ts'
 import type { CustomResourceDefinition } from '../../../api/schema/generated/types/apiextensions-v1.ts'
@@ -6,6 +7,7 @@ import { nameOf } from '../object/meta.ts'
 import type { ResourceRef } from '../object/types.ts'
 import type { ControlContext, ControllerFactory, Runnable } from './context.ts'
 import { Controller, watch } from './controller.ts'
+import type { Writer } from './writer.ts'
 
 const revisionAnnotation = 'skein.local/crd-revision'
 
@@ -36,16 +38,26 @@ export function installCrd(crd: CustomResourceDefinition, revision: number): Con
       ],
       async reconcile(_, writer) {
         const stored = crds.get(name)
-        if (Number(stored?.metadata?.annotations?.[revisionAnnotation]) >= revision) return undefined
-        const before = (stored ?? crd).metadata
-        const metadata = { ...before, annotations: { ...before?.annotations, [revisionAnnotation]: String(revision) } }
-        const wanted = structuredClone({ ...(stored ?? crd), metadata, spec: crd.spec })
-        if (stored) await writer.update(customresourcedefinitions, wanted)
-        else if (isAllowed()) await writer.create(customresourcedefinitions, wanted)
+        if (stored || isAllowed()) await writeCrd(writer, stored, crd, revision)
         return undefined
       },
     })
   }
+}
+
+/** Creates the CRD, or updates one of an earlier revision. */
+export async function writeCrd(
+  writer: Writer,
+  stored: CustomResourceDefinition | undefined,
+  crd: CustomResourceDefinition,
+  revision: number,
+): Promise<void> {
+  if (Number(stored?.metadata?.annotations?.[revisionAnnotation]) >= revision) return
+  const before = (stored ?? crd).metadata
+  const metadata = { ...before, annotations: { ...before?.annotations, [revisionAnnotation]: String(revision) } }
+  const wanted = structuredClone({ ...(stored ?? crd), metadata, spec: crd.spec })
+  if (stored) await writer.update(customresourcedefinitions, wanted)
+  else await writer.create(customresourcedefinitions, wanted)
 }
 
 /** Creates and starts a controller once these custom resources are served. The leader's readiness does not wait for it. */

@@ -37,6 +37,11 @@ export class Informers {
     return made
   }
 
+  /** For a custom resource that may not be served, which an informer would poll for. */
+  ifStarted<T extends KubernetesObject>(ref: ResourceRef<T>): Informer<T> | undefined {
+    return this.#informers.has(`${ref.group}/${ref.version}/${ref.resource}`) ? this.of(ref) : undefined
+  }
+
   /** The informer, with an index of this name; the first function given for a name stays. */
   indexed<T extends KubernetesObject>(
     ref: ResourceRef<T>,

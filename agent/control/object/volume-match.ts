@@ -62,6 +62,14 @@ export function isOnNode(volume: PersistentVolume, node: Node): boolean {
   return required === undefined || matchesNodeSelector(required, node)
 }
 
+export function isInAllowedTopology(storageClass: StorageClass, node: Node): boolean {
+  const { allowedTopologies = [] } = storageClass
+  if (allowedTopologies.length === 0) return true
+  return allowedTopologies.some(({ matchLabelExpressions = [] }) =>
+    matchLabelExpressions.every(({ key, values }) => values.includes(node.metadata?.labels?.[key] ?? '')),
+  )
+}
+
 export function capacityOf({ spec }: PersistentVolume): string {
   return spec?.capacity?.storage ?? '0'
 }

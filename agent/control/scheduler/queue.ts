@@ -32,6 +32,8 @@ const eventsOfPlugin: Record<string, ReadonlySet<ClusterEvent>> = {
   VolumeRestrictions: new Set([...nodeEvents, 'pod deleted', 'storage changed']),
   NodeVolumeLimits: new Set([...nodeEvents, 'pod deleted', 'storage changed']),
   VolumeBinding: new Set([...nodeEvents, 'storage changed']),
+  VolumePrimary: new Set([...nodeEvents, 'pod deleted', 'storage changed']),
+  VolumeRoom: new Set([...nodeEvents, 'storage changed']),
   VolumeZone: new Set([...nodeEvents, 'storage changed']),
 }
 
@@ -155,6 +157,14 @@ export class SchedulingQueue {
       if (entry.place !== 'unschedulable') continue
       const isHelped = entry.plugins.size === 0 || [...entry.plugins].some((name) => eventsOfPlugin[name]?.has(event))
       if (isHelped) this.#wake(entry, nowMs)
+    }
+  }
+
+  /** Tries these waiting pods again without a back-off. */
+  hurry(isMeant: (pod: Pod) => boolean, nowMs: number): void {
+    for (const entry of this.#entries.values()) {
+      if ((entry.place === 'unschedulable' || entry.place === 'backoff') && isMeant(entry.pod))
+        this.#activate(entry, nowMs)
     }
   }
 

@@ -12,6 +12,7 @@ import type { Node, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext, Runnable } from '../controller-runtime/context.ts'
 import { isDeleting, keyOf, nameOf, namespaceOf, uidOf } from '../object/meta.ts'
 import { isFinished, podCondition } from '../object/pod.ts'
+import { volumeSupportOf } from '../object/replicated-volume.ts'
 import { branchRefusal, noPreemption } from './branch-limits.ts'
 import { SchedulerCache } from './cache.ts'
 import { type Decision, decide } from './decision.ts'
@@ -26,6 +27,7 @@ import { preempt } from './preemption.ts'
 import { type ClusterEvent, SchedulingQueue } from './queue.ts'
 import { storageResources, storageView } from './storage-view.ts'
 import { bindVolumes } from './volume-binder.ts'
+import { followVolumes, planMove, requestMove, waitForMove } from './volume-move.ts'
 
 /** Bindings under way at once; further decisions wait. */
 const maxBindings = 64
@@ -99,6 +101,10 @@ export class Scheduler implements Runnable {
       const changed = () => this.#happened('storage changed')
       informers.of(ref as typeof podsRef).addHandler({ added: changed, updated: changed, deleted: changed })
     }
+    followVolumes(informers, (isMeant) => {
+      this.#queue.hurry(isMeant, this.#nowMs())
+      this.#wake()
+    })
     this.#forgottenTimer = setInterval(() => {
       this.#queue.wakeForgotten(this.#nowMs())
       this.#wake()
@@ -265,7 +271,13 @@ export class Scheduler implements Runnable {
   async #fail(info: PodInfo, decision: Decision & { kind: 'none' }): Promise<void> {
     const { pod } = info
     const { events } = this.#context
-    const found = this.#context.branch ? noPreemption : preempt(info, this.#cluster, decision.rejections)
+    const move = this.#context.branch ? undefined : planMove(info, this.#cluster)
+    if (move) this.#track(requestMove(this.#context, pod, move))
+    const found = this.#context.branch
+      ? noPreemption
+      : move
+        ? waitForMove(move)
+        : preempt(info, this.#cluster, decision.rejections)
     this.#queue.fail(info.uid, decision.plugins, this.#nowMs())
     if (!this.#context.branch && this.#devices.needsOf(info)) this.#track(settle(this.#devices.giveBack(info)))
     const isHopeless = found.kind === 'none' && !found.isWaiting
@@ -304,6 +316,7 @@ function isOtherPlace(previous: Node, node: Node): boolean {
   return !(
     isEqualJson(previous.status?.allocatable, node.status?.allocatable) &&
     isEqualJson(previous.metadata?.labels, node.metadata?.labels) &&
+    isEqualJson(volumeSupportOf(previous), volumeSupportOf(node)) &&
     isEqualJson(previous.spec?.taints, node.spec?.taints) &&
     (previous.spec?.unschedulable ?? false) === (node.spec?.unschedulable ?? false)
   )

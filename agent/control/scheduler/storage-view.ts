@@ -1,3 +1,4 @@
+import { replicatedVolumes } from '../../../api/object/volume-kind.ts'
 import {
   csidrivers,
   csinodes,
@@ -26,6 +27,7 @@ export function storageView(informers: Informers): StorageView {
     volume: (name) => informers.of(persistentvolumes).get(name),
     volumes: () => informers.of(persistentvolumes).list(),
     storageClass: (name) => informers.of(storageclasses).get(name),
+    replicated: (name) => informers.ifStarted(replicatedVolumes)?.get(name),
     csiNode: (name) => informers.of(csinodes).get(name),
     isWaitedFor: (driver) => informers.of(csidrivers).get(driver)?.spec.preventPodSchedulingIfMissing ?? false,
     capacities({ provisioner, metadata }) {

@@ -13,6 +13,7 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import { clusterAuthority } from '../../cluster/signer.ts'
 import { startControl } from '../../control/control.ts'
+import type { ControllerFactory } from '../../control/controller-runtime/context.ts'
 import type { Feature, Started } from '../../framework/feature.ts'
 import type { OnLeader } from '../../framework/runnable.ts'
 
@@ -24,6 +25,7 @@ interface Needs {
   localApi: LocalApi
   podStreams: NodePodStreams
   features: readonly Feature[]
+  volumeControllers: readonly ControllerFactory[]
   log: Logger
 }
 
@@ -31,7 +33,7 @@ interface Needs {
 export async function start(node: Needs): Promise<Started> {
   const { keyring, addresses, assignment, mesh, localApi, podStreams, log } = node
   const modules = await Promise.all(node.features.map((feature) => feature.controllers?.()))
-  const featureControllers = modules.flatMap((module) => module?.controllers ?? [])
+  const featureControllers = [...modules.flatMap((module) => module?.controllers ?? []), ...node.volumeControllers]
   const { consensus } = mesh
   const { certificatePem: clusterCaPem } = await validCa(keyring.authority, consensus.clock.nowMs())
   const authority = clusterAuthority(keyring.authority, localApi, podStreams, consensus.clock)

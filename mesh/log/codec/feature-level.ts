@@ -2,7 +2,7 @@
  * What this build understands. Raised by one whenever an entry can mean something that the build before would get
  * wrong. Members announce theirs; the leader writes entries of a level only once every member knows it.
  */
-export const knownFeatureLevel = 4
+export const knownFeatureLevel = 5
 
 /** From this level on an operation can set cluster time back. */
 export const timeSetLevel = 2
@@ -14,6 +14,9 @@ export const customObjectsLevel = 3
 
 /** From this level on a cut-off site may open a branch. The leader of an earlier build would evict the site's pods. */
 export const autonomyLevel = 4
+
+/** From this level on there may be replicated volumes. The scheduler of an earlier build would ignore where their data is. */
+export const replicatedVolumesLevel = 5
 
 /** The level of a new cluster. Nodes of the previous release can still join it. */
 export const initialFeatureLevel = customObjectsLevel

@@ -1,6 +1,7 @@
 import { isReason } from '../../../../api/object/api-error.ts'
 import { isAutonomous, siteOf, type Verdict } from '../../../../api/object/site.ts'
 import { defaultLostAfter, type Site, sites } from '../../../../api/object/site-kind.ts'
+import { replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import { configmaps, namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import { durationMs } from '../../../framework/duration.ts'
@@ -39,11 +40,19 @@ export async function judgeNode(
   const isFast =
     isReported &&
     (failoverSettings(informers.of(configmaps).get(failoverConfigMapKey)).isEnabled ||
-      informers.of(namespaces).list().some(isAutonomous))
+      informers.of(namespaces).list().some(isAutonomous) ||
+      hasVolumeToFailOver(context, node))
   const isLost = evidence.verdict === 'cut-off' && (await isSiteLost(context, node))
   const verdict = judge(evidence, others, { isFast, isLost })
   const againMs = isFast && verdict !== 'dead' ? 250 : evidence.isUnknown ? 5000 : Number.POSITIVE_INFINITY
   return { evidence, verdict, againMs }
+}
+
+function hasVolumeToFailOver({ informers }: ControlContext, node: Node): boolean {
+  const volumes = informers.ifStarted(replicatedVolumes)?.list() ?? []
+  return volumes.some(
+    ({ spec, status }) => status.primary === nameOf(node) && spec.policy.failover === 'auto' && !status.trashedAt,
+  )
 }
 
 /** Clears `spec.lost` of a Site that is heard, so that it does not apply to the next cut. */

@@ -1,5 +1,6 @@
 import { attachmentName, managedAttachAnnotation, uniqueVolumeName } from '../../../../api/object/attached-volume.ts'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
+import { volumeDriver } from '../../../../api/object/volume-kind.ts'
 import {
   csidrivers,
   nodes,
@@ -133,6 +134,7 @@ export class AttachController implements ControllerDefinition {
     const volumes = informers.indexed(persistentvolumes, 'unique name', keysOfVolume).byIndex('unique name', name)
     const uses = volumes.flatMap((volume) => {
       const { csi, claimRef } = volume.spec!
+      if (csi!.driver === volumeDriver) return []
       if (informers.of(csidrivers).get(csi!.driver)?.spec.attachRequired === false) return []
       const claim = informers.of(persistentvolumeclaims).get(keyFor(claimRef?.namespace, claimRef?.name ?? ''))
       if (!claim || !isBoundTo(volume, claim) || claim.spec?.volumeName !== nameOf(volume)) return []

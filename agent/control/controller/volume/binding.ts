@@ -1,3 +1,4 @@
+import { volumeDriver } from '../../../../api/object/volume-kind.ts'
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
@@ -103,6 +104,7 @@ function provision(claim: PersistentVolumeClaim, storageClass: StorageClass | un
     const asked = { [provisionerAnnotation]: provisioner, [oldProvisionerAnnotation]: provisioner }
     return { claim: withMetadata(claim, { annotations: { ...annotations, ...asked } }) }
   }
+  if (provisioner === volumeDriver) return pending(claim)
   const message = `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the system administrator. If volume creation is delayed, please verify that the provisioner is running and correctly registered.`
   return { ...pending(claim), event: { type: 'Normal', reason: 'ExternalProvisioning', message } }
 }
@@ -142,7 +144,7 @@ function grow(volume: PersistentVolume, claim: PersistentVolumeClaim): BindingPl
   const storage = requestedSize(claim)
   const isLarger = compareQuantities(storage, capacityOf(volume)) > 0
   if (!isLocalPath(volume)) {
-    if (!isLarger) return {}
+    if (!isLarger || volume.spec?.csi?.driver === volumeDriver) return {}
     const message = 'waiting for an external controller to expand this PVC'
     return { event: { type: 'Normal', reason: 'ExternalExpanding', message } }
   }

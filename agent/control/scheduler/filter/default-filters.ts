@@ -4,11 +4,12 @@ import { interPodAffinity } from './inter-pod-affinity.ts'
 import { nodeAffinity, nodeName, nodeUnschedulable, taintToleration } from './node.ts'
 import { nodePorts } from './node-ports.ts'
 import { nodeResourcesFit } from './node-resources.ts'
+import { volumePrimary, volumeRoom } from './replicated-volume.ts'
 import { podTopologySpread } from './topology-spread.ts'
 import { volumeBinding, volumeRestrictions, volumeZone } from './volume.ts'
 import { nodeVolumeLimits } from './volume-limits.ts'
 
-/** In the order of upstream's default profile: pkg/scheduler/apis/config/v1/default_plugins.go. */
+/** In the order of upstream's default profile: pkg/scheduler/apis/config/v1/default_plugins.go. `volumePrimary` and `volumeRoom` are Skein's. */
 export const defaultFilters: readonly Filter[] = [
   nodeUnschedulable,
   nodeName,
@@ -20,6 +21,8 @@ export const defaultFilters: readonly Filter[] = [
   nodeVolumeLimits,
   volumeBinding,
   volumeZone,
+  volumePrimary,
+  volumeRoom,
   podTopologySpread,
   interPodAffinity,
   dynamicResources,

@@ -7,6 +7,7 @@ import { labelPredicate } from '../../object/selector.ts'
 import {
   classOf,
   findVolume,
+  isInAllowedTopology,
   isOnNode,
   localPathProvisioner,
   noProvisioner,
@@ -27,7 +28,7 @@ interface PodClaims {
   waiting: PersistentVolumeClaim[]
 }
 
-function claimsOf({ pod }: PodInfo, storage: StorageView): PodClaims | PodRejection {
+export function claimsOf({ pod }: PodInfo, storage: StorageView): PodClaims | PodRejection {
   const claims: PodClaims = { bound: [], waiting: [] }
   for (const volume of pod.spec?.volumes ?? []) {
     const name = claimNameOf(pod, volume)
@@ -111,11 +112,7 @@ function canProvision(claim: PersistentVolumeClaim, storageClass: StorageClass |
   // A driver that is at work for one node takes that back itself. A node that is gone cannot, for its own folders.
   const selected = claim.metadata?.annotations?.[selectedNodeAnnotation] ?? nameOf(node)
   if (selected !== nameOf(node) && storageClass.provisioner !== localPathProvisioner) return false
-  const { allowedTopologies = [] } = storageClass
-  if (allowedTopologies.length === 0) return true
-  return allowedTopologies.some(({ matchLabelExpressions = [] }) =>
-    matchLabelExpressions.every(({ key, values }) => values.includes(node.metadata?.labels?.[key] ?? '')),
-  )
+  return isInAllowedTopology(storageClass, node)
 }
 
 /** The PVCs that must be bound before the pod is. */

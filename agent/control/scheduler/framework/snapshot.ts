@@ -1,3 +1,4 @@
+import type { ReplicatedVolume } from '../../../../api/object/volume-kind.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { PodDisruptionBudget } from '../../../../api/schema/generated/types/policy-v1.ts'
 import type { CSINode, CSIStorageCapacity, StorageClass } from '../../../../api/schema/generated/types/storage-v1.ts'
@@ -11,6 +12,7 @@ export interface StorageView {
   volume(name: string): PersistentVolume | undefined
   volumes(): readonly PersistentVolume[]
   storageClass(name: string): StorageClass | undefined
+  replicated?(name: string): ReplicatedVolume | undefined
   /** What drivers say of a node. */
   csiNode(name: string): CSINode | undefined
   /** Whether pods with volumes of this driver go only to nodes that have it. */

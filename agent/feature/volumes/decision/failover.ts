@@ -5,7 +5,7 @@ import { areNeighbours, bestBy, type NodeFacts, type Nodes } from './node-facts.
 import { type Loss, promote } from './promote.ts'
 
 /** Counted from when the node became not ready. Failover of a `copied` volume loses data, so a short outage is waited out. */
-export const copiedFailoverDelayMs = 20_000
+export const copiedFailoverDelayMs = 45_000
 
 /** A copy that became ready less than this before the primary was missed may have had no contact with it. */
 const contactMs = 60_000

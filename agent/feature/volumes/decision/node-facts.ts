@@ -22,7 +22,7 @@ export function areNeighbours(one: NodeFacts, other: NodeFacts): boolean {
 }
 
 export function shareNetwork(one: NodeFacts, other: NodeFacts): boolean {
-  return areNeighbours(one, other) && one.network === other.network
+  return areNeighbours(one, other) && (!one.network || !other.network || one.network === other.network)
 }
 
 /** The first item by these ranks, where lower is better and earlier ranks count more. */

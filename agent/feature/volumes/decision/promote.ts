@@ -38,3 +38,9 @@ function lossOf(state: VolumeState, { node, newest, lagSeconds }: HolderReport):
   if (state.handover?.flushed && state.handover.to === node) return { kind: 'nothing' }
   return { kind: 'since-copy', takenAtMs: newest.takenAtMs, ...(lagSeconds !== undefined && { lagSeconds }) }
 }
+
+export function describeLoss(loss: Loss): string {
+  if (loss.kind === 'nothing') return 'no acknowledged write is lost'
+  if (loss.kind === 'since-fencing') return 'it lacks the writes since the mirror was disconnected'
+  return `it lacks any writes after ${new Date(loss.takenAtMs).toISOString().slice(0, 19)}Z`
+}

@@ -1,0 +1,84 @@
+/** All that the leader runs until a cluster uses replicated volumes. */
+import { replicatedVolumes, volumeDriver } from '../../../../api/object/volume-kind.ts'
+import {
+  customresourcedefinitions,
+  persistentvolumeclaims,
+  storageclasses,
+} from '../../../../api/schema/generated/resources.ts'
+import type { PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { StorageClass } from '../../../../api/schema/generated/types/storage-v1.ts'
+import { crdNameOf, whenServed, writeCrd } from '../../../control/controller-runtime/built-in-crd.ts'
+import type { ControlContext, ControllerFactory } from '../../../control/controller-runtime/context.ts'
+import { Controller, type ControllerDefinition, watch } from '../../../control/controller-runtime/controller.ts'
+import { isDeleting, nameOf } from '../../../control/object/meta.ts'
+import { modeOfClass } from '../../../control/object/replicated-volume.ts'
+import { classOf } from '../../../control/object/volume-match.ts'
+import type { HolderReports } from '../holder/report.ts'
+
+export interface VolumeServices {
+  holderReports: HolderReports
+  /** Raises the feature level, or returns what to do about the nodes that prevent it. */
+  raiseLevel(): Promise<string | undefined>
+}
+
+/** On a StorageClass: prepares the cluster as a first PVC of the class would. For commands that create a Volume themselves. */
+export const inUseAnnotation = 'skein.local/in-use'
+
+const builtInClasses: StorageClass[] = ['copied', 'mirrored'].map((mode) => ({
+  metadata: { name: mode },
+  provisioner: volumeDriver,
+  parameters: { mode },
+  reclaimPolicy: 'Delete',
+  volumeBindingMode: 'WaitForFirstConsumer',
+  allowVolumeExpansion: true,
+}))
+
+const upgradeCheckMs = 10_000
+
+export function volumeControllers(services: VolumeServices): ControllerFactory[] {
+  return [
+    (context) => new Controller(context, installer(context, services)),
+    whenServed([replicatedVolumes], async (context) =>
+      (await import('./controllers.ts')).createControllers(context, services),
+    ),
+  ]
+}
+
+function installer({ informers }: ControlContext, { raiseLevel }: VolumeServices): ControllerDefinition {
+  const crdName = crdNameOf(replicatedVolumes)
+  const classes = informers.of(storageclasses)
+  const isWaiting = (claim: PersistentVolumeClaim): boolean =>
+    !claim.spec?.volumeName && !isDeleting(claim) && modeOfClass(classes.get(classOf(claim))) !== undefined
+  return {
+    name: 'volume-installer',
+    // Only once for each leader, so that an administrator can delete a class and create it with other parameters.
+    initial: ['classes'],
+    watches: [
+      watch(persistentvolumeclaims, (claim) => (isWaiting(claim) ? [crdName] : [])),
+      watch(storageclasses, () => [crdName]),
+      watch(customresourcedefinitions, (crd) => (nameOf(crd) === crdName ? [crdName] : [])),
+    ],
+    async reconcile(key, writer) {
+      if (key === 'classes') {
+        for (const one of builtInClasses)
+          if (!classes.get(nameOf(one))) await writer.create(storageclasses, structuredClone(one))
+        return undefined
+      }
+      const stored = informers.of(customresourcedefinitions).get(crdName)
+      const waiting = [
+        ...informers.of(persistentvolumeclaims).list().filter(isWaiting),
+        ...classes.list().filter(({ metadata }) => metadata?.annotations?.[inUseAnnotation]),
+      ]
+      if (!stored && waiting.length === 0) return undefined
+      const steps = await raiseLevel()
+      if (steps) {
+        const message = `Copied and mirrored volumes need this release on every node: ${steps}`
+        for (const object of waiting) writer.event(object, 'Warning', 'ProvisioningFailed', message)
+        return upgradeCheckMs
+      }
+      const { volumeCrd, volumeCrdRevision } = await import('./crd.ts')
+      await writeCrd(writer, stored, volumeCrd, volumeCrdRevision)
+      return undefined
+    },
+  }
+}

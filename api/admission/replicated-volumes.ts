@@ -1,0 +1,53 @@
+import { ApiError } from '../object/api-error.ts'
+import { type ReplicatedVolume, replicatedVolumes, volumeDriver } from '../object/volume-kind.ts'
+import type { AdmissionPlugin, AdmissionRequest } from '../resource/admission.ts'
+import { storageclasses } from '../schema/generated/resources.ts'
+import type { PersistentVolumeClaim } from '../schema/generated/types/core-v1.ts'
+
+const crdName = `${replicatedVolumes.resource}.${replicatedVolumes.group}`
+
+/** Protects Volumes, without which nobody knows which copy is current, and warns about PVCs that ask for too much. */
+export const replicatedVolumeRules: AdmissionPlugin = {
+  name: 'ReplicatedVolumes',
+  validate(request) {
+    const { operation, definition, context } = request
+    if (context.isTrusted) return
+    if (definition.resource === 'persistentvolumeclaims' && operation === 'CREATE') warnAboutClaim(request)
+    const refusal = refusalOf(request)
+    if (refusal) throw new ApiError(403, 'Forbidden', refusal)
+  },
+}
+
+function refusalOf({ operation, definition, current, object, view }: AdmissionRequest): string | undefined {
+  const name = current?.metadata.name
+  if (operation === 'DELETE' && definition.resource === 'customresourcedefinitions' && name === crdName) {
+    if (view.list(replicatedVolumes).length === 0) return undefined
+    return `the CRD ${crdName} cannot be deleted while there are Volumes: delete their PVCs, then see skein volumes purge`
+  }
+  if (!current || definition.resource !== replicatedVolumes.resource || definition.group !== replicatedVolumes.group)
+    return undefined
+  const before = current as unknown as ReplicatedVolume
+  if (operation === 'DELETE') {
+    if (before.status.purged) return undefined
+    return `the Volume ${name} records which node has the current data: delete its PVC instead, and free the space with skein volumes purge`
+  }
+  const { spec, status } = object as unknown as Partial<ReplicatedVolume>
+  // The schema reports missing fields.
+  if (!spec || !status) return undefined
+  if (spec.mode !== before.spec.mode) return "a Volume's mode cannot change: clone its PVC into the other class"
+  if (spec.sizeBytes < before.spec.sizeBytes) return 'a Volume cannot shrink'
+  if (status.epoch < before.status.epoch + Number(status.primary !== before.status.primary))
+    return "a Volume's epoch cannot decrease, and a new primary needs a new epoch: use skein volumes promote"
+  return undefined
+}
+
+function warnAboutClaim({ object, view, context }: AdmissionRequest): void {
+  const { storageClassName, accessModes, volumeMode } = (object as PersistentVolumeClaim).spec ?? {}
+  if (!storageClassName || view.get(storageclasses, '', storageClassName)?.object.provisioner !== volumeDriver) return
+  if (volumeMode === 'Block')
+    context.warn(`spec.volumeMode: the class ${storageClassName} supports only Filesystem, so this PVC stays Pending`)
+  if (accessModes?.some((mode) => mode.endsWith('Many')))
+    context.warn(
+      'spec.accessModes: all pods that use this PVC run on the same node; use NFS to share files across nodes',
+    )
+}
