@@ -9,6 +9,7 @@ import { createToken, revokeToken, type TokenOptions } from '../../mesh/identity
 import { underlayOnly } from '../../mesh/link/underlay-addresses.ts'
 import { votersOf } from '../../mesh/raft/configuration.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../framework/admin-rpc.ts'
+import type { RunningNode } from '../framework/feature.ts'
 import type { OpenCluster } from './cluster.ts'
 import type { MemberOptions } from './flags.ts'
 import type { Mesh } from './mesh.ts'
@@ -19,6 +20,7 @@ import {
   type ListedToken,
   listNodesCall,
   listTokensCall,
+  nodeDataCall,
   removeNodeCall,
   revokeTokenCall,
   type VotersView,
@@ -37,7 +39,7 @@ const maxUses = 1000
 const idLength = 12
 
 /** Serves `skein token`, `skein pack` and `skein node`. */
-export function adminHandlers(sources: AdminSources): AdminHandler[] {
+export function adminHandlers(sources: AdminSources & { running: RunningNode }): AdminHandler[] {
   const { membership } = sources.cluster
   return [
     handle(createTokenCall, (request) => create(sources, request)),
@@ -49,7 +51,7 @@ export function adminHandlers(sources: AdminSources): AdminHandler[] {
       return listedToken(sources, token)
     }),
     handle(listNodesCall, () => listNodes(sources)),
-    handle(removeNodeCall, ({ name }) => remove(sources, name)),
+    handle(removeNodeCall, ({ name, force }) => remove(sources, name, force)),
     handle(votersCall, ({ wanted }) => voters(sources, wanted)),
   ]
 }
@@ -157,14 +159,31 @@ async function voters(sources: AdminSources, wanted: number | undefined): Promis
   }
 }
 
-async function remove(sources: AdminSources, name: string): Promise<{ name: string }> {
+async function assertHasNoData(running: RunningNode, name: string): Promise<void> {
+  const data = await running.admin.call(nodeDataCall, { name })
+  if (data === undefined) throw new AdminRefusal('this node is still starting: try again in a moment')
+  if (data.length === 0) return
+  const more = data.length > 5 ? `, and ${data.length - 5} more` : ''
+  throw new AdminRefusal(
+    `${name} was not removed, because it has ${data.slice(0, 5).join(', ')}${more}. Drain the node, or use skein volumes promote if it is down; --force gives that data up`,
+  )
+}
+
+async function remove(
+  sources: AdminSources & { running: RunningNode },
+  name: string,
+  isForced = false,
+): Promise<{ name: string }> {
   const { mesh, cluster } = sources
   const { membership } = cluster
   const own = membership.member(mesh.links.self)
   if (own?.name === name) {
     throw new AdminRefusal(`${name} is this node: run skein node remove on another node, then skein uninstall here`)
   }
-  if (membership.named(name) !== undefined) await assertWritable(sources)
+  if (membership.named(name) !== undefined) {
+    await assertWritable(sources)
+    if (!isForced) await assertHasNoData(sources.running, name)
+  }
   const member = await membership.change(`node ${name} is removed`, () => removeMember(membership, name))
   if (member === undefined) throw new AdminRefusal(`no node is named ${name}: skein node list shows them`)
   return { name }

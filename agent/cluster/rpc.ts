@@ -48,7 +48,12 @@ export const revokeTokenCall = adminCall('token-revoke', { id: field.string }).r
 
 export const listNodesCall = adminCall('node-list').returns<ListedNode[]>()
 
-export const removeNodeCall = adminCall('node-remove', { name: field.string }).returns<{ name: string }>()
+/** The data that would be lost with the node, one phrase for each volume. */
+export const nodeDataCall = adminCall('node-data', { name: field.string }).returns<string[]>()
+export const removeNodeCall = adminCall('node-remove', {
+  name: field.string,
+  force: field.optional(field.boolean),
+}).returns<{ name: string }>()
 
 /** With `wanted`, it first sets the desired number of voters. */
 export const votersCall = adminCall('node-voters', { wanted: field.optional(field.number) }).returns<VotersView>()

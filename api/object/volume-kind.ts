@@ -87,7 +87,11 @@ export interface VolumeState {
   /** A volume that has snapshots is not purged. */
   snapshots?: UserSnapshot[]
   /** Set if the primary took over without a handover. `forced`: of a `mirrored` volume, although it may lack writes. */
-  promotion?: { from: string; forced?: boolean; accepted?: boolean }
+  promotion?: { from: string; forced?: boolean; podsDeleted?: boolean; accepted?: boolean }
+  /** Set by the scheduler: a pending pod can run on this node once the volume is there. */
+  requested?: { node: string; podUid: string }
+  /** The provisioner has not bound a PersistentVolume yet, so no pod has used the volume. */
+  provisioning?: boolean
   /** When the PersistentVolume was deleted. The holders keep the data in the trash. */
   trashedAt?: string
   /** The trash period is over, or an administrator purged the volume. The holders delete their images. */

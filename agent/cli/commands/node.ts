@@ -15,16 +15,17 @@ const list: Subcommand<RunningNodeFlags> = {
   },
 }
 
-const remove: Subcommand<RunningNodeFlags> = {
+const remove: Subcommand<RunningNodeFlags & { force?: boolean }> = {
   name: 'remove',
   summary: 'remove a node from the cluster',
   description: 'Run this on another node. Then run skein uninstall on the removed server, if it still exists.',
   examples: { 'skein node remove server-3': 'Remove the node server-3.' },
   declare(command) {
     command.argument('<name>', 'name of the node, as skein node list shows it')
+    command.option('--force', 'remove it even if it has the newest or only data of a copied or mirrored volume')
   },
   async run(flags, [name = ''], context) {
-    const removed = await askNode(flags, removeNodeCall, { name })
+    const removed = await askNode(flags, removeNodeCall, { name, force: flags.force })
     context.print(
       context.output === 'json' ? JSON.stringify(removed) : `node ${removed.name} was removed from the cluster`,
     )

@@ -65,7 +65,11 @@ function costOf(volume: ReplicatedVolume, node: Node, pod: Pod, snapshot: Snapsh
   return mayStay ? impossible : costs.remote
 }
 
-function isReady({ status }: Node): boolean {
+/** A node that has just returned keeps these taints for a moment, which is no reason to move its volumes. */
+const absenceTaints = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']
+
+function isReady({ spec, status }: Node): boolean {
+  if (spec?.taints?.some(({ key }) => absenceTaints.includes(key))) return false
   return status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true
 }
 

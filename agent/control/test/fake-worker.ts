@@ -62,7 +62,10 @@ export class FakeWorkers {
     const now = timestamp(clock.nowMs())
     for (const node of items) {
       if (this.dead.has(nameOf(node))) continue
-      const ready = { ...readyCondition('True'), lastHeartbeatTime: now, lastTransitionTime: now }
+      const since = node.status?.conditions?.find(
+        ({ type, status }) => type === 'Ready' && status === 'True',
+      )?.lastTransitionTime
+      const ready = { ...readyCondition('True'), lastHeartbeatTime: now, lastTransitionTime: since ?? now }
       await client.resource(nodes).updateStatus({ ...node, status: { ...node.status, conditions: [ready] } })
     }
   }

@@ -1,2 +1,3 @@
 export type { ClusterVolumes } from './cluster-volumes.ts'
+export { type Undelete, undeleteWith } from './control/undelete.ts'
 export type { VolumeListing } from './listing.ts'

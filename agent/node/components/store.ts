@@ -4,12 +4,13 @@ import { openCluster } from '../../cluster/cluster.ts'
 import { NodeRemovedError } from '../../cluster/leave.ts'
 import type { Mesh, MeshSources } from '../../cluster/mesh.ts'
 import { timeHandlers } from '../../cluster/time-admin.ts'
-import type { Started } from '../../framework/feature.ts'
+import type { RunningNode, Started } from '../../framework/feature.ts'
 import { storeMetrics } from '../metrics/mesh.ts'
 import { clusterWarningsOf, quorumStatus } from '../status/cluster-status.ts'
 
 interface Needs extends MeshSources {
   mesh: Mesh
+  running: RunningNode
   /** Stops the node. The error says why, and what to do. */
   ended(error: Error): void
 }

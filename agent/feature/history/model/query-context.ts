@@ -1,7 +1,7 @@
 import type { Registry } from '../../../../api/resource/registry.ts'
 import type { ReplicatedStore } from '../../../../mesh/store/replicated/replicated.ts'
 import type { TransactionHistory } from '../../../../mesh/store/replicated/transaction-history.ts'
-import type { ClusterVolumes } from '../../volumes/index.ts'
+import type { ClusterVolumes, Undelete } from '../../volumes/index.ts'
 import type { Permissions } from './permissions.ts'
 
 export interface HistorySources {
@@ -9,6 +9,8 @@ export interface HistorySources {
   registry: Registry
   /** Lets undo and restore take volumes out of the trash. */
   clusterVolumes?: Pick<ClusterVolumes, 'list' | 'undelete'>
+  /** The same for `copied` and `mirrored` volumes. */
+  undeleteReplicated?: Undelete
 }
 
 /** The data and permissions for one query, whether it comes from root's commands or from the API. */
@@ -17,8 +19,11 @@ export interface QueryContext extends HistorySources {
   rights: Permissions
 }
 
-export function queryContextOf({ store, registry, clusterVolumes }: HistorySources, rights: Permissions): QueryContext {
-  return { store, registry, clusterVolumes, past: store.past, rights }
+export function queryContextOf(
+  { store, registry, clusterVolumes, undeleteReplicated }: HistorySources,
+  rights: Permissions,
+): QueryContext {
+  return { store, registry, clusterVolumes, undeleteReplicated, past: store.past, rights }
 }
 
 /** The batch size for reads: 50 MB with the largest objects. */

@@ -58,7 +58,11 @@ export function presentObject({ cache }: Registry, key: string): ApiObject | und
   return cache.of(parseKey(key)!.prefix).get(key)?.object
 }
 
+/** An earlier Volume would make a node with old data the primary, so no undo or restore may write one. */
+export const volumeResource = 'volumes.skein.local'
+
 const reports = new Set([
+  volumeResource,
   'events',
   'leases.coordination.k8s.io',
   'csinodes.storage.k8s.io',

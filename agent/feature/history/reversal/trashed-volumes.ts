@@ -4,13 +4,14 @@
  */
 
 import type { ApiObject } from '../../../../api/object/object.ts'
+import { type ReplicatedVolume, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import {
   localPathProvisioner,
   provisionerAnnotation,
   selectedNodeAnnotation,
 } from '../../../control/object/volume-match.ts'
 import type { VolumeListing } from '../../volumes/index.ts'
-import { keyOf, living, nameOf } from '../model/stored-object.ts'
+import { keyOf, living, nameOf, volumeResource } from '../model/stored-object.ts'
 import type { Obstacle } from '../shared/kinds.ts'
 import { claims, statefulSets, volumes } from './data/cluster-state.ts'
 import { plannedState } from './data/planned-state.ts'
@@ -20,12 +21,26 @@ import type { Plan, Step, TrashLookup } from './plan/plan.ts'
 /** Each node is asked once for a plan. The key '' stands for all nodes. */
 const listings = new WeakMap<Plan, Map<string, Promise<VolumeListing>>>()
 
+const ofAnotherClaim = 'is in the trash, but was deleted from another PVC or from an earlier namespace of this name'
+
+type Origin = Pick<VolumeListing['trash'][number], 'volume' | 'owner' | 'claimUid' | 'namespaceUid'>
+
+function originOf({ metadata, spec: { claim, origin } }: ReplicatedVolume): Origin {
+  return { volume: metadata!.name!, owner: claim, claimUid: claim.uid, namespaceUid: origin?.namespaceUid }
+}
+
 /** Looks for the volume that a PVC of the history had. Undefined if its PV exists, or its data is certainly gone. */
 export async function lookInTrash(plan: Plan, claim: ApiObject): Promise<TrashLookup | undefined> {
   const { clusterVolumes } = plan.inquiry
   const { annotations = {} } = claim.metadata
   const volume = String(claim.spec?.volumeName)
   const present = plan.present(keyOf(volumes, '', volume))
+  const replicated = plan.present(keyOf(volumeResource, '', volume)) as ReplicatedVolume | undefined
+  if (replicated && !replicated.status.purged && !living(present)) {
+    if (present) return { volume, problem: 'is still being deleted' }
+    if (!belongsTo(plan, originOf(replicated), claim)) return { volume, problem: ofAnotherClaim }
+    return { volume, location: { node: replicated.status.primary, id: volume, isReplicated: true } }
+  }
   const mayBeLocal =
     volume.startsWith('pvc-') && (annotations[provisionerAnnotation] ?? localPathProvisioner) === localPathProvisioner
   if (!clusterVolumes || !mayBeLocal || living(present)) return undefined
@@ -43,11 +58,7 @@ export async function lookInTrash(plan: Plan, claim: ApiObject): Promise<TrashLo
   const [own, ...more] = found.filter((one) => belongsTo(plan, one, claim))
   if (own && more.length === 0) return { volume, location: { node: own.node, id: own.id } }
   if (own) return { volume, problem: 'is in the trash more than once' }
-  if (found.length > 0)
-    return {
-      volume,
-      problem: 'is in the trash, but was deleted from another PVC or from an earlier namespace of this name',
-    }
+  if (found.length > 0) return { volume, problem: ofAnotherClaim }
   const silent = first.unanswered.filter(({ reason }) => reason === 'unreachable').map(({ node }) => node)
   if (silent.length > 0)
     return { volume, problem: `may be in the trash of a node that does not respond (${silent.join(', ')})` }
@@ -56,7 +67,7 @@ export async function lookInTrash(plan: Plan, claim: ApiObject): Promise<TrashLo
     : undefined
 }
 
-function belongsTo(plan: Plan, trashed: VolumeListing['trash'][number], { metadata }: ApiObject): boolean {
+function belongsTo(plan: Plan, trashed: Origin, { metadata }: ApiObject): boolean {
   const namespace = plan.present(keyOf('namespaces', '', metadata.namespace!))
   const isSameClaim = trashed.claimUid === metadata.uid
   // The PVC can then only be created together with its own namespace.
@@ -88,7 +99,10 @@ export async function noteTrashedOrdinals(plan: Plan): Promise<void> {
   if (!clusterVolumes || !steps.some(createsClaims)) return
   const { trash } = await clusterVolumes.list()
   const state = plannedState(registry, steps)
-  for (const { owner, volume, namespaceUid } of trash) {
+  const replicated = (registry.view().list(replicatedVolumes) as unknown as ReplicatedVolume[]).filter(
+    ({ status }) => status.trashedAt && !status.purged,
+  )
+  for (const { owner, volume, namespaceUid } of [...trash, ...replicated.map(originOf)]) {
     if (
       !owner ||
       !namespaceUid ||
@@ -123,10 +137,12 @@ export async function undeleteVolumes(plan: Plan): Promise<Obstacle[]> {
   }))
   for (const { key, lookup, claimUid } of created) {
     if (!lookup.location || !plan.steps.has(key)) continue
-    const { node, id } = lookup.location
+    const { node, id, isReplicated } = lookup.location
     const claim = nameOf(key)!
     try {
-      await plan.inquiry.clusterVolumes!.undelete(node, { id, pvc: `${claim.namespace}/${claim.name}`, claimUid })
+      const pvc = `${claim.namespace}/${claim.name}`
+      if (isReplicated) await plan.inquiry.undeleteReplicated!(id, pvc, claimUid)
+      else await plan.inquiry.clusterVolumes!.undelete(node, { id, pvc, claimUid })
     } catch (error) {
       const problem = `node ${node} failed to take out of the trash (${(error as Error).message})`
       failures.push({ ...claim, message: pendingAdvice(key, lookup.volume, problem) })

@@ -9,7 +9,7 @@ import { isByController, isHold, isOfStatus, isReversal, type Outline, outlineOf
 import { closedSecret } from '../model/permissions.ts'
 import type { QueryContext } from '../model/query-context.ts'
 import { rangesOfCluster, rangesOfNamespace } from '../model/scope.ts'
-import { isDerived, keyOf, living, nameOf } from '../model/stored-object.ts'
+import { isDerived, keyOf, living, nameOf, volumeResource } from '../model/stored-object.ts'
 import { operationAt } from '../query/operation.ts'
 import type { ReversalSpec } from '../shared/kinds.ts'
 import { lastChange, othersOfCommand, outlinesAt } from './command.ts'
@@ -84,6 +84,7 @@ async function* changesOf(plan: Plan, operations: readonly Outline[]): AsyncGene
   for (const span of spans.values()) {
     const { key, first, last } = span
     const name = nameOf(key)!
+    if (name.resource === volumeResource) continue
     const [before, after] = await Promise.all([objectAt(key, first - 1), objectAt(key, last)])
     const isKnown = before !== 'unknown' && after !== 'unknown'
     if (isKnown) {

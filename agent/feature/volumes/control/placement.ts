@@ -8,7 +8,7 @@ import { place, replaceAfterMs } from '../decision/placement.ts'
 import { isLeftBehind } from './failover.ts'
 import { type VolumeView, writeState } from './volume-view.ts'
 
-const mirrorSlots = 256
+const mirrorSlots = 1000
 /** Room that is reserved for other new volumes becomes free without an event for this one. */
 const roomCheckMs = 30_000
 

@@ -32,8 +32,9 @@ export function promote(state: VolumeState, mode: VolumeMode, report: HolderRepo
   return { state: { ...withPrimary(state, node, state.epoch + 1), promotion }, loss }
 }
 
-function lossOf(state: VolumeState, { node, newest, lagSeconds }: HolderReport): Loss | undefined {
-  if (state.mirror?.peer === node) return { kind: isCurrentPeer(state, node) ? 'nothing' : 'since-fencing' }
+function lossOf(state: VolumeState, { node, newest, lagSeconds, mirror }: HolderReport): Loss | undefined {
+  if (state.mirror?.peer === node)
+    return { kind: isCurrentPeer(state, node) && mirror && !mirror.isBehind ? 'nothing' : 'since-fencing' }
   if (!newest) return undefined
   if (state.handover?.flushed && state.handover.to === node) return { kind: 'nothing' }
   return { kind: 'since-copy', takenAtMs: newest.takenAtMs, ...(lagSeconds !== undefined && { lagSeconds }) }

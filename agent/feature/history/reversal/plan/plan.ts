@@ -23,7 +23,7 @@ export interface Step {
 
 /** Where a PVC's deleted volume is, or why it cannot be brought back now. */
 export type TrashLookup =
-  | { volume: string; location: { node: string; id: string } }
+  | { volume: string; location: { node: string; id: string; isReplicated?: boolean } }
   | { volume: string; location?: undefined; problem: string }
 
 const maxSteps = 20_000
