@@ -56,9 +56,9 @@ export class TestedCluster {
   }
 
   /** From the first server. */
-  run(choice: TestChoice): Promise<TestReport> {
+  run(choice: TestChoice, flags: string[] = []): Promise<TestReport> {
     const [{ host, kubeconfig }] = this.#servers as [Server]
-    return runTests({ host, kubeconfig, nodes: this.#servers.length }, choice)
+    return runTests({ host, kubeconfig, nodes: this.#servers.length, flags }, choice)
   }
 
   /** Kills the agent of one server after the other, and starts it again as systemd would, until the signal comes. */

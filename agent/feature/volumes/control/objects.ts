@@ -1,9 +1,14 @@
 /** The objects of a new volume. */
-import { type ReplicatedVolume, type VolumeSource, volumeDriver } from '../../../../api/object/volume-kind.ts'
+import {
+  type ReplicatedVolume,
+  replicatedVolumes,
+  type VolumeSource,
+  volumeDriver,
+} from '../../../../api/object/volume-kind.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../api/schema/generated/types/storage-v1.ts'
 import { formatQuantity, quantityValue } from '../../../../api/schema/quantity.ts'
-import { nameOf, namespaceOf, uidOf } from '../../../control/object/meta.ts'
+import { apiVersionOf, nameOf, namespaceOf, uidOf } from '../../../control/object/meta.ts'
 import { classOf, provisionedByAnnotation, requestedSize } from '../../../control/object/volume-match.ts'
 import { readClass } from './parameters.ts'
 
@@ -21,7 +26,7 @@ export function volumeFor(
   const { mode, policy } = readClass(storageClass)
   const sizeBytes = quantityValue(requestedSize(claim))
   return {
-    apiVersion: 'skein.local/v1',
+    apiVersion: apiVersionOf(replicatedVolumes),
     kind: 'Volume',
     metadata: { name },
     spec: { mode, sizeBytes, claim: referenceTo(claim), policy, ...(source && { source }) },

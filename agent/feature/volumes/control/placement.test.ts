@@ -1,5 +1,7 @@
 import { afterEach, expect, test } from 'bun:test'
-import { nodes, statefulsets } from '../../../../api/schema/generated/resources.ts'
+import { nodes, pods, statefulsets } from '../../../../api/schema/generated/resources.ts'
+import { silentLogger } from '../../../../mesh/logger/logger.ts'
+import { startBranchControl } from '../../../control/branch-control.ts'
 import { VolumeScene } from './test/scene.ts'
 
 let scene: VolumeScene
@@ -58,4 +60,26 @@ test('a pod with spec.nodeName pulls its volume', async () => {
   await scene.addClass('now', {}, { volumeBindingMode: 'Immediate' })
   await scene.run('now', ['data'], { nodeName: 'node-2', containers: [{ name: 'pend', image: 'db' }] })
   expect((await scene.volume()).status.primary).toBe('node-2')
+})
+
+test("a cut-off site's scheduler uses the primary and changes no Volume", async () => {
+  scene = await VolumeScene.start()
+  await scene.run('copied')
+  await scene.drain('node-0')
+  await scene.patch(nodes, 'node-0', { spec: { unschedulable: false } })
+  const { nodeName: _, ...spec } = (await scene.of(pods).get('db-0')).spec!
+  await scene.of(statefulsets).delete('db')
+  await scene.pass(3)
+  const { cluster, time: clock } = scene
+  await cluster.control.stop()
+  const members = () => new Set(['node-0', 'node-1'])
+  cluster.control = startBranchControl({ client: cluster.client, clock, log: silentLogger, site: 'a', members })
+  const before = await scene.volume()
+  for (const expected of ['node-1', undefined]) {
+    await scene.of(pods).create({ metadata: { name: 'db-0' }, spec })
+    await scene.pass(3)
+    expect(await scene.podNode()).toBe(expected)
+    await scene.drain('node-1')
+  }
+  expect(await scene.volume()).toEqual(before)
 })

@@ -1,14 +1,12 @@
 /** The steps of a planned change of the primary. Each returns the next state, or undefined if the step does not apply. */
 import type { VolumeMode, VolumeState } from '../../../../api/object/volume-kind.ts'
-import { withPrimary } from './primary-change.ts'
+import { withPrimary, withRetiring } from './primary-change.ts'
 
 /** A `copied` volume gets a copy on `to` if it has none. A `mirrored` volume goes only to its current peer. */
 export function beginHandover(state: VolumeState, mode: VolumeMode, to: string): VolumeState | undefined {
   if (state.handover || !state.populated || state.trashedAt || state.purged || to === state.primary) return undefined
-  // A retiring node may be deleting its image right now.
-  if (state.retiring?.includes(to)) return undefined
   if (mode === 'mirrored') return isCurrentPeer(state, to) ? { ...state, handover: { to } } : undefined
-  return { ...state, copies: [...new Set([...state.copies, to])], handover: { to } }
+  return withRetiring({ ...state, copies: [...new Set([...state.copies, to])], handover: { to } }, state.retiring ?? [])
 }
 
 /** The primary's step. `flush` describes the handover for which it stopped writing. */

@@ -39,7 +39,8 @@ export function place(state: VolumeState, spec: VolumeSpec, nodes: Nodes, option
   const usable = [...nodes.values()].filter((node) => {
     if (node === primary) return false
     if (held.includes(node.name)) return node.health === 'ready' || node.forMs < replaceAfterMs
-    return !state.retiring?.includes(node.name) && !node.isCordoned && canHold(node, { ...spec, mode: 'copied' })
+    if (state.retiring?.includes(node.name)) return node.health === 'ready' && !node.isCordoned
+    return !node.isCordoned && canHold(node, { ...spec, mode: 'copied' })
   })
   const choice = { spec, primary, usable, nodes, ...options }
   const mirrored = spec.mode === 'mirrored' ? withMirror(state, choice) : state

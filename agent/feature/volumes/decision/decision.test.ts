@@ -1,0 +1,95 @@
+import { expect, test } from 'bun:test'
+import type { VolumeMode, VolumeSpec, VolumeState } from '../../../../api/object/volume-kind.ts'
+import type { HolderReport } from '../holder/report.ts'
+import { failOver } from './failover.ts'
+import { beginHandover, cancelHandover, completeHandover, markFlushed } from './handover.ts'
+import type { NodeFacts, Nodes } from './node-facts.ts'
+import { place, replaceAfterMs } from './placement.ts'
+import { promote } from './promote.ts'
+
+/** The first letter of a name is the node's site. */
+function nodesOf(names: string, changes: Record<string, Partial<NodeFacts>> = {}): Nodes {
+  const usual = {
+    health: 'ready',
+    forMs: 1e9,
+    isCordoned: false,
+    modes: ['copied', 'mirrored'],
+    freeBytes: 1e12,
+  } as const
+  return new Map(names.split(' ').map((name) => [name, { ...usual, name, site: name[0], ...changes[name] }]))
+}
+
+const specOf = (copies: number, mode: VolumeMode = 'copied'): VolumeSpec => ({
+  mode,
+  sizeBytes: 1e9,
+  claim: { namespace: 'shop', name: 'data', uid: '1' },
+  policy: { copies, everySeconds: 60, failover: 'auto', maxLossSeconds: 300 },
+})
+const alone: VolumeState = { epoch: 1, primary: 'a1', copies: [], populated: true }
+const copied: VolumeState = { ...alone, copies: ['a2'] }
+const report: HolderReport = { volume: 'v', node: 'a2', role: 'copy', epoch: 1, capacityBytes: 1e9 }
+
+test.each([
+  ['a1 b1 a2', 1, 'a2'],
+  ['a1 b1', 1, ''],
+  ['a1 b1 c1', 2, 'b1'],
+  ['a1 a2 a3 b1 b2 c1', 3, 'a2 b1 c1'],
+  ['a1 a2 a3', 2, 'a2 a3'],
+])('of %s, %d copies go to "%s" and stay there', (names, count, expected) => {
+  const placed = place(alone, specOf(count), nodesOf(names))
+  expect(placed.copies.join(' ')).toBe(expected)
+  expect(place(placed, specOf(count), nodesOf(names))).toEqual(placed)
+})
+
+test('a copy is replaced after an hour, if the primary is ready and another node has room', () => {
+  const after = (forMs: number, more = {}) =>
+    place(copied, specOf(1), nodesOf('a1 a2 a3', { a2: { health: 'away', forMs }, ...more }))
+  expect(after(replaceAfterMs - 1)).toEqual(copied)
+  expect(after(replaceAfterMs)).toMatchObject({ copies: ['a3'], retiring: ['a2'] })
+  expect(after(replaceAfterMs, { a3: { freeBytes: 1e9 } })).toEqual(copied)
+  expect(after(replaceAfterMs, { a1: { health: 'dead' } })).toEqual(copied)
+  expect(place(after(replaceAfterMs), specOf(1), nodesOf('a1 a2'))).toEqual(copied)
+})
+
+test('a mirror needs the same network and DRBD, and the copies of one pod stay together', () => {
+  const nodes = nodesOf('a1 b1 a2 a3 a4', { a1: { network: 'x' }, a2: { network: 'y' }, a3: { modes: ['copied'] } })
+  expect(place(alone, specOf(1, 'mirrored'), nodes, { freeSlot: 0 })).toMatchObject({
+    mirror: { peer: 'a4', state: 'outdated' },
+    copies: ['b1'],
+  })
+  expect(place(copied, specOf(1), nodes, { together: ['a4'] }).copies).toEqual(['a4'])
+})
+
+test('a late flush does not complete a later handover', () => {
+  const again = beginHandover(cancelHandover(beginHandover(copied, 'copied', 'a2')!)!, 'copied', 'a2')!
+  expect(markFlushed(again, { epoch: 1, to: 'a2' })).toBeUndefined()
+  expect(completeHandover(again)).toBeUndefined()
+  expect(completeHandover(markFlushed(again, { epoch: 2, to: 'a2' })!)).toMatchObject({
+    epoch: 3,
+    primary: 'a2',
+    copies: ['a1'],
+  })
+})
+
+test('an outdated mirror needs force, and no force promotes incomplete data', () => {
+  const state: VolumeState = { ...alone, mirror: { peer: 'a2', state: 'outdated', fencings: 1, slot: 0 } }
+  expect(promote(state, 'mirrored', { ...report, mirror: { state: 'disconnected' } })).toHaveProperty('refusal')
+  expect(promote(state, 'mirrored', { ...report, mirror: { state: 'disconnected' } }, true)).toHaveProperty(
+    'state.promotion.forced',
+    true,
+  )
+  expect(promote(state, 'mirrored', { ...report, mirror: { state: 'resyncing' } }, true)).toHaveProperty('refusal')
+  expect(promote(copied, 'copied', report, true)).toHaveProperty('refusal')
+})
+
+test('a copy that was away when the primary died is judged by its age', () => {
+  const reports = [{ ...report, lagSeconds: 60, newest: { epoch: 1, sequence: 1, takenAtMs: 0 } }]
+  const readyFor = (forMs: number) =>
+    failOver(
+      [{ spec: specOf(1), status: copied, reports }],
+      nodesOf('a1 a2', { a1: { health: 'dead', forMs: 60_000 }, a2: { forMs } }),
+      1e7,
+    )
+  expect(readyFor(1e7)).toHaveProperty('to', 'a2')
+  expect(readyFor(10_000)).toHaveProperty('refusal')
+})
