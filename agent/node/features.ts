@@ -19,6 +19,7 @@ import { sites } from '../feature/sites/feature.ts'
 import { traffic } from '../feature/traffic/feature.ts'
 import { volumeControl } from '../feature/volumes/control/feature.ts'
 import { volumes } from '../feature/volumes/feature.ts'
+import { volumeSources } from '../feature/volumes/source/feature.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { type Feature, FeatureList } from '../framework/feature.ts'
 import type { RunningFeatures } from '../framework/running-features.ts'
@@ -87,6 +88,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(core.loopDelay)
   .with(monitoring)
   .with(ingress)
+  .with(volumeSources)
   .with(core.runtime)
   .with(volumeBackup)
   .with(core.firstSecrets)

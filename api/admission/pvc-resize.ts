@@ -1,7 +1,8 @@
 import { forbidden } from '../object/status.ts'
+import { volumeDriver } from '../object/volume-kind.ts'
 import type { AdmissionPlugin } from '../resource/admission.ts'
-import { storageclasses } from '../schema/generated/resources.ts'
-import type { PersistentVolumeClaim } from '../schema/generated/types/core-v1.ts'
+import { persistentvolumes, storageclasses } from '../schema/generated/resources.ts'
+import type { PersistentVolume, PersistentVolumeClaim } from '../schema/generated/types/core-v1.ts'
 import { compareQuantities } from '../schema/quantity.ts'
 
 /**
@@ -19,7 +20,12 @@ export const pvcResize: AdmissionPlugin = {
       throw forbidden(definition, name, 'Only bound persistent volume claims can be expanded')
     }
     const [own, old] = [claim, before].map(classOf)
-    const found = own && own === old ? view.get(storageclasses, '', own) : undefined
+    const volume = view.get(persistentvolumes, '', before.spec?.volumeName ?? '')?.object as
+      | PersistentVolume
+      | undefined
+    // A converted PVC keeps its former class, and only its PV has the new one.
+    const className = volume?.spec?.csi?.driver === volumeDriver ? volume.spec.storageClassName : own
+    const found = className && own === old ? view.get(storageclasses, '', className) : undefined
     if (found?.object.allowVolumeExpansion === true) return
     const why =
       'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize'

@@ -98,6 +98,8 @@ describe('the commands of README and docs', () => {
       'skein volumes undelete shop/data': 'is not in the trash',
       'skein volumes purge shop/data': 'is not in the trash',
       'skein volumes manifest pvc-5d41402a': 'no such volume folder',
+      'skein volumes convert shop/data --class copied': 'does not exist',
+      'skein volumes clone shop/data --to data-test': 'does not exist',
       'skein volumes backups shop/data': 'no node has a backup destination',
       'skein volumes forget shop/data --keep 0': 'only a node with --snapshots',
       'skein volumes backup-password ./usb --recovery-key-file ./key': 'no such file',

@@ -1,5 +1,6 @@
 import { basename } from 'node:path'
 import { volumeBackupSubcommands } from '../../feature/backup/index.ts'
+import { sourceSubcommands } from '../../feature/volumes/source/subcommands.ts'
 import { list, purge, undelete } from '../../feature/volumes/subcommands.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../framework/command.ts'
@@ -27,5 +28,5 @@ const manifest: Subcommand<RunningNodeFlags & { pvc?: string }> = {
 
 export const command: CommandGroup = {
   declare: declareDataDirectory,
-  subcommands: [list, undelete, purge, manifest, ...volumeBackupSubcommands],
+  subcommands: [list, undelete, purge, manifest, ...sourceSubcommands, ...volumeBackupSubcommands],
 }

@@ -1,3 +1,5 @@
 export type { ClusterVolumes } from './cluster-volumes.ts'
 export { type Undelete, undeleteWith } from './control/undelete.ts'
 export type { VolumeListing } from './listing.ts'
+export type { RestoreBackup } from './source/fill/fills.ts'
+export type { ReplicatedData } from './source/fill/replicated-data.ts'

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import type { Client } from '../../../api/client/client.ts'
 import { persistentvolumeclaims, persistentvolumes } from '../../../api/schema/generated/resources.ts'
 import type {
@@ -9,6 +10,7 @@ import type {
 import { allContainers } from '../model/state.ts'
 import { localObject } from './driver/local-object.ts'
 import { SetupError } from './driver/setup-error.ts'
+import { fenceOf } from './local-path/conversion.ts'
 
 export interface BoundVolume {
   claim: PersistentVolumeClaim
@@ -34,7 +36,10 @@ export async function boundVolume(client: Client, pod: Pod, own: Volume): Promis
   if (!volume || volume.spec?.claimRef?.uid !== claim.metadata!.uid) {
     throw new Error(`persistent volume ${name} is not bound to persistentvolumeclaim "${claimName}"`)
   }
-  const { volumeMode = 'Filesystem', csi, nfs } = volume.spec!
+  const { volumeMode = 'Filesystem', csi, nfs, local } = volume.spec!
+  if (local && existsSync(fenceOf(local.path))) {
+    throw new Error(`persistentvolumeclaim "${claimName}" is being converted: the pod starts when its data is copied`)
+  }
   const wrong = volumeMode === 'Block' ? 'volumeMounts' : 'volumeDevices'
   if (allContainers(pod).some((container) => container[wrong]?.some((use) => use.name === own.name))) {
     throw new SetupError(

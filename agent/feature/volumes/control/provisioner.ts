@@ -21,7 +21,7 @@ import {
 } from '../../../control/object/volume-match.ts'
 import { canHold, choosePrimary } from '../decision/placement.ts'
 import { withPrimary } from '../decision/primary-change.ts'
-import { resolveDataSource } from '../source/data-source.ts'
+import { resolveDataSource } from '../snapshot/data-source.ts'
 import type { VolumeServices } from './first-use.ts'
 import { persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
 import { readClass } from './parameters.ts'

@@ -19,7 +19,8 @@ type DeletionPolicy = 'Delete' | 'Retain'
 
 interface Readiness {
   readyToUse?: boolean
-  error?: { message?: string }
+  /** Only other controllers set the time. */
+  error?: { message?: string; time?: string }
 }
 
 export interface VolumeSnapshot extends KubernetesObject {

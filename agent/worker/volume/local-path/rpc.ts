@@ -13,3 +13,6 @@ export const undeleteTrashedCall = adminCall('trash-undelete', {
 }).returns<{ pvc: string }>()
 
 export const purgeTrashedCall = adminCall('trash-purge', { id: field.string }).returns<{ id: string }>()
+
+/** `volume` is a PV that `skein volumes convert` has moved out of its folder. */
+export const trashConvertedCall = adminCall('trash-converted', { volume: field.string }).returns<void>()

@@ -4,14 +4,7 @@ import { persistentvolumeclaims, persistentvolumes } from '../../../../api/schem
 import type { PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import { quantityValue } from '../../../../api/schema/quantity.ts'
 import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.ts'
-import {
-  contentNameOf,
-  handleOf,
-  isBoundTo,
-  snapshotContents,
-  snapshotGroup,
-  volumeSnapshots,
-} from '../snapshot/kinds.ts'
+import { contentNameOf, handleOf, isBoundTo, snapshotContents, snapshotGroup, volumeSnapshots } from './kinds.ts'
 
 type Waiting = { waiting: string }
 type Found = { source: VolumeSource; sizeBytes: number } | Waiting

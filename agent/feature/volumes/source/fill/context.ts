@@ -1,0 +1,13 @@
+import type { Client } from '../../../../../api/client/client.ts'
+import type { Peers } from '../../../../framework/peer-rpc.ts'
+import type { Fills } from './fills.ts'
+
+/** What conversions, clones and restores use of the node on which they create a volume. */
+export interface SourceContext {
+  nodeName: string
+  /** The folder of this node's local-path volumes. */
+  storage: string
+  client: Client
+  peers: Pick<Peers, 'tunnels' | 'members'>
+  fills: Fills
+}
