@@ -24,7 +24,7 @@ export const snapshotSave = defineFeature({
   load: () => import('./save.ts'),
 })
 
-/** Backs up the data of local-path volumes to the snapshots' destinations, and restores it. Starts after the worker. */
+/** Backs up the data of volumes to the snapshots' destinations, and restores it. Starts after the worker. */
 export const volumeBackup = defineFeature({
   name: 'backup-volumes',
   settings: () => import('./volume/model/settings.ts'),

@@ -1,4 +1,5 @@
 /** What PVs and PVCs say about backups, and what follows from it. Pure. */
+import { holdersOf, type ReplicatedVolume, volumeDriver } from '../../../../api/object/volume-kind.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 
 /** On a PVC. */
@@ -8,7 +9,7 @@ export const lastBackupAnnotation = 'skein.local/last-backup'
 export const consistencyAnnotation = 'skein.local/last-backup-consistency'
 export const holderAnnotation = 'skein.local/backup-holder'
 
-/** A bound local-path volume. */
+/** A bound volume whose data is on the cluster's own disks: local-path, copied or mirrored. */
 export interface LocalVolume {
   object: PersistentVolume
   name: string
@@ -17,8 +18,12 @@ export interface LocalVolume {
   /** NAMESPACE/NAME. */
   claim: string
   repository: string
+  /** Of a replicated volume, its primary. */
   node: string
+  /** Empty for a replicated volume. */
   path: string
+  /** `holders` includes the primary. */
+  replicated?: { holders: string[]; isPopulated: boolean }
   createdMs: number
   lastBackupMs?: number
   isInconsistent: boolean
@@ -31,14 +36,17 @@ export interface LocalVolume {
 export function localVolumes(
   volumes: readonly PersistentVolume[],
   claimOf: (key: string) => PersistentVolumeClaim | undefined,
+  replicatedOf?: (name: string) => ReplicatedVolume | undefined,
 ): LocalVolume[] {
   return volumes.flatMap((object) => {
     const { name = '', annotations = {}, creationTimestamp } = object.metadata ?? {}
-    const { claimRef: { namespace = '', name: claimName = '', uid } = {}, local, nodeAffinity } = object.spec ?? {}
+    const { claimRef: { namespace = '', name: claimName = '', uid } = {}, local, csi, nodeAffinity } = object.spec ?? {}
     const claim = `${namespace}/${claimName}`
     const owner = claimOf(claim)?.metadata
-    const node = nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
-    if (annotations['pv.kubernetes.io/provisioned-by'] !== 'skein/local-path' || !local || !node) return []
+    const state = csi?.driver === volumeDriver ? replicatedOf?.(name)?.status : undefined
+    const node = state?.primary ?? nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
+    const isFolder = local && annotations['pv.kubernetes.io/provisioned-by'] === 'skein/local-path'
+    if (!(isFolder || state) || !node) return []
     if (owner === undefined || owner.uid !== uid) return []
     if (owner.ownerReferences?.some(({ kind, name: pod }) => kind === 'Pod' && claimName.startsWith(`${pod}-`)))
       return []
@@ -50,7 +58,8 @@ export function localVolumes(
       claim,
       node,
       repository: `${claim}/${name}`,
-      path: local.path,
+      path: local?.path ?? '',
+      replicated: state && { holders: holdersOf(state), isPopulated: state.populated === true },
       createdMs: Date.parse(creationTimestamp ?? ''),
       lastBackupMs: Date.parse(annotations[lastBackupAnnotation] ?? '') || undefined,
       isInconsistent: annotations[consistencyAnnotation] === 'inconsistent',

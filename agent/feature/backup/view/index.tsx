@@ -1,3 +1,4 @@
+import { type ReplicatedVolume, volumeDriver } from '../../../../api/object/volume-kind.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import {
   Age,
@@ -15,6 +16,7 @@ import { type LocalVolume, localVolumes } from '../shared/volume.ts'
 
 const volumeKind = kindAt('v1', 'persistentvolumes', 'PersistentVolume', { isNamespaced: false })
 const claimKind = kindAt('v1', 'persistentvolumeclaims', 'PersistentVolumeClaim')
+const replicatedKind = kindAt('skein.local/v1', 'volumes', 'Volume', { isNamespaced: false })
 const tones = { Excluded: 'quiet', 'No backup': 'warn', Inconsistent: 'warn', 'Backed up': 'good' } as const
 
 function stateOf({ isExcluded, lastBackupMs, isInconsistent }: LocalVolume): keyof typeof tones {
@@ -49,14 +51,22 @@ function Backups() {
       object as PersistentVolumeClaim,
     ]),
   )
+  const persistent = volumes.rows.map(({ object }) => object as PersistentVolume)
+  // The kind exists only in a cluster that uses it.
+  const isServed = persistent.some(({ spec }) => spec?.csi?.driver === volumeDriver)
+  const replicated = useCollection(replicatedKind, isServed ? {} : undefined)
+  const byName = new Map(
+    replicated.rows.map(({ object }) => [object.metadata.name, object as unknown as ReplicatedVolume]),
+  )
   const items = localVolumes(
-    volumes.rows.map(({ object }) => object as PersistentVolume),
+    persistent,
     (key) => byKey.get(key),
+    (name) => byName.get(name),
   )
   return (
     <>
       <Heading title="Volume backups" />
-      <Failure error={volumes.error ?? claims.error} />
+      <Failure error={volumes.error ?? claims.error ?? replicated.error} />
       <Table<LocalVolume & { key: string }>
         label="Volumes"
         items={items.map((volume) => ({ ...volume, key: volume.name }))}

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { persistentvolumes } from '../../../../api/schema/generated/resources.ts'
 import { consistencyAnnotation, holderAnnotation, type LocalVolume, lastBackupAnnotation } from '../shared/volume.ts'
 import { capture } from './capture/capture.ts'
+import { captureSnapshot } from './capture/from-snapshot.ts'
 import { type BackupContext, isHere } from './context.ts'
 import { Jobs } from './jobs.ts'
 import type { ReportProgress } from './model/backup.ts'
@@ -30,7 +31,7 @@ export class Backups {
       return takenMs >= sinceMs && takenMs <= clock.nowMs() + 60_000
     }
     const result = await this.jobs.run(claim, async (progress) => {
-      if (!isHere(this.#context, volume) || !existsSync(volume.path)) {
+      if (!volume.replicated && (!isHere(this.#context, volume) || !existsSync(volume.path))) {
         throw new Error(`${volume.path} is missing, or is not in the node's data directory`)
       }
       const outcomes: Outcome[] = []
@@ -56,7 +57,8 @@ export class Backups {
     const place = { claim, destination: routes[0]!.name }
     try {
       const store = await firstWorking(routes, (route) => route.prepare(repository))
-      const { backup, problem } = await capture(this.#context, volume, withRetries(store.files(repository)), progress)
+      const read = volume.replicated ? captureSnapshot : capture
+      const { backup, problem } = await read(this.#context, volume, withRetries(store.files(repository)), progress)
       const { time: _, ...facts } = backup
       this.#context.log.info('volume backed up', { ...place, ...facts })
       progress('removing old backups')

@@ -1,4 +1,4 @@
-import { realpathSync } from 'node:fs'
+import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import type { Client } from '../../../../api/client/client.ts'
 import type { Keyring } from '../../../../mesh/identity/keyring.ts'
@@ -6,6 +6,7 @@ import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Peers } from '../../../framework/peer-rpc.ts'
 import type { RunTransfer } from '../../../framework/traffic-attribution.ts'
 import type { Payload } from '../../../payload/payload.ts'
+import type { ReplicatedData } from '../../volumes/index.ts'
 import type { SnapshotFeed } from '../scheduled/feed.ts'
 import type { LocalVolume } from '../shared/volume.ts'
 import type { CaptureOptions } from './capture/capture.ts'
@@ -23,6 +24,7 @@ export interface BackupContext extends Omit<CaptureOptions, 'restic'> {
   payload: Pick<Payload, 'path'> | undefined
   snapshots: SnapshotFeed
   runTransfer: RunTransfer
+  replicatedData: ReplicatedData
   /** Of the whole cluster. */
   volumes(): LocalVolume[]
   settings(): VolumeSettings
@@ -30,7 +32,8 @@ export interface BackupContext extends Omit<CaptureOptions, 'restic'> {
 }
 
 /** Whether the volume's folder belongs in this node's storage folder. No other path is ever read or written. */
-export function isHere({ nodeName, storage }: BackupContext, { node, name, path }: LocalVolume): boolean {
+export function isHere({ nodeName, storage }: BackupContext, { node, name, path, replicated }: LocalVolume): boolean {
+  if (replicated) return node === nodeName
   if (node !== nodeName || basename(path) !== name) return false
   try {
     return dirname(path) === storage || realpathSync(dirname(path)) === realpathSync(storage)
@@ -38,4 +41,9 @@ export function isHere({ nodeName, storage }: BackupContext, { node, name, path 
     // The path is from a server with another data directory.
     return false
   }
+}
+
+/** Whether a volume of this node has its data. */
+export function hasData({ replicatedData }: BackupContext, { name, path, replicated }: LocalVolume): boolean {
+  return replicated ? replicated.isPopulated && !replicatedData.lacksImage(name) : existsSync(path)
 }

@@ -1,8 +1,7 @@
-import { existsSync } from 'node:fs'
 import type { MetricSample } from '../../../../api/server/metrics.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import type { BackupContext } from './context.ts'
+import { type BackupContext, hasData } from './context.ts'
 import type { Engine } from './engine.ts'
 import type { Progress } from './model/backup.ts'
 import { coverageWarnings } from './model/report.ts'
@@ -15,9 +14,10 @@ export const progressOf = (engine: Engine | undefined): Progress[] =>
 /** @param sinceMs when the settings were created */
 export function warningsOf(context: BackupContext, engine: Engine | undefined, sinceMs: number): Warning[] {
   const { enabled } = context.settings()
-  const failures = (engine ? ownVolumes(context) : []).flatMap(({ name, claim, path }) => {
+  const failures = (engine ? ownVolumes(context) : []).flatMap((volume) => {
+    const { name, claim } = volume
     const [backup, restore] = [engine?.backups, engine?.restores].map((part) => part?.jobs.failures.get(name))
-    if (restore && !existsSync(path)) return volumeRestoreFailed(claim, restore.reason)
+    if (restore && !hasData(context, volume)) return volumeRestoreFailed(claim, restore.reason)
     return backup && enabled ? volumeBackupFailed(claim, backup.reason) : []
   })
   const coverage = coverageWarnings({

@@ -55,6 +55,8 @@ export async function* restore(
   { claim, to, ...choice }: RestoreRequest,
   signal: AbortSignal,
 ): AsyncGenerator<Update> {
+  const [invalid] = settingsSchema.inspect({ rate: choice.rate ?? 'none' }).problems
+  if (invalid) throw new AdminRefusal(`--rate: ${invalid.message}`)
   if (claim && to) return yield* restores.jobs.follow(restores.intoNewClaim(claim, to, choice, signal))
   const volumes = claim
     ? [volumeOf(context, claim, 'restore its backup into a new PVC with --to')]
@@ -112,7 +114,7 @@ async function askHolders({
 
 export function volumeOf({ volumes }: BackupContext, claim: string, advice = 'see skein volumes backups'): LocalVolume {
   const volume = volumes().find((other) => other.claim === claim)
-  if (!volume) throw new AdminRefusal(`there is no bound local-path PVC ${claim}: ${advice}`)
+  if (!volume) throw new AdminRefusal(`there is no bound local-path, copied or mirrored PVC ${claim}: ${advice}`)
   return volume
 }
 

@@ -1,52 +1,80 @@
 import { existsSync } from 'node:fs'
-import { lstat, mkdir, readdir, rename, statfs } from 'node:fs/promises'
+import { mkdir, rename, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
-import { persistentvolumeclaims, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
+import { volumeDriver } from '../../../../api/object/volume-kind.ts'
+import {
+  persistentvolumeclaims,
+  persistentvolumes,
+  storageclasses,
+} from '../../../../api/schema/generated/resources.ts'
+import { parseQuantity, quantityValue } from '../../../../api/schema/quantity.ts'
 import { syncDirectory } from '../../../../mesh/identity/private-file.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
+import { RateLimit } from '../../../framework/rate-limit.ts'
 import { manifestFor } from '../../../worker/volume/local-path/folder-manifest.ts'
+import { localPathProvisioner } from '../../../worker/volume/local-path/provisioner.ts'
+import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.ts'
+import type { RestoreBackup } from '../../volumes/index.ts'
 import { holderAnnotation, type LocalVolume } from '../shared/volume.ts'
-import { type BackupContext, isHere } from './context.ts'
+import { type BackupContext, hasData, isHere } from './context.ts'
+import { download } from './download.ts'
 import { Jobs } from './jobs.ts'
-import { type Choice, chooseBackup, type ReportProgress } from './model/backup.ts'
-import type { Outcome } from './model/rpc.ts'
+import { chooseBackup, type ReportProgress } from './model/backup.ts'
+import type { Outcome, RestoreRequest } from './model/rpc.ts'
+import { settingsSchema } from './model/settings.ts'
 import { moveVolume } from './move-volume.ts'
 import type { Restic } from './restic/restic.ts'
 import type { FoundBackups, Stores } from './store/stores.ts'
 
 type Found = FoundBackups['backups'][number]
+type Choice = Omit<RestoreRequest, 'claim' | 'to'>
+
+const sourceOf = ({ repository, id }: Found) => ({ kind: 'backup', volume: repository, backup: id }) as const
 
 /**
  * Restores volumes onto this node. A volume's folder appears by one rename, after all its data is on the disk. Until
- * then the worker refuses to mount the volume, as it does for any missing folder.
+ * then the worker refuses to mount the volume, as it does for any missing folder. A replicated volume is filled by its holder, which
+ * calls `fill`.
  */
 export class Restores {
   readonly jobs = new Jobs(10_000)
   readonly #context: BackupContext & { restic: Restic; stores: Stores }
+  /** The rate that the running job was given. */
+  #rate: string | undefined
+  readonly #limit = new RateLimit(
+    () => (this.#rate ? settingsSchema.inspect({ rate: this.#rate }).values : this.#context.settings()).rate,
+  )
 
   constructor(context: BackupContext & { restic: Restic; stores: Stores }) {
     this.#context = context
   }
 
-  /** Whether the volume's node has left the cluster, or is this node and lacks the folder. */
-  isLost({ node, path }: LocalVolume): boolean {
+  /** Whether the volume's node has left the cluster, or is this node and lacks the data. */
+  isLost(volume: LocalVolume): boolean {
     const { nodeName, peers } = this.#context
-    return node === nodeName ? !existsSync(path) : !peers.members().some(({ name }) => name === node)
+    const { node } = volume
+    return node === nodeName ? !hasData(this.#context, volume) : !peers.members().some(({ name }) => name === node)
   }
 
   /** Restores into a new PVC in the namespace of the original, which need not exist any more. */
   intoNewClaim(claim: string, to: string, choice: Choice, signal: AbortSignal): Promise<Outcome[]> {
-    const { client, stores, storage, nodeName } = this.#context
+    const { client, stores, storage, nodeName, replicatedData } = this.#context
     const namespace = claim.split('/')[0]!
     const claims = client.resource(persistentvolumeclaims, namespace)
-    return this.jobs.run(`${namespace}/${to}`, async (progress) => {
+    return this.#run(`${namespace}/${to}`, choice, async (progress) => {
       if ((await claims.list({ fieldSelector: `metadata.name=${to}` })).items.length > 0) {
         throw new Error('this PVC exists already: give --to a new name')
       }
       const backup = chooseBackup(await stores.find(claim), choice)
+      const { storageClass: storageClassName = backup.spec.storageClassName, size = backup.spec.storage } = choice
+      const wanted = { ...backup.spec, namespace, name: to, storageClassName, storage: size }
+      if (await this.#needsImage(backup, choice)) {
+        await replicatedData.untilFilled(await replicatedData.createClaim(wanted, sourceOf(backup)), progress, signal)
+        return [this.#outcome(`${namespace}/${to}`, backup)]
+      }
       const name = `pvc-${crypto.randomUUID()}`
       const path = join(storage, name)
-      const [volume, newClaim] = manifestFor({ name, path }, { ...backup.spec, namespace, name: to }, nodeName)
+      const [volume, newClaim] = manifestFor({ name, path }, wanted, nodeName)
       await claims.create(newClaim, { dryRun: true })
       await this.#download(backup, path, progress, signal)
       await claims.create(newClaim).catch(async (error) => {
@@ -60,7 +88,7 @@ export class Restores {
 
   /** Gives a lost volume its data back, under the same PVC. Never replaces a folder. */
   inPlace({ claim, name }: LocalVolume, choice: Choice, signal: AbortSignal): Promise<Outcome[]> {
-    const { client, stores, storage, nodeName, peers, users, volumes } = this.#context
+    const { client, stores, storage, nodeName, peers, users, volumes, replicatedData } = this.#context
     const path = join(storage, name)
     const stillLost = () => {
       const volume = volumes().find((other) => other.name === name && other.claim === claim)
@@ -72,14 +100,19 @@ export class Restores {
       if (existsSync(path)) throw new Error(`${path} exists and may hold newer data: move it away, or use --to`)
       return volume
     }
-    return this.jobs.run(claim, async (progress) => {
-      const { repository, lastBackupMs, namespace, claimName } = stillLost()
+    return this.#run(claim, choice, async (progress) => {
+      const { repository, lastBackupMs, namespace, claimName, replicated } = stillLost()
       const found = await stores.find(claim, choice.id === undefined ? repository : undefined)
       const backup = chooseBackup(found, { ...choice, lastBackupMs })
-      await this.#download(backup, path, progress, signal, async () => {
-        const volume = stillLost()
-        if (!isHere(this.#context, volume)) await moveVolume(client, volume.object, nodeName, path)
-      })
+      if (replicated) {
+        await replicatedData.refill(name, sourceOf(backup), backup.spec.storage)
+        await replicatedData.untilFilled(name, progress, signal)
+      } else {
+        await this.#download(backup, path, progress, signal, async () => {
+          const volume = stillLost()
+          if (!isHere(this.#context, volume)) await moveVolume(client, volume.object, nodeName, path)
+        })
+      }
       users.retryMounts(namespace, claimName)
       const metadata = { annotations: { [holderAnnotation]: peers.links.self } }
       // The next backup records the holder too.
@@ -89,6 +122,39 @@ export class Restores {
         .catch(() => {})
       return [this.#outcome(claim, backup)]
     })
+  }
+
+  readonly fill: RestoreBackup = async ({ volume: repository, backup: id }, target, progress, signal) => {
+    const { stores, restic } = this.#context
+    const backup = chooseBackup(await stores.find(repository.split('/', 2).join('/'), repository), { id })
+    return download(restic, backup, { target, limit: this.#limit, progress, signal })
+  }
+
+  #run(claim: string, { rate }: Choice, work: (progress: ReportProgress) => Promise<Outcome[]>): Promise<Outcome[]> {
+    return this.jobs.run(claim, (progress) => {
+      this.#rate = rate
+      return work(progress).finally(() => {
+        this.#rate = undefined
+      })
+    })
+  }
+
+  /** Whether the new PVC is copied or mirrored. Throws if the class or size that was asked for cannot work. */
+  async #needsImage({ spec, sizeBytes }: Found, { storageClass, size }: Choice): Promise<boolean> {
+    if (size !== undefined && !(parseQuantity(size) && quantityValue(size) > 0))
+      throw new Error('--size: expected a quantity such as 10Gi')
+    const name = storageClass ?? spec.storageClassName
+    const found = name ? await this.#context.client.resource(storageclasses).get(name).catch(ignoreNotFound) : undefined
+    if (found?.provisioner !== volumeDriver) {
+      if (storageClass === undefined || found?.provisioner === localPathProvisioner) return false
+      throw new Error('--class: expected local-path, copied, mirrored, or another StorageClass of their provisioners')
+    }
+    // The size of a backup counts holes, so a size that was given, or that held the data before, is tried.
+    if (size !== undefined || name === spec.storageClassName || sizeBytes <= quantityValue(spec.storage ?? '0'))
+      return true
+    throw new Error(
+      `the backup has ${Math.ceil(sizeBytes / 2 ** 20)}Mi, and its PVC only ${spec.storage}: give a larger --size`,
+    )
   }
 
   async #download(
@@ -110,16 +176,7 @@ export class Restores {
     const target = join(staging, crypto.randomUUID())
     await mkdir(target, { recursive: true, mode: 0o700 })
     try {
-      await restic.run(backup.files, ['restore', '--no-lock', '--sparse', `--target=${target}`, backup.id], {
-        signal,
-        progress: (done, total) => progress('restoring', done, total),
-      })
-      const [folder, ...others] = (await readdir(target)).map((name) => join(target, name))
-      if (!folder || others.length > 0 || !(await lstat(folder)).isDirectory())
-        throw new Error('this is not a backup of a volume')
-      // restic does not flush, and a power cut must not leave a volume with empty files.
-      if ((await Bun.spawn(['sync', '-f', target]).exited) !== 0)
-        throw new Error(`${storage} cannot be flushed: check its disk`)
+      const folder = await download(restic, backup, { target, limit: this.#limit, progress, signal })
       await beforeRename?.()
       await rename(folder, path)
       await syncDirectory(storage)

@@ -1,7 +1,6 @@
 /** The automatic work of a node. Each round returns the delay until its next retry, and loads the engine only for work. */
-import { existsSync } from 'node:fs'
 import { isDue, isInherited, type LocalVolume } from '../shared/volume.ts'
-import { type BackupContext, isHere } from './context.ts'
+import { type BackupContext, hasData, isHere } from './context.ts'
 import type { Engine } from './engine.ts'
 import type { Jobs } from './jobs.ts'
 
@@ -17,7 +16,7 @@ export async function backupRound(context: BackupContext, engine: LazyEngine): P
   const wanted = () =>
     (context.settings().enabled ? ownVolumes(context) : []).filter(
       (volume) =>
-        (isDue(volume, snapshotMs, context.clock.nowMs()) || hasFailed(volume.name)) && existsSync(volume.path),
+        (isDue(volume, snapshotMs, context.clock.nowMs()) || hasFailed(volume.name)) && hasData(context, volume),
     )
   forgetRemoved(context, engine)
   if (wanted().length === 0) return undefined
@@ -29,10 +28,17 @@ export async function backupRound(context: BackupContext, engine: LazyEngine): P
 export async function restoreRound(context: BackupContext, engine: LazyEngine): Promise<number | undefined> {
   const { peers, settings, signal, log } = context
   const self = peers.members().find(({ key }) => key === peers.links.self)
+  // A replicated volume may have been backed up by another primary. One that is being filled is the holder's work.
+  const isElsewhere = ({ replicated, holder }: LocalVolume) =>
+    replicated && (!replicated.isPopulated || peers.members().some(({ key }) => key === holder))
   const wanted = () =>
     ownVolumes(context).filter(
       (volume) =>
-        (settings().enabled || volume.lastBackupMs) && self && isInherited(volume, self) && !existsSync(volume.path),
+        (settings().enabled || volume.lastBackupMs) &&
+        self &&
+        isInherited(volume, self) &&
+        !hasData(context, volume) &&
+        !isElsewhere(volume),
     )
   if (wanted().length === 0) return undefined
   const { restores } = await engine.open()

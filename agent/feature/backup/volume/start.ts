@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Informer } from '../../../../api/client/informer.ts'
 import { createInformer } from '../../../../api/client/reflector.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { type ReplicatedVolume, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import { configmaps, persistentvolumeclaims, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
 import type { PodStreams } from '../../../../api/server/pod/pod-streams.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
@@ -24,7 +26,7 @@ import { backupRound, type LazyEngine, restoreRound } from './rounds.ts'
 import { announceStores } from './store/announcement.ts'
 import { serveStores } from './store/peer-rpc.ts'
 
-interface Needs extends Pick<BackupContext, 'keyring' | 'payload' | 'snapshots' | 'log'> {
+interface Needs extends Pick<BackupContext, 'keyring' | 'payload' | 'snapshots' | 'replicatedData' | 'log'> {
   directory: DataDirectory
   assignment: { nodeName: string }
   mesh: Omit<Peers, 'members'> & { consensus: { clock: Clock } }
@@ -49,6 +51,7 @@ export async function start(node: Needs): Promise<Started> {
   const informers = [stored, claims, volumes]
   await Promise.all(informers.map((informer) => informer.synced()))
   const stopping = new AbortController()
+  let replicated: Informer<ReplicatedVolume> | undefined
   let cached: LocalVolume[] | undefined
   const context: BackupContext = {
     ...partsOf(node),
@@ -56,7 +59,12 @@ export async function start(node: Needs): Promise<Started> {
     log,
     signal: stopping.signal,
     settings: () => settingsSchema.inspect(stored.list()[0]?.data).values,
-    volumes: () => (cached ??= localVolumes(volumes.list(), (key) => claims.get(key))),
+    volumes: () =>
+      (cached ??= localVolumes(
+        volumes.list(),
+        (key) => claims.get(key),
+        (name) => replicated?.get(name),
+      )),
   }
   const engine = lazyEngine(context)
   const works: (() => Promise<Requeue>)[] = [
@@ -76,6 +84,12 @@ export async function start(node: Needs): Promise<Started> {
     for (const reconciler of reconcilers) reconciler.wake()
   }
   for (const informer of informers) informer.addHandler({ added: wake, updated: wake, deleted: wake })
+  void node.replicatedData.started.then(() => {
+    if (stopping.signal.aborted) return
+    replicated = createInformer(client, replicatedVolumes, { log })
+    replicated.addHandler({ added: wake, updated: wake, deleted: wake })
+  })
+  node.replicatedData.serveBackups(async (...request) => (await engine.open()).restores.fill(...request))
   node.snapshots.onStatus = wake
   wake()
   servePeers(context, engine)
@@ -83,7 +97,7 @@ export async function start(node: Needs): Promise<Started> {
     // The reconcilers are not runnables, because a running transfer must be aborted before the node waits for it.
     async stop() {
       stopping.abort(new Error('the agent was stopped'))
-      for (const part of [...reconcilers, ...informers]) void part.stop()
+      for (const part of [...reconcilers, ...informers, replicated]) void part?.stop()
       const { backups, restores } = engine.loaded ?? {}
       if (backups)
         await Promise.race([Promise.all([backups.jobs.idle(), restores?.jobs.idle()]), Bun.sleep(stopTimeoutMs)])
@@ -121,6 +135,7 @@ function partsOf({
       members: () => cluster.membership.members,
     },
     runTransfer: attribution.transfers('backups'),
+    replicatedData: node.replicatedData,
     users: node.volumeUsers,
     exec: (pod, options) => podStreams.exec(pod, options),
     clock: mesh.consensus.clock,

@@ -10,7 +10,7 @@ import type { Consistency, ReportProgress } from '../model/backup.ts'
 import type { Outcome } from '../model/rpc.ts'
 import type { RepositoryFiles } from '../restic/files.ts'
 import type { Restic } from '../restic/restic.ts'
-import { tagsOf } from '../restic/snapshots.ts'
+import { backUpFolder, tagsOf } from '../restic/snapshots.ts'
 import { markBusyFiles } from './busy-files.ts'
 import type { Exec } from './hooks.ts'
 import { Quiescence } from './quiescence.ts'
@@ -42,30 +42,18 @@ export async function capture(
 ): Promise<Captured> {
   const { restic, directory, clock, signal } = options
   const path = await realpath(volume.path)
-  const spoolFolder = join(directory, 'spool')
-  const clearSpool = () => new OwnDirectory(directory).remove(spoolFolder)
-  await clearSpool()
-  await mkdir(spoolFolder)
-  const spool = new Spool(files, spoolFolder)
+  const spool = await openSpool(directory, files)
   const usersNow = () => options.users.of(volume.namespace, volume.claimName)
   const tree = openTreeWithoutLinks(dirname(path))
-  const pass = async (step: string, flags: string[]) => {
-    const time = new Date(clock.nowMs()).toISOString()
-    const args = [
-      'backup',
-      '--host=skein',
-      `--time=${time.replace('T', ' ').replace('Z', '')}`,
-      ...flags,
-      '--',
-      basename(path),
-    ]
+  const pass = (step: string, flags: string[]) => {
     progress(step)
-    const { output, isIncomplete } = await restic.run(spool, args, {
-      cwd: `/proc/${process.pid}/fd/${tree}`,
+    return backUpFolder(restic, spool, {
+      tree,
+      folder: basename(path),
+      nowMs: clock.nowMs(),
+      flags,
       progress: (done, total) => progress(step, done, total),
     })
-    const summary = JSON.parse(output) as { snapshot_id: string; total_bytes_processed: number }
-    return { id: summary.snapshot_id, sizeBytes: summary.total_bytes_processed, time, isIncomplete }
   }
   try {
     // File timestamps are coarse, and a write may have begun earlier.
@@ -91,6 +79,15 @@ export async function capture(
     }
   } finally {
     closeSync(tree)
-    await clearSpool()
+    await clearSpool(directory)
   }
+}
+
+export const clearSpool = (directory: string): Promise<void> =>
+  new OwnDirectory(directory).remove(join(directory, 'spool'))
+
+export async function openSpool(directory: string, files: RepositoryFiles): Promise<Spool> {
+  await clearSpool(directory)
+  await mkdir(join(directory, 'spool'))
+  return new Spool(files, join(directory, 'spool'))
 }

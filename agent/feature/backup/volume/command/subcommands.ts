@@ -12,7 +12,7 @@ const backup: Subcommand<RunningNodeFlags> = {
   description:
     'Pods that write to a volume are frozen briefly. The exit status is 1 if a backup fails or is inconsistent.',
   examples: {
-    'skein volumes backup': 'Back up all local-path volumes of the cluster that are not excluded.',
+    'skein volumes backup': 'Back up all volumes of the cluster that are not excluded.',
     'skein volumes backup shop/data': 'Back up one volume.',
   },
   declare(command) {
@@ -47,11 +47,14 @@ const backups: Subcommand<RunningNodeFlags> = {
   },
 }
 
-const restore: Subcommand<RunningNodeFlags & { to?: string; asOf?: string; id?: string; lost?: boolean }> = {
+type RestoreFlags = RunningNodeFlags &
+  Partial<Record<'to' | 'asOf' | 'id' | 'class' | 'size' | 'rate', string>> & { lost?: boolean }
+
+const restore: Subcommand<RestoreFlags> = {
   name: 'restore',
   summary: 'restore a volume from a backup onto this node',
   description:
-    'Existing data is never overwritten. Without --to, the volume must be lost: its node has left the cluster, or its folder on this node is missing.',
+    'Existing data is never overwritten. Without --to, the volume must be lost: its node has left the cluster, or its data on this node is missing.',
   examples: {
     'skein volumes restore shop/data --as-of 2030-01-31 --to data-january': 'Restore into a new PVC.',
     'skein volumes restore --lost': 'Restore all lost volumes under their existing PVCs.',
@@ -62,10 +65,14 @@ const restore: Subcommand<RunningNodeFlags & { to?: string; asOf?: string; id?: 
       .option('--to <name>', 'name of a new PVC in the same namespace')
       .option('--as-of <time>', 'use the newest backup up to this RFC 3339 time, or to the end of this date in UTC')
       .option('--id <id>', 'use this backup, even if it is inconsistent')
+      .option('--class <name>', 'StorageClass of the new PVC (default: that of the backup)')
+      .option('--size <quantity>', 'size of the new PVC (default: that of the original)')
+      .option('--rate <rate>', 'limit in bytes per second, such as 2M, or none (default: the rate of backups)')
       .option('--lost', 'restore all lost volumes')
   },
   async run(flags, [claim], context) {
-    const { to, id, asOf, lost } = flags
+    const { to, id, asOf, lost, class: storageClass, size, rate } = flags
+    if (to === undefined && (storageClass ?? size) !== undefined) throw new CommandError('--class and --size need --to')
     if (lost ? (claim ?? to ?? id) !== undefined : claim === undefined) {
       throw new CommandError('give either a PVC, or --lost without --to and --id')
     }
@@ -74,7 +81,15 @@ const restore: Subcommand<RunningNodeFlags & { to?: string; asOf?: string; id?: 
       throw new CommandError('--id: expected an ID from skein volumes backups')
     if (to !== undefined && !isRepositoryPath(to, 1))
       throw new CommandError('--to: expected the name of a new PVC, without a namespace')
-    const request = { claim: checked(claim), to, id, asOfMs: asOf === undefined ? undefined : parseAsOf(asOf) }
+    const request = {
+      claim: checked(claim),
+      to,
+      id,
+      storageClass,
+      size,
+      rate,
+      asOfMs: asOf === undefined ? undefined : parseAsOf(asOf),
+    }
     const outcomes = await follow(nodeItems(flags, restoreCall, request), 'restored from', 'no volume is lost', context)
     return outcomes.some(({ problem }) => problem) ? 1 : 0
   },

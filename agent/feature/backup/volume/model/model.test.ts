@@ -72,3 +72,10 @@ test("commands come from Skein's annotations or Velero's", () => {
   expect(policy({ [`${velero}/command`]: '["/sbin/fsfreeze", "-u", "/data"]' }).post).toBeUndefined()
   expect(() => policy({ 'skein.local/backup-freeze': '1h' })).toThrow('from 0s to 5m')
 })
+
+test('a volume without a backup is reported only if no other member has a copy', () => {
+  const volumes = [volume({ replicated: { holders: ['s1', 's2'], isPopulated: true } })]
+  const codes = (...members: string[]) =>
+    coverageWarnings({ volumes, members, sinceMs: 0, nowMs: 2 * dayMs }).map(({ code }) => code)
+  expect([codes('s1', 's2'), codes('s1')]).toEqual([[], ['volumes-without-backup']])
+})

@@ -32,8 +32,10 @@ export function coverageWarnings({ volumes, members, enabled, sinceMs, everyMs, 
     const ageMs = nowMs - Math.max(volume.lastBackupMs ?? volume.createdMs, sinceMs)
     return ageMs > everyMs + Math.max(hourMs, everyMs / 2)
   }
+  const hasCopy = ({ node, replicated }: LocalVolume) =>
+    replicated?.holders.some((holder) => holder !== node && members.includes(holder))
   return [
-    ...(enabled === undefined ? warn(volumesWithoutBackup, isForgotten) : []),
+    ...(enabled === undefined ? warn(volumesWithoutBackup, (volume) => isForgotten(volume) && !hasCopy(volume)) : []),
     ...(enabled ? warn(volumeBackupOverdue, isOverdue) : []),
     ...(enabled ? warn(volumeBackupInconsistent, ({ isInconsistent }) => isInconsistent) : []),
     ...warn(volumeNodeLost, ({ node, lastBackupMs }) => Boolean(enabled || lastBackupMs) && !members.includes(node)),

@@ -46,6 +46,11 @@ export const restoreCall = adminCall('volume-restore', {
   to: optionalText,
   id: optionalText,
   asOfMs: field.optional(field.number),
+  /** Of the new PVC. */
+  storageClass: optionalText,
+  size: optionalText,
+  /** As in the settings, whose rate is the default. */
+  rate: optionalText,
 }).streams<Update>()
 
 export type RestoreRequest = RequestOf<typeof restoreCall>

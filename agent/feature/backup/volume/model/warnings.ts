@@ -5,12 +5,12 @@ export const volumesWithoutBackup = defineWarning(
     code: 'volumes-without-backup',
     severity: 'warning',
     scope: 'cluster',
-    summary: 'Some local-path volumes are more than a day old and have no backup.',
+    summary: 'Some volumes are more than a day old and have neither a copy nor a backup.',
     remedy:
       'Run skein snapshot schedule with --volumes or --no-volumes, or annotate the PVCs with skein.local/backup=false.',
   },
   (list: string) => ({
-    text: `these volumes have no backup and would be lost with their server (${list})`,
+    text: `these volumes have neither a copy nor a backup, and would be lost with their server (${list})`,
     remedy: 'run skein snapshot schedule --volumes, or --no-volumes if you back them up yourself',
   }),
 )

@@ -3,7 +3,7 @@
 import type { LocalVolume } from '../../shared/volume.ts'
 import { type Backup, type Consistency, newestFirst } from '../model/backup.ts'
 import type { RepositoryFiles } from './files.ts'
-import type { Restic } from './restic.ts'
+import type { Restic, RunOptions } from './restic.ts'
 
 interface Snapshot {
   id: string
@@ -16,6 +16,26 @@ interface Snapshot {
 export function tagsOf({ object: { spec = {} } }: LocalVolume, consistency: Consistency): string {
   const modes = (spec.accessModes ?? []).map((mode) => `mode=${mode}`)
   return [consistency, `storage=${spec.capacity?.storage}`, `class=${spec.storageClassName ?? ''}`, ...modes].join()
+}
+
+interface FolderBackup extends Omit<RunOptions, 'cwd'> {
+  /** The descriptor of the folder's parent. restic finds the previous backup by the folder's name, on any node. */
+  tree: number
+  folder: string
+  nowMs: number
+  flags: string[]
+}
+
+export async function backUpFolder(
+  restic: Restic,
+  files: RepositoryFiles,
+  { tree, folder, nowMs, flags, ...options }: FolderBackup,
+): Promise<Pick<Backup, 'id' | 'time' | 'sizeBytes'> & { isIncomplete: boolean }> {
+  const time = new Date(nowMs).toISOString()
+  const args = ['backup', '--host=skein', `--time=${time.replace('T', ' ').replace('Z', '')}`, ...flags, '--', folder]
+  const { output, isIncomplete } = await restic.run(files, args, { ...options, cwd: `/proc/${process.pid}/fd/${tree}` })
+  const summary = JSON.parse(output) as { snapshot_id: string; total_bytes_processed: number }
+  return { id: summary.snapshot_id, sizeBytes: summary.total_bytes_processed, time, isIncomplete }
 }
 
 /** Newest first. */
