@@ -18,7 +18,7 @@ import { siteDeployment } from '../feature/site-deployment/feature.ts'
 import { sites } from '../feature/sites/feature.ts'
 import { traffic } from '../feature/traffic/feature.ts'
 import { volumeControl } from '../feature/volumes/control/feature.ts'
-import { volumes } from '../feature/volumes/feature.ts'
+import { volumeHolder, volumes } from '../feature/volumes/feature.ts'
 import { volumeSources } from '../feature/volumes/source/feature.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { type Feature, FeatureList } from '../framework/feature.ts'
@@ -90,5 +90,6 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(ingress)
   .with(volumeSources)
   .with(core.runtime)
+  .with(volumeHolder)
   .with(volumeBackup)
   .with(core.firstSecrets)

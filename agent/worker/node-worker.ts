@@ -21,6 +21,7 @@ import type { WorkerContext } from './pod/context/worker-context.ts'
 import { wakeAffectedPods } from './pod/hardware-change.ts'
 import type { PodWorker } from './pod/pod-worker.ts'
 import { PodWorkers } from './pod/pod-workers.ts'
+import { type ReplicatedUsers, replicatedUsers } from './replicated-users.ts'
 import { runtimeMessage } from './runtime/connection.ts'
 import { RuntimeEvents } from './runtime/event-stream.ts'
 import { loadPauseImage, type OpenRuntime } from './runtime/open-runtime.ts'
@@ -63,6 +64,7 @@ export class NodeWorker implements Worker {
   readonly podStreams: PodStreams
   readonly prefetcher: ImagePrefetcher
   readonly volumeUsers: VolumeUsers
+  readonly replicatedUsers: ReplicatedUsers
   readonly #given: NodeWorkerDependencies
   readonly #podWorkers: PodWorkers
   readonly #images: ImageGarbageCollector
@@ -78,6 +80,7 @@ export class NodeWorker implements Worker {
     const { options, parts, runtime, podInformer, stateDirectory } = given
     this.#podWorkers = new PodWorkers(parts, podInformer)
     this.volumeUsers = volumeUsers(parts, () => this.pods)
+    this.replicatedUsers = replicatedUsers(parts, () => this.pods, thresholdsOf(options))
     const { dataDirectory, podManifestPath } = options
     const pages = new StatsEndpoints(parts, this.#podWorkers, podInformer, dataDirectory)
     this.prefetcher = neighbourImages(parts, options, () => given.registration.refresh())
@@ -205,6 +208,9 @@ export class NodeWorker implements Worker {
   }
 }
 
+const thresholdsOf = ({ evictionThresholds }: WorkerOptions) =>
+  evictionThresholds ?? defaultHardThresholds.map((text) => parseThreshold(text))
+
 /** The classes' shares follow the pods that there are. */
 function keepWeighed({ cgroups, allocatable, log }: WorkerContext, podWorkers: PodWorkers): void {
   const { cpu, memory } = allocatable()
@@ -279,7 +285,10 @@ function companions(
     },
     async stop() {},
   }
-  const thresholds = options.evictionThresholds ?? defaultHardThresholds.map((text) => parseThreshold(text))
+  const thresholds = thresholdsOf(options)
+  const maintain = async () =>
+    (await trash.maintain(thresholds)) ||
+    (await parts.volumes.drivers.replicated.provider?.maintain(thresholds)) === true
   return [
     leftCommands,
     events,
@@ -292,7 +301,7 @@ function companions(
     new LogRotation(connection, podWorkers, log),
     new StorageLimits(connection, podWorkers, parts.volumes, log),
     images,
-    new EvictionManager({ parts, podWorkers, dataDirectory, thresholds, images, trash }),
+    new EvictionManager({ parts, podWorkers, dataDirectory, thresholds, images, trash: { maintain } }),
     ...(runtime.containerd ? [new OrphanedShims(connection, log)] : []),
     { start() {}, stop: async () => parts.prober.stopAll() },
   ]

@@ -22,7 +22,7 @@ export interface VolumeUsers {
   retryMounts(namespace: string, claim: string): void
 }
 
-export function volumeUsers({ cgroups, prober }: WorkerContext, all: () => PodWorker[]): VolumeUsers {
+export function volumeUsers(parts: WorkerContext, all: () => PodWorker[]): VolumeUsers {
   const usesOf = ({ spec }: Pod, claim: string) =>
     (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: use }) => (use?.claimName === claim ? use : []))
   const workersOf = (namespace: string, claim: string) =>
@@ -30,19 +30,31 @@ export function volumeUsers({ cgroups, prober }: WorkerContext, all: () => PodWo
   return {
     of: (namespace, claim) =>
       workersOf(namespace, claim)
-        .map(({ pod, runtime }) => ({
-          pod,
-          isWriter: usesOf(pod, claim).some(({ readOnly }) => !readOnly),
-          running: runtime.containers.filter(({ state }) => state === 'running').map(({ name }) => name),
-          freezer: cgroups.freezerOf(pod),
-          pauseProbes: () => prober.pause(pod.metadata!.uid!),
-        }))
+        .map((worker) =>
+          userOf(
+            parts,
+            worker,
+            usesOf(worker.pod, claim).some(({ readOnly }) => !readOnly),
+          ),
+        )
         .filter(({ running, freezer }) => running.length > 0 || existsSync(freezer)),
     retryMounts(namespace, claim) {
-      for (const worker of workersOf(namespace, claim)) {
-        if (worker.memory.volumes.state === 'failed') worker.memory.volumes.retryAtMs = 0
-        worker.wake()
-      }
+      for (const worker of workersOf(namespace, claim)) retryMounts(worker)
     },
   }
+}
+
+export function userOf({ cgroups, prober }: WorkerContext, { pod, runtime }: PodWorker, isWriter: boolean): VolumeUser {
+  return {
+    pod,
+    isWriter,
+    running: runtime.containers.filter(({ state }) => state === 'running').map(({ name }) => name),
+    freezer: cgroups.freezerOf(pod),
+    pauseProbes: () => prober.pause(pod.metadata!.uid!),
+  }
+}
+
+export function retryMounts(worker: PodWorker): void {
+  if (worker.memory.volumes.state === 'failed') worker.memory.volumes.retryAtMs = 0
+  worker.wake()
 }

@@ -13,6 +13,7 @@ import type { HardwareSettings } from './hardware/allocation/settings.ts'
 import type { PullStatus } from './image/images.ts'
 import type { ListedImage } from './image/listing.ts'
 import type { Threshold } from './model/eviction-thresholds.ts'
+import type { ReplicatedUsers } from './replicated-users.ts'
 import type { ShutdownGrace } from './shutdown/graceful-shutdown.ts'
 import type { VolumeFolder } from './volume/local-path/folder-report.ts'
 import type { VolumeTrash } from './volume/local-path/trash.ts'
@@ -92,6 +93,7 @@ export interface Worker {
   readonly removedImageCount: number
   readonly prefetcher: { readonly missingCount: number }
   readonly volumeUsers: VolumeUsers
+  readonly replicatedUsers: ReplicatedUsers
   /** Of the class local-path. */
   volumeFolders(): VolumeFolder[]
   readonly trash: VolumeTrash

@@ -3,6 +3,7 @@ import type { Mesh } from '../../cluster/mesh.ts'
 import { AdminRefusal, handle } from '../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { type ClusterVolumes, serveClusterVolumes } from './cluster-volumes.ts'
+import { type HolderRoutes, serveHolderRoutes } from './holder/routes.ts'
 import { findTrashed } from './listing.ts'
 import { listClusterVolumesCall, purgeVolumeCall, undeleteVolumeCall } from './rpc.ts'
 
@@ -16,7 +17,7 @@ export async function start({
   mesh,
   assignment: { nodeName },
   running,
-}: Needs): Promise<Started<{ clusterVolumes: ClusterVolumes }>> {
+}: Needs): Promise<Started<{ clusterVolumes: ClusterVolumes; holderReports: HolderRoutes }>> {
   const members = () => mesh.membership?.members ?? []
   const clusterVolumes = serveClusterVolumes({ nodeName, tunnels: mesh.tunnels, members, admin: running.admin })
   const list = (node: string | undefined) => {
@@ -28,7 +29,7 @@ export async function start({
     throw new AdminRefusal(`node ${node}: ${error.message}`)
   }
   return {
-    gives: { clusterVolumes },
+    gives: { holderReports: serveHolderRoutes(nodeName, { tunnels: mesh.tunnels, members }), clusterVolumes },
     admin: [
       handle(listClusterVolumesCall, async ({ node }) => ({ ...(await list(node)), self: nodeName })),
       handle(undeleteVolumeCall, async (request) => {

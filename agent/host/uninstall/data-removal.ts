@@ -4,12 +4,13 @@ import { writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { OwnDirectory, RemovalError } from '../../../mesh/removal/own-directory.ts'
 import { digestOf, recordName } from '../../cluster/node-record.ts'
-import type { DataDirectory } from '../../framework/data-directory.ts'
+import { type DataDirectory, volumeImagesName } from '../../framework/data-directory.ts'
 import { trashName } from '../../worker/volume/local-path/trash-directory.ts'
 
 /** The folder name of a provisioned volume, see worker/volume/local-path. */
 const volumeName = /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
-const holdsVolumeData = (name: string): boolean => volumeName.test(name) || name === trashName
+const holdsVolumeData = (name: string): boolean =>
+  volumeName.test(name) || name === trashName || name === volumeImagesName
 
 /** Whether a node has used this directory. If not, nothing in it may be removed. */
 export function hasNode(directory: DataDirectory): boolean {
@@ -30,10 +31,11 @@ export function wasReset({ root }: DataDirectory): boolean {
   return existsSync(join(root, resetName))
 }
 
-/** The folders of this node's local-path volumes, and their trash. */
+/** The folders of this node's local-path volumes, their trash, and the images of replicated volumes. */
 export function localVolumes({ volumes }: DataDirectory): string[] {
   return namesIn(volumes)
     .filter(holdsVolumeData)
+    .filter((name) => name !== volumeImagesName || namesIn(join(volumes, name)).length > 0)
     .sort((a, b) => Number(a === trashName) - Number(b === trashName))
     .map((name) => join(volumes, name))
 }
@@ -100,7 +102,7 @@ async function removeFrom(
         .map((name) => join(worker, name))
       for (const part of parts) if (part !== storage && part !== registries) await remove(own, part)
       await remove(own, join(registries, '_default'))
-      for (const folder of [storage, registries, worker]) removeEmpty(folder)
+      for (const folder of [directory.volumeImages, storage, registries, worker]) removeEmpty(folder)
     }
   }
   const addons = join(directory.root, 'addons')

@@ -9,6 +9,7 @@ import { networkOptions, workerOptions } from '../../cluster/component-options.t
 import { forgetNode, releaseConfiguration } from '../../cluster/node-record.ts'
 import { programDirectory } from '../../feature/ingress/haproxy/paths.ts'
 import { endProxy } from '../../feature/ingress/haproxy/processes.ts'
+import { releaseImages } from '../../feature/volumes/image/loop.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../framework/data-directory.ts'
 import { assertNoneRuns } from '../../framework/status.ts'
 import { removeNetwork } from '../../network/network.ts'
@@ -81,5 +82,6 @@ async function removeParts(options: CoreOptions, directory: DataDirectory, log: 
   const sources = { options, assignment, directory, addresses, payload, log }
   await endProxy(programDirectory(directory.network))
   await removeWorker({ ...workerOptions(sources), clock: systemClock })
+  await releaseImages(directory.volumeImages)
   await removeNetwork(networkOptions(sources))
 }

@@ -7,6 +7,7 @@ import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.t
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import type { TrafficAttribution } from '../../framework/traffic-attribution.ts'
+import type { ReplicatedUsers } from '../../worker/replicated-users.ts'
 import { controllerWarnings, readCgroupControllerInfo } from '../../worker/runtime/cgroup-controllers.ts'
 import type { VolumeUsers } from '../../worker/volume-users.ts'
 import type { WorkerOptions } from '../../worker/worker.ts'
@@ -25,7 +26,9 @@ interface Needs extends ComponentSources {
 }
 
 /** The worker, which runs this node's pods. */
-export async function start(node: Needs): Promise<Started<{ volumeUsers: VolumeUsers }>> {
+export async function start(
+  node: Needs,
+): Promise<Started<{ volumeUsers: VolumeUsers; replicatedUsers: ReplicatedUsers }>> {
   // The worker's runtime clients are slow to load, so they are imported after the API has started.
   const { startWorker } = await import('../../worker/worker.ts')
   const { workerAdmin } = await import('../../worker/admin.ts')
@@ -52,7 +55,7 @@ export async function start(node: Needs): Promise<Started<{ volumeUsers: VolumeU
   node.podStreams.connect(worker.podStreams)
   const ofCgroups = controllerWarnings(readCgroupControllerInfo())
   return {
-    gives: { volumeUsers: worker.volumeUsers },
+    gives: { volumeUsers: worker.volumeUsers, replicatedUsers: worker.replicatedUsers },
     stop: () => worker.stop(),
     status: async () => ({ pulls: await worker.pulls() }),
     warnings: () => [...ofCgroups, ...worker.warnings],

@@ -7,6 +7,7 @@ import type { Pod, Volume } from '../../../api/schema/generated/types/core-v1.ts
 interface Mounted {
   path: string
   isBlock?: boolean
+  usage?(): Promise<{ capacityBytes: number; usedBytes: number } | undefined>
 }
 
 /** The timeout for reading a file system's usage. */
@@ -73,7 +74,7 @@ export async function volumeMetrics(pods: readonly Pod[]): Promise<MetricSample[
       counts.add({ plugin_name: pluginOf(volume), state: 'actual_state_of_world' }, mounted ? 1 : 0)
       const claim = volume.ephemeral ? `${name}-${volume.name}` : volume.persistentVolumeClaim?.claimName
       if (!claim || !mounted || mounted.isBlock) continue
-      const fs = await fileSystemAt(mounted.path)
+      const fs = await spaceOf(mounted)
       if (fs) claims.set(`${namespace}/${claim}`, { labels: { namespace, persistentvolumeclaim: claim }, fs })
     }
   }
@@ -86,6 +87,19 @@ export async function volumeMetrics(pods: readonly Pod[]): Promise<MetricSample[
     ...durations.samples(),
     ...errors.samples(),
   ]
+}
+
+async function spaceOf(mounted: Mounted): Promise<StatsFs | undefined> {
+  const fs = await fileSystemAt(mounted.path)
+  const usage = fs && (await mounted.usage?.())
+  if (!fs || !usage) return fs
+  const bfree = Math.max(0, usage.capacityBytes - usage.usedBytes)
+  return Object.assign(fs, {
+    bsize: 1,
+    blocks: usage.capacityBytes,
+    bfree,
+    bavail: Math.min(bfree, fs.bavail * fs.bsize),
+  })
 }
 
 /** Undefined when it is gone or does not answer. */

@@ -225,6 +225,10 @@ export class PodCgroups {
     }
   }
 
+  hasProcesses(uid: string): boolean {
+    return this.#processesOf(uid).size > 0
+  }
+
   #processesOf(uid: string): Set<number> {
     const directories = possibleNames(uid).flatMap((names) => this.#directories(this.#path(names)))
     return new Set(directories.flatMap((directory) => processesBelow(directory)))

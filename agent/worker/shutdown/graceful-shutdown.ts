@@ -101,5 +101,6 @@ export class GracefulShutdown {
     parts.isShuttingDown = true
     this.tell()
     await terminatePods(this.podWorkers.all(), this.grace, parts.clock)
+    await parts.volumes.drivers.replicated.provider?.shutDown()
   }
 }

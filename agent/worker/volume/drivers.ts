@@ -6,11 +6,13 @@ import { csiRecordsFile, type DriverOptions } from './driver/driver-options.ts'
 import { unmountAllIn } from './filesystem/mount-point.ts'
 import { localDeviceFolder } from './local-device/local-device.ts'
 import { nfsFolder } from './nfs.ts'
+import { ReplicatedMounts } from './replicated/replicated-mounts.ts'
 
 /** The providers of external volumes. Each is loaded and started on first use, because most nodes need none. */
 export class VolumeDrivers {
   /** Has a pod look at its volumes again. */
   wake: (uid: string) => void = () => {}
+  readonly replicated: ReplicatedMounts
   readonly #options: DriverOptions
   #csi: Promise<Csi> | undefined
   #certificates: Promise<PodCertificates> | undefined
@@ -18,6 +20,7 @@ export class VolumeDrivers {
 
   constructor(options: DriverOptions) {
     this.#options = options
+    this.replicated = new ReplicatedMounts(options)
   }
 
   csi(): Promise<Csi> {
@@ -38,6 +41,7 @@ export class VolumeDrivers {
   async release(uid: string): Promise<void> {
     const { directory, kubelet } = this.#options
     await this.#certificates?.then((certificates) => certificates.forget(uid))
+    this.replicated.release(uid)
     for (const folderOf of [nfsFolder, localDeviceFolder]) {
       await unmountAllIn(folderOf(kubelet.path, uid), join(kubelet.path, 'pods'))
     }

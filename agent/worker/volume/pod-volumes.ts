@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, statSync } from 'node:fs'
 import { mkdir, readdir } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
+import { volumeDriver } from '../../../api/object/volume-kind.ts'
 import type {
   NFSVolumeSource,
   Pod,
@@ -140,6 +141,7 @@ export class PodVolumes {
       return { path, readOnly: false }
     }
     if (volume.persistentVolumeClaim ?? volume.ephemeral) return this.#claimPath(pod, volume)
+    if (volume.csi?.driver === volumeDriver) throw new Error('this driver has no inline volumes: use a PVC')
     if (volume.csi) return (await this.drivers.csi()).volumes.mountInline(pod, volume.name, volume.csi)
     if (volume.nfs) return this.#mountNfs(pod, volume.name, volume.nfs)
     if (volume.emptyDir) {
@@ -249,6 +251,11 @@ export class PodVolumes {
     const readOnly = Boolean(own.persistentVolumeClaim?.readOnly || (csi ?? nfs)?.readOnly)
     // A pod may name one claim twice, and it is mounted once.
     const isReadOnly = !isWritten || (csi ?? nfs)?.readOnly === true
+    if (csi?.driver === volumeDriver) {
+      const mounted = await this.drivers.replicated.mount(pod.metadata!.uid!, volume, isReadOnly)
+      if (!mounted.readOnly) await this.#giveToGroup(pod, name, mounted.path)
+      return { ...mounted, readOnly: readOnly || mounted.readOnly }
+    }
     if (csi) {
       const { volumes } = await this.drivers.csi()
       return { ...(await volumes.mount({ pod, name, source: csi, readOnly: isReadOnly, volume, claim })), readOnly }

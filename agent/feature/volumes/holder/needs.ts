@@ -5,9 +5,12 @@ import type { NodeAssignment } from '../../../cluster/assignment/node-assignment
 import type { Mesh } from '../../../cluster/mesh.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { TrafficAttribution } from '../../../framework/traffic-attribution.ts'
+import type { Payload } from '../../../payload/payload.ts'
+import type { ReplicatedUsers } from '../../../worker/replicated-users.ts'
 import type { VolumeUsers } from '../../../worker/volume-users.ts'
 import type { HolderContext } from './plugin.ts'
 import type { HolderReport, HolderReports } from './report.ts'
+import type { HolderRoutes } from './routes.ts'
 
 /** What the holder and its plug-ins use of earlier features. */
 export interface HolderNeeds {
@@ -17,6 +20,9 @@ export interface HolderNeeds {
   attribution: TrafficAttribution
   localApi: LocalApi
   volumeUsers: VolumeUsers
+  replicatedUsers: ReplicatedUsers
+  holderReports: HolderRoutes
+  payload: Payload | undefined
   log: Logger
 }
 
@@ -28,6 +34,8 @@ export interface Holders extends HolderReports {
   volumes(): ReplicatedVolume[]
   /** Deletes an orphan's image on a node, or one diverged version of any image. */
   purge(node: string, volume: string, divergedSnapshot?: string): Promise<void>
+  /** Makes this node the primary of a mirrored volume without quorum. */
+  force(volume: string): Promise<{ epoch: number }>
   /** Undefined while the cluster has no Volume and this node no image. */
   context(): Promise<HolderContext | undefined>
 }

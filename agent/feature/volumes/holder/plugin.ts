@@ -36,6 +36,8 @@ export interface HeldVolume {
   killUsers(): Promise<void>
   /** Runs `work` while the reconciler does not run. Keep it short, and never call it from a hook, which would deadlock. */
   exclusively<T>(work: () => Promise<T>): Promise<T>
+  /** Records an event on the PVC. */
+  event(type: 'Normal' | 'Warning', reason: string, message: string): void
   wake(): void
 }
 
@@ -76,6 +78,14 @@ export interface VolumeHooks {
   /** Asked while `seal` is set. Once a plug-in says that `to` has everything on disk, the holder sets `handover.flushed`. */
   isFlushed?(to: string): boolean | Promise<boolean>
   report?(): Partial<HolderReport> | Promise<Partial<HolderReport>>
+  /** A retiring node keeps its image while a plug-in returns false. */
+  mayRetire?(): boolean
+  /** Called before the image is unmounted. Ends the programs that have files open in it. */
+  release?(): Promise<void>
+  /** See `Holders.force`. Called outside the reconciler. */
+  force?(): Promise<{ epoch: number }>
+  /** The machine is shutting down, and its pods have stopped. Called outside the reconciler. */
+  shutDown?(): Promise<void>
   /** Ends background work, before the image is deleted or the agent stops. Mounts and devices stay. */
   stop?(): Promise<void>
 }
@@ -91,6 +101,7 @@ export interface HolderContext {
   /** Only volumes that have both a Volume and an image on this node. */
   held(volume: string): HeldVolume | undefined
   allHeld(): HeldVolume[]
+  siteOf(node: string): string | undefined
   /** Any Volume of the cluster, from the local cache. */
   volume(name: string): ReplicatedVolume | undefined
 }
@@ -98,6 +109,8 @@ export interface HolderContext {
 export interface HolderPlugin {
   /** Called once for each volume, whatever its mode and role, as soon as its image is allocated. */
   hold(held: HeldVolume): VolumeHooks
+  /** Called before an unmounted image that has no Volume is deleted. */
+  releaseOrphan?(image: Image): Promise<void>
   stop?(): Promise<void>
 }
 

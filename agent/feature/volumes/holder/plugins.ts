@@ -1,4 +1,5 @@
+import { startSources } from '../source/plugin.ts'
 import type { StartPlugin } from './plugin.ts'
 
 /** In the order in which their hooks are called. */
-export const plugins: StartPlugin[] = []
+export const plugins: StartPlugin[] = [startSources]

@@ -1,10 +1,11 @@
-import { chmod, lstat, mkdir, readdir, rename, statfs } from 'node:fs/promises'
+import { chmod, lstat, mkdir, readdir, readFile, rename, statfs } from 'node:fs/promises'
 import { basename, join } from 'node:path'
+import { imageBytesFor } from '../../../../api/object/volume-kind.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import type { Image, ImageUsage, Snapshot } from './image.ts'
 import { ImageFile } from './image-file.ts'
 import { runProgram, succeeds } from './program.ts'
-import { type Btrfs, countedBytes, limitSize } from './size-limit.ts'
+import { type Btrfs, limitSize } from './size-limit.ts'
 import {
   checkedName,
   listArguments,
@@ -28,6 +29,7 @@ export class BtrfsImage extends ImageFile implements Image {
   #known = new Map<string, Snapshot>()
   #hasData = false
   #deletions = 0
+  #countedBytes: (() => Promise<number | undefined>) | undefined
 
   readonly #btrfs: Btrfs = async (...args) => {
     const { btrfs } = await this.programs()
@@ -45,8 +47,10 @@ export class BtrfsImage extends ImageFile implements Image {
 
   async resize(sizeBytes: number): Promise<void> {
     await this.#btrfs('filesystem', 'resize', 'max', this.top)
-    if (this.#hasData) await limitSize(this.#btrfs, this.device!, this.dataPath, sizeBytes)
+    if (this.#hasData) this.#countedBytes = await limitSize(this.#btrfs, this.device!, this.dataPath, sizeBytes)
     await this.#sync()
+    const sectors = Number(await readFile(`/sys/class/block/${basename(this.device!)}/size`, 'utf8'))
+    if (sectors * 512 < imageBytesFor(sizeBytes)) throw new Error(`the device ${this.device} has not grown yet`)
   }
 
   hasData(): boolean {
@@ -136,8 +140,7 @@ export class BtrfsImage extends ImageFile implements Image {
 
   async usage(): Promise<ImageUsage> {
     const { blocks, bfree, bavail, bsize } = await statfs(this.incomingPath)
-    const counted =
-      this.#hasData && this.device ? await countedBytes(this.#btrfs, this.device, this.dataPath) : undefined
+    const counted = await this.#countedBytes?.()
     return { usedBytes: counted ?? (blocks - bfree) * bsize, freeBytes: bavail * bsize }
   }
 

@@ -14,6 +14,8 @@ export interface ImageRecord {
   sizeBytes: number
   /** The highest epoch that this image has seen. It never decreases. */
   epoch: number
+  /** The last epoch in which this node saw the volume populated, and its primary. Corrects a Volume that was restored. */
+  term?: { epoch: number; primary: string }
   /** The epoch in which this node was last allowed to write `data`. */
   primaryEpoch?: number
   /** Writes were stopped for a handover in `primaryEpoch`, at this resourceVersion of the Volume. */

@@ -15,19 +15,25 @@ function qgroupFile(device: string, name: string): string {
   return `${folder ?? '/sys/fs/btrfs'}/qgroups/${name}`
 }
 
-export async function limitSize(btrfs: Btrfs, device: string, subvolume: string, sizeBytes: number): Promise<void> {
+/** Returns a function that reads the subvolume's size as of the last transaction. */
+export async function limitSize(
+  btrfs: Btrfs,
+  device: string,
+  subvolume: string,
+  sizeBytes: number,
+): Promise<() => Promise<number | undefined>> {
   await btrfs('quota', 'enable', subvolume)
   // Newer kernels stop counting when a large snapshot is deleted, unless this is at its maximum. Older ones lack the file.
   await succeeds(writeFile(qgroupFile(device, 'drop_subtree_threshold'), '8'))
   await btrfs('qgroup', 'limit', String(sizeBytes + slackBytes), subvolume)
-}
-
-/** As of the last transaction. Undefined before `limitSize`. Starts a recount if the kernel asks for one. */
-export async function countedBytes(btrfs: Btrfs, device: string, subvolume: string): Promise<number | undefined> {
-  const isInconsistent = Number(await readFile(qgroupFile(device, 'inconsistent'), 'utf8').catch(() => 0)) === 1
-  // Fails while a recount is running.
-  if (isInconsistent) await succeeds(btrfs('quota', 'rescan', subvolume))
-  const table = await btrfs('qgroup', 'show', '--raw', '-f', subvolume).catch(() => '')
-  const referenced = /^0\/\d+ +(\d+)/m.exec(table)?.[1]
-  return referenced === undefined ? undefined : Number(referenced)
+  const id = Number(await btrfs('inspect-internal', 'rootid', subvolume))
+  const files = ['inconsistent', `0_${id}/referenced`].map((name) => qgroupFile(device, name))
+  return async () => {
+    const [inconsistent, referenced] = await Promise.all(
+      files.map((file) => readFile(file, 'utf8').then(Number, () => undefined)),
+    )
+    // The kernel has stopped counting. The command fails if a recount is running already.
+    if (inconsistent) await succeeds(btrfs('quota', 'rescan', subvolume))
+    return referenced
+  }
 }

@@ -6,4 +6,11 @@ export interface VolumePath {
   isBlock?: boolean
   /** Its server may be unreachable: see `requireResponsive`. */
   isRemote?: boolean
+  /** For a volume that is limited to a part of its file system. */
+  usage?(): Promise<VolumeUsage | undefined>
+}
+
+export interface VolumeUsage {
+  capacityBytes: number
+  usedBytes: number
 }

@@ -1,0 +1,26 @@
+import { growsFirst } from './decisions.ts'
+import type { HeldState } from './held-state.ts'
+
+/** Allocates room for the Volume's size. The primary goes last, so that its data always fits the copies. False while it waits. */
+export async function allocate(held: HeldState): Promise<boolean> {
+  const { spec, status } = held.volume
+  if (spec.sizeBytes <= held.image.record.sizeBytes || held.role === 'orphan' || held.role === 'retiring') return true
+  const first = held.role === 'primary' && growsFirst(status, spec.sizeBytes, await held.askOthers())
+  if (first) {
+    held.event('Normal', 'Resizing', `Waiting for the copy on node ${first} to grow first.`)
+    return false
+  }
+  await held.image.allocate(spec.sizeBytes)
+  // The next run passes the new size to the mirror and the filesystem.
+  held.wake()
+  return true
+}
+
+/** Gives the filesystem and its size limit what is allocated. */
+export async function applySize(held: HeldState): Promise<void> {
+  const { image } = held
+  const { sizeBytes } = image.record
+  if (held.appliedBytes === sizeBytes || held.role === 'orphan' || held.seal || !image.isMounted) return
+  await image.resize(sizeBytes)
+  held.appliedBytes = sizeBytes
+}

@@ -1,0 +1,89 @@
+/** The steps that give a node the right kind of image for its role, and take it away. */
+import { withRetiring } from '../decision/primary-change.ts'
+import { isDiverged } from '../image/store.ts'
+import { isFullyHeld } from './decisions.ts'
+import type { HeldState } from './held-state.ts'
+
+export function missingData(held: HeldState): Error {
+  held.isMissing = true
+  return new Error(
+    `the volume's data is missing on its primary ${held.parts.nodeName}: mount the disk that has it and restart Skein, promote a copy with \`skein volumes promote\`, or restore a backup`,
+  )
+}
+
+/** Creates the image if this node needs one. */
+export async function provideImage(held: HeldState): Promise<void> {
+  const { name, role, parts } = held
+  const { spec, status } = held.volume
+  if (parts.images.unreadable.has(name)) throw new Error(parts.images.unreadable.get(name))
+  if (role === 'orphan' || role === 'retiring') return
+  const isLayered = spec.mode === 'mirrored' && role !== 'copy'
+  if (held.record && Boolean(held.record.isLayered) !== isLayered) {
+    if (role === 'primary') {
+      await held.unmount()
+      await held.image.note({ isLayered })
+    } else {
+      // A resync overwrites a copy's snapshots, and a former mirror may be partly resynchronized.
+      if (!(await isPrimaryServing(held)))
+        throw new Error(`waiting for node ${status.primary} before replacing the image`)
+      await held.giveUp((await mayHoldUniqueData(held)) ? 'setAside' : 'remove')
+    }
+  }
+  if (held.record || status.trashedAt) return
+  if (role === 'primary' && status.populated) throw missingData(held)
+  const { mode, claim, sizeBytes } = spec
+  await parts.images.create({ volume: name, mode, claim, sizeBytes, epoch: status.epoch, isLayered })
+  held.startHooks()
+}
+
+async function isPrimaryServing(held: HeldState): Promise<boolean> {
+  const { epoch } = held.volume.status
+  return (await held.askOthers()).some(({ primaryEpoch, missing }) => primaryEpoch === epoch && !missing)
+}
+
+async function mayHoldUniqueData(held: HeldState): Promise<boolean> {
+  const { image, volume, parts } = held
+  const { isLayered, primaryEpoch, sealedAt } = image.record
+  if (isLayered) return primaryEpoch !== undefined && sealedAt === undefined
+  await image.mount()
+  const hasSnapshots = volume.status.snapshots?.some(({ node }) => node === parts.nodeName)
+  return image.hasData() || hasSnapshots || (await image.snapshots()).some(isDiverged)
+}
+
+/** Brings up the image of a node that is not the primary. */
+export async function follow(held: HeldState): Promise<void> {
+  const { image, layer, role } = held
+  const formerPrimary = { primaryEpoch: undefined, sealedAt: undefined }
+  if (layer) {
+    await held.unmount()
+    if (role !== 'mirror') return layer.down()
+    await layer.up(await image.attach())
+    await layer.demote()
+    const { mirror, epoch } = held.volume.status
+    if (mirror?.state === 'current' && image.record.primaryEpoch !== epoch) await image.note(formerPrimary)
+  } else if (role !== 'orphan') {
+    await image.mount()
+    for (const hooks of held.hooks ?? []) if (image.hasData()) await hooks.demoted?.()
+    if (!image.hasData()) await image.note(formerPrimary)
+  }
+}
+
+/** Deletes a former holder's image once it is not needed. Returns whether that is done. */
+export async function retire(held: HeldState): Promise<boolean> {
+  const { record, parts } = held
+  const { status } = held.volume
+  const isUnique = record !== undefined && (await mayHoldUniqueData(held))
+  if (record) {
+    if ((isUnique && !record.isLayered) || held.hooks?.some((hooks) => hooks.mayRetire?.() === false)) return false
+    if (!isFullyHeld(status, await held.askOthers())) return false
+  }
+  // The name goes first, so that nobody promotes an image that is being deleted. A crash in between leaves an orphan.
+  const others = status.retiring?.filter((node) => node !== parts.nodeName) ?? []
+  let hasLeft = false
+  await held.update((state) => {
+    hasLeft = Bun.deepEquals(state, status)
+    return hasLeft ? withRetiring(state, others) : undefined
+  })
+  if (hasLeft && record) await held.giveUp(isUnique ? 'setAside' : 'remove')
+  return hasLeft
+}

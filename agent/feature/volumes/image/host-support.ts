@@ -1,0 +1,20 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { runProgram, succeeds } from './program.ts'
+
+/** What this machine lacks for volume images, as text; undefined if nothing. Loads no module. */
+export async function imageObstacle(): Promise<string | undefined> {
+  const present = {
+    btrfs: readFileSync('/proc/filesystems', 'utf8').includes('\tbtrfs\n'),
+    loop: existsSync('/sys/module/loop'),
+  }
+  const missing: string[] = []
+  for (const [name, isPresent] of Object.entries(present)) {
+    if (!isPresent && !(await succeeds(runProgram(['modprobe', '--dry-run', name]))))
+      missing.push(`the kernel module ${name}`)
+  }
+  if (!existsSync('/dev/loop-control')) missing.push('/dev/loop-control')
+  const PATH = `${process.env.PATH}:/usr/sbin:/sbin`
+  for (const name of ['losetup', 'fallocate', 'mount'])
+    if (!Bun.which(name, { PATH })) missing.push(`the program ${name} (util-linux)`)
+  return missing.length > 0 ? `this machine lacks ${missing.join(', ')}` : undefined
+}
