@@ -1,4 +1,4 @@
-import { type ReplicatedVolume, volumeDriver } from '../../../../api/object/volume-kind.ts'
+import { type ReplicatedVolume, replicatedVolumes, volumeDriver } from '../../../../api/object/volume-kind.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import {
   Age,
@@ -16,7 +16,8 @@ import { type LocalVolume, localVolumes } from '../shared/volume.ts'
 
 const volumeKind = kindAt('v1', 'persistentvolumes', 'PersistentVolume', { isNamespaced: false })
 const claimKind = kindAt('v1', 'persistentvolumeclaims', 'PersistentVolumeClaim')
-const replicatedKind = kindAt('skein.local/v1', 'volumes', 'Volume', { isNamespaced: false })
+const { group, version, resource, kind } = replicatedVolumes
+const replicatedKind = kindAt(`${group}/${version}`, resource, kind, { isNamespaced: false })
 const tones = { Excluded: 'quiet', 'No backup': 'warn', Inconsistent: 'warn', 'Backed up': 'good' } as const
 
 function stateOf({ isExcluded, lastBackupMs, isInconsistent }: LocalVolume): keyof typeof tones {

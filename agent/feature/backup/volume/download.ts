@@ -1,6 +1,6 @@
 import { lstat, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { RateLimit } from '../../../framework/rate-limit.ts'
+import type { RateLimit } from '../../../../mesh/concurrency/rate-limit.ts'
 import type { ReportProgress } from './model/backup.ts'
 import type { RepositoryFiles } from './restic/files.ts'
 import type { Restic } from './restic/restic.ts'

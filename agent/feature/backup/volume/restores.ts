@@ -8,9 +8,9 @@ import {
   storageclasses,
 } from '../../../../api/schema/generated/resources.ts'
 import { parseQuantity, quantityValue } from '../../../../api/schema/quantity.ts'
+import { RateLimit } from '../../../../mesh/concurrency/rate-limit.ts'
 import { syncDirectory } from '../../../../mesh/identity/private-file.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
-import { RateLimit } from '../../../framework/rate-limit.ts'
 import { manifestFor } from '../../../worker/volume/local-path/folder-manifest.ts'
 import { localPathProvisioner } from '../../../worker/volume/local-path/provisioner.ts'
 import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.ts'

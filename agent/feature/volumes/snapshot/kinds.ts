@@ -2,6 +2,7 @@
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import type { ObjectReference } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { ObjectMeta } from '../../../../api/schema/generated/types/meta-v1.ts'
 
 export const snapshotGroup = 'snapshot.storage.k8s.io'
 export const snapshotApiVersion = `${snapshotGroup}/v1`
@@ -32,6 +33,7 @@ export interface VolumeSnapshot extends KubernetesObject {
 }
 
 export interface VolumeSnapshotContent extends KubernetesObject {
+  metadata?: ObjectMeta
   spec: {
     driver: string
     deletionPolicy: DeletionPolicy
