@@ -26,6 +26,9 @@ export interface FreezeResult {
 
 export type Thaw = () => Promise<FreezeResult>
 
+/** By freezer file. Backups and copies take turns, because the thaw of one would end the freeze of the other. */
+const running = new Map<string, Promise<FreezeResult>>()
+
 /** Freezes pods for at most `limitMs`, with their probes paused. Resolves when they are frozen, or that has failed. */
 export async function freeze(
   users: readonly Pick<VolumeUser, 'freezer' | 'pauseProbes'>[],
@@ -33,6 +36,7 @@ export async function freeze(
 ): Promise<Thaw> {
   if (users.length === 0) return async () => ({ hasHeld: true, frozenMs: 0 })
   const freezers = users.map(({ freezer }) => freezer)
+  while (freezers.some((freezer) => running.has(freezer))) await Promise.all(freezers.map((file) => running.get(file)))
   const startMs = performance.now()
   const guard = Bun.spawn(
     ['/bin/sh', '-c', guardScript, 'skein-freeze', String(limitMs / 1000), ...statesOf(freezers[0]!), ...freezers],
@@ -47,9 +51,11 @@ export async function freeze(
     hasEnded = true
     // The guard itself may have been killed.
     thawAll(freezers)
+    for (const freezer of freezers) running.delete(freezer)
     for (const resume of resumers) resume()
     return { hasHeld: code === 0, frozenMs: Math.round(performance.now() - startMs) }
   })
+  for (const freezer of freezers) running.set(freezer, ended)
   // cgroup v1 has no event for the end of freezing.
   while (!hasEnded && !freezers.every(isFrozen)) await Bun.sleep(5)
   return async () => {

@@ -1,0 +1,79 @@
+/** Keeps the writes that a failover left behind. They are never merged. */
+import type { Requeue } from '../../../framework/reconciler.ts'
+import type { Image } from '../image/image.ts'
+import { assertNoNestedSubvolume, measureStream, runBtrfs } from './btrfs-stream.ts'
+import { compareVersions } from './decisions.ts'
+import { type Ledger, snapshotNames, snapshotPath } from './ledger.ts'
+import { type Lineage, namesOf, nextVersion } from './lineage.ts'
+import type { VolumeContext } from './volume-context.ts'
+
+const divergedPrefix = 'diverged-'
+const keepDays = 7
+
+/** Turns a former primary into a copy. Its last writes become a version, which is later compared like any other. */
+export async function demote({ store, holder, held }: VolumeContext): Promise<void> {
+  await store.edit(async (ledger, image) => {
+    await assertNoNestedSubvolume(holder.images, image)
+    const parent = namesOf(ledger.versions).find((name) => name === ledger.head?.name)
+    if (!parent || (await image.hasChangedSince(parent))) {
+      const epoch = image.record.primaryEpoch ?? 0
+      const last = nextVersion(ledger.head, { node: holder.nodeName, epoch, takenAtMs: Date.now() })
+      await image.snapshot(last.name)
+      // Any snapshot, such as that of a backup, makes the volume look changed.
+      if (!parent || (await measureStream(holder.images, image, { name: last.name, parent })).changes > 0) {
+        ledger.versions.push(last)
+        ledger.head = last
+      }
+    }
+    ledger.settled = ledger.head!.name
+    ledger.primary = ledger.freshness = ledger.comparedEpoch = undefined
+  })
+  await held.image.deleteData()
+}
+
+/** Takes the versions from which the primary does not descend out of the ledger, and keeps the newest of them as diverged. */
+export async function keepDiverged({ holder, held }: VolumeContext, ledger: Ledger, primary: Lineage): Promise<void> {
+  const { remaining, diverged } = compareVersions(ledger.versions, primary)
+  ledger.versions = remaining
+  if (!diverged || diverged.name === ledger.lastDiverged) return
+  const { image } = held
+  const name = `${divergedPrefix}${diverged.epoch}-${diverged.takenAtMs}`
+  if (!(await snapshotNames(image)).includes(name)) {
+    await runBtrfs(
+      holder.images,
+      'subvolume',
+      'snapshot',
+      '-r',
+      snapshotPath(image, diverged.name),
+      snapshotPath(image, name),
+    )
+  }
+  ledger.lastDiverged = diverged.name
+  held.log.warn('writes that the primary lacks were kept as a diverged version', { snapshot: name })
+  const message = `${holder.nodeName} has writes that the current primary lacks. They are kept for ${keepDays} days as ${name}. To read them, run \`skein volumes clone\` with --diverged.`
+  held.event('Warning', 'VolumeDiverged', message)
+  held.wake()
+}
+
+export async function divergedVersions(image: Image): Promise<{ snapshot: string; keptAtMs: number }[]> {
+  const isDiverged = (name: string) => name.startsWith(divergedPrefix)
+  if (!(await snapshotNames(image)).some(isDiverged)) return []
+  const snapshots = (await image.snapshots()).filter(({ name }) => isDiverged(name))
+  return snapshots.map(({ name, createdAtMs }) => ({ snapshot: name, keptAtMs: createdAtMs }))
+}
+
+/** Returns when the next one expires. */
+export async function expireDiverged({ held, holder }: VolumeContext): Promise<Requeue> {
+  for (const { snapshot, keptAtMs } of await divergedVersions(held.image)) {
+    const leftMs = keptAtMs + keepDays * 86_400_000 - Date.now()
+    if (leftMs > 0) return leftMs
+    await held.image.deleteSnapshot(snapshot)
+    held.log.warn('a diverged version has expired and was deleted', { snapshot })
+    held.event(
+      'Warning',
+      'DivergedVersionExpired',
+      `${snapshot} on ${holder.nodeName} was deleted after ${keepDays} days.`,
+    )
+    held.wake()
+  }
+}

@@ -1,0 +1,100 @@
+/** The holder's plug-in for asynchronous copies. DESIGN.md describes the protocol. */
+import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
+import { Reconciler } from '../../../framework/reconciler.ts'
+import type { HolderContext, HolderPlugin, VolumeHooks } from '../holder/plugin.ts'
+import type { HolderReport } from '../holder/report.ts'
+import { demote, divergedVersions, expireDiverged } from './divergence.ts'
+import { LedgerStore, readLedger } from './ledger.ts'
+import { CopyNetwork } from './network.ts'
+import { announceCall, offerCall, readStream, streamPurpose } from './peer-rpc.ts'
+import { Primary } from './primary.ts'
+import { Replica } from './replica.ts'
+import { damageMessage, scrubIfDue } from './scrub.ts'
+import type { VolumeContext } from './volume-context.ts'
+
+interface NodeState {
+  primaries: Map<string, Primary>
+  replicas: Map<string, Replica>
+  scrubTurn: Semaphore
+}
+
+export function startCopies(holder: HolderContext): HolderPlugin {
+  const network = new CopyNetwork(holder)
+  const state: NodeState = { primaries: new Map(), replicas: new Map(), scrubTurn: new Semaphore(1) }
+  serve(holder, network, state)
+  return { hold: (held) => hooksFor({ holder, network, held, store: new LedgerStore(() => held.image) }, state) }
+}
+
+function serve(holder: HolderContext, network: CopyNetwork, { primaries, replicas }: NodeState): void {
+  const { tunnels } = network
+  const replicaOf = (volume: string) => {
+    const replica = replicas.get(volume)
+    if (!replica) throw new Error(`${holder.nodeName} has not yet created its image`)
+    return replica
+  }
+  offerCall.serve(tunnels, (offer, peer) => replicaOf(offer.volume).answer(network.nameOf(peer), offer))
+  announceCall.serve(tunnels, async ({ volume, epoch }, peer) => {
+    const [primary, held] = [primaries.get(volume), holder.held(volume)]
+    if (primary?.epoch !== epoch || !held?.isPrimary)
+      throw new Error(`${holder.nodeName} is not the primary of epoch ${epoch}`)
+    primary.offerNow(network.nameOf(peer))
+    return (await readLedger(held.image)).head?.lineage ?? {}
+  })
+  tunnels.accept(streamPurpose, (tunnel, _request, peer) => {
+    const sender = { from: network.nameOf(peer), close: () => tunnel.destroy() }
+    readStream(tunnel)
+      .then((stream) => replicaOf(stream.header.volume).receiver.receive({ ...stream, ...sender }))
+      .then(
+        () => tunnel.end(null),
+        (error) => tunnel.destroy(error),
+      )
+  })
+}
+
+function hooksFor(context: VolumeContext, { primaries, replicas, scrubTurn }: NodeState): VolumeHooks {
+  const { held, store } = context
+  const replica = new Replica(context, replicas)
+  replicas.set(held.name, replica)
+  let diverged: HolderReport['diverged'] = []
+  let scrubbing = new AbortController()
+  const scrubber = new Reconciler({
+    reconcile: () => (held.image.isMounted ? scrubIfDue(context, scrubTurn, scrubbing.signal) : undefined),
+    failed: ({ message }) => held.log.warn('the image was not scrubbed; trying again', { error: message }),
+    retry: { firstMs: 60_000, maxMs: 86_400_000 },
+    delaysWakeAfterFailure: true,
+  })
+  const stopPrimary = async () => {
+    await primaries.get(held.name)?.stop()
+    primaries.delete(held.name)
+  }
+  const release = async () => {
+    scrubbing.abort()
+    scrubbing = new AbortController()
+    await Promise.all([stopPrimary(), replica.receiver.abort()])
+  }
+  return {
+    promoteFrom: () => replica.promote(),
+    demoted: () => stopPrimary().then(() => demote(context)),
+    async reconcile() {
+      if (!held.isPrimary || primaries.get(held.name)?.epoch !== held.volume.status.epoch) await stopPrimary()
+      if (!held.image.isMounted) return
+      if (held.isPrimary && !primaries.has(held.name)) primaries.set(held.name, new Primary(context, primaries))
+      if (!held.isPrimary) await store.load()
+      for (const part of [primaries.get(held.name), replica, scrubber]) part?.wake()
+      const requeue = await expireDiverged(context)
+      diverged = await divergedVersions(held.image)
+      return requeue
+    },
+    isFlushed: (to) => primaries.get(held.name)?.isFlushed(to) ?? false,
+    mayRetire: () => held.image.record.isLayered === true || replica.isCompared,
+    report: () => ({
+      ...(['copy', 'retiring'].includes(held.role) ? replica.report() : primaries.get(held.name)?.report()),
+      ...(diverged?.length ? { diverged } : {}),
+      ...(store.cached.isDamaged && { error: damageMessage(held.isPrimary) }),
+    }),
+    async stop() {
+      replicas.delete(held.name)
+      await Promise.all([scrubber.stop(), replica.stop(), release()])
+    },
+  }
+}
