@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync, rmdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { detachLoopsBelow } from '../../agent/feature/volumes/image/loop.ts'
 import { stateDirectoryOf } from '../../agent/worker/runtime/state-directory.ts'
 import { output, run } from './command.ts'
 import type { Server } from './server.ts'
@@ -23,6 +24,7 @@ export async function cutPower(server: Server, cgroupRoot: string): Promise<void
   // Before the containers' file systems are unmounted, because that flushes the disk.
   const loseUnflushed = await server.disk?.captureFlushed()
   await unmountBelow([server.dataDirectory, state])
+  await detachLoopsBelow(server.dataDirectory)
   await loseUnflushed?.()
   for (const name of podNamespaces) await run(['ip', 'netns', 'delete', name])
   rmSync(state, { recursive: true, force: true })
