@@ -58,7 +58,7 @@ function hooksFor(context: VolumeContext, { primaries, replicas, scrubTurn }: No
   let diverged: HolderReport['diverged'] = []
   let scrubbing = new AbortController()
   const scrubber = new Reconciler({
-    reconcile: () => (held.image.isMounted ? scrubIfDue(context, scrubTurn, scrubbing.signal) : undefined),
+    reconcile: () => (scrubbing.signal.aborted ? undefined : scrubIfDue(context, scrubTurn, scrubbing.signal)),
     failed: ({ message }) => held.log.warn('the image was not scrubbed; trying again', { error: message }),
     retry: { firstMs: 60_000, maxMs: 86_400_000 },
     delaysWakeAfterFailure: true,
@@ -69,10 +69,10 @@ function hooksFor(context: VolumeContext, { primaries, replicas, scrubTurn }: No
   }
   const release = async () => {
     scrubbing.abort()
-    scrubbing = new AbortController()
-    await Promise.all([stopPrimary(), replica.receiver.abort()])
+    await Promise.all([stopPrimary(), replica.receiver.abort(), scrubber.runNow()])
   }
   return {
+    release,
     promoteFrom: () => replica.promote(),
     demoted: () => stopPrimary().then(() => demote(context)),
     async reconcile() {
@@ -80,6 +80,7 @@ function hooksFor(context: VolumeContext, { primaries, replicas, scrubTurn }: No
       if (!held.image.isMounted) return
       if (held.isPrimary && !primaries.has(held.name)) primaries.set(held.name, new Primary(context, primaries))
       if (!held.isPrimary) await store.load()
+      if (scrubbing.signal.aborted) scrubbing = new AbortController()
       for (const part of [primaries.get(held.name), replica, scrubber]) part?.wake()
       const requeue = await expireDiverged(context)
       diverged = await divergedVersions(held.image)

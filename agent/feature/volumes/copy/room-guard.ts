@@ -22,8 +22,11 @@ export class RoomGuard {
     const { held } = this.#context
     const { bavail, bsize } = await statfs(held.image.dataPath)
     const isWritten = held.seal === undefined && held.users().some(({ isWriter }) => isWriter)
-    this.room = isWritten ? roomOf(bavail * bsize, held.image.record.sizeBytes) : 'enough'
-    return isWritten ? Math.max(250, (bavail * bsize) / writeBytesPerMs) : undefined
+    const [freeBytes, { sizeBytes }] = [bavail * bsize, held.image.record]
+    this.room = isWritten ? roomOf(freeBytes, sizeBytes) : 'enough'
+    // Between two snapshots, a pod cannot use more new space than the volume's size.
+    if (roomOf(freeBytes - sizeBytes, sizeBytes) === 'enough') return undefined
+    return Math.max(isWritten ? 250 : 5000, freeBytes / writeBytesPerMs)
   }
 
   /** Deletes every version. No sender may be running. */

@@ -1,0 +1,69 @@
+/** The main paths, on real images. The rarer ones are in copies.long.ts. */
+import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test'
+import { randomBytes } from 'node:crypto'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { CopyScene, type SceneNode } from './test/copy-scene.ts'
+
+setDefaultTimeout(300_000)
+let scene: CopyScene
+let s1: SceneNode
+let s2: SceneNode
+beforeEach(() => {
+  scene = new CopyScene()
+  ;[s1, s2] = scene.nodes
+  return scene.start()
+})
+afterEach(() => scene.close())
+
+test('a handover takes the last write and the snapshots along, and the way back is incremental', async () => {
+  await scene.create('v', { policy: { everySeconds: 3600 } })
+  writeFileSync(s1.path('bulk'), randomBytes(1e6))
+  await s1.image().snapshot('user-1')
+  writeFileSync(s1.path('word'), 'last')
+  const snapshots = [{ name: 'user-1', node: 's1', takenAt: new Date().toISOString(), sizeBytes: 1e6 }]
+  scene.change({ ...scene.state(), snapshots, handover: { to: 's2' } })
+  await scene.until('it is flushed', () => scene.state().handover!.flushed === true)
+  // This changes the generation but not the content.
+  await s1.image().snapshot('temp-1')
+  s1.cut()
+  await scene.promote(s2)
+  expect(readFileSync(s2.path('word'), 'utf8')).toBe('last')
+  expect(existsSync(`${s2.snapshots('user-1')[0]}/bulk`)).toBe(true)
+
+  s1.heal()
+  writeFileSync(s2.path('word'), 'back')
+  scene.change({ ...scene.state(), handover: { to: 's1' } })
+  await s1.untilHas('word', 'back')
+  expect(s2.sentBytes).toBeLessThan(50_000)
+  expect(s1.snapshots('diverged')).toEqual([])
+})
+
+test('a primary that returns after a failover keeps what it wrote, and catches up incrementally', async () => {
+  await scene.create()
+  writeFileSync(s1.path('bulk'), randomBytes(1e6))
+  writeFileSync(s1.path('word'), 'common')
+  await s2.untilHas('word', 'common')
+  s1.cut()
+  await scene.promote(s2)
+  writeFileSync(s2.path('word'), 'of s2')
+  await s2.untilHas('word', 'of s2')
+  writeFileSync(s1.path('word'), 'of s1')
+  s1.heal()
+  await s1.untilHas('word', 'of s2')
+  expect(s1.snapshots('diverged').map((path) => readFileSync(`${path}/word`, 'utf8'))).toEqual(['of s1'])
+  expect(scene.events).toEqual(['VolumeDiverged'])
+  expect(s2.sentBytes).toBeLessThan(50_000)
+  await scene.until('it is reported', async () => (await s1.report()).diverged?.length === 1)
+})
+
+test('a broken transfer to another site resumes', async () => {
+  s2.site = 'office'
+  await scene.create()
+  const bulk = randomBytes(2e6)
+  writeFileSync(s1.path('bulk'), bulk)
+  await scene.until('half is sent', () => s1.sentBytes > 1e6)
+  s2.cut()
+  s2.heal()
+  await s2.untilHas('bulk', bulk)
+  expect(s1.sentBytes).toBeWithin(2e6, 2.9e6)
+})
