@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { unpackBtrfs } from '../../agent/payload/btrfs-programs.ts'
 import { unpackProxy } from '../../agent/payload/proxy-program.ts'
 import { unpackRestic } from '../../agent/payload/restic-program.ts'
 import { dist, type Ended, makeScratch, mustRun, root, run } from './built.ts'
@@ -53,6 +54,12 @@ describe('the executable for arm64', () => {
   test('its restic runs', async () => {
     const payload = { path: (name: string) => join(data, 'payload/current', name) }
     expect(arm64(await unpackRestic(payload, join(scratch.path, 'restic')), 'version').out).toContain('restic 0.18')
+  }, 300_000)
+
+  test('its btrfs-progs run with their own libraries', async () => {
+    const payload = { path: (name: string) => join(data, 'payload/current', name) }
+    const programs = await unpackBtrfs(payload, join(scratch.path, 'btrfs'))
+    for (const command of Object.values(programs)) expect(arm64(...command, '--version').out).toContain('v6.14')
   }, 300_000)
 
   test('its proxy runs with its own libraries', async () => {

@@ -8,6 +8,7 @@ import { checkMachine } from '../../host/check/machine.ts'
 import { checkPayload } from '../../host/check/payload.ts'
 import { probeMachine } from '../../host/check/probe.ts'
 import { resultsTable } from '../../host/check/table.ts'
+import { checkVolumes } from '../../host/check/volumes.ts'
 
 /** The pod range of this node's cluster, or the default one before the node is in any. */
 async function clusterCidrOf(assignmentFile: string): Promise<string> {
@@ -34,7 +35,7 @@ export const command: CommandModule<{ dataDir: string }> = {
     const parts = await checkPayload(directories.root, directories.payload, context.log)
     const firewall = await checkFirewall(parts.payload, await clusterCidrOf(directories.assignment))
     const machine = checkMachine(await probeMachine(directories.root, parts.payload))
-    const findings = [...parts.findings, ...machine, ...firewall]
+    const findings = [...parts.findings, ...machine, ...(await checkVolumes()), ...firewall]
     if (context.output === 'json') context.print(JSON.stringify(findings, undefined, 2))
     else context.print(resultsTable(findings, context.color))
     return findings.some(({ state }) => state === 'fail') ? 1 : 0

@@ -42,7 +42,7 @@ export const command: CommandModule<Flags> = {
         '--data',
         'also remove keys, state, images and audit log, but not volumes; the cluster is lost if this is its last node',
       )
-      .option('--volumes', 'with --data: also delete the volumes of class local-path, which are listed first')
+      .option('--volumes', 'with --data: also delete the volumes and copies on this node, which are listed first')
       .option(
         '--discard-unmerged',
         'with --state or --data: also delete changes of a cut-off site that are not merged yet',

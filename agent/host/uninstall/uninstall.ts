@@ -24,7 +24,7 @@ export interface UninstallOptions {
   state: boolean
   /** Also remove the node's data: keys, state, images and logs. */
   data: boolean
-  /** With `data`: also remove the local-path volumes. */
+  /** With `data`: also remove the local-path volumes and the volume images. */
   volumes: boolean
   /** Called with this node's volumes before any data is removed. */
   listed(volumes: string[]): void | Promise<void>

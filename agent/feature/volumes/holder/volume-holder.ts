@@ -36,6 +36,10 @@ export class VolumeHolder extends HeldState {
     this.#reconciler.wake()
   }
 
+  runNow(): Promise<void> {
+    return this.#reconciler.runNow()
+  }
+
   observe(volume: ReplicatedVolume): void {
     if (revisionOf(volume) <= revisionOf(this.stored)) return
     const wasPrimary = this.role === 'primary'
