@@ -152,7 +152,6 @@ export abstract class HeldState implements HeldVolume {
     await Promise.all(hooks.map((one) => one.stop?.()))
   }
 
-  /** Deletes the image, or keeps it as an orphan. */
   async giveUp(how: 'remove' | 'setAside'): Promise<void> {
     if (this.parts.users.isUsed(this.name)) throw new Error('a pod on this node still uses the volume; delete the pod')
     this.startHooks()

@@ -38,6 +38,10 @@ export interface HeldVolume {
   exclusively<T>(work: () => Promise<T>): Promise<T>
   /** Records an event on the PVC. */
   event(type: 'Normal' | 'Warning', reason: string, message: string): void
+  /** Only from a hook or `exclusively`, and after the pods are gone. */
+  unmount(): Promise<void>
+  /** Stops all hooks, and deletes the image or keeps it as an orphan. Only from a hook or `exclusively`. */
+  giveUp(how: 'remove' | 'setAside'): Promise<void>
   wake(): void
 }
 

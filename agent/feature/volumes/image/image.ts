@@ -108,4 +108,6 @@ export interface ImageStore {
   replace(volume: string, fill: (second: Image) => Promise<void>): Promise<Image>
   /** The command line that runs the bundled `btrfs` with these arguments. */
   btrfsCommand(...args: string[]): Promise<string[]>
+  /** The same for `btrfstune`. */
+  tuneCommand(...args: string[]): Promise<string[]>
 }

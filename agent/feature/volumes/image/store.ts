@@ -100,6 +100,10 @@ export class DiskImageStore implements ImageStore {
     return [...(await this.programs()).btrfs, ...args]
   }
 
+  async tuneCommand(...args: string[]): Promise<string[]> {
+    return [...(await this.programs()).tune, ...args]
+  }
+
   async #build(record: ImageRecord, fill: (image: Image) => Promise<void>): Promise<Image> {
     const folder = join(this.own.path, `${checkedName(record.volume)}.${++this.#serial}`)
     const image = new BtrfsImage(folder, { ...record, isUnfinished: true }, this.programs)

@@ -8,7 +8,11 @@ import { releaseImages } from '../loop.ts'
 import { DiskImageStore } from '../store.ts'
 
 /** The host's btrfs-progs, because unpacking the payload takes seconds. Whole nodes run the bundled programs. */
-export const hostPrograms = async (): Promise<BtrfsPrograms> => ({ btrfs: ['btrfs'], mkfs: ['mkfs.btrfs'] })
+export const hostPrograms = async (): Promise<BtrfsPrograms> => ({
+  btrfs: ['btrfs'],
+  mkfs: ['mkfs.btrfs'],
+  tune: ['btrfstune'],
+})
 
 export interface RealImages {
   directory: string
