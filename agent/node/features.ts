@@ -19,6 +19,7 @@ import { sites } from '../feature/sites/feature.ts'
 import { traffic } from '../feature/traffic/feature.ts'
 import { volumeControl } from '../feature/volumes/control/feature.ts'
 import { volumeHolder, volumes } from '../feature/volumes/feature.ts'
+import { volumeOverview } from '../feature/volumes/overview/feature.ts'
 import { volumeSources } from '../feature/volumes/source/feature.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { type Feature, FeatureList } from '../framework/feature.ts'
@@ -91,5 +92,6 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(volumeSources)
   .with(core.runtime)
   .with(volumeHolder)
+  .with(volumeOverview)
   .with(volumeBackup)
   .with(core.firstSecrets)

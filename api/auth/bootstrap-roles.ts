@@ -78,6 +78,8 @@ skein:history -
   ${read} | history.skein.local | operations
   get,list | history.skein.local | conflicts
   create | history.skein.local | comparisons,explanations,reversals,resolutions
+skein:volume-reports -
+  create | storage.skein.local | volumereports
 system:auth-delegator -
   create | authentication.k8s.io | tokenreviews
   create | authorization.k8s.io | subjectaccessreviews
@@ -198,6 +200,8 @@ const bindings: [name: string, role: string, subjects: string[]][] = [
   ],
   // It gives nothing by itself: each object is shown and changed by the rights of who asks.
   ['skein:history', 'skein:history', ['Group system:authenticated']],
+  // A report also needs the permission to list the PVCs.
+  ['skein:volume-reports', 'skein:volume-reports', ['Group system:authenticated']],
   ['system:node-proxier', 'system:node-proxier', ['User system:kube-proxy']],
   ['system:kube-scheduler', 'system:kube-scheduler', ['User system:kube-scheduler']],
   ['system:volume-scheduler', 'system:volume-scheduler', ['User system:kube-scheduler']],

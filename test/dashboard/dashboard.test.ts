@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
 import { volumeFor } from '../../agent/worker/volume/local-path/provisioner.ts'
 import { openBrowser } from '../lab/browser.ts'
+import { messageOf } from '../lab/failure.ts'
 import { Lab } from '../lab/lab.ts'
 import { claim } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
@@ -103,6 +104,18 @@ test("the page Backups shows a volume's last backup", async () => {
     `skein.local/last-backup=${new Date().toISOString()}`,
   ])
   await visit.sees('Backed up')
+})
+
+test('the page Volumes shows a user only the volumes of their namespace', async () => {
+  await visit.go('volumes')
+  await visit.sees('default/stock', 'table')
+  await server.kubectl(['create', 'rolebinding', 'ann', '--clusterrole=view', '--user=ann', '-n', 'kube-public'])
+  const report = (namespace: string) =>
+    server.kubectl(['create', '--as=ann', '--raw=/apis/storage.skein.local/v1/volumereports', '-f', '-'], {
+      stdin: JSON.stringify({ apiVersion: 'storage.skein.local/v1', kind: 'VolumeReport', spec: { namespace } }),
+    })
+  expect(JSON.parse(await report('kube-public')).status.summaries).toEqual([])
+  for (const namespace of ['', 'default']) expect(await messageOf(report(namespace))).toContain('cannot list')
 })
 
 test("an object's history is a tab, and stays on its page after its deletion", async () => {

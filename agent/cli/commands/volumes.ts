@@ -1,7 +1,7 @@
 import { basename } from 'node:path'
 import { volumeBackupSubcommands } from '../../feature/backup/index.ts'
 import { sourceSubcommands } from '../../feature/volumes/source/subcommands.ts'
-import { list, purge, undelete } from '../../feature/volumes/subcommands.ts'
+import { describe, list, promote, purge, undelete } from '../../feature/volumes/subcommands.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../framework/command.ts'
 import { volumeManifestCall } from '../../worker/rpc.ts'
@@ -28,5 +28,5 @@ const manifest: Subcommand<RunningNodeFlags & { pvc?: string }> = {
 
 export const command: CommandGroup = {
   declare: declareDataDirectory,
-  subcommands: [list, undelete, purge, manifest, ...sourceSubcommands, ...volumeBackupSubcommands],
+  subcommands: [list, describe, promote, undelete, purge, manifest, ...sourceSubcommands, ...volumeBackupSubcommands],
 }

@@ -92,6 +92,27 @@ groups:
         annotations:
           summary: Two snapshots in a row were not taken.
           description: No snapshot was taken for {{ $value | humanizeDuration }}. Run skein status to see the cause.
+      - alert: SkeinVolumeUnavailable
+        expr: max by (cluster, code, subject) (skein_warning{code=~"volume-(primary-dead|mirror-frozen|image-missing)"})
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: A replicated volume cannot be written.
+          description: The cause is {{ $labels.code }}. Run skein volumes describe {{ $labels.subject }}.
+      - alert: SkeinVolumeDegraded
+        expr: max by (cluster, code, subject) (skein_warning{code=~"volume-(without-copy|copy-stale|mirror-degraded|diverged)"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A replicated volume lacks a recent copy, or has a diverged version.
+          description: The PVC {{ $labels.subject }} has the warning {{ $labels.code }}. Run skein volumes list.
+      - alert: SkeinVolumeFilling
+        expr: skein_volume_used_bytes / skein_volume_capacity_bytes > 0.9
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A replicated volume is more than 90% full.
+          description: Increase the storage request of the PVC {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }}.
       - alert: SkeinNotScraped
         expr: absent(skein_raft_has_leader)
         for: 10m

@@ -10,3 +10,5 @@ export const listCall = new PeerCall<object, { folders: VolumeFolder[]; trash: T
 export const undeleteCall = new PeerCall<UndeleteRequest, { pvc: string }>('volumes-undelete', 30_000)
 /** The response comes when the files are deleted. */
 export const purgeCall = new PeerCall<{ id: string }, { id: string }>('volumes-purge', 600_000)
+/** Bytes by the name of a `local-path` folder. */
+export const folderUsageCall = new PeerCall<object, Record<string, number | undefined>>('volumes-folder-usage', 10_000)

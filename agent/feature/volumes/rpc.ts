@@ -1,6 +1,8 @@
 import { adminCall } from '../../framework/admin-rpc.ts'
 import { field } from '../../framework/request-schema.ts'
+import type { Loss } from './decision/promote.ts'
 import type { VolumeListing } from './listing.ts'
+import type { VolumeOverview, VolumeSummary } from './shared/summary.ts'
 
 const node = field.optional(field.string)
 
@@ -16,7 +18,48 @@ export const undeleteVolumeCall = adminCall('volumes-undelete', {
   pvc: field.optional(field.string),
 }).returns<{ id: string; node: string; pvc: string }>()
 
-export const purgeVolumeCall = adminCall('volumes-purge', { volume: field.string, node }).returns<{
+export interface Purged {
   id: string
   node: string
-}>()
+  /** All holders of a replicated volume. They delete their images after the response. */
+  nodes?: string[]
+}
+
+export const purgeVolumeCall = adminCall('volumes-purge', { volume: field.string, node }).returns<Purged>()
+
+export const purgeOrphanCall = adminCall('volumes-purge-orphan', {
+  volume: field.string,
+  node: field.string,
+}).returns<Purged>()
+
+export const purgeDivergedCall = adminCall('volumes-purge-diverged', {
+  volume: field.string,
+  snapshot: field.string,
+  node,
+}).returns<Purged>()
+
+export const overviewCall = adminCall('volumes-overview', { node }).returns<VolumeOverview>()
+
+/** `volume` is the name of a PV, or `NAMESPACE/PVC`. */
+export const describeVolumeCall = adminCall('volumes-describe', { volume: field.string }).returns<VolumeSummary>()
+
+export interface PromotionPlan {
+  from: string
+  to: string
+  /** The primary responds, so a drain would move the volumes without loss. */
+  isPrimaryRunning: boolean
+  /** The primary continues without its mirror and without quorum. */
+  isAlone?: boolean
+  /** The volumes of one pod are promoted together. */
+  volumes: { name: string; pvc: string; loss: Loss }[]
+  /** Changes if the volumes, their epochs or the kind of loss change. */
+  digest: string
+}
+
+/** Without the `digest` of a plan, it changes nothing and only returns the plan. */
+export const promoteVolumeCall = adminCall('volumes-promote', {
+  volume: field.string,
+  to: node,
+  force: field.optional(field.boolean),
+  digest: field.optional(field.string),
+}).returns<PromotionPlan>()

@@ -4,8 +4,7 @@ import { AdminRefusal, handle } from '../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { type ClusterVolumes, serveClusterVolumes } from './cluster-volumes.ts'
 import { type HolderRoutes, serveHolderRoutes } from './holder/routes.ts'
-import { findTrashed } from './listing.ts'
-import { listClusterVolumesCall, purgeVolumeCall, undeleteVolumeCall } from './rpc.ts'
+import { listClusterVolumesCall } from './rpc.ts'
 
 interface Needs {
   mesh: Mesh
@@ -25,23 +24,8 @@ export async function start({
     if (members().some(({ name }) => name === node)) return clusterVolumes.list([node])
     throw new AdminRefusal(`--node ${node}: this cluster has no such node; see kubectl get nodes`)
   }
-  const failedOn = (node: string) => (error: Error) => {
-    throw new AdminRefusal(`node ${node}: ${error.message}`)
-  }
   return {
     gives: { holderReports: serveHolderRoutes(nodeName, { tunnels: mesh.tunnels, members }), clusterVolumes },
-    admin: [
-      handle(listClusterVolumesCall, async ({ node }) => ({ ...(await list(node)), self: nodeName })),
-      handle(undeleteVolumeCall, async (request) => {
-        const { id, node } = findTrashed(await list(request.node), request.volume)
-        const { pvc } = await clusterVolumes.undelete(node, { id, pvc: request.pvc }).catch(failedOn(node))
-        return { id, node, pvc }
-      }),
-      handle(purgeVolumeCall, async (request) => {
-        const { id, node } = findTrashed(await list(request.node), request.volume)
-        await clusterVolumes.purge(node, { id }).catch(failedOn(node))
-        return { id, node }
-      }),
-    ],
+    admin: [handle(listClusterVolumesCall, async ({ node }) => ({ ...(await list(node)), self: nodeName }))],
   }
 }

@@ -1,0 +1,87 @@
+/** The node's side of `skein volumes promote`. */
+import { type ReplicatedVolume, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
+import { within } from '../../../../mesh/clock/deadline.ts'
+import { AdminRefusal, type RequestOf } from '../../../framework/admin-rpc.ts'
+import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'
+import type { PromotionPlan, promoteVolumeCall } from '../rpc.ts'
+import { pvcOf } from './health.ts'
+import type { Sources } from './sources.ts'
+import { nameOf } from './survey.ts'
+
+type Request = RequestOf<typeof promoteVolumeCall>
+
+const quorumTimeoutMs = 10_000
+const primaryTimeoutMs = 3000
+
+export async function promote(sources: Sources, request: Request): Promise<PromotionPlan> {
+  const { client, holders } = sources
+  const volume = findVolume(sources, request.volume)
+  const name = nameOf(volume)
+  if (!(await orNothing(quorumTimeoutMs, client.resource(replicatedVolumes).get(name))))
+    return promoteAlone(sources, volume, request)
+  const plan = await planPromotion(client, holders, name, { to: request.to, isForced: request.force })
+  const { from, to } = plan
+  const [primary] = (await orNothing(primaryTimeoutMs, holders.ask(from, name))) ?? []
+  const isPrimaryRunning = primary !== undefined && !primary.missing
+  const terms = plan.volumes.map((one) => [nameOf(one.volume), one.state.epoch, one.loss.kind])
+  const digest = digestOf(to, isPrimaryRunning, terms)
+  if (isConfirmed(request, digest)) await applyPromotion(client, plan)
+  const volumes = plan.volumes.map((one) => ({ name: nameOf(one.volume), pvc: pvcOf(one.volume), loss: one.loss }))
+  return { from, to, isPrimaryRunning, volumes, digest }
+}
+
+/** Without quorum, only a mirror's own node can decide, and it notes the decision on its disk. */
+async function promoteAlone(
+  { nodeName, holders }: Sources,
+  volume: ReplicatedVolume,
+  request: Request,
+): Promise<PromotionPlan> {
+  const { primary, mirror, epoch } = volume.status
+  const name = nameOf(volume)
+  if (!mirror) throw new AdminRefusal('a promotion needs quorum: bring the voters back, or see skein recover --help')
+  if (!request.force || (request.to ?? nodeName) !== nodeName || ![primary, mirror.peer].includes(nodeName))
+    throw new AdminRefusal(
+      `there is no quorum: if one of ${primary} and ${mirror.peer} is off, run this command with --force on the other`,
+    )
+  const digest = digestOf('alone', name, epoch)
+  if (isConfirmed(request, digest))
+    await holders.force(name).catch((error: Error) => {
+      throw new AdminRefusal(error.message)
+    })
+  // This node's view may be stale, so a mirror cannot know that it is current.
+  const loss = { kind: nodeName === primary ? 'nothing' : 'since-fencing' } as const
+  return {
+    from: primary,
+    to: nodeName,
+    isPrimaryRunning: false,
+    isAlone: true,
+    volumes: [{ name, pvc: pvcOf(volume), loss }],
+    digest,
+  }
+}
+
+function findVolume({ holders }: Sources, name: string): ReplicatedVolume {
+  const found = holders
+    .volumes()
+    .filter((one) => nameOf(one) === name || (pvcOf(one) === name && !one.status.trashedAt))
+  if (found.length > 1)
+    throw new AdminRefusal(`${name} matches several volumes: specify one of ${found.map(nameOf).join(', ')}`)
+  if (!found[0])
+    throw new AdminRefusal(`${name} is not a copied or mirrored volume: specify NAMESPACE/PVC; see skein volumes list`)
+  return found[0]
+}
+
+function isConfirmed(request: Request, digest: string): boolean {
+  if (request.digest === undefined) return false
+  if (request.digest === digest) return true
+  throw new AdminRefusal(
+    'the volume or its primary has changed meanwhile, so nothing was promoted: run the command again',
+  )
+}
+
+const digestOf = (...facts: unknown[]): string => Bun.hash(JSON.stringify(facts)).toString(16)
+
+/** Undefined if the request fails or is late. */
+function orNothing<T>(timeoutMs: number, request: Promise<T>): Promise<T | undefined> {
+  return within(timeoutMs, request, () => new Error('no response')).catch(() => undefined)
+}
