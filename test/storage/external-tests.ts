@@ -49,7 +49,7 @@ export async function emptyTrash(server: Pick<Server, 'kubectl' | 'ask'>, signal
     const listed = await server.kubectl(['get', 'volumes', '-o', 'json']).catch(() => '{"items":[]}')
     for (const { metadata, status } of JSON.parse(listed).items as ReplicatedVolume[]) {
       if (!status.trashedAt || status.purged || status.snapshots?.length) continue
-      await server.ask('volumes', 'purge', metadata!.name!, '--yes').catch((error) => console.log(String(error)))
+      await server.ask('volumes', 'purge', metadata!.name!).catch((error) => console.log(String(error)))
     }
   }
 }
