@@ -35,7 +35,7 @@ export interface VolumeSpec {
   sizeBytes: number
   claim: { namespace: string; name: string; uid: string }
   /** What an undelete needs once the PVC and the PersistentVolume are gone. */
-  origin?: { namespaceUid?: string; storageClassName?: string; accessModes?: string[] }
+  origin?: { namespaceUid?: string; storageClassName?: string; accessModes?: string[]; mountOptions?: string[] }
   policy: CopyPolicy
   source?: VolumeSource
 }

@@ -25,6 +25,7 @@ export async function writeTestDriver(path: string, className: string): Promise<
     DriverInfo: {
       Name: volumeDriver,
       SupportedSizeRange: { Min: '256Mi' },
+      SupportedMountOption: { noatime: {} },
       Capabilities: Object.fromEntries(capabilities.map((name) => [name, true])),
     },
   }

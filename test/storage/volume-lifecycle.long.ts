@@ -16,7 +16,8 @@ const servers: Server[] = []
 const kubectl = (command: string) => servers[0]!.kubectl(['-n', 'shop', ...command.split(' ')])
 const refusalOf = async (attempt: Promise<unknown>) => String(await failureOf(attempt))
 const volume = async (): Promise<ReplicatedVolume> => JSON.parse(await kubectl('get volumes -o json')).items[0]
-const untilFiles = (names: string) => untilEqual('the pod has its files', () => kubectl('exec db-0 -- ls /data').catch(String), names)
+const untilFiles = (names: string) =>
+  untilEqual('the pod has its files', () => kubectl('exec db-0 -- ls /data').catch(String), names)
 
 async function apply(object: object): Promise<void> {
   const path = join(servers[0]!.directory, 'object.json')
@@ -42,7 +43,8 @@ const storageClass = (parameters: object) => ({
 
 beforeAll(async () => {
   lab = await Lab.forTest('lifecycle')
-  for (const number of [1, 2, 3]) servers.push(await lab.publicServer(`s${number}`, number, { flags: ['--dht', 'none'], images: ['busybox'] }))
+  for (const number of [1, 2, 3])
+    servers.push(await lab.publicServer(`s${number}`, number, { flags: ['--dht', 'none'], images: ['busybox'] }))
   const [first, ...others] = servers as [Server, ...Server[]]
   await first.up()
   await first.pack(others)
@@ -58,10 +60,23 @@ test('the first PVC gets its volume once every node has this release', async () 
   expect(await refusalOf(apply(storageClass({ evry: '5s' })))).toContain('unknown parameter')
   await apply(storageClass({ every: '5s', failover: 'auto' }))
   const labels = { app: 'db' }
-  const container = { name: 'db', image: 'skein.local/busybox:1', command: ['sleep', '9999'], volumeMounts: [{ name: 'data', mountPath: '/data' }] }
-  const claim = { storageClassName: 'auto', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '100Mi' } } }
+  const container = {
+    name: 'db',
+    image: 'skein.local/busybox:1',
+    command: ['sleep', '9999'],
+    volumeMounts: [{ name: 'data', mountPath: '/data' }],
+  }
+  const claim = {
+    storageClassName: 'auto',
+    accessModes: ['ReadWriteOnce'],
+    resources: { requests: { storage: '100Mi' } },
+  }
   const template = { metadata: { labels }, spec: { terminationGracePeriodSeconds: 1, containers: [container] } }
-  const spec = { selector: { matchLabels: labels }, template, volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }] }
+  const spec = {
+    selector: { matchLabels: labels },
+    template,
+    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
+  }
   await apply({ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' }, spec })
   if (oldRelease) {
     await until('an event names the old node', async () => (await kubectl('get events')).includes('upgrade s3'))
@@ -75,7 +90,8 @@ test('careless commands are refused', async () => {
   const { metadata, status } = await volume()
   expect(await refusalOf(kubectl('delete volumes --all'))).toContain('delete its PVC instead')
   expect(await refusalOf(kubectl('delete crd volumes.skein.local'))).toContain('while there are Volumes')
-  const patch = (change: object) => refusalOf(kubectl(`patch volume ${metadata!.name} --type merge -p ${JSON.stringify(change)}`))
+  const patch = (change: object) =>
+    refusalOf(kubectl(`patch volume ${metadata!.name} --type merge -p ${JSON.stringify(change)}`))
   expect(await patch({ status: { primary: 's1' } })).toContain('skein volumes promote')
   expect(await patch({ spec: { policy: { copies: -1 } } })).toContain('spec.policy.copies')
   expect(await refusalOf(servers[0]!.ask('node', 'remove', status.primary))).toContain('PVC shop/data-db-0')
@@ -84,10 +100,7 @@ test('careless commands are refused', async () => {
 test('undo of a deleted namespace brings the data back', async () => {
   await kubectl('delete namespace shop')
   await untilEqual('the PV is gone', () => kubectl('get pv -o name'), '')
-  const log = await servers[0]!.ask('log', 'namespace/shop')
-  console.log(log)
-  const revision = /^ *(\d+) .*admin.*delet/m.exec(log)![1]!
-  console.log(await servers[0]!.ask('undo', revision, '--yes'))
+  await servers[0]!.ask('undo', '--last', '--yes')
   await untilFiles('orders\n')
 })
 
@@ -100,8 +113,13 @@ test('the volume follows a drain, and comes back when its new primary dies', asy
   expect(second).not.toBe(first)
   const dead = servers.find(({ name }) => name === second)!
   const beganMs = performance.now()
+  await dead.host.output(['ip', 'link', 'set', 'wan', 'down'])
   await dead.powerOff()
-  await untilEqual('the pod is replaced', () => kubectl('get pod db-0 -o jsonpath={.spec.nodeName}').catch(String), first)
+  await untilEqual(
+    'the pod is replaced',
+    () => kubectl('get pod db-0 -o jsonpath={.spec.nodeName}').catch(String),
+    first,
+  )
   await untilFiles('orders\n')
   console.log(`failover took ${Math.round((performance.now() - beganMs) / 1000)} s`)
   console.log(await kubectl('get events'), await kubectl('get volumes -o wide'))

@@ -29,7 +29,14 @@ export function volumeFor(
     apiVersion: apiVersionOf(replicatedVolumes),
     kind: 'Volume',
     metadata: { name },
-    spec: { mode, sizeBytes, claim: referenceTo(claim), policy, ...(source && { source }) },
+    spec: {
+      mode,
+      sizeBytes,
+      claim: referenceTo(claim),
+      policy,
+      origin: { mountOptions: storageClass.mountOptions },
+      ...(source && { source }),
+    },
     status: { epoch: 1, primary, copies: [] },
   }
 }
@@ -48,6 +55,7 @@ export function persistentVolumeFor(
       capacity: { storage: sizeText(volume.spec.sizeBytes, claim) },
       accessModes: claim.spec?.accessModes,
       storageClassName: classOf(claim),
+      mountOptions: volume.spec.origin?.mountOptions,
       volumeMode: 'Filesystem',
       persistentVolumeReclaimPolicy: reclaimPolicy,
       claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...referenceTo(claim) },

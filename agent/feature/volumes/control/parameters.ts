@@ -49,7 +49,7 @@ export interface ClassSettings extends Pick<VolumeSpec, 'mode' | 'policy'> {
   problems: { field: string; value: string; message: string }[]
 }
 
-export function readClass({ parameters = {}, mountOptions = [] }: StorageClass): ClassSettings {
+export function readClass({ parameters = {} }: StorageClass): ClassSettings {
   const { values, problems: invalid, unknownKeys } = schema.inspect(parameters)
   const { mode = 'copied', every = 60, maxLoss = Math.max(300, 2 * every) } = values
   const failover = values.failover ?? (mode === 'mirrored' ? 'auto' : 'manual')
@@ -69,12 +69,6 @@ export function readClass({ parameters = {}, mountOptions = [] }: StorageClass):
     value: parameters[key] ?? '',
     message,
   }))
-  if (mountOptions.length > 0)
-    problems.push({
-      field: 'mountOptions',
-      value: mountOptions.join(),
-      message: 'Skein chooses the mount options; remove this field',
-    })
   const limit = values.rate === undefined ? {} : { rateBytesPerSecond: values.rate }
   return { mode, policy: { everySeconds: every, copies: count, failover, maxLossSeconds: maxLoss, ...limit }, problems }
 }

@@ -52,12 +52,12 @@ async function followClaim(
   writer: Writer,
 ): Promise<void> {
   const { informers } = view.context
-  const { claimRef: { namespace = '', name = '' } = {}, accessModes } = persistent.spec ?? {}
+  const { claimRef: { namespace = '', name = '' } = {}, accessModes, mountOptions } = persistent.spec ?? {}
   const claim = informers.of(persistentvolumeclaims).get(keyFor(namespace, name))
   if (!claim || !isBoundTo(persistent, claim) || persistent.status?.phase !== 'Bound') return
   const { trashedAt: _trashedAt, provisioning: _provisioning, ...status } = volume.status
   const namespaceUid = informers.of(namespaces).get(namespace)?.metadata?.uid
-  const origin = { namespaceUid, storageClassName: classOf(persistent), accessModes }
+  const origin = { namespaceUid, storageClassName: classOf(persistent), accessModes, mountOptions }
   const wanted = { ...volume, spec: { ...volume.spec, claim: referenceTo(claim), origin }, status }
   if (!isEquivalent(wanted, volume)) await writer.update(replicatedVolumes, wanted)
 }
