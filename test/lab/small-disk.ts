@@ -1,6 +1,12 @@
+import { dlopen } from 'bun:ffi'
+import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
 import { chmod, mkdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { output, run } from './command.ts'
+import { until } from './until.ts'
+
+/** EXT4_IOC_SHUTDOWN and EXT4_GOING_FLAGS_NOLOGFLUSH. */
+const [shutdownRequest, withoutFlush] = [0x8004587d, 2]
 
 /** A file system of its own on a directory, which can be filled without harm to the machine's. */
 export class SmallDisk {
@@ -57,6 +63,26 @@ export class SmallDisk {
       await rename(copy, this.#image)
       await output(['mount', '-o', 'loop', this.#image, this.#directory])
     }
+  }
+
+  /** Stops the file system at once, while programs write, and discards unflushed data. All I/O fails until `remount`. */
+  shutDown(): void {
+    const libc = dlopen('libc.so.6', { ioctl: { args: ['int', 'u64', 'ptr'], returns: 'int' } })
+    const descriptor = openSync(this.#directory, 'r')
+    try {
+      // Otherwise this would stop the machine's own file system.
+      if (fstatSync(descriptor).dev === statSync(this.#image).dev) throw new Error(`${this.#directory} is not mounted`)
+      if (libc.symbols.ioctl(descriptor, shutdownRequest, Uint32Array.of(withoutFlush)) !== 0)
+        throw new Error('the shutdown failed')
+    } finally {
+      closeSync(descriptor)
+      libc.close()
+    }
+  }
+
+  async remount(): Promise<void> {
+    await until('the disk is unused', async () => (await run(['umount', this.#directory])).exitCode === 0)
+    await output(['mount', '-o', 'loop', this.#image, this.#directory])
   }
 
   async unmount(): Promise<void> {

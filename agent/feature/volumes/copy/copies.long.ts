@@ -8,7 +8,7 @@ import type { VolumeUser } from '../../../worker/volume-users.ts'
 import { testCgroup } from '../../backup/volume/test/test-cgroup.ts'
 import { CopyScene, type SceneNode } from './test/copy-scene.ts'
 
-setDefaultTimeout(300_000)
+setDefaultTimeout(900_000)
 let scene: CopyScene
 let s1: SceneNode
 let s2: SceneNode
@@ -133,11 +133,7 @@ test('a former primary that was replaced keeps its writes', async () => {
 test('the volumes of a pod are promoted as of one moment, although one is behind', async () => {
   await scene.create('v')
   await scene.create('w', { policy: { rateBytesPerSecond: 100_000 } })
-  await using pod = testCgroup([
-    'sh',
-    '-c',
-    `while echo >>${s1.path('n')}; do echo >>${s1.path('n', 'w')}; sleep 0.001; done`,
-  ])
+  await using pod = testCgroup(['sh', '-c', `while echo >>${s1.path('n')}; do echo >>${s1.path('n', 'w')}; done`])
   s1.users = [podOf(pod.freezer)]
   await scene.until('a set has arrived', async () => (await s2.report()).set?.length === 2)
   writeFileSync(s1.path('bulk', 'w'), randomBytes(8e6))

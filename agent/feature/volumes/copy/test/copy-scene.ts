@@ -71,7 +71,7 @@ export class CopyScene {
   }
 
   until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-    return until(what, holds).catch(({ message }) => {
+    return until(what, holds, 240_000).catch(({ message }) => {
       throw new Error([message, ...this.log.slice(-15)].join('\n'))
     })
   }
