@@ -61,6 +61,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/silent-neighbours', 'Node', 'The neighbours that respond neither on their link nor to ARP, separated by commas.'],
     ['skein.local/verdict', 'Node', '`dead`, `cut-off` or `lost`, while the node is [unreachable](../tasks/failover.md).'],
     ['skein.local/verdict-time', 'Node', 'When the node got its verdict.'],
+    ['skein.local/volume-support', 'Node', 'Whether the node can hold `copied` and `mirrored` volumes, and its room for them.'],
   ],
   'Conditions and status values': [
     ['skein.local/Addressed', 'Service condition', 'Whether the Service has a pool address and is reachable there.'],

@@ -1,6 +1,6 @@
 /** Whether and where the volumes of one pod fail over. They all go to the same node, or none does. */
 import type { ReplicatedVolume, VolumeState } from '../../../../api/object/volume-kind.ts'
-import type { HolderReport } from '../holder/report.ts'
+import type { HolderReport } from './holder-report.ts'
 import { areNeighbours, bestBy, type NodeFacts, type Nodes } from './node-facts.ts'
 import { type Loss, promote } from './promote.ts'
 

@@ -1,7 +1,7 @@
 /** Making another holder the primary without the old primary's help. */
 import { holdersOf, type VolumeMode, type VolumeState } from '../../../../api/object/volume-kind.ts'
-import type { HolderReport } from '../holder/report.ts'
 import { isCurrentPeer } from './handover.ts'
+import type { HolderReport } from './holder-report.ts'
 import { withPrimary } from './primary-change.ts'
 
 /** The acknowledged writes that the new primary lacks. */

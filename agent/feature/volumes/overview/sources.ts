@@ -3,7 +3,7 @@ import { ApiError } from '../../../../api/object/api-error.ts'
 import { holdersOf, type ReplicatedVolume } from '../../../../api/object/volume-kind.ts'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { ClusterVolumes } from '../cluster-volumes.ts'
-import type { Holders } from '../holder/needs.ts'
+import type { Holders } from '../holder/holders.ts'
 import type { NodeLookup } from './health.ts'
 
 export interface Sources {

@@ -5,9 +5,9 @@ import { type VolumeMode, type VolumeSupport, volumeSupportAnnotation } from '..
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { thresholdQuantity } from '../../../worker/model/eviction-thresholds.ts'
+import { publishedFreeBytes } from '../holder/decisions.ts'
+import type { HolderNeeds } from '../holder/needs.ts'
 import { imageObstacle } from '../image/host-support.ts'
-import { publishedFreeBytes } from './decisions.ts'
-import type { HolderNeeds } from './needs.ts'
 
 async function supportedModes({ payload }: HolderNeeds): Promise<VolumeMode[]> {
   if (!payload || (await imageObstacle())) return []

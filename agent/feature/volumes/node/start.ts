@@ -5,8 +5,9 @@ import { customresourcedefinitions } from '../../../../api/schema/generated/reso
 import { crdNameOf, isEstablished } from '../../../control/controller-runtime/built-in-crd.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
+import type { Holders } from '../holder/holders.ts'
+import type { HolderNeeds } from '../holder/needs.ts'
 import type { Engine } from './engine.ts'
-import type { HolderNeeds, Holders } from './needs.ts'
 
 /** Only watches for the Volume CRD until the first `copied` or `mirrored` volume is requested. */
 export async function start(node: HolderNeeds): Promise<Started<{ holders: Holders }>> {

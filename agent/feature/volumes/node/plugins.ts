@@ -1,6 +1,6 @@
 import { startCopies } from '../copy/plugin.ts'
+import type { StartPlugin } from '../holder/plugin.ts'
 import { startSources } from '../source/plugin.ts'
-import type { StartPlugin } from './plugin.ts'
 
 /** In the order in which their hooks are called. */
 export const plugins: StartPlugin[] = [startCopies, startSources]

@@ -1,0 +1,34 @@
+/** What a node says of an image that it holds. It is asked for when needed and never stored in the log. */
+export interface HolderReport {
+  volume: string
+  node: string
+  /** An `orphan` is an image that no Volume names. It is kept until an administrator purges it. */
+  role: 'primary' | 'mirror' | 'copy' | 'orphan'
+  /** The epoch on this node's disk. */
+  epoch: number
+  capacityBytes: number
+  usedBytes?: number
+  /** Of a copy: its newest whole snapshot. Absent until the first has arrived. */
+  newest?: { epoch: number; sequence: number; takenAtMs: number }
+  /** Of a copy: an upper bound of the period whose writes it lacks, up to the last contact with the primary. Absent if unknown. */
+  lagSeconds?: number
+  /** Of a copy: the volumes that were snapshotted together with it, including itself. Promote them to the same node. */
+  set?: string[]
+  /** Of the primary: how far each copy is behind. It is 0 while the volume is unchanged, and absent before the first copy. */
+  copies?: { node: string; lagSeconds?: number; error?: string }[]
+  transfers?: { to: string; sentBytes: number; totalBytes?: number }[]
+  mirror?: {
+    state: 'in-sync' | 'resyncing' | 'disconnected' | 'frozen' | 'split-brain'
+    resyncPercent?: number
+    /** Of the peer: its own disk says that it may lack acknowledged writes, whatever the Volume says. */
+    isBehind?: boolean
+  }
+  /** Versions that this node wrote while another node was primary. */
+  diverged?: { snapshot: string; keptAtMs: number }[]
+  /** The Volume names this node as its primary, but the node does not have the data. */
+  missing?: boolean
+  /** The epoch in which this node last was the primary, if it still has that data. */
+  primaryEpoch?: number
+  /** Why the node cannot do its part, and what to do. */
+  error?: string
+}
