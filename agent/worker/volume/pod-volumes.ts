@@ -30,6 +30,7 @@ import { missingFolderAdvice } from './local-path/warnings.ts'
 import { mountNfs, nfsFolder } from './nfs.ts'
 import { dataFiles, downwardFiles, VolumeContentError } from './projected/content.ts'
 import { checkContentSize, VolumeSources } from './projected/content-size.ts'
+import { onlyUser } from './projected/file-owner.ts'
 import { WrittenContent } from './projected/written-content.ts'
 
 export interface PodVolumesOptions extends DriverOptions {
@@ -321,13 +322,4 @@ export class PodVolumes {
   async podUids(): Promise<string[]> {
     return readdir(this.#own.path).catch(() => [])
   }
-}
-
-/** The user that all containers of a pod run as, where the pod says so. Upstream: FsUserFrom. */
-function onlyUser({ spec }: Pod): number | undefined {
-  const { containers, initContainers = [], securityContext } = spec!
-  const users = [...initContainers, ...containers].map(
-    (container) => container.securityContext?.runAsUser ?? securityContext?.runAsUser,
-  )
-  return users.every((user) => user === users[0]) ? users[0] : undefined
 }
