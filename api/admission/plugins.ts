@@ -4,6 +4,7 @@ import type { Registry } from '../resource/registry.ts'
 import { defaultClass } from './default-class.ts'
 import { defaultTolerations } from './default-tolerations.ts'
 import { limitRange } from './limit-range.ts'
+import { localPathSource } from './local-path-source.ts'
 import { nodeTaint } from './node-taint.ts'
 import { notEnforced } from './not-enforced.ts'
 import { permissions } from './permissions/permissions.ts'
@@ -46,6 +47,7 @@ export function admissionPlugins(
     defaultClass,
     storageProtection,
     pvcResize,
+    localPathSource,
     podResize,
     notEnforced,
     replicatedVolumeRules,

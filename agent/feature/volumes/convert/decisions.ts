@@ -10,7 +10,7 @@ const maxFill = 0.95
 
 export function checkFit(usedBytes: number, sizeBytes: number): void {
   if (usedBytes <= sizeBytes * maxFill) return
-  const [used, size, advised] = [usedBytes, sizeBytes, usedBytes * 1.5].map(
+  const [used, size, advised] = [usedBytes, sizeBytes, usedBytes * 2.5].map(
     (bytes) => `${Math.ceil(bytes / 2 ** 20)}Mi`,
   )
   throw new Error(`the folder holds ${used}, which is too much for a volume of ${size}: add --size ${advised} or more`)

@@ -41,9 +41,9 @@ async function findDiverged({ fills, peers }: SourceContext, volume: string, ver
     .flatMap((result) => (result.status === 'fulfilled' ? (result.value ?? []) : []))
     // An image that was set aside has the volume's name with a suffix.
     .filter((report) => report.volume.startsWith(volume))
-    .flatMap(({ volume, node, diverged = [] }) => diverged.map(({ snapshot }) => ({ volume, node, snapshot })))
+    .flatMap(({ node, diverged = [] }) => diverged.map(({ snapshot }) => ({ volume, node, snapshot })))
   const [found, ...others] = all.filter(({ node, snapshot }) => [snapshot, `${node}/${snapshot}`].includes(version))
-  if (found && others.length === 0) return { kind: 'snapshot', ...found }
+  if (found && others.every(({ node }) => node === found.node)) return { kind: 'snapshot', ...found }
   const names = all.map(({ node, snapshot }) => `${node}/${snapshot}`).join(', ')
   throw new AdminRefusal(
     names ? `--diverged: expected one of ${names}` : 'no reachable node has a diverged version of this volume',

@@ -56,7 +56,7 @@ const clone: Subcommand<RunningNodeFlags & { to: string; diverged?: string; clas
   summary: 'copy a replicated volume, or a diverged version of it, into a new PVC on this node',
   examples: {
     'skein volumes clone shop/data --to data-test': 'Copy the current data.',
-    'skein volumes clone shop/data --diverged diverged-1 --to data-lost':
+    'skein volumes clone shop/data --diverged diverged-1-1896000000000 --to data-lost':
       'Read what a former primary wrote after a failover.',
   },
   declare(command) {

@@ -1,9 +1,11 @@
 /** Fills a new volume from another volume, on whichever node that is, by one full `btrfs send`. */
+
 import { readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { holdersOf, type VolumeSource } from '../../../../api/object/volume-kind.ts'
 import { RateLimit } from '../../../../mesh/concurrency/rate-limit.ts'
 import { PeerCall } from '../../../framework/peer-rpc.ts'
+import { CopyNetwork } from '../copy/network.ts'
 import type { HeldVolume, HolderContext } from '../holder/plugin.ts'
 import type { Image } from '../image/image.ts'
 import type { ReportProgress } from './fill/fills.ts'
@@ -20,13 +22,18 @@ export async function* readVolume(context: HolderContext, source: Source): Async
     await using snapshot = await temporarySnapshot(held, temporaryPrefix + crypto.randomUUID())
     return yield* send(context, snapshot.path, snapshot.signal)
   }
-  const image = context.images.get(source.volume)
-  // An orphan is not mounted until it is needed.
-  if (image && !held && image.record.isFormatted && !image.record.isLayered) await image.mount()
-  const snapshot = image?.isMounted ? (await image.snapshots()).find(({ name }) => name === source.snapshot) : undefined
-  if (!snapshot) throw new Error(`this node cannot read the snapshot ${source.snapshot}`)
-  using reading = held && untilHandover(held)
-  yield* send(context, snapshot.path, reading?.signal)
+  // An image that was set aside has the volume's name with a suffix, and is mounted only when it is needed.
+  const setAside = context.images
+    .list()
+    .filter(({ record }) => record.volume.startsWith(`${source.volume}.`) && record.isFormatted && !record.isLayered)
+  for (const image of [context.images.get(source.volume), ...setAside]) {
+    if (image && setAside.includes(image)) await image.mount()
+    const snapshot = image?.isMounted && (await image.snapshots()).find(({ name }) => name === source.snapshot)
+    if (!snapshot) continue
+    using reading = held && image.record.isLayered ? untilHandover(held) : undefined
+    return yield* send(context, snapshot.path, reading?.signal)
+  }
+  throw new Error(`this node cannot read the snapshot ${source.snapshot}`)
 }
 
 async function* send({ images }: HolderContext, path: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
@@ -44,13 +51,14 @@ export async function fillFromVolume(
   progress: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
-  const { nodeName, peers } = context
-  const limit = new RateLimit(() => volume.spec.policy.rateBytesPerSecond)
+  const { nodeName } = context
+  const network = new CopyNetwork(context)
+  const rate = volume.spec.policy.rateBytesPerSecond
   async function* chunksFrom(node: string): AsyncGenerator<Uint8Array> {
     if (node === nodeName) return yield* readVolume(context, source)
-    const member = peers.members().find(({ name }) => name === node)
-    if (!member) throw new Error('this node has left the cluster')
-    for await (const chunk of readVolumeCall.askBytes(peers.tunnels, member.key, source)) yield* limit.paced(chunk)
+    const limit = rate ? new RateLimit(() => rate) : network.pathTo(node).defaultLimit
+    for await (const chunk of readVolumeCall.askBytes(network.tunnels, network.keyOf(node), source))
+      yield* limit.paced(chunk)
   }
   const problems: string[] = []
   for (const node of new Set(

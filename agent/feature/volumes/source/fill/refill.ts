@@ -5,7 +5,8 @@ import type { SourceContext } from './context.ts'
 import type { BackupSource } from './fills.ts'
 import { checkSupport } from './new-volume.ts'
 
-const hasData = ({ newest, primaryEpoch }: HolderReport): boolean => newest !== undefined || primaryEpoch !== undefined
+const hasData = ({ newest, primaryEpoch, mirror }: HolderReport): boolean =>
+  newest !== undefined || primaryEpoch !== undefined || (mirror !== undefined && mirror.state !== 'resyncing')
 
 /** See `ReplicatedData.refill`. The higher epoch makes a lost server that returns keep its data as a diverged version. */
 export async function refill(
