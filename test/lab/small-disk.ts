@@ -1,6 +1,6 @@
 import { dlopen } from 'bun:ffi'
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
-import { chmod, mkdir, rename, rm } from 'node:fs/promises'
+import { chmod, mkdir, rename, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { output, run } from './command.ts'
 import { until } from './until.ts'
@@ -80,8 +80,17 @@ export class SmallDisk {
     }
   }
 
+  /** Unmounts the disk, and waits until the kernel has released it. */
+  async detach(): Promise<void> {
+    await output(['umount', '-l', this.#directory])
+    // Mount namespaces that were created meanwhile have inherited the mount. They lose it with the directory.
+    await rmdir(this.#directory)
+    await mkdir(this.#directory)
+    await until('the disk is released', async () => (await output(['losetup', '--associated', this.#image])) === '')
+  }
+
   async remount(): Promise<void> {
-    await until('the disk is unused', async () => (await run(['umount', this.#directory])).exitCode === 0)
+    await this.detach()
     await output(['mount', '-o', 'loop', this.#image, this.#directory])
   }
 

@@ -83,7 +83,7 @@ test('a cable is pulled, both sides write, and both versions stay readable', asy
   await until('the former primary keeps its version', () => divergedOn(primary).length === 1, 300_000)
   await untilCopied(copy, primary, 'after')
   expect(await copy.kubectl(['get', 'events'])).toContain('VolumeDiverged')
-  expect(JSON.stringify(await primary.status())).toContain('diverged')
+  await until('status warns', async () => JSON.stringify(await primary.status()).includes('volume-diverged'))
   await copy.ask('volumes', 'clone', 'default/db', '--diverged', divergedOn(primary)[0]!, '--to', 'other')
   await create(copy, databaseSet('other', countingScript))
   const kept = await reopened(copy, 'other-0')

@@ -4,7 +4,7 @@ import { loadavg } from 'node:os'
 import { claimed, scriptPod } from '../lab/script-pod.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { readUplinkMeter, resetUplinkMeter } from '../lab/sites/uplink-meter.ts'
-import { create, logged, newestVersionsOn, sizedClaim, volumesOf } from './copied-volumes.ts'
+import { create, logged, newestVersionsOn, sizedClaim, storageClass, volumesOf } from './copied-volumes.ts'
 
 const minutes = Number(process.argv[2] ?? 60)
 const names = Array.from({ length: 20 }, (_, index) => `v${index}`)
@@ -25,17 +25,18 @@ async function observe() {
     volumes: (await volumesOf(first)).map(({ metadata }) => `${metadata!.name}@${metadata!.resourceVersion}`),
     versions: cluster.servers.flatMap(newestVersionsOn),
     cpuSeconds: cluster.servers.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0),
-    traffic: await first.ask('traffic'),
+    traffic: await first.ask('network', '--traffic'),
   }
 }
 
 try {
   await cluster.start()
+  await create(first, storageClass('off-site', { copies: '2' }))
   for (const name of names) {
     const script = 'date >/data/file; echo written; while sleep 60; do cat /data/file; done'
     await create(
       first,
-      sizedClaim(name, '16Mi'),
+      sizedClaim(name, '16Mi', 'off-site'),
       scriptPod(name, script, { mounts: [{ name, mountPath: '/data' }], volumes: [claimed(name)] }),
     )
   }

@@ -22,7 +22,7 @@ const createPath = (isRemote: boolean, bytesPerSecond: number): Path => ({
 
 /** The other holders, by node name. */
 export class CopyNetwork {
-  /** Their bytes count as `backups` in `skein traffic`. */
+  /** Their bytes count as `backups` in `skein network --traffic`. */
   readonly tunnels: Tunnels
   readonly #context: HolderContext
   readonly #local = createPath(false, 64 * 2 ** 20)

@@ -104,7 +104,7 @@ export class SceneNode {
     this.directory = join(scene.directory, this.name)
   }
 
-  /** As `skein traffic` counts them. */
+  /** As `skein network --traffic` counts them. */
   get sentBytes(): number {
     for (const { sentBytes } of this.#attribution.takeCarried()) this.#sentBytes += sentBytes
     return this.#sentBytes
