@@ -1,5 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
 import { type ReplicatedVolume, volumeDriver } from '../../api/object/volume-kind.ts'
+import { excusedPattern } from '../conformance/groups.ts'
 import type { TestChoice } from '../conformance/run.ts'
 import type { Server } from '../lab/server.ts'
 
@@ -37,6 +38,7 @@ export function externalTests(className: string, pattern = ''): TestChoice {
   return {
     name: `external-${className}`,
     focus: `External.Storage.*(${pattern})`,
+    skip: excusedPattern,
     // The others need SSH to the nodes, SELinux, Windows, or programs that are not built here.
     labels: '!Serial && !Disruptive && !Alpha && Feature: isSubsetOf {VolumeSnapshotDataSource}',
     processes: 4,

@@ -43,8 +43,11 @@ const storageClass = (parameters: object) => ({
 
 beforeAll(async () => {
   lab = await Lab.forTest('lifecycle')
+  const { router } = await (await lab.segment()).network('shop', 7, 'none')
   for (const number of [1, 2, 3])
-    servers.push(await lab.publicServer(`s${number}`, number, { flags: ['--dht', 'none'], images: ['busybox'] }))
+    servers.push(
+      await lab.networkServer(`s${number}`, router, 7, 10 + number, { flags: ['--dht', 'none'], images: ['busybox'] }),
+    )
   const [first, ...others] = servers as [Server, ...Server[]]
   await first.up()
   await first.pack(others)
@@ -113,7 +116,7 @@ test('the volume follows a drain, and comes back when its new primary dies', asy
   expect(second).not.toBe(first)
   const dead = servers.find(({ name }) => name === second)!
   const beganMs = performance.now()
-  await dead.host.output(['ip', 'link', 'set', 'wan', 'down'])
+  await dead.host.output(['ip', 'link', 'set', 'eth0', 'down'])
   await dead.powerOff()
   await untilEqual(
     'the pod is replaced',
@@ -122,7 +125,7 @@ test('the volume follows a drain, and comes back when its new primary dies', asy
   )
   await untilFiles('orders\n')
   console.log(`failover took ${Math.round((performance.now() - beganMs) / 1000)} s`)
-  console.log(await kubectl('get events'), await kubectl('get volumes -o wide'))
+  expect(await kubectl('get events')).toContain(`${first} took over from ${second}`)
   await servers[0]!.ask('node', 'remove', second)
 })
 

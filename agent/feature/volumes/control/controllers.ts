@@ -5,10 +5,10 @@ import { Controller, type ControllerDefinition, reads } from '../../../control/c
 import type { Writer } from '../../../control/controller-runtime/writer.ts'
 import { expand } from './expansion.ts'
 import { reconcileFailover } from './failover.ts'
-import type { VolumeServices } from './first-use.ts'
 import { reconcilePlacement } from './placement.ts'
 import { provisioner } from './provisioner.ts'
 import { reclaim } from './reclaim.ts'
+import type { VolumeServices } from './services.ts'
 import { VolumeView } from './volume-view.ts'
 
 type Step = (view: VolumeView, volume: ReplicatedVolume, writer: Writer) => Promise<number | undefined>

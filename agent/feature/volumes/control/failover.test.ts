@@ -44,6 +44,7 @@ test('a cut line moves nothing', async () => {
   scene.cluster.workers.dead.add('node-0').add('node-1')
   await scene.pass(150)
   expect((await scene.volume()).status).toMatchObject({ epoch: 1, copies: ['node-1', 'node-2'] })
+  expect(await scene.events()).toContain('no neighbour confirms')
 })
 
 test('no writes are given up for a pod that can run nowhere else', async () => {

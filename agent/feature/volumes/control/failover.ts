@@ -54,12 +54,12 @@ async function failOverSet(view: VolumeView, volume: ReplicatedVolume, writer: W
   if (nameOf(set[0]!) !== nameOf(volume) || (users.length === 0 && primary?.health !== 'out-of-service'))
     return undefined
   const block = (why: string): void => {
-    const message = `The primary ${from} is down, and ${why}. Bring the node back, or see skein volumes promote`
+    const message = `The primary ${from} is not ready, and ${why}. Bring the node back, or see skein volumes promote`
     for (const member of set) view.event(writer, member, 'Warning', 'FailoverBlocked', message)
   }
   const dueInMs = primary && failoverDueInMs(set, primary)
-  if (dueInMs === undefined && primary?.health !== 'away')
-    block(primary ? 'failover is manual' : 'its Node was deleted')
+  if (primary?.health === 'away') block('no neighbour confirms that it is off')
+  else if (dueInMs === undefined) block(primary ? 'failover is manual' : 'its Node was deleted')
   if (!primary || dueInMs !== 0) return dueInMs
 
   const candidates = imageNodesOf(volume).filter(

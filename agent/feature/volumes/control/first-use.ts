@@ -13,13 +13,7 @@ import { Controller, type ControllerDefinition, watch } from '../../../control/c
 import { isDeleting, nameOf } from '../../../control/object/meta.ts'
 import { modeOfClass } from '../../../control/object/replicated-volume.ts'
 import { classOf } from '../../../control/object/volume-match.ts'
-import type { HolderReports } from '../holder/report.ts'
-
-export interface VolumeServices {
-  holderReports: HolderReports
-  /** Raises the feature level, or returns what to do about the nodes that prevent it. */
-  raiseLevel(): Promise<string | undefined>
-}
+import type { VolumeServices } from './services.ts'
 
 /** On a StorageClass: prepares the cluster as a first PVC of the class would. For commands that create a Volume themselves. */
 export const inUseAnnotation = 'skein.local/in-use'

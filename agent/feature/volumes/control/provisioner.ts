@@ -22,9 +22,9 @@ import {
 import { canHold, choosePrimary } from '../decision/placement.ts'
 import { withPrimary } from '../decision/primary-change.ts'
 import { resolveDataSource } from '../snapshot/data-source.ts'
-import type { VolumeServices } from './first-use.ts'
 import { persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
 import { readClass } from './parameters.ts'
+import type { VolumeServices } from './services.ts'
 import { claimKeyOf, type VolumeView, watchNodes, writeState } from './volume-view.ts'
 
 const retryMs = 5000

@@ -1,0 +1,8 @@
+import type { HolderReports } from '../holder/report.ts'
+
+/** What the controllers need of the node, beside the API. */
+export interface VolumeServices {
+  holderReports: HolderReports
+  /** Raises the feature level, or returns what to do about the nodes that prevent it. */
+  raiseLevel(): Promise<string | undefined>
+}
