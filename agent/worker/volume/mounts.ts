@@ -70,7 +70,7 @@ export async function containerMounts(pod: Pod, container: Container, settings: 
     const target = join(subPathsOf(directory, name, container.name), `${attempt}-${index}`)
     if (volume.isRemote && (below || volumeMount.recursiveReadOnly || pod.spec!.hostUsers === false))
       await requireResponsive(volume.path)
-    const path = below ? bindSubPath(volume.path, below, target) : volume.path
+    const path = below ? await bindSubPath(volume.path, below, target) : volume.path
     const hostPath = bindReadOnly(
       path,
       volumeMount,

@@ -126,7 +126,7 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       for (const file of ['top', 'one/file', 'one/two/file']) writeFileSync(join(people, file), 'kept')
       const paths = await prepare(podWith('ends', { name: 'people', hostPath: { path: people } }))
       const target = join(volumes.directoryOf('ends'), 'volume-subpaths/people/main/0-0')
-      bindSubPath(paths.get('people')!.path, 'one', target)
+      await bindSubPath(paths.get('people')!.path, 'one', target)
       expect(readdirSync(target).sort()).toEqual(['file', 'two'])
       await volumes.release('ends').catch(() => {})
       expect(readdirSync(people, { recursive: true }).sort()).toEqual([
@@ -152,7 +152,7 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       const paths = await prepare(podWith('sharing', { name: 'people', hostPath: { path: people } }))
       const targets = join(volumes.directoryOf('sharing'), 'volume-subpaths/people/main')
       for (const run of ['0-0', '1-0']) {
-        bindSubPath(paths.get('people')!.path, 'one', join(targets, run))
+        await bindSubPath(paths.get('people')!.path, 'one', join(targets, run))
         expect(readFileSync(join(targets, run, 'disk/file'), 'utf8')).toBe('kept')
       }
       releaseSubPath(join(targets, '0-0'))

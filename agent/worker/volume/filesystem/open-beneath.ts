@@ -1,4 +1,5 @@
-import { closeSync, constants, fchmodSync, fchownSync, fstatSync, mkdirSync, openSync } from 'node:fs'
+import { closeSync, constants, fstatSync, openSync } from 'node:fs'
+import { chmod, chown, type FileHandle, mkdir, open } from 'node:fs/promises'
 import { oPath } from '../../host/mount.ts'
 
 const place = oPath | constants.O_NOFOLLOW
@@ -17,57 +18,65 @@ export class LinkError extends Error {
 
 /**
  * Opens a path below `root` one component at a time, never following a symbolic link, even one that is created
- * concurrently. With `given`, missing directories are created with exactly that owner and mode. Returns an O_PATH
- * descriptor, which the caller must close.
+ * concurrently. Returns an O_PATH descriptor, which the caller must close.
  */
-export function openBeneath(root: string, names: readonly string[], given?: DirectoryAttributes): number {
+export function openBeneath(root: string, names: readonly string[]): number {
   let fd = openSync(root, place | constants.O_DIRECTORY)
-  for (const name of names) {
-    const next = step(fd, name, given)
+  try {
+    for (const name of names) {
+      const parent = fd
+      fd = openSync(`${pathOf(parent)}/${name}`, place)
+      closeSync(parent)
+      if (fstatSync(fd).isSymbolicLink()) throw isLink(name)
+    }
+    return fd
+  } catch (error) {
     closeSync(fd)
-    if (next instanceof Error) throw next
-    fd = next
+    throw error
   }
-  return fd
+}
+
+/**
+ * Like `openBeneath`, but off the main thread: a frozen mirror resumes only after the agent has fenced its peer. With
+ * `given`, missing directories are created with exactly that owner and mode.
+ */
+export async function openOrCreateBeneath(
+  root: string,
+  names: readonly string[],
+  given?: DirectoryAttributes,
+): Promise<FileHandle> {
+  let handle = await open(root, place | constants.O_DIRECTORY)
+  try {
+    for (const name of names) {
+      const parent = handle
+      const path = `${pathOf(parent.fd)}/${name}`
+      const isNew = given !== undefined && (await make(path))
+      handle = await open(path, place)
+      await parent.close()
+      const stat = await handle.stat()
+      if (stat.isSymbolicLink()) throw isLink(name)
+      if (!isNew || !stat.isDirectory()) continue
+      await chown(pathOf(handle.fd), given.uid, given.gid)
+      await chmod(pathOf(handle.fd), given.mode)
+    }
+    return handle
+  } catch (error) {
+    await handle.close()
+    throw error
+  }
 }
 
 /** A path to an open descriptor's file, which stays valid if the file is renamed. */
 export const pathOf = (fd: number): string => `/proc/self/fd/${fd}`
 
-function step(fd: number, name: string, given: DirectoryAttributes | undefined): number | Error {
-  const path = `${pathOf(fd)}/${name}`
-  try {
-    const isNew = given !== undefined && make(path)
-    const next = openSync(path, place)
-    const stat = fstatSync(next)
-    if (stat.isSymbolicLink()) {
-      closeSync(next)
-      return new LinkError(`${JSON.stringify(name)} is a link`)
-    }
-    if (isNew && stat.isDirectory()) give(next, given)
-    return next
-  } catch (error) {
-    return error as Error
-  }
-}
+const isLink = (name: string): LinkError => new LinkError(`${JSON.stringify(name)} is a link`)
 
-function make(path: string): boolean {
+async function make(path: string): Promise<boolean> {
   try {
-    mkdirSync(path, { mode: 0o700 })
+    await mkdir(path, { mode: 0o700 })
     return true
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false
     throw error
-  }
-}
-
-/** An O_PATH descriptor cannot change owner or mode, so the directory is reopened for reading. */
-function give(directory: number, { uid, gid, mode }: DirectoryAttributes): void {
-  const fd = openSync(pathOf(directory), constants.O_RDONLY | constants.O_DIRECTORY)
-  try {
-    fchownSync(fd, uid, gid)
-    fchmodSync(fd, mode)
-  } finally {
-    closeSync(fd)
   }
 }

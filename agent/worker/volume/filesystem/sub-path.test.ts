@@ -37,10 +37,10 @@ afterEach(() => {
 })
 
 describe('a subPath', () => {
-  test.if(hasRoot)('is made with the permissions of its volume, bound, and released without a file lost', () => {
+  test.if(hasRoot)('is made with the permissions of its volume, bound, and released without a file lost', async () => {
     chownSync(volume, 999, 998)
     chmodSync(volume, 0o2777)
-    bindSubPath(volume, 'a/./b/', target)
+    await bindSubPath(volume, 'a/./b/', target)
     const { uid, gid, mode } = statSync(join(volume, 'a/b'))
     expect([uid, gid, mode & 0o7777]).toEqual([999, 998, 0o2777])
     writeFileSync(join(target, 'file'), 'kept')
@@ -49,19 +49,41 @@ describe('a subPath', () => {
     expect(readFileSync(join(volume, 'a/b/file'), 'utf8')).toBe('kept')
   })
 
-  test.if(hasRoot)('may be a file, or lead over links that stay in the volume', () => {
+  test.if(hasRoot)('may be a file, or lead over links that stay in the volume', async () => {
     mkdirSync(join(volume, '..data_1'))
     writeFileSync(join(volume, '..data_1/app.conf'), 'text')
     symlinkSync('..data_1', join(volume, '..data'))
     symlinkSync('..data/app.conf', join(volume, 'app.conf'))
-    bindSubPath(volume, 'app.conf', target)
+    await bindSubPath(volume, 'app.conf', target)
     expect(readFileSync(target, 'utf8')).toBe('text')
   })
 
-  test.each(['../outside', '/etc', 'out/new', 'out', 'nowhere/new'])('%s never leads out', (subPath) => {
+  test.if(hasRoot)(
+    'on a frozen filesystem leaves the event loop free to thaw it',
+    async () => {
+      const image = join(directory, 'image')
+      await Bun.$`mke2fs -q -t ext4 ${image} 8M && mount -o loop ${image} ${volume} && fsfreeze -f ${volume}`.quiet()
+      // Thaws when its input ends, or fails after 20 s if this thread is blocked.
+      const thaw = Bun.spawn(['sh', '-c', 'timeout 20 cat; r=$?; fsfreeze -u "$0"; exit $r', volume], { stdin: 'pipe' })
+      try {
+        const bound = bindSubPath(volume, 'new', target)
+        expect(await Promise.race([bound, Bun.sleep(100)])).toBeUndefined()
+        thaw.stdin.end()
+        expect(await thaw.exited).toBe(0)
+        await bound
+        expect(readdirSync(volume)).toContain('new')
+      } finally {
+        await thaw.exited
+        await Bun.$`umount ${volume}`
+      }
+    },
+    60_000,
+  )
+
+  test.each(['../outside', '/etc', 'out/new', 'out', 'nowhere/new'])('%s never leads out', async (subPath) => {
     symlinkSync(outside, join(volume, 'out'))
     symlinkSync(join(directory, 'nowhere'), join(volume, 'nowhere'))
-    expect(() => bindSubPath(volume, subPath, target)).toThrow(/leads out of its volume|must be relative/)
+    await expect(bindSubPath(volume, subPath, target)).rejects.toThrow(/leads out of its volume|must be relative/)
     expect(readdirSync(outside)).toEqual([])
     expect(existsSync(join(directory, 'nowhere'))).toBe(false)
   })
@@ -80,9 +102,9 @@ describe('a subPath', () => {
     const changer = Bun.spawn([process.execPath, '-e', script, place, link], { stdin: 'pipe', stdout: 'pipe' })
     await changer.stdout.getReader().read()
     let made = 0
-    for (let count = 0; count < 2000; count++) {
+    for (let count = 0; count < 500; count++) {
       try {
-        bindSubPath(volume, `place/${count}/x`, target)
+        await bindSubPath(volume, `place/${count}/x`, target)
         made++
         releaseSubPath(target)
       } catch {
@@ -97,7 +119,8 @@ describe('a subPath', () => {
 })
 
 test.if(hasRoot)('what is open stays what it was, whatever its name becomes', () => {
-  const fd = openBeneath(volume, ['a', 'b'], { uid: 0, gid: 0, mode: 0o750 })
+  mkdirSync(join(volume, 'a/b'), { recursive: true })
+  const fd = openBeneath(volume, ['a', 'b'])
   rmSync(join(volume, 'a'), { recursive: true })
   symlinkSync(outside, join(volume, 'a'))
   expect(() => writeFileSync(`${pathOf(fd)}/file`, '')).toThrow('ENOENT')

@@ -1,6 +1,7 @@
 import {
   closeSync,
   constants,
+  existsSync,
   fstatSync,
   lstatSync,
   mkdirSync,
@@ -8,30 +9,29 @@ import {
   readSync,
   realpathSync,
   rmdirSync,
-  statSync,
   unlinkSync,
   writeFileSync,
 } from 'node:fs'
+import { type FileHandle, realpath, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { mount, mountFlags, SystemError, unmount } from '../../host/mount.ts'
 import { checkRelativePath, VolumePathError } from './atomic-writer.ts'
-import { LinkError, openBeneath, pathOf } from './open-beneath.ts'
+import { LinkError, openBeneath, openOrCreateBeneath, pathOf } from './open-beneath.ts'
 
 /**
  * Bind-mounts `subPath` of a volume at `target` and returns `target`. Containers can create and change links at any
  * moment; links are allowed if they stay inside the volume. So links are resolved first, the result is opened without
  * following any, and the open descriptor is mounted. Upstream: subpath_linux.go.
  */
-export function bindSubPath(volume: string, subPath: string, target: string): string {
+export async function bindSubPath(volume: string, subPath: string, target: string): Promise<string> {
   checkRelativePath(subPath)
-  const root = realpathSync(volume)
-  const fd = openSubPath(root, subPath)
+  const handle = await openSubPath(await realpath(volume), subPath)
   try {
-    createMountPoint(target, fstatSync(fd).isDirectory())
-    mount(pathOf(fd), target, '', mountFlags.bind | mountFlags.recursive)
+    createMountPoint(target, (await handle.stat()).isDirectory())
+    mount(pathOf(handle.fd), target, '', mountFlags.bind | mountFlags.recursive)
     return target
   } finally {
-    closeSync(fd)
+    await handle.close()
   }
 }
 
@@ -41,12 +41,11 @@ export function bindSubPath(volume: string, subPath: string, target: string): st
  */
 export function readInVolume(volume: string, path: string, maxBytes: number): string {
   checkRelativePath(path)
-  const { known, missing } = resolveWithin(realpathSync(volume), path)
-  if (missing.length > 0) throw new VolumePathError(`${JSON.stringify(path)} does not exist`)
-  const place = openBeneath(realpathSync(volume), known)
+  const root = realpathSync(volume)
+  if (!existsSync(join(root, path))) throw new VolumePathError(`${JSON.stringify(path)} does not exist`)
+  const place = openBeneath(root, namesBelow(root, realpathSync(join(root, path)), path))
   try {
-    const stat = fstatSync(place)
-    if (!stat.isFile()) throw new VolumePathError(`${JSON.stringify(path)} is not a file`)
+    if (!fstatSync(place).isFile()) throw new VolumePathError(`${JSON.stringify(path)} is not a file`)
     const text = Buffer.alloc(maxBytes + 1)
     const file = openSync(pathOf(place), constants.O_RDONLY)
     try {
@@ -86,11 +85,15 @@ function isUnmounted(target: string): boolean {
 }
 
 /** Missing directories are created with the owner and mode of the volume's root. */
-function openSubPath(root: string, subPath: string): number {
-  const { known, missing } = resolveWithin(root, subPath)
-  const { uid, gid, mode } = statSync(root)
+async function openSubPath(root: string, subPath: string): Promise<FileHandle> {
+  const { known, missing } = await resolveWithin(root, subPath)
+  const { uid, gid, mode } = await stat(root)
   try {
-    return openBeneath(root, [...known, ...missing], missing.length > 0 ? { uid, gid, mode: mode & 0o3777 } : undefined)
+    return await openOrCreateBeneath(
+      root,
+      [...known, ...missing],
+      missing.length > 0 ? { uid, gid, mode: mode & 0o3777 } : undefined,
+    )
   } catch (error) {
     if (error instanceof LinkError) throw leadsOut(subPath)
     throw error
@@ -98,21 +101,23 @@ function openSubPath(root: string, subPath: string): number {
 }
 
 /** Splits the path into its existing components below `root`, with links resolved, and the missing components. */
-function resolveWithin(root: string, subPath: string): { known: string[]; missing: string[] } {
+async function resolveWithin(root: string, subPath: string): Promise<{ known: string[]; missing: string[] }> {
   const names = subPath.split('/').filter((name) => name !== '' && name !== '.')
   for (let count = names.length; count >= 0; count--) {
-    const path = realpathIfThere(join(root, ...names.slice(0, count)))
-    if (path === undefined) continue
-    if (path !== root && !path.startsWith(`${root}/`)) throw leadsOut(subPath)
-    const known = path.slice(root.length + 1).split('/')
-    return { known: known.filter((name) => name !== ''), missing: names.slice(count) }
+    const path = await realpathIfThere(join(root, ...names.slice(0, count)))
+    if (path !== undefined) return { known: namesBelow(root, path, subPath), missing: names.slice(count) }
   }
   throw new VolumePathError('the volume is gone')
 }
 
-function realpathIfThere(path: string): string | undefined {
+function namesBelow(root: string, resolved: string, subPath: string): string[] {
+  if (resolved !== root && !resolved.startsWith(`${root}/`)) throw leadsOut(subPath)
+  return resolved.slice(root.length).split('/').filter(Boolean)
+}
+
+async function realpathIfThere(path: string): Promise<string | undefined> {
   try {
-    return realpathSync(path)
+    return await realpath(path)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw error
