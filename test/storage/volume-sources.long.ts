@@ -168,6 +168,14 @@ test('a conversion survives a cancellation and a power cut, and keeps every comm
   await s1.kubectl(['patch', 'pvc/db', '-p', '{"spec":{"resources":{"requests":{"storage":"300Mi"}}}}'])
   await untilEqual('the PVC has grown', () => get(s1, 'pvc/db', '.status.capacity.storage'), '300Mi')
   expect((await backUp(s1)).uploadedBytes).toBeLessThan(first.uploadedBytes / 5)
+
+  // Without an interruption, the databases write during every pass but the last.
+  const untilStopped = s1.kubectl(['logs', '--follow', '--timestamps', 'old-0'], { timeoutMs: 300_000 })
+  console.log(await s1.ask('volumes', ...convert.with(1, 'default/old')))
+  const [, stoppedAt = '', last] = /(\S+) committed (\d+)\n$/.exec(await untilStopped)!
+  expect(await found(s1, 'old-0')).toBeGreaterThanOrEqual(Number(last))
+  const [, resumedAt = ''] = await logged(s1, 'old-0', /(\S+) committed/)
+  console.log(`no commit for ${(Date.parse(resumedAt) - Date.parse(stoppedAt)) / 1000} s`)
 }, 1200_000)
 
 test('backups follow the primary, and survive the loss of all servers', async () => {

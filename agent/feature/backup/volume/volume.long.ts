@@ -123,3 +123,14 @@ test('only the node with the destination removes backups', async () => {
   expect(await s1.admin.call(forgetCall, { claim, keep: 0 })).toEqual({ removed: 3 })
   expect(await listed()).toEqual([])
 })
+
+test('a restore checks its class, size and rate', async () => {
+  const claim = 'shop/small'
+  writeFileSync(join(await lab.addVolume('small', 's1'), 'file'), 'data')
+  await s1.run(backUpCall, { claim })
+  const problem = async (more: object) => (await s1.run(restoreCall, { claim, to: 'checked', ...more }))[0]!.problem
+  expect(await problem({ storageClass: 'none' })).toContain('--class')
+  expect(await problem({ size: '-1' })).toContain('--size')
+  expect(await problem({ rate: 'fast' }).catch(String)).toContain('--rate')
+  expect(await problem({ rate: '1M', size: '2Gi' })).toBeUndefined()
+})
