@@ -11,7 +11,14 @@ import { create, hasCopyOf, imagesOn, logged, sizedClaim, storageClass, volumesO
 import { countingScript, databaseSet } from './databases.ts'
 
 let cluster: SiteCluster
-afterEach(() => cluster.close(), 300_000)
+afterEach(async () => {
+  // A power cut would copy each disk.
+  const disks = cluster.servers.flatMap(({ disk }) => disk ?? [])
+  for (const server of cluster.servers) server.disk = undefined
+  await cluster.powerOffAll()
+  for (const disk of disks) await disk.detach()
+  await cluster.close()
+}, 300_000)
 
 const print = (figures: string) => console.log(`${figures}, load ${loadavg()[0]!.toFixed(1)}`)
 const inPod = (server: Server, script: string) =>
@@ -92,7 +99,7 @@ test('a cable is pulled, both sides write, and both versions stay readable', asy
 }, 1800_000)
 
 test('a drain with 10 GB loses nothing', async () => {
-  const { primary, copy } = await startDatabases({ nodes: 2 }, '10Gi')
+  const { primary, copy } = await startDatabases({ nodes: 2, diskMb: 20_000 }, '10Gi')
   await inPod(primary, '/usr/bin/dd if=/dev/urandom of=/data/bulk bs=1000000 count=10000 conv=fsync')
   const checksum = (server: Server) =>
     output(['sh', '-c', 'cksum <"$0"/data/bulk', imagesOn(server)[0]!], { timeoutMs: 900_000 })

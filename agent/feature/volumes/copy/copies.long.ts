@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { output } from '../../../../test/lab/command.ts'
+import { parseThreshold } from '../../../worker/model/eviction-thresholds.ts'
 import type { VolumeUser } from '../../../worker/volume-users.ts'
 import { testCgroup } from '../../backup/volume/test/test-cgroup.ts'
 import { CopyScene, type SceneNode } from './test/copy-scene.ts'
@@ -29,8 +30,8 @@ const podOf = (freezer: string): VolumeUser => ({
   freezer,
   pauseProbes: () => () => {},
 })
-const fill = (path: string, mebibytes: number, from = 0) =>
-  output(['dd', 'if=/dev/urandom', `of=${path}`, 'bs=1M', `count=${mebibytes}`, `seek=${from}`, 'conv=fsync,notrunc'])
+const fill = (path: string, mebibytes: number) =>
+  output(['dd', 'if=/dev/urandom', `of=${path}`, 'bs=1M', `count=${mebibytes}`, 'conv=fsync,notrunc'])
 const untilCurrent = (primary: SceneNode) =>
   scene.until(
     'the copies are current',
@@ -75,6 +76,19 @@ test('a slow transfer shows its progress, and the lag grows meanwhile', async ()
   ]
   expect(totalBytes).toBeWithin(8e6, 8.1e6)
   expect(sentBytes).toBeWithin(1, 4e6)
+})
+
+test('a copy whose disk is short of space receives without spooling', async () => {
+  await s2.stop()
+  s2.site = 'office'
+  s2.evictionThresholds = [parseThreshold('nodefs.available<99%')]
+  await s2.start()
+  await scene.create()
+  const bulk = randomBytes(6e6)
+  writeFileSync(s1.path('bulk'), bulk)
+  await scene.until('a part is sent', () => s1.sentBytes > 2e6)
+  expect(Bun.file(`${s2.image().directory}/spool/stream`).size).toBe(0)
+  await s2.untilHas('bulk', bulk)
 })
 
 test('a damaged spool is discarded', async () => {
@@ -150,10 +164,7 @@ test('the base of an absent copy makes room for the pod, and the old copy outlas
   await fill(s1.path('bulk'), 900)
   await copyWord('old')
   s2.cut()
-  for (let from = 0; from < 900; from += 20) {
-    await fill(s1.path('bulk'), 20, from)
-    await Bun.sleep(200)
-  }
+  await fill(s1.path('bulk'), 900)
   writeFileSync(s1.path('word'), 'new')
   expect(scene.events).toContain('CopyBaseDropped')
   const sentBefore = s1.sentBytes
@@ -170,7 +181,10 @@ test('the base of an absent copy makes room for the pod, and the old copy outlas
 test('a copy of an idle volume is replaced if a scrub finds damage, or if its image is lost', async () => {
   await scene.create()
   const word = 'unmistakable'.repeat(1000)
+  await s1.image().snapshot('user-1')
+  scene.change({ ...scene.state(), snapshots: [{ name: 'user-1', node: 's1', takenAt: new Date().toISOString() }] })
   await copyWord(word)
+  await scene.until('the snapshot is copied', () => s2.snapshots('user').length === 1)
   await untilCurrent(s1)
   const { directory } = s2.image()
   {
@@ -182,6 +196,8 @@ test('a copy of an idle volume is replaced if a scrub finds damage, or if its im
   scene.change(scene.state())
   await scene.until('it has a second image', () => s2.image().directory !== directory)
   expect(scene.events).toEqual(['VolumeDamaged'])
+  await scene.until('the snapshot is copied again', () => s2.snapshots('user').length === 1)
+  expect(s2.images.list()).toHaveLength(1)
   await s2.untilHas('word', word)
 
   await s2.stop()

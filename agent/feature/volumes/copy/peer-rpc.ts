@@ -41,6 +41,8 @@ export interface StreamHeader extends StreamId {
   version?: Version
   /** The primary's usage, from which the copy decides whether a full stream needs a second image. */
   usedBytes: number
+  /** Of a full stream: the users' snapshots that the primary has, and will send again. */
+  userSnapshots?: string[]
   /** If set, the copy spools the stream, of which this many bytes are left out because it has them. */
   spoolFrom?: number
 }

@@ -1,4 +1,8 @@
+import { statfs } from 'node:fs/promises'
+import { imageBytesFor } from '../../../../api/object/volume-kind.ts'
+import { shortage } from '../../../worker/volume/local-path/trash-policy.ts'
 import type { Image } from '../image/image.ts'
+import { succeeds } from '../image/program.ts'
 import { BtrfsError, receiveStream, runBtrfs } from './btrfs-stream.ts'
 import { streamRefusal } from './decisions.ts'
 import { duringTransfer } from './lag.ts'
@@ -36,7 +40,7 @@ export class Receiver {
   }
 
   get spool(): Spool {
-    return new Spool(this.#context.held.image.directory)
+    return new Spool(this.#context.held.image.directory, (bytes) => this.#hostHasRoom(bytes))
   }
 
   assertAccepted(node: string, epoch: number): void {
@@ -105,11 +109,20 @@ export class Receiver {
     // The space of deleted snapshots is freed in the background.
     if (this.failures > 0) await runBtrfs(holder.images, 'filesystem', 'sync', image.incomingPath)
     if (version && !parent && !(await this.#fitsBeside(header))) {
+      const neededBytes = imageBytesFor(image.record.sizeBytes)
+      if (!(await this.#hostHasRoom(neededBytes))) {
+        throw new Error(
+          `${holder.nodeName} needs ${neededBytes / 2 ** 20} MiB for a full copy beside the old one: free some disk space`,
+        )
+      }
       await holder.images.replace(held.name, async (second) => {
         const ledger: Ledger = { versions: [], comparedEpoch }
         await receiveStream(holder.images, second, whole, signal)
         await accept(ledger, second)
         await writeLedger(second, ledger)
+        // They would make the first image an orphan, which is also what happens if it is too damaged to delete them.
+        for (const name of header.userSnapshots ?? [])
+          if (name.startsWith('user-')) await succeeds(image.deleteSnapshot(name))
       })
       return held.wake()
     }
@@ -119,6 +132,14 @@ export class Receiver {
     } finally {
       await image.clearIncoming()
     }
+  }
+
+  /** A transfer must not get pods evicted or the trash emptied. */
+  async #hostHasRoom(bytes: number): Promise<boolean> {
+    const { held, holder } = this.#context
+    const { bavail, blocks, bsize, files, ffree } = await statfs(held.image.directory)
+    const afterwards = { bavail: bavail - bytes / bsize, blocks, bsize, files, ffree }
+    return shortage(afterwards, holder.node.replicatedUsers.evictionThresholds).bytes === 0
   }
 
   /** A full stream shares no blocks with the old copy. */

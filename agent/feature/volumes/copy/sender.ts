@@ -134,14 +134,17 @@ export class Sender {
     return namesOf(versions).findLast((name) => this.#inventory?.snapshots.includes(name))
   }
 
-  async #next(ledger: Ledger): Promise<NextStream | undefined> {
+  async #userSnapshots(): Promise<string[]> {
     const { volume, image } = this.#context.held
+    const taken = namesOf((volume.status.snapshots ?? []).filter(({ takenAt }) => takenAt))
+    return taken.length === 0 ? [] : (await snapshotNames(image)).filter((name) => taken.includes(name))
+  }
+
+  async #next(ledger: Ledger): Promise<NextStream | undefined> {
     const state = sendStateOf(ledger, this.#node)
     const parent = this.#commonVersion(ledger)
     const version = versionToSend(state, this.#primary.setStates(this.#node))
-    const wanted = namesOf((volume.status.snapshots ?? []).filter(({ takenAt }) => takenAt))
-    const lacking = wanted.filter((name) => !this.#inventory?.snapshots.includes(name))
-    const name = lacking.length > 0 ? (await snapshotNames(image)).find((name) => lacking.includes(name)) : undefined
+    const name = (await this.#userSnapshots()).find((name) => !this.#inventory?.snapshots.includes(name))
     // A user's snapshot goes first, or a busy volume on a slow line would never send it. If it fails, versions still get through.
     const goesFirst = !state.copy?.pending && this.#streamBackoff.failures === 0
     if (name && parent && (!version || goesFirst)) return { name, parent }
@@ -171,6 +174,7 @@ export class Sender {
           volume: held.name,
           epoch: this.#primary.epoch,
           usedBytes,
+          userSnapshots: next.parent ? undefined : await this.#userSnapshots(),
           ...(path.isRemote && { spoolFrom: 0 }),
         },
         spooled: this.#inventory?.spooled,

@@ -1,11 +1,9 @@
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { mkdir, open, readFile, rm, statfs, writeFile } from 'node:fs/promises'
+import { mkdir, open, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { SpooledPart, StreamId } from './peer-rpc.ts'
 
-/** The spool leaves this share of the host's disk free, which is above the default eviction threshold. */
-const reservedShare = 0.12
 const checkEveryBytes = 8 * 2 ** 20
 
 /**
@@ -14,8 +12,10 @@ const checkEveryBytes = 8 * 2 ** 20
  */
 export class Spool {
   readonly #directory: string
+  readonly #hasRoom: (bytes: number) => Promise<boolean>
 
-  constructor(imageDirectory: string) {
+  constructor(imageDirectory: string, hasRoom: (bytes: number) => Promise<boolean>) {
+    this.#hasRoom = hasRoom
     this.#directory = join(imageDirectory, 'spool')
   }
 
@@ -59,8 +59,7 @@ export class Spool {
     const chunks = rest[Symbol.asyncIterator]()
     for (let uncheckedBytes = checkEveryBytes; ; ) {
       if (uncheckedBytes >= checkEveryBytes) {
-        const { bavail, blocks } = await statfs(this.#directory)
-        if (bavail < blocks * reservedShare) break
+        if (!(await this.#hasRoom(checkEveryBytes))) break
         uncheckedBytes = 0
       }
       const { done, value } = await chunks.next()

@@ -8,6 +8,7 @@ import { until } from '../../../../../test/lab/until.ts'
 import type { Peers } from '../../../../framework/peer-rpc.ts'
 import { linkedPeers } from '../../../../framework/test/peers.ts'
 import { TrafficAttribution } from '../../../../framework/traffic-attribution.ts'
+import type { Threshold } from '../../../../worker/model/eviction-thresholds.ts'
 import type { VolumeUser } from '../../../../worker/volume-users.ts'
 import { withPrimary } from '../../decision/primary-change.ts'
 import { NodeHolders } from '../../holder/node-holders.ts'
@@ -89,6 +90,7 @@ export class SceneNode {
   site = 'shop'
   /** The pods on this node, each of which uses all volumes. */
   users: VolumeUser[] = []
+  evictionThresholds: readonly Threshold[] = []
   images!: ImageStore
   #holders: NodeHolders | undefined
   #isCut = false
@@ -122,7 +124,10 @@ export class SceneNode {
     const context: Partial<HolderContext> = {
       ...shared,
       peers: { ...this.peers, tunnels: this.#tunnels() },
-      node: { attribution: this.#attribution } as HolderContext['node'],
+      node: {
+        attribution: this.#attribution,
+        replicatedUsers: { evictionThresholds: this.evictionThresholds },
+      } as HolderContext['node'],
       siteOf: (name) => nodeOf(name).site,
       held: (name) => this.#holders?.holders.get(name),
     }
