@@ -127,6 +127,7 @@ test('the volume follows a drain, and comes back when its new primary dies', asy
   console.log(`failover took ${Math.round((performance.now() - beganMs) / 1000)} s`)
   expect(await kubectl('get events')).toContain(`${first} took over from ${second}`)
   await servers[0]!.ask('node', 'remove', second)
+  await kubectl(`delete node ${second}`)
 })
 
 test('a purged volume disappears', async () => {

@@ -80,6 +80,13 @@ describe('a subPath', () => {
     60_000,
   )
 
+  test.if(hasRoot)('that is missing in a read-only volume is named in the error', async () => {
+    await Bun.$`mount -t tmpfs -o ro none ${volume}`
+    const failure = await bindSubPath(volume, 'new', target).catch(String)
+    await Bun.$`umount ${volume}`
+    expect(failure).toContain('subPath "new" cannot be created or opened: EROFS')
+  })
+
   test.each(['../outside', '/etc', 'out/new', 'out', 'nowhere/new'])('%s never leads out', async (subPath) => {
     symlinkSync(outside, join(volume, 'out'))
     symlinkSync(join(directory, 'nowhere'), join(volume, 'nowhere'))

@@ -96,7 +96,9 @@ async function openSubPath(root: string, subPath: string): Promise<FileHandle> {
     )
   } catch (error) {
     if (error instanceof LinkError) throw leadsOut(subPath)
-    throw error
+    // The system's message has only a path below /proc/self/fd.
+    const reason = (error as Error).message.split(',')[0]
+    throw new Error(`subPath ${JSON.stringify(subPath)} cannot be created or opened: ${reason}`, { cause: error })
   }
 }
 
