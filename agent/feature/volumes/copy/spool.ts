@@ -47,7 +47,7 @@ export class Spool {
     if (offset === 0) {
       await this.clear()
       try {
-        await mkdir(this.#directory, { mode: 0o700 })
+        await mkdir(this.#directory, { recursive: true, mode: 0o700 })
         await writeFile(join(this.#directory, 'id'), JSON.stringify({ name, parent }))
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === 'ENOSPC') return rest
@@ -70,8 +70,8 @@ export class Spool {
     return this.#read({ [Symbol.asyncIterator]: () => chunks })
   }
 
-  clear(): Promise<void> {
-    return rm(this.#directory, { recursive: true, force: true })
+  async clear(): Promise<void> {
+    for (const name of ['id', 'stream']) await rm(join(this.#directory, name), { force: true })
   }
 
   async *#read(remainder?: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
