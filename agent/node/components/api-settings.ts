@@ -1,4 +1,5 @@
 import type { ObjectCheck } from '../../../api/object/object-check.ts'
+import { timeZoneCheck } from '../../control/controller/cronjob/time-zone-check.ts'
 import { SettingsSchema } from '../../framework/settings.ts'
 import { configMapSettings } from '../../framework/settings-checks.ts'
 
@@ -10,4 +11,5 @@ function knownKeys(...keys: string[]): SettingsSchema {
 export const settingsChecks = (): ObjectCheck[] => [
   configMapSettings('admission-configuration', knownKeys('PodSecurity', 'ResourceQuota')),
   configMapSettings('audit-policy', knownKeys('policy.yaml')),
+  timeZoneCheck(),
 ]
