@@ -389,6 +389,7 @@ class NodeNetwork implements Network {
   #setPeers(): void {
     this.#routedNodes = withMemberRanges(this.#view!.nodes(), this.#options.members?.ranges() ?? new Map())
     this.#peers.setNodes(this.#routedNodes)
+    this.#dns.setNodes(this.#routedNodes)
   }
 
   get #node(): Node | undefined {

@@ -15,6 +15,7 @@ export const settingDescriptions: Record<string, { about?: string; keys?: Record
     about:
       'Configures the cluster DNS. See [DNS forwarding](../tasks/load-balancers.md#forward-dns-queries-to-local-name-servers).',
     keys: {
+      hosts: 'A JSON or YAML map of names for all pods, each with addresses or another name.',
       stubDomains: 'A JSON or YAML map of up to 64 zones, each with up to three name servers.',
       upstreamNameservers:
         "Up to three name servers for all other external names. Without the key, each node uses its host's name servers.",

@@ -1,5 +1,6 @@
 import type { Client } from '../../../api/client/client.ts'
 import { EventRecorder } from '../../../api/client/event/event-recorder.ts'
+import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Warning } from '../../framework/warning.ts'
@@ -63,12 +64,17 @@ export class ClusterDns {
     const informer = watchSystemConfigMap({ client, log }, stubDomainsConfigMapName, (object) => {
       this.#site = readStubDomains(object?.data, this.#options, this.#site.zones)
       this.#forwarder.setZones(this.#site.zones)
+      if (this.#site.hosts) this.#resolver.hostNames.hosts = this.#site.hosts
       const [message] = this.#site.faults
       if (object && message)
         events.record({ object, type: 'Warning', reason: 'InvalidZones', message, component: 'skein-dns', host })
     })
     this.#following = informer
     await informer.synced()
+  }
+
+  setNodes(nodes: readonly Node[]): void {
+    this.#resolver.hostNames.setNodes(nodes)
   }
 
   /** The site's `upstreamNameservers`, which are asked in place of the host's. */

@@ -1,10 +1,11 @@
-import { describe, expect, test } from 'bun:test'
+import { afterEach, describe, expect, test } from 'bun:test'
 import type { Service } from '../../../api/schema/generated/types/core-v1.ts'
 import type { EndpointSlice } from '../../../api/schema/generated/types/discovery-v1.ts'
 import { Random } from '../../../test/random/random.ts'
 import { addressOf, contains, parseCidr } from '../address/address.ts'
 import { decode, encode, type Packet } from '../test/dns-packet.ts'
 import { type Forwarding, Resolver } from './resolver.ts'
+import { dnsSchema } from './settings.ts'
 import { ServiceNameView } from './view.ts'
 import { Zone } from './zone.ts'
 
@@ -278,5 +279,32 @@ describe('messages', () => {
       const answer = await resolver.resolve(bytes, random(2) === 1)
       if (answer !== undefined) expect(answer.length).toBeGreaterThanOrEqual(12)
     }
+  })
+})
+
+describe('names outside the cluster domain', () => {
+  const { hostNames } = resolver
+  const dataOf = async (name: string, type = 'A') => (await ask(name, type)).answers!.map(({ data }) => data)
+  afterEach(() => {
+    hostNames.hosts = new Map()
+    hostNames.setNodes([])
+  })
+
+  test('hosts give addresses, aliases and wildcards', async () => {
+    const hosts = 'WWW.example.com.: [192.0.2.1, "fd00::1"]\r\n"*.shop.test": web.default.svc.cluster.local\r\n'
+    hostNames.hosts = dnsSchema({ clusterDomain: 'cluster.local', dnsAddress: '10.43.0.10' }).read({ hosts }).hosts
+    expect(await dataOf('www.example.com')).toEqual(['192.0.2.1'])
+    expect(await dataOf('www.example.com', 'AAAA')).toEqual(['fd00::1'])
+    expect(await dataOf('out.default.svc.cluster.local')).toEqual(['www.example.com', '192.0.2.1'])
+    expect(await dataOf('till.shop.test')).toEqual(['web.default.svc.cluster.local', '10.43.0.7'])
+    // What a pod asks for example.org if shop.test is in its search list.
+    expect(await dataOf('example.org.shop.test')).toEqual([])
+  })
+
+  test("a node's name resolves unless another server knows it", async () => {
+    const status = { addresses: [{ type: 'InternalIP', address: '10.44.0.2' }] }
+    hostNames.setNodes(['silent.example.com', 'www.example.com'].map((name) => ({ metadata: { name }, status })))
+    expect(await dataOf('silent.example.com')).toEqual(['10.44.0.2'])
+    expect(await dataOf('www.example.com')).toEqual(['93.184.216.34'])
   })
 })

@@ -1,3 +1,4 @@
+import { HostNames } from './host-names.ts'
 import { type DnsRecord, encodeQuestion, encodeRefusal, encodeReply, type Reply, udpLimitBytes } from './reply.ts'
 import {
   classIn,
@@ -11,7 +12,7 @@ import {
   readQuery,
   types,
 } from './wire.ts'
-import type { NameView, Zone } from './zone.ts'
+import type { NameView, Zone, ZoneAnswer } from './zone.ts'
 
 /** Asks other servers: the answer's bytes, addressed to the query; undefined for none. */
 export interface Forwarding {
@@ -42,6 +43,7 @@ export class Resolver {
     truncated: 0,
     byRcode: {},
   }
+  readonly hostNames = new HostNames()
   readonly #zone: Zone
   readonly #view: NameView
   readonly #forwarding: Forwarding
@@ -64,7 +66,7 @@ export class Resolver {
     }
     if (query.edns !== undefined && query.edns.version !== 0)
       return this.#encode(query, { rcode: rcodes.BADVERS }, isTcp)
-    const answer = this.#zone.answer(query, this.#view, this.#turn++)
+    const answer = this.#answer(query)
     if (answer.kind === 'elsewhere') return this.#forward(query, isTcp)
     this.counters.local++
     if (answer.kind === 'reply') return this.#encode(query, answer.reply, isTcp)
@@ -73,10 +75,18 @@ export class Resolver {
     )
   }
 
+  #answer(query: Query): ZoneAnswer {
+    const answer = this.#zone.answer(query, this.#view, this.#turn++)
+    return answer.kind === 'elsewhere' ? this.hostNames.answer(query) : answer
+  }
+
   async #forward(query: Query, isTcp: boolean): Promise<Uint8Array | undefined> {
     if (this.#forwarding.takeProbe(query.labels)) return undefined
     if (query.type === types.AXFR) return this.#encode(query, { rcode: rcodes.REFUSED }, isTcp)
     const bytes = await this.#forwarding.forward(query, isTcp)
+    // The site's own DNS comes first: it knows the node's address on the local network.
+    const node = bytes && (bytes[3]! & 15) === rcodes.NOERROR ? undefined : this.hostNames.nodeReply(query)
+    if (node) return this.#encode(query, node, isTcp)
     if (bytes === undefined) return this.#encode(query, { rcode: rcodes.SERVFAIL }, isTcp)
     return this.#counted(isTcp || bytes.length <= limitOf(query, isTcp) ? bytes : truncate(bytes, query))
   }
@@ -90,7 +100,7 @@ export class Resolver {
       if (question === undefined) return records
       const labels = name.split('.')
       const next: Query = { ...query, labels, question, edns: undefined, class: classIn }
-      const answer = this.#zone.answer(next, this.#view, this.#turn++)
+      const answer = this.#answer(next)
       if (answer.kind === 'elsewhere') {
         const bytes = await this.#forwarding.forward(next, isTcp)
         return bytes === undefined ? records : [...records, ...recordsOf(bytes)]

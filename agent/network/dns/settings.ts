@@ -1,17 +1,25 @@
 import type { ObjectCheck } from '../../../api/object/object-check.ts'
 import { type Reject, SettingsSchema } from '../../framework/settings.ts'
-import { type ClusterFacts, configMapSettings } from '../../framework/settings-checks.ts'
-import { formatAddress, parseAddress } from '../address/address.ts'
+import {
+  type ClusterFacts,
+  configMapSettings,
+  systemConfigMapCheck,
+  warningAbout,
+} from '../../framework/settings-checks.ts'
+import { type Address, formatAddress, parseAddress } from '../address/address.ts'
 import { isHostName, plainName, splitPort } from '../address/host-name.ts'
+import type { Hosts } from './host-names.ts'
 import type { Server } from './upstream.ts'
 
-/** The ConfigMap in kube-system that configured kube-dns. It has the same keys here. */
+/** The ConfigMap in kube-system that configured kube-dns. It has the same keys here, and `hosts`. */
 export const stubDomainsConfigMapName = 'kube-dns'
 
 const maxZones = 64
 const maxServers = 3
+const maxHosts = 1000
+const maxAddresses = 16
 
-/** Both keys hold JSON or YAML. A list of servers is empty if none of its entries can be used. */
+/** All keys hold JSON or YAML. A list of servers is empty if none of its entries can be used. */
 export function dnsSchema({ clusterDomain, dnsAddress }: ClusterFacts) {
   const serversOf = (name: string, value: unknown, reject: Reject): Server[] => {
     const servers = [value].flat().map(serverOf)
@@ -46,6 +54,7 @@ export function dnsSchema({ clusterDomain, dnsAddress }: ClusterFacts) {
           return zones
         },
       },
+      hosts: { default: '', keepsWhiteSpace: true, parse: (text, reject) => parseHosts(text, clusterDomain, reject) },
       upstreamNameservers: {
         keepsWhiteSpace: true,
         parse(text, reject) {
@@ -59,7 +68,43 @@ export function dnsSchema({ clusterDomain, dnsAddress }: ClusterFacts) {
 
 export const settingsChecks = (cluster: ClusterFacts): ObjectCheck[] => [
   configMapSettings(stubDomainsConfigMapName, dnsSchema(cluster)),
+  ...['coredns', 'coredns-custom'].map((name) =>
+    systemConfigMapCheck(name, () => [
+      warningAbout(
+        'data',
+        "Skein's DNS is not CoreDNS and does not read this. In the ConfigMap kube-dns, use the key hosts for hosts and rewrite rules, and stubDomains for forward rules",
+      ),
+    ]),
+  ),
 ]
+
+function parseHosts(text: string, clusterDomain: string, reject: Reject): Hosts | undefined {
+  const entries = parseYaml(text) ?? {}
+  if (typeof entries !== 'object' || Array.isArray(entries) || Object.keys(entries).length > maxHosts)
+    return reject(
+      `hosts cannot be read: write up to ${maxHosts} lines such as nas.example: 192.168.1.20, with quotes around a name that begins with *`,
+    )
+  const hosts = new Map<string, Address[] | string>()
+  for (const [key, value] of Object.entries(entries)) {
+    const name = plainName(key)
+    const target = targetOf(value)
+    if (!isHostName(name.replace(/^\*\./, '')) || `.${name}`.endsWith(`.${clusterDomain}`))
+      reject(`${JSON.stringify(key.slice(0, 253))} must be a host name outside of ${clusterDomain}`)
+    else if (target === undefined) reject(`${name} needs one to ${maxAddresses} IP addresses, or one host name`)
+    else hosts.set(name, target)
+  }
+  return hosts
+}
+
+function targetOf(value: unknown): Address[] | string | undefined {
+  const texts = [value].flat()
+  const addresses = texts.flatMap((text) => (typeof text === 'string' && parseAddress(text)) || [])
+  if (addresses.length === texts.length) return texts.length > 0 && texts.length <= maxAddresses ? addresses : undefined
+  // A mistyped address is no host name.
+  return typeof value === 'string' && /[a-z]/i.test(value) && isHostName(plainName(value))
+    ? plainName(value)
+    : undefined
+}
 
 /** Returns the text itself if it is neither JSON nor YAML. */
 function parseYaml(text: string): unknown {

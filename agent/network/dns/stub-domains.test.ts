@@ -14,6 +14,9 @@ test.each<[Record<string, string>, string, string?]>([
   [{ stubDomains: '{"old": ["10.0.0.256"]}' }, 'old=10.0.0.1 53', 'old needs'],
   [{ stubDomains: '["lan"]' }, 'old=10.0.0.1 53', 'stubDomains cannot be read'],
   [{ stubDomains: '{"svc.cluster.local": ["10.0.0.2"]}' }, '', 'outside of cluster.local'],
+  [{ hosts: '192.168.1.20 nas' }, '', 'hosts cannot be read'],
+  [{ hosts: 'nas: 192.168.1.256' }, '', 'nas needs one to 16'],
+  [{ hosts: 'a.cluster.local: 192.168.1.2' }, '', 'outside of cluster.local'],
   [{ stubdomains: '{}' }, '', 'stubdomains is not read'],
 ])('%j', (data, expected, fault = undefined) => {
   const { zones, faults } = readStubDomains(data, own, before)

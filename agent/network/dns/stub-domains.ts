@@ -1,11 +1,14 @@
 import type { SettingsData } from '../../framework/settings.ts'
 import type { ClusterFacts } from '../../framework/settings-checks.ts'
+import type { Hosts } from './host-names.ts'
 import { dnsSchema } from './settings.ts'
 import type { Server } from './upstream.ts'
 
 export interface StubDomains {
   /** The name servers of each zone; '' is for all other names. */
   zones: Map<string, Server[]>
+  /** Absent if the key cannot be read. */
+  hosts?: Hosts | undefined
   faults: string[]
 }
 
@@ -22,6 +25,6 @@ export function readStubDomains(
   }
   const upstream = values.upstreamNameservers?.length === 0 ? before.get('') : values.upstreamNameservers
   if (upstream !== undefined) zones.set('', upstream)
-  const unknown = unknownKeys.map((key) => `${key} is not read; stubDomains and upstreamNameservers are`)
-  return { zones, faults: [...unknown, ...problems.map(({ message }) => message)] }
+  const unknown = unknownKeys.map((key) => `${key} is not read; hosts, stubDomains and upstreamNameservers are`)
+  return { zones, hosts: values.hosts, faults: [...unknown, ...problems.map(({ message }) => message)] }
 }

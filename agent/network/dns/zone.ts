@@ -47,7 +47,7 @@ export type ZoneAnswer =
   | { kind: 'elsewhere' }
 
 /** As the widely deployed cluster DNS has it: short, since services come and go. */
-const ttlSeconds = 5
+export const ttlSeconds = 5
 /** Of the specification of Kubernetes' DNS-based service discovery that this follows. */
 const schemaVersion = '1.1.0'
 
@@ -225,7 +225,7 @@ function podRecords(label: string, name: string): Found {
   return address && { records: [addressRecord(name, address)] }
 }
 
-const addressRecord = (name: string, address: Address): DnsRecord => ({
+export const addressRecord = (name: string, address: Address): DnsRecord => ({
   name,
   ttlSeconds,
   type: address.length === 4 ? 'A' : 'AAAA',
