@@ -40,6 +40,8 @@ test('honours or refuses mount options, and finds its mounts after a restart', a
   ]
   expect(() => writeFileSync(join(reader.path, 'file'), '')).toThrow('EROFS')
   writeFileSync(join(writer.path, 'file'), '')
+  const exclusive = { ...volume([]), spec: { ...volume([]).spec, accessModes: ['ReadWriteOncePod'] } }
+  expect(String(await failureOf(mounts.mount('c', exclusive, false)))).toContain('already in use by another pod')
   const restarted = open()
   await restarted.mount('b', volume([]), false)
   expect(restarted.podsOf('v').sort()).toEqual(['a', 'b'])

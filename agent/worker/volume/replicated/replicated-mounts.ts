@@ -63,7 +63,7 @@ export class ReplicatedMounts {
     if (spec!.volumeMode === 'Block') throw new Error('copied and mirrored volumes do not support volumeMode Block')
     const flags = flagsOf(spec!.mountOptions ?? []) | (isReadOnly ? mountFlags.readOnly : 0)
     const path = this.#targetOf(uid, name)
-    if (!isMounted(path)) await this.#bind(uid, name)
+    if (!isMounted(path)) await this.#bind(uid, name, spec!.accessModes?.includes('ReadWriteOncePod'))
     // Also for an existing mount, because the agent may have stopped between the two steps.
     mount('', path, '', mountFlags.remount | mountFlags.bind | flags)
     const readOnly = (flags & mountFlags.readOnly) !== 0
@@ -88,12 +88,15 @@ export class ReplicatedMounts {
     }
   }
 
-  async #bind(uid: string, volume: string): Promise<void> {
+  async #bind(uid: string, volume: string, isExclusive = false): Promise<void> {
     const { provider } = this
     if (!provider) throw new SetupError(`volume ${volume} is not available on this node yet`, 'waiting')
     await requireResponsive(provider.pathOf(volume))
     const target = this.#targetOf(uid, volume)
     if (isMounted(target)) return
+    // A pod with spec.nodeName has not passed the scheduler's check.
+    if (isExclusive && this.podsOf(volume).length > 0)
+      throw new Error('volume uses the ReadWriteOncePod access mode and is already in use by another pod')
     for (const folder of [join(this.#markersOf(uid), volume), target])
       mkdirSync(folder, { recursive: true, mode: 0o750 })
     // Asked again and mounted without a pause, so that a handover cannot begin in between.
