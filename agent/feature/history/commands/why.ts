@@ -9,9 +9,11 @@ export const command = onNode<{ namespace?: string }>({
   declare(command) {
     command
       .argument('<object>', 'object such as pod/web-7f; it can be a deleted object')
+      .argument('[name]', 'its name, if the first argument is only a kind')
       .option('-n, --namespace <name>', 'namespace of the object')
   },
-  async run({ namespace }, [object = ''], context, history) {
+  async run({ namespace }, [first = '', name], context, history) {
+    const object = name ? `${first}/${name}` : first
     for (const sentence of (await history.why({ object, namespace })).sentences) {
       const { text, depth, revision } = sentence
       const line = `${depth > 0 ? '  because ' : ''}${plain(text)}${revision === undefined ? '' : ` [${revision}]`}`

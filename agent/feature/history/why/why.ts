@@ -1,4 +1,5 @@
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
+import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { pastWithCauses } from '../model/causes.ts'
 import { isByController, isCreation, isReversal, Origins, type Outline, subjectsOf } from '../model/origins.ts'
 import type { QueryContext } from '../model/query-context.ts'
@@ -7,6 +8,7 @@ import { controllerOf, keyOf, nameOf, presentObject } from '../model/stored-obje
 import type { ExplanationSpec, ExplanationStatus, Sentence } from '../shared/kinds.ts'
 import { changeOf, changeText, type ObjectChange, objectChangesOf, subjectText } from './change.ts'
 import { conditionProblems, podProblems } from './problem.ts'
+import { dependencySentences, otherNamespaces, podSentences } from './related.ts'
 import { ownerKeyOf, problemSentence } from './setting.ts'
 
 /** The limit for all cause chains of one explanation. Most steps are status writes, which are not shown. */
@@ -22,6 +24,9 @@ export async function explain(
   for (const { from: key } of (await rangesOf(inquiry, scope))!) {
     const sentences = (await inquiry.rights.mayRead(key, inquiry.store.revision)) ? await sentencesOf(inquiry, key) : []
     if (sentences.length > 0) return { sentences }
+    const others = (await otherNamespaces(inquiry, key)).slice(0, 5).map((other) => `-n ${other}`)
+    if (others.length > 0)
+      throw new AdminRefusal(`${object} is not in namespace ${namespace ?? 'default'}: add ${others.join(' or ')}`)
   }
   throw neverExisted(scope)
 }
@@ -41,6 +46,10 @@ async function sentencesOf(inquiry: QueryContext, key: string): Promise<Sentence
   const troubles = !last ? [] : isPod ? podProblems(last as unknown as Pod) : conditionProblems(last)
   const sentences: Sentence[] = []
   for (const trouble of troubles) sentences.push(await problemSentence(inquiry, key, last!, trouble))
+  if (present)
+    sentences.push(
+      ...(await (isPod ? dependencySentences(inquiry, present as unknown as Pod) : podSentences(inquiry, present))),
+    )
   const origins = new Origins(pastWithCauses(inquiry), maxSteps)
   for (const deed of newest.values()) {
     for (const [at, link] of (await chainOf(inquiry, origins, deed)).entries()) {
