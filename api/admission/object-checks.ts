@@ -35,7 +35,7 @@ async function run(checks: readonly ObjectCheck[], request: AdmissionRequest): P
   const refused: Finding[] = []
   const tolerated: Finding[] = []
   for (const check of checks) {
-    const findings = await check.inspect(object!, exists)
+    const findings = await check.inspect(object!, exists, view)
     const errors = new Set(await errorsToRefuse(findings.filter(isError), check, request, exists))
     for (const finding of findings) (errors.has(finding) ? refused : tolerated).push(finding)
   }
@@ -53,13 +53,13 @@ async function run(checks: readonly ObjectCheck[], request: AdmissionRequest): P
 async function errorsToRefuse(
   errors: Finding[],
   check: ObjectCheck,
-  { current, context }: AdmissionRequest,
+  { current, context, view }: AdmissionRequest,
   exists: ObjectExists,
 ): Promise<Finding[]> {
   // Staged writes are those of an undo or restore. They bring back what was stored before, and one refusal would stop them all.
   if (errors.length === 0 || context.isStaged) return []
   const wasInvalid =
-    current !== undefined && check.matches(current) && (await check.inspect(current, exists)).some(isError)
+    current !== undefined && check.matches(current) && (await check.inspect(current, exists, view)).some(isError)
   return wasInvalid ? errors.filter(({ isUnchanged }) => isUnchanged?.(current) === false) : errors
 }
 

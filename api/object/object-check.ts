@@ -1,4 +1,4 @@
-import type { ApiObject } from './object.ts'
+import type { ApiObject, KubernetesObject } from './object.ts'
 import type { ResourceRef } from './resource-ref.ts'
 import type { FieldCause } from './status.ts'
 
@@ -13,10 +13,16 @@ export interface Finding extends FieldCause {
 /** Whether an object without a namespace exists, such as a CRD. */
 export type ObjectExists = (resource: ResourceRef, name: string) => boolean
 
+/** What a check reads here must not appear in its messages, unless every user may know it. */
+export interface StoredObjects {
+  get(resource: ResourceRef, namespace: string, name: string): { object: KubernetesObject } | undefined
+  list(resource: ResourceRef): readonly KubernetesObject[]
+}
+
 /** Extra validation for objects that have a meaning beyond their kind, such as a ConfigMap that holds settings. */
 export interface ObjectCheck {
   resources: readonly Pick<ResourceRef, 'group' | 'resource'>[]
   /** Called for every write of these resources, so it should only compare a few strings. */
   matches(object: ApiObject): boolean
-  inspect(object: ApiObject, exists: ObjectExists): Finding[] | Promise<Finding[]>
+  inspect(object: ApiObject, exists: ObjectExists, stored?: StoredObjects): Finding[] | Promise<Finding[]>
 }

@@ -18,6 +18,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/backup-freeze', 'Pod', 'The longest [freeze](../tasks/volume-backups.md#consistency) during a backup. `0s` turns it off.'],
     ['skein.local/backup-timeout', 'Pod', 'The time limit of the pre- and post-backup commands.'],
     ['skein.local/ingress-budget', 'Namespace', "A whole number from 1 to 64 that multiplies the namespace's limits in the ingress proxy."],
+    ['skein.local/ingress-destinations', 'Namespace', "The [destinations outside the namespace](ingress.md#destinations-outside-the-namespace) that its routes may use, separated by commas."],
     ['skein.local/message', 'any object', 'The reason for a change. The [history](../tasks/history.md) shows it with the change that set the annotation.'],
     ['skein.local/post-backup', 'Pod', 'A [command](../tasks/volume-backups.md#pre--and-post-backup-commands) that runs after a volume is backed up.'],
     ['skein.local/pre-backup', 'Pod', 'A [command](../tasks/volume-backups.md#pre--and-post-backup-commands) that runs before a volume is backed up.'],

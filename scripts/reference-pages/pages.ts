@@ -1,5 +1,6 @@
 import { cliPage } from './cli.ts'
 import { flagsPage } from './flags.ts'
+import { ingressNginxPage } from './ingress-nginx.ts'
 import { labelProblems, labelsPage } from './labels.ts'
 import { metricsPage } from './metrics.ts'
 import { portProblems, portsPage } from './ports.ts'
@@ -14,6 +15,7 @@ export async function referencePages(): Promise<Map<string, string>> {
     flags: await flagsPage(),
     ports: portsPage(),
     'labels-and-annotations': labelsPage(),
+    'ingress-nginx': ingressNginxPage(),
     warnings: await warningsPage(),
     metrics: metricsPage(),
   }

@@ -185,10 +185,7 @@ test('annotations: rewrites, redirects, timeouts, addresses; what does nothing i
   expect(await lab.told('rewrite', 'BadAnnotation')).toContain('"big" is not a size')
   expect((await lab.ask('http://moved.test/a?b')).answered.get('location')).toBe('https://new.test/a?b')
   const { answered } = await lab.ask('http://near.test/', '-H', 'origin: https://x.test')
-  expect(['origin', 'credentials'].map((name) => answered.get(`access-control-allow-${name}`))).toEqual([
-    'https://x.test',
-    null,
-  ])
+  expect(['origin', 'credentials'].map((name) => answered.get(`access-control-allow-${name}`))).toEqual(['*', 'true'])
   const urls = ['hasty.test/silent', 'near.test', 'far.test', 'forced.test']
   expect(await Promise.all(urls.map((url) => lab.who(`http://${url}`)))).toEqual([504, 'one', 403, 308])
 })

@@ -1,10 +1,10 @@
 import { availableParallelism, networkInterfaces } from 'node:os'
-import { join } from 'node:path'
 import type { Client } from '../../../api/client/client.ts'
 import {
   configmaps,
   ingresses,
   namespaces,
+  networkpolicies,
   nodes,
   pods,
   secrets,
@@ -17,13 +17,14 @@ import type { Warning } from '../../framework/warning.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
 import { type ProxyState, runsProxy, stateAnnotation } from '../../network/ownership/ingress-state.ts'
 import { EndpointUpdates } from './endpoint-updates.ts'
+import { AgentSockets } from './haproxy/agent-sockets.ts'
+import { machineResources } from './haproxy/capacity.ts'
 import { type Configuration, configure, type Machine, withClosed } from './haproxy/configuration.ts'
 import { Haproxy, NotLoaded } from './haproxy/haproxy.ts'
-import { servePasswords } from './haproxy/password-server.ts'
-import { passwordSocket, programDirectory, proxyDirectory } from './haproxy/paths.ts'
+import { programDirectory, proxyDirectory } from './haproxy/paths.ts'
 import { readCertificates } from './model/certificates.ts'
 import { backendtlspolicies, gatewayGroup, referencegrants, routeKinds } from './model/gateway-kinds.ts'
-import { challengesName, digestOf } from './model/model.ts'
+import { digestOf } from './model/model.ts'
 import { createPlan, type Plan } from './plan/plan.ts'
 import { claimedPorts, hasIpv6, isFree, ownPods } from './ports.ts'
 import { changesPlan } from './relevance.ts'
@@ -31,6 +32,7 @@ import { type Overview, overviewOf } from './status/overview.ts'
 import { Reporter } from './status/reporter.ts'
 import { Unloadable } from './unloadable.ts'
 import { ingressFailed, ingressPortTaken, routeRefused } from './warnings.ts'
+import { ExternalNames, type LookUp } from './watch/external-names.ts'
 import { pacing } from './watch/pacing.ts'
 import type { WatchedObjects } from './watch/watched-objects.ts'
 
@@ -39,6 +41,10 @@ export interface IngressOptions {
   network: Pick<NetworkAccess, 'slices' | 'surroundings' | 'followServices' | 'admit'>
   nodeName: string
   serviceCidr: string
+  clusterCidr?: string
+  clusterDomain?: string
+  /** By default the host's resolver. */
+  lookUp?: LookUp
   /** Where the node itself listens. */
   reservedPorts: readonly number[]
   /** Paths in the node's data directory. */
@@ -76,9 +82,8 @@ export class NodeProxy {
   #state: ProxyState = { ports: [], taken: [] }
   #failure: string | undefined
   #reporter: Reporter | undefined
-  #passwords: { stop(): Promise<void> } | undefined
-  /** Includes those of the previous plan, which is served until the reload is done. */
-  #passwordFiles: Plan['passwords'] = new Map()
+  readonly #sockets: AgentSockets
+  readonly #names: ExternalNames
   /** Runs only while the plan has ports. */
   readonly #poller = new Reconciler({
     reconcile: async () => (this.#isPolling ? this.#look().then(() => pollMs) : undefined),
@@ -97,6 +102,8 @@ export class NodeProxy {
       payload,
       log,
     })
+    this.#sockets = new AgentSockets(directory, log)
+    this.#names = new ExternalNames(() => this.#replan(), options.lookUp)
     this.#unloadable = new Unloadable(this.#haproxy)
     this.#endpoints = new EndpointUpdates(this.#haproxy, () => this.#replan(), log)
     this.#reconciler = new Reconciler({
@@ -113,9 +120,8 @@ export class NodeProxy {
       reconcile: () => this.#tell(),
       failed: ({ message }) => log.debug("failed to report the proxy's state to other nodes", { error: message }),
     })
-    for (const ref of [services, namespaces, nodes]) objects.follow(ref)
+    for (const ref of [services, namespaces, nodes, configmaps, networkpolicies]) objects.follow(ref)
     objects.follow(secrets, { fieldSelector: 'type!=helm.sh/release.v1' })
-    objects.follow(configmaps, { namespace: 'kube-system', fieldSelector: `metadata.name=${challengesName}` })
     objects.follow(pods, { fieldSelector: 'spec.hostNetwork=true' })
     objects.follow(ownPods, { fieldSelector: `spec.nodeName=${nodeName}` })
     objects.followCustom(...routeKinds, referencegrants, backendtlspolicies)
@@ -157,7 +163,8 @@ export class NodeProxy {
     void this.#reporter?.stop()
     await Promise.all([this.#reconciler.stop(), this.#endpoints.stop()])
     void this.#poller.stop()
-    await this.#passwords?.stop()
+    this.#names.want(new Set())
+    await this.#sockets.stop()
   }
 
   #replan(): void {
@@ -188,18 +195,17 @@ export class NodeProxy {
   }
 
   #makePlan(): Plan {
-    const { nodeName, serviceCidr, reservedPorts, clock } = this.#options
     const hostAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
     const plan = createPlan(this.#objects, {
-      nodeName,
-      serviceCidr,
-      reservedPorts,
+      ...this.#options,
+      resolved: this.#names.addresses,
       hostAddresses,
       surroundings: this.#options.network.surroundings,
       unloadable: this.#unloadable.ids,
-      nowMs: clock.nowMs(),
+      nowMs: this.#options.clock.nowMs(),
     })
     this.#used = plan.used
+    this.#names.want(plan.names)
     this.#endpoints.planned(plan)
     this.#plannedMs = performance.now()
     return plan
@@ -214,7 +220,7 @@ export class NodeProxy {
 
   /** False if the plan has a pattern that HAProxy refuses, and has to be made again. */
   async #serve(plan: Plan): Promise<boolean> {
-    const { nodeName, directory } = this.#options
+    const { nodeName } = this.#options
     const wanted = runsProxy(this.#objects.get(nodes, nodeName))
       ? [...plan.ports].sort(([one], [other]) => one - other)
       : []
@@ -227,14 +233,8 @@ export class NodeProxy {
       this.#machine ??= await this.#describeMachine()
       await this.#haproxy.prepare()
       if (await this.#unloadable.findBadPatterns(plan)) return false
-      this.#passwordFiles = new Map([...(this.#plan?.passwords ?? []), ...plan.passwords])
-      if (plan.passwords.size > 0) {
-        this.#passwords ??= servePasswords(
-          join(proxyDirectory(directory.run), passwordSocket),
-          () => this.#passwordFiles,
-        )
-      }
       const whole = configure({ ...plan, ports }, this.#machine)
+      this.#sockets.prepare(plan, this.#plan, whole.hasAccessLog)
       configuration = withClosed(whole, this.#unloadable.backendsOf(whole))
       await this.#haproxy.load(configuration)
     }
@@ -256,6 +256,7 @@ export class NodeProxy {
   async #describeMachine(): Promise<Machine> {
     const pem = await this.#options.makeStandIn()
     return {
+      ...machineResources(),
       threads: Math.min(maxThreads, availableParallelism()),
       hasIpv6: hasIpv6(),
       standIn: { id: digestOf(pem), pem, names: [] },
@@ -264,6 +265,7 @@ export class NodeProxy {
 
   /** Polls for changes that have no event: freed ports, expiry, and an HAProxy that has died. */
   async #look(): Promise<void> {
+    this.#names.refresh()
     for (const [port, looks] of this.#busy) {
       this.#busy.set(port, isFree(port) ? looks + 1 : 0)
       if (looks < freeLooks) continue

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { keyOf } from '../../../api/client/reflector.ts'
 import { namespaces, nodes, pods, services } from '../../../api/schema/generated/resources.ts'
 import { PortOwners } from '../../network/ownership/port-owners.ts'
-import type { Objects } from './model/sources.ts'
+import type { Objects } from './model/plan-input.ts'
 
 export const hasIpv6 = (): boolean => existsSync('/proc/net/if_inet6')
 

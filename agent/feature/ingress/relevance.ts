@@ -2,7 +2,7 @@ import { keyOf } from '../../../api/client/reflector.ts'
 import type { KubernetesObject } from '../../../api/object/object.ts'
 import type { ResourceRef } from '../../../api/object/resource-ref.ts'
 import type { Node, Pod, Service } from '../../../api/schema/generated/types/core-v1.ts'
-import type { Ingress } from '../../../api/schema/generated/types/networking-v1.ts'
+import type { Ingress, NetworkPolicy } from '../../../api/schema/generated/types/networking-v1.ts'
 import { hasOurStatus } from './model/classes.ts'
 import { metadataOf } from './model/model.ts'
 import { isReady } from './status/addresses.ts'
@@ -47,6 +47,11 @@ export function changesPlan(
         Boolean(one.status?.loadBalancer?.ingress?.length) && !hasOurStatus(one),
       ])
     case 'ConfigMap':
+      return used.has(`configmaps ${keyOf(object)}`)
+    case 'NetworkPolicy':
+      return either(({ spec }: NetworkPolicy) =>
+        spec?.ingress?.some(({ from }) => from?.some(({ ipBlock }) => ipBlock)),
+      )
     case 'Gateway':
       return true
     default:

@@ -1,10 +1,22 @@
 import type { ObjectCheck } from '../../../api/object/object-check.ts'
-import { ingresses, namespaces, nodes, secrets } from '../../../api/schema/generated/resources.ts'
-import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
+import { configmaps, ingresses, namespaces, nodes, secrets } from '../../../api/schema/generated/resources.ts'
+import type { ConfigMap, Secret } from '../../../api/schema/generated/types/core-v1.ts'
+import type { Ingress } from '../../../api/schema/generated/types/networking-v1.ts'
+import { isForIngressController } from '../../../api/schema/warning/ingress-access.ts'
 import { settingsNamespace } from '../../framework/settings.ts'
-import { metadataSettings, warningAbout } from '../../framework/settings-checks.ts'
+import { type ClusterFacts, metadataSettings, warningAbout } from '../../framework/settings-checks.ts'
 import { gateways, routeKinds } from './model/gateway-kinds.ts'
-import { budgetAnnotation, defaultCertificateName, maxBudgetFactor, shareAnnotation } from './model/setting-names.ts'
+import {
+  budgetAnnotation,
+  defaultCertificateName,
+  destinationsAnnotation,
+  expectedDestinations,
+  isDestination,
+  maxBudgetFactor,
+  nginxSettingsKey,
+  settingsKey,
+  shareAnnotation,
+} from './model/setting-names.ts'
 
 /** Only a warning, because the program that writes this Secret may fill it in several steps. */
 const defaultCertificate: ObjectCheck = {
@@ -20,13 +32,27 @@ const defaultCertificate: ObjectCheck = {
 
 const isNamespaceOrAll = (word: string) => /^(\*|[a-z0-9-]{0,63})$/.test(word.trim())
 
-export const settingsChecks = (): ObjectCheck[] => [
+export const settingsChecks = ({ clusterDomain }: ClusterFacts): ObjectCheck[] => [
+  {
+    resources: [ingresses],
+    matches: ({ metadata }) => Object.keys(metadata.annotations ?? {}).some(isForIngressController),
+    inspect: async (object, _, stored) =>
+      (await import('./plan/apply-warnings.ts')).ingressFindings(object as Ingress, stored!, clusterDomain),
+  },
+  {
+    resources: [configmaps],
+    matches: ({ metadata }) => [settingsKey, nginxSettingsKey].includes(`${metadata.namespace}/${metadata.name}`),
+    inspect: async (object, _, stored) =>
+      (await import('./plan/apply-warnings.ts')).settingsFindings(object as ConfigMap, stored!, clusterDomain),
+  },
   defaultCertificate,
   metadataSettings([ingresses, gateways, ...routeKinds], 'annotations', {
     [shareAnnotation]: (text) =>
       text.split(',').every(isNamespaceOrAll) ? [] : ['expected namespace names separated by commas, or *'],
   }),
   metadataSettings([namespaces], 'annotations', {
+    [destinationsAnnotation]: (text) =>
+      text.split(',').every((word) => isDestination(word.trim())) ? [] : [expectedDestinations],
     [budgetAnnotation](text) {
       const factor = Number(text)
       return Number.isInteger(factor) && factor >= 1 && factor <= maxBudgetFactor

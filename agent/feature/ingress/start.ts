@@ -37,6 +37,8 @@ export async function start({
     clock,
     nodeName: assignment.nodeName,
     serviceCidr: assignment.serviceCidr,
+    clusterCidr: assignment.clusterCidr,
+    clusterDomain: assignment.clusterDomain,
     network: networkAccess,
     client,
     reservedPorts: [...[...options.listen, options.mesh.listen].map(({ port }) => port), ...Object.values(ownPorts)],

@@ -40,10 +40,11 @@ export class Unloadable {
   }
 
   /** Forgets what the served plan no longer refers to. */
-  keepOnly({ patterns, certificates }: Plan, configuration: Configuration | undefined): void {
+  keepOnly({ patterns, certificates, authorities }: Plan, configuration: Configuration | undefined): void {
     for (const ids of [this.ids, this.#checked]) {
       for (const id of ids)
-        if (!patterns.has(id) && !certificates.has(id) && !configuration?.backends.has(id)) ids.delete(id)
+        if (![patterns, certificates, authorities, configuration?.backends].some((used) => used?.has(id)))
+          ids.delete(id)
     }
   }
 

@@ -35,7 +35,8 @@ test.each([
   [`${traefik}router.entrypoints`, 'web,intranet'],
   [`${nginx}proxy-ssl-verify`, 'on'],
   [`${nginx}auth-type`, 'basic'],
-  [`${nginx}auth-tls-secret`, 'default/ca'],
+  ['haproxy.org/auth-tls-secret', 'default/ca'],
+  [`${nginx}modsecurity-snippet`, 'SecRuleEngine On'],
   [`${nginx}denylist-source-range`, '192.0.2.0/33'],
 ])('%s: %j closes the site', (key, value) => expect(closes(key, value)).toBe(true))
 

@@ -120,7 +120,7 @@ function addRanges(rules: AccessRules, name: string, value: string): string | un
   return undefined
 }
 
-function isRange(range: string): boolean {
+export function isRange(range: string): boolean {
   const [, address = '', length = '0'] = /^([\da-f.:]+)(?:\/(\d{1,3}))?$/.exec(range) ?? []
   const family = isIP(address)
   return family !== 0 && Number(length) <= (family === 4 ? 32 : 128)
@@ -135,9 +135,16 @@ function obstacle(key: string, name: string, value: string, textOf: (key: string
       name === 'modsecurity-snippet' ? blockingRule(value) : (nginxRestriction(value) ?? haproxyRestriction(value))
     return found && `restricts access with ${JSON.stringify(found.slice(0, 60))}, and the proxy runs no snippets`
   }
+  const unlessPassed = ['true', '1', 't'].includes(sibling('ssl-passthrough'))
+    ? 'cannot be checked when TLS is passed through'
+    : undefined
   switch (name) {
+    case 'auth-url':
+      return key.startsWith(nginx) ? unlessPassed : unsupported
     case 'proxy-ssl-verify':
-      return value === 'on' || value === 'true' ? unsupported : undefined
+      if (value !== 'on' && value !== 'true') return undefined
+      if (!key.startsWith(nginx)) return unsupported
+      return sibling('proxy-ssl-secret') ? unlessPassed : `needs ${nginx}proxy-ssl-secret`
     case 'router.entrypoints':
       return value.split(',').every((entry) => /^(web|websecure|https?)?$/.test(entry.trim()))
         ? undefined
@@ -151,19 +158,22 @@ function obstacle(key: string, name: string, value: string, textOf: (key: string
       return value.includes('verify') ? unsupported : undefined
     case 'auth-tls-secret':
       if (sibling('auth-tls-verify-client') === 'off') return undefined
-      break
+      return key.startsWith(nginx) ? unlessPassed : unsupported
     case 'auth-type':
     case 'auth-secret':
       if (!key.startsWith(nginx) || sibling('auth-type') !== 'basic') break
-      if (['true', '1'].includes(sibling('ssl-passthrough'))) return 'cannot be checked when TLS is passed through'
-      return sibling('auth-secret') ? undefined : `needs ${nginx}auth-secret`
+      return sibling('auth-secret') ? unlessPassed : `needs ${nginx}auth-secret`
   }
   const isOff = /^(auth-type|oauth|use-private-ip|allow_any_.*)$/.test(name) && ['none', 'false', 'off'].includes(value)
   return restrictions.has(name) && !isOff ? unsupported : undefined
 }
 
 const blockingRule = (snippet: string) =>
-  snippet.includes('secrule ') && /[",\s](deny|block|drop)[",\s]/.test(snippet) ? 'SecRule' : undefined
+  /secruleengine\s+["']?on/.test(snippet)
+    ? 'SecRuleEngine'
+    : snippet.includes('secrule ') && /[",\s](deny|block|drop)[",\s]/.test(snippet)
+      ? 'SecRule'
+      : undefined
 
 /** HAProxy's and Kong's controllers also read access rules on Services, and Kong's on routes. The proxy enforces none there. */
 export function serviceAccessRule(annotations: Readonly<Record<string, string>> = {}): UnenforcedRule | undefined {

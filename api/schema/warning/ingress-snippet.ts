@@ -35,7 +35,7 @@ const selectsClients = (condition: string) =>
 const privatePath = /admin|metrics|actuator|internal|private|debug|console|manage|setup|install/i
 
 /** Words, quoted strings with their quotes, and each of `;{}`. Comments are left out. */
-function* nginxTokens(text: string): Generator<string> {
+export function* nginxTokens(text: string): Generator<string> {
   for (let at = 0; at < text.length; ) {
     const first = text[at]!
     let end = at + 1

@@ -1,7 +1,7 @@
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { ValidationError } from '../model/checks.ts'
 import { gatewayGroup, type Reference, referencegrants } from '../model/gateway-kinds.ts'
-import type { Objects } from '../model/sources.ts'
+import type { Objects } from '../model/plan-input.ts'
 
 /**
  * `namespace/name` of the referenced Service or Secret. Refuses a reference to another namespace unless a

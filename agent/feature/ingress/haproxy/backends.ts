@@ -1,6 +1,10 @@
+import type { Authority } from '../model/model.ts'
 import { digestOf, type Target, type Upstream } from '../model/model.ts'
-import { cookieRule, requestPolicyRules, sourceRules } from './request-policy.ts'
-import { duration, type Lines, section } from './syntax.ts'
+import { isInRange } from '../model/source-address.ts'
+import { sourceRules } from './access-rules.ts'
+import { cookieRule, requestPolicyRules } from './request-policy.ts'
+import type { RuleContext } from './rule-context.ts'
+import { duration, type Lines, section, word } from './syntax.ts'
 
 export interface Backend {
   /** Its section, without servers. */
@@ -26,17 +30,17 @@ const streamTimeoutMs = 3600_000
 /** To be mirrored, a body must fit into one HAProxy buffer together with its headers. */
 const maxMirroredBytes = 16_384
 
-/** As with ingress-nginx, a pod's certificate is not checked. */
-const serverOptions: Record<Upstream['protocol'], string> = {
-  http: '',
-  h2c: ' proto h2',
-  https: ' ssl verify none sni var(txn.host)',
-  h2: ' ssl verify none sni var(txn.host) alpn h2',
-}
-
 /** The backends of a configuration. Each is named after what it does, so that equal targets share one. */
 export class Backends {
   readonly all = new Map<string, Backend>()
+  /** What the backends need from the rest of the configuration. */
+  readonly needs = {
+    files: new Map<string, string>(),
+    headerNames: new Set<string>(),
+    headBytes: 0,
+    accessLog: false,
+    clientCertificates: false,
+  }
   readonly #names = new Map<Target, string>()
 
   nameOf(target: Target, mode: 'http' | 'tcp' = 'http'): string {
@@ -56,19 +60,65 @@ export class Backends {
     })
   }
 
-  #http({ to, treatment }: Target): string {
-    const rules = requestPolicyRules(treatment)
+  /** The options of a bind or server that verify the peer with this CA. */
+  trusting({ id, files }: Authority): string {
+    const { pem, revoked } = files()
+    return `ca-file ${this.#file(`ca-${id}.pem`, pem)}${revoked && ` crl-file ${this.#file(`crl-${id}.pem`, revoked)}`}`
+  }
+
+  #file(name: string, text: string): string {
+    this.needs.files.set(name, text)
+    return name
+  }
+
+  #serverOptions({ protocol, tls: { serverName, authority, certificate } = {} }: Upstream): string {
+    if (protocol === 'http' || protocol === 'h2c') return protocol === 'h2c' ? ' proto h2' : ''
+    return [
+      ` ssl verify ${authority ? `required ${this.trusting(authority)}` : 'none'}`,
+      ` sni ${serverName ? `str(${word(serverName)})` : 'var(txn.host)'}`,
+      certificate ? ` crt ${this.#file(`${certificate.id}.pem`, certificate.pem)}` : '',
+      protocol === 'h2' ? ' alpn h2' : '',
+    ].join('')
+  }
+
+  #context(): RuleContext {
+    let [names, counters] = [0, 0]
+    return {
+      unique: (prefix) => `${prefix}${names++}`,
+      counter: () => counters++,
+      // When a table is full, its oldest clients are forgotten. Namespaces cannot push out each other's.
+      table: (namespace) =>
+        this.#add([
+          `description ${word(namespace)}`,
+          'stick-table type binary len 20 size 32k expire 1h store gpt(2),conn_cur',
+        ]),
+      // Each subrequest arrives on a new connection, for which HAProxy would otherwise open a new one too.
+      backend: (to) =>
+        this.#http({ weight: 1, to, treatment: {} }, ['http-reuse always', 'retry-on conn-failure empty-response']),
+      spell: (name) => void this.needs.headerNames.add(name),
+    }
+  }
+
+  #http({ to, treatment }: Target, more: Lines = []): string {
+    const rules = [...requestPolicyRules(treatment, this.#context()), ...more]
+    this.needs.headBytes = Math.max(this.needs.headBytes, treatment.headBytes ?? 0)
+    this.needs.accessLog ||= treatment.logsRequests === true
     if (typeof to === 'number') return this.#add([...rules, `http-request deny status ${to}`])
     const { connectTimeoutMs, mirrors = [], sticky = to.sticky } = treatment
     const answerTimeoutMs = treatment.answerTimeoutMs ?? (to.protocol.startsWith('h2') ? streamTimeoutMs : undefined)
     const isPatient = answerTimeoutMs !== undefined && answerTimeoutMs > clientTimeoutMs
+    const options = this.#serverOptions(to) + (treatment.hashBy ? ' hash-key addr-port' : '')
     const lines = [
+      // A server that is added at run time can use only the files that were loaded at the start.
+      to.tls && `server files unix@/none.sock disabled${options}`,
+      ...(treatment.hashBy ? ['balance hash var(txn.hash)', 'hash-type consistent'] : []),
       isPatient && `${setClientTimeout} ${duration(answerTimeoutMs)}`,
       ...rules,
       mirrors.length > 0 &&
         `http-request wait-for-body time 1m if { req.hdr_val(content-length) 1:${maxMirroredBytes} }`,
-      ...mirrors.map(({ upstream, share }) => {
-        const mirror = this.nameOf({ weight: 1, to: upstream, treatment: {} })
+      ...mirrors.map(({ upstream, share, host }) => {
+        const requestHeaders = host ? [{ set: [{ name: 'host', value: host }] }] : []
+        const mirror = this.nameOf({ weight: 1, to: upstream, treatment: { requestHeaders } })
         return `http-request lua.mirror ${mirror} if { rand(${luckRange}) lt ${Math.round(share * luckRange)} }`
       }),
       sticky && cookieRule(sticky),
@@ -78,7 +128,7 @@ export class Backends {
     return this.#add(
       lines,
       to,
-      (endpoint) => serverOptions[to.protocol] + (sticky ? ` cookie ${digestOf(to.name + endpoint)}` : ''),
+      (endpoint) => options + (sticky ? ` cookie ${digestOf(to.name + endpoint)}` : ''),
       sticky !== undefined,
     )
   }
@@ -95,10 +145,18 @@ export class Backends {
       Boolean,
     )
     const label = upstream?.name.replace(/[^a-z0-9-]/g, '_') ?? 'answer'
-    const name = `${label}_${digestOf(`${upstream?.protocol} ${lines.join('\n')}`)}`
+    const source = upstream?.source
+    const from = (endpoint: string) =>
+      source && isInRange(endpoint.split(':')[0]!, source.range) ? ` source ${source.address}` : ''
+    const name = `${label}_${digestOf(`${upstream?.protocol} ${source?.address} ${lines.join('\n')}`)}`
     // HAProxy 3.0 accepts that rule only in a section that can also be a frontend.
     const kind = lines.some((line) => String(line).startsWith(setClientTimeout)) ? 'listen' : 'backend'
-    this.all.set(name, { text: section(`${kind} ${name}`, lines), upstream, options, hasStickyCookie })
+    this.all.set(name, {
+      text: section(`${kind} ${name}`, lines),
+      upstream,
+      options: (endpoint) => options(endpoint) + from(endpoint),
+      hasStickyCookie,
+    })
     return name
   }
 }

@@ -1,10 +1,16 @@
 import { ingressPorts } from '../ingresses/planner.ts'
 import { type Certificate, digestOf, type Upstream } from '../model/model.ts'
 import type { Plan } from '../plan/plan.ts'
+import { logBuffer } from './access-log.ts'
 import actions from './actions.lua' with { type: 'text' }
 import { type Backend, Backends, clientTimeoutMs, endpointsOf } from './backends.ts'
+import { bufferBytes, maxConnections, type Resources, reservedBytes } from './capacity.ts'
 import { type FrontendContext, Frontends } from './frontends.ts'
+import { headerSpellings } from './header-spellings.ts'
 import { jailName } from './paths.ts'
+import requests from './requests.lua' with { type: 'text' }
+import { maxCounters } from './rule-context.ts'
+import subrequests from './subrequests.lua' with { type: 'text' }
 import { duration, section } from './syntax.ts'
 
 export interface Configuration {
@@ -14,9 +20,10 @@ export interface Configuration {
   head: string
   backends: ReadonlyMap<string, Backend>
   files: ReadonlyMap<string, string>
+  hasAccessLog: boolean
 }
 
-export interface Machine {
+export interface Machine extends Resources {
   threads: number
   hasIpv6: boolean
   /** The fallback certificate for TLS hosts that have none. */
@@ -28,15 +35,15 @@ const userId = 65_533
 
 /** Pure. Paths are relative to the proxy's directory. */
 export function configure(
-  plan: Pick<Plan, 'ports' | 'challenges' | 'defaultCertificate'>,
+  plan: Pick<Plan, 'ports' | 'challenges' | 'defaultCertificate' | 'settings'>,
   machine: Machine,
 ): Configuration {
-  const files = new Map<string, string>()
+  const backends = new Backends()
+  const { files } = backends.needs
   const keep = (name: string, text: string) => {
     files.set(name, text)
     return name
   }
-  const backends = new Backends()
   const workshop: FrontendContext = {
     backends,
     file(ending, lines) {
@@ -46,19 +53,23 @@ export function configure(
     certificateFile: ({ id, pem }) => keep(`${id}.pem`, pem),
     defaultCertificate: plan.defaultCertificate ?? machine.standIn,
     hasIpv6: machine.hasIpv6,
+    settings: plan.settings,
   }
   const frontends = [...plan.ports].flatMap(([number, port]) =>
     new Frontends(number, port, workshop).write(
       number === ingressPorts.plain ? challengeRules(plan.challenges, workshop) : [],
     ),
   )
+  const hasAccessLog = plan.settings.logsRequests || backends.needs.accessLog
   const head = [
-    globalSection(machine, workshop.file('lua', [actions])),
+    globalSection(machine, workshop),
+    hasAccessLog ? logBuffer : '',
     defaultsSection(),
     ...frontends,
     section('frontend mirror', [
       `bind unix@${jailName}/mirror.sock mode 666`,
       'http-request set-var(txn.to) req.fhdr(skein-mirror,1)',
+      'http-request set-var(txn.host) req.fhdr(host),host_only',
       'http-request del-header skein-mirror',
       'use_backend %[var(txn.to)]',
     ]),
@@ -66,7 +77,7 @@ export function configure(
       'http-request return status 404 content-type text/plain string "no route for this host and path\\n"',
     ]),
   ].join('')
-  return { head, backends: backends.all, files }
+  return { head, backends: backends.all, files, hasAccessLog }
 }
 
 /**
@@ -109,29 +120,34 @@ function challengeRules(challenges: Plan['challenges'], { file }: FrontendContex
   return [`http-request return status 200 content-type text/plain lf-string %[${answer}] if { ${answer} -m found }`]
 }
 
-function globalSection({ threads }: Machine, actionsFile: string): string {
+function globalSection(machine: Machine, { backends: { needs }, settings, file }: FrontendContext): string {
+  const buffer = bufferBytes(needs.headBytes, settings.headBytes)
   return section('global', [
     `chroot ${jailName}`,
     `uid ${userId}`,
     `gid ${userId}`,
-    `nbthread ${threads}`,
-    'fd-hard-limit 131072',
+    `nbthread ${machine.threads}`,
+    `maxconn ${maxConnections(machine, buffer, settings.maxConnections)}`,
+    // Many listeners may need a few more files than the limit allows, which must not prevent the start.
+    'no strict-limits',
     // Never share a port with another process.
     'noreuseport',
     'stats socket "unix@$ADMIN_SOCKET" mode 600 level admin expose-fd listeners',
     // After a reload, active clients are asked to reconnect instead of being cut off between two requests.
     'close-spread-time 1s',
-    // For normalize-uri.
-    'expose-experimental-directives',
-    'tune.bufsize 32768',
-    'tune.maxrewrite 8192',
-    'ssl-default-bind-options ssl-min-ver TLSv1.2',
+    `tune.bufsize ${buffer}`,
+    `tune.maxrewrite ${reservedBytes}`,
+    `tune.stick-counters ${maxCounters}`,
+    `h1-case-adjust-file ${file('list', headerSpellings(needs.headerNames, settings.headerSpellings))}`,
+    // All binds share this cache, so a session that one CA verified could be resumed at the hosts of another.
+    needs.clientCertificates && 'tune.ssl.cachesize 0',
+    `ssl-default-bind-options ssl-min-ver TLSv1.${settings.needsTls13 ? 3 : 2}`,
     'ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20',
     'ssl-load-extra-files none',
     // HAProxy's HTTP client is unused, and would read the machine's CA certificates at every start.
     'httpclient.ssl.verify none',
     'httpclient.resolvers.disabled on',
-    `lua-load-per-thread ${actionsFile}`,
+    ...[actions, requests, subrequests].map((script) => `lua-load-per-thread ${file('lua', [script])}`),
   ])
 }
 
@@ -139,6 +155,8 @@ function defaultsSection(): string {
   return section('defaults', [
     'mode http',
     'balance roundrobin',
+    'option h1-case-adjust-bogus-client',
+    'option h1-case-adjust-bogus-server',
     // A pod on a node that has lost power stays an endpoint for a while, so the next endpoint is tried quickly.
     'timeout connect 1s',
     'retries 3',

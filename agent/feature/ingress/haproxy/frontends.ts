@@ -1,9 +1,15 @@
 import { anyHost } from '../model/hosts.ts'
 import { type Certificate, digestOf, type Port, respondWith, type Site, type Stream } from '../model/model.ts'
+import type { ProxySettings } from '../model/proxy-settings.ts'
+import { logRules } from './access-log.ts'
+import { verifyingBind } from './access-rules.ts'
 import { type Backends, drawRandom } from './backends.ts'
+import { forwardingRules } from './forwarding.ts'
+import { routeByNormalPath } from './path-rules.ts'
 import { entryName, jailName } from './paths.ts'
 import { keyEnd, noRoute, RouteTables } from './route-tables.ts'
 import { type Lines, section, word } from './syntax.ts'
+import { certificateList, verifiedHosts } from './tls-hosts.ts'
 
 /** What all ports of a configuration share. */
 export interface FrontendContext {
@@ -13,37 +19,11 @@ export interface FrontendContext {
   certificateFile(certificate: Certificate): string
   defaultCertificate: Certificate
   hasIpv6: boolean
+  settings: ProxySettings
 }
 
 /** A site's hosts, each with its lookup result: a route table or a backend. */
 type Leads = (site: Site) => Iterable<[host: string, lead: string]>
-
-/** Pods trust these headers, so any values from the client are replaced. */
-const forwarding = (port: number, scheme: string) => [
-  'http-request del-header forwarded',
-  'http-request set-header x-forwarded-for %[src]',
-  'http-request set-header x-real-ip %[src]',
-  'http-request set-header x-forwarded-host %[req.fhdr(host)]',
-  `http-request set-header x-forwarded-proto ${scheme}`,
-  `http-request set-header x-forwarded-port ${port}`,
-]
-
-/**
- * Routes match the path as pods will interpret it. Otherwise `/a/../admin` or `/%61dmin` would bypass the rules of
- * `/admin`.
- */
-const readingPath = [
-  'http-request set-var(txn.odd) bool(1) if odd-path',
-  'acl odd var(txn.odd) -m found',
-  // Without `strict`, HAProxy 3.0.11 decodes nothing where a condition follows.
-  'http-request normalize-uri percent-decode-unreserved strict if odd',
-  'http-request normalize-uri path-strip-dot if odd',
-  'http-request normalize-uri path-strip-dotdot full if odd',
-  'http-request set-var(txn.path) path',
-  'http-request set-var(txn.path) var(txn.path),url_dec,regsub(//+,/,g) if odd',
-  `http-request deny status 400 if odd { path -i -m reg ${word('%00|(/|%2f)\\.\\.?(/|%2f|$)')} }`,
-  'http-request set-var(txn.key) var(txn.path),hex',
-]
 
 /** The sections that serve one port. */
 export class Frontends {
@@ -64,11 +44,15 @@ export class Frontends {
 
   /** @param first rules that go before all routes */
   write(first: Lines): string[] {
-    const needsSwitch = this.#hasAddresses || this.#sites.some(({ streams }) => streams.size > 0)
+    const needsSwitch =
+      this.#hasAddresses || this.#sites.some((site) => site.streams.size > 0 || verifiedHosts(site).length > 0)
     const binds =
       this.#isTls && needsSwitch ? this.#switch() : this.#binds(this.#isTls ? this.#https(this.#sites[0]!) : '')
+    // For subrequests to this proxy's own hosts.
+    const self =
+      this.#number < 1024 && `bind unix@${jailName}/self-${this.#number}.sock mode 666 accept-proxy name self`
     if (binds.length > 0)
-      this.#sections.push(section(`frontend http-${this.#number}`, [...binds, ...this.#routing(first)]))
+      this.#sections.push(section(`frontend http-${this.#number}`, [...binds, self, ...this.#routing(first)]))
     return this.#sections
   }
 
@@ -77,24 +61,19 @@ export class Frontends {
       `bind 0.0.0.0:${this.#number} ${options}`,
       this.#workshop.hasIpv6 && `bind :::${this.#number} v6only ${options}`,
       `bind unix@${entryName(this.#number)} accept-proxy ${options}`,
+      this.#workshop.settings.trusted?.usesProxyProtocol &&
+        `tcp-request connection expect-proxy layer4 if ${this.#isTrusted()}`,
     ]
   }
 
-  /** A certificate is served for the hosts that it was configured for, regardless of the names in it. */
+  #isTrusted(): string {
+    const { settings, file } = this.#workshop
+    return settings.trusted ? `{ src -f ${file('list', settings.trusted.ranges)} }` : 'FALSE'
+  }
+
   #https({ certificates }: Site): string {
     const { certificateFile, defaultCertificate, file } = this.#workshop
-    const lines = (certificates.get(anyHost) ?? [defaultCertificate])
-      .slice(0, 1)
-      .map((one) => `${certificateFile(one)} *`)
-    for (const [host, given] of certificates) {
-      // If a wildcard host has several certificates, each also serves its own names below that wildcard.
-      const namesOf = ({ names }: Certificate) =>
-        names.filter((name) => !certificates.has(name) && host.startsWith('*') && name.endsWith(host.slice(1)))
-      for (const one of given.length > 0 ? given : [defaultCertificate]) {
-        const filters = [...(host === anyHost ? [] : [host]), ...(given.length > 1 ? namesOf(one) : [])]
-        lines.push(...filters.map((filter) => `${certificateFile(one)} ${filter}`))
-      }
-    }
+    const lines = certificateList(certificates, defaultCertificate, certificateFile)
     return `ssl crt-list ${file('list', lines)} alpn h2,http/1.1`
   }
 
@@ -115,12 +94,14 @@ export class Frontends {
       `http-request ${drawRandom}`,
       `${found} unless choose`,
     ]
+    const { settings, backends } = this.#workshop
     return [
+      ...(settings.logsRequests || backends.needs.accessLog ? logRules(settings.logsRequests === true) : []),
       'http-request set-var(txn.host) req.fhdr(host),host_only,rtrim(.)',
       'http-request deny status 421 if { fc_pp_authority -m len gt 0 } !{ fc_pp_authority,strcmp(txn.host) eq 0 }',
       'http-request deny status 405 if METH_CONNECT',
       ...first,
-      ...forwarding(this.#number, this.#isTls ? 'https' : 'http'),
+      ...forwardingRules(this.#number, this.#isTls ? 'https' : 'http', settings, this.#isTrusted()),
       ...findHost,
       'http-request set-var(txn.key) path,hex',
       ...findRoute,
@@ -128,8 +109,7 @@ export class Frontends {
       'acl choose var(txn.lead) -m end :choose',
       // Most requests are done here.
       `http-request allow if !odd-path${choices.length > 0 ? ' !choose' : ''}`,
-      ...readingPath,
-      ...findRoute,
+      ...routeByNormalPath(findRoute),
       ...(choices.length > 0 ? choosing.concat(choices) : []),
       found,
       'default_backend no-route',
@@ -181,6 +161,15 @@ export class Frontends {
         const { backend, bind } = this.#innerSocket(site.name)
         binds.push(`${bind} ${this.#https(site)}`)
         for (const host of [anyHost, ...site.hosts.keys()]) leads.set(host, backend)
+      }
+      for (const { authority, hosts, certificates } of verifiedHosts(site)) {
+        const { backends } = this.#workshop
+        const { backend, bind } = this.#innerSocket([site.name, authority.id])
+        // The routes judge the result, so that the client gets an HTTP error.
+        const verify = `${backends.trusting(authority)} verify optional ca-ignore-err all crt-ignore-err all no-tls-tickets`
+        binds.push(`${bind} name ${verifyingBind(authority)} ${this.#https({ ...site, certificates })} ${verify}`)
+        backends.needs.clientCertificates = true
+        for (const host of hosts) leads.set(host, backend)
       }
       for (const [host, stream] of site.streams) leads.set(host, this.#stream(`${site.name} ${host}`, stream, choices))
       return leads

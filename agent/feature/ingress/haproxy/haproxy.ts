@@ -4,7 +4,7 @@ import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { withUsualPriority } from '../../../../mesh/thread/priority.ts'
 import { unpackProxy } from '../../../payload/proxy-program.ts'
 import { type Configuration, configurationText } from './configuration.ts'
-import { configurationName, jailName, passwordSocket } from './paths.ts'
+import { configurationName, jailName, logSocket, passwordSocket } from './paths.ts'
 import { leastBusy, proxyProcesses, signal } from './processes.ts'
 import { command, Servers } from './servers.ts'
 
@@ -189,7 +189,8 @@ export class Haproxy {
     this.#written = names
     // The directory does not exist before the first start.
     for (const name of await readdir(directory, { recursive: true }).catch(() => [])) {
-      if (names.has(name) || name === jailName || name === passwordSocket || head.includes(`unix@${name} `)) continue
+      if (names.has(name) || [jailName, passwordSocket, logSocket].includes(name) || head.includes(`unix@${name} `))
+        continue
       await rm(join(directory, name), { force: true })
     }
   }

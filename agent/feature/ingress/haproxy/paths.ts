@@ -11,6 +11,10 @@ export const jailName = 'jail'
 
 export const passwordSocket = `${jailName}/passwords.sock`
 
+export const logSocket = `${jailName}/log.sock`
+
+export const accessLogPath = (network: string): string => join(network, 'ingress-access.log')
+
 /** This file exists while any route is served. */
 export const configurationName = 'haproxy.cfg'
 

@@ -1,128 +1,155 @@
 /** Translates a RequestPolicy into the rules of an HAProxy backend. */
-import type { Cors, HeaderChanges } from '../model/gateway-kinds.ts'
-import type { PathChange, Redirect, RequestPolicy, StickyCookie } from '../model/model.ts'
+import { escapedPattern } from '../model/checks.ts'
+import { type Redirect, type RequestPolicy, type StickyCookie, stepsOf } from '../model/model.ts'
+import type { Header, HeaderEdits, Template } from '../model/template.ts'
+import { authenticationRules, certificateRules, limitRules, sourceRules, subrequest } from './access-rules.ts'
+import { corsRules, staticCorsRules } from './cors-rules.ts'
+import { pathGroups, pathRules, rewriteRules } from './path-rules.ts'
+import type { RuleContext } from './rule-context.ts'
 import { type Lines, literal, patternMark, regex, urlText, word } from './syntax.ts'
+import { format, withVariables } from './templates.ts'
 
-/** @param refuse the action for clients that are not allowed */
-export function sourceRules({ allowFrom, denyFrom }: RequestPolicy, refuse: string): Lines {
-  return [
-    ...(allowFrom ?? []).map((range) => `acl allowed src ${range}`),
-    ...(denyFrom ?? []).map((range) => `acl denied src ${range}`),
-    allowFrom && `${refuse} unless allowed`,
-    denyFrom && `${refuse} if denied`,
+const isHttps = '{ var(txn.scheme) -m str https }'
+
+export function requestPolicyRules(policy: RequestPolicy, context: RuleContext): Lines {
+  const { logsRequests, compressedTypes, hashBy } = policy
+  const steps = stepsOf(policy)
+  const rules = steps.map((step) => stepRules(step, context))
+  const lines = [
+    logsRequests !== undefined && `http-request set-log-level ${logsRequests ? 'info' : 'silent'}`,
+    hashBy && `http-request set-var-fmt(txn.hash) ${format(hashBy)}`,
+    ...(rules.length === 1 ? rules[0]! : nested(rules)),
+    steps.some(({ maxBodyBytes }) => maxBodyBytes) && 'filter lua.body-limit',
+    ...(compressedTypes
+      ? [
+          'filter compression',
+          'compression algo gzip',
+          ...compressedTypes.map((type) => `compression type ${word(type)}`),
+        ]
+      : []),
   ]
+  return withVariables([...pathGroups(policy.pathPattern, lines), ...lines])
 }
 
-export function requestPolicyRules(treatment: RequestPolicy): Lines {
-  const {
-    forcesTls,
-    cors,
-    passwords,
-    maxBodyBytes,
-    path,
-    redirect,
-    requestHeaders = [],
-    responseHeaders = [],
-  } = treatment
+/** Request rules in order, then the response rules of the steps that were reached, in reverse order. */
+function nested(steps: Lines[]): Lines {
+  const [requests, responses]: [Lines, Lines] = [[], []]
+  for (const [index, rules] of steps.entries()) {
+    const { request = [], response = [] } = Object.groupBy(rules.filter(Boolean) as string[], (rule) =>
+      /^http-(after-)?response/.test(rule) ? 'response' : 'request',
+    )
+    requests.push(`http-request set-var(txn.step) int(${index})`, ...request)
+    responses.unshift(
+      ...response.map(
+        (rule) => `${rule}${rule.split(' ').includes('if') ? '' : ' if'} { var(txn.step) -m int ge ${index} }`,
+      ),
+    )
+  }
+  return [...requests, ...responses]
+}
+
+function stepRules(policy: RequestPolicy, context: RuleContext): Lines {
+  const { clientCertificate, cors, maxBodyBytes, path, rewrite, redirect } = policy
+  const response = responseRules(policy, context)
   return [
-    ...sourceRules(treatment, 'http-request deny'),
-    forcesTls && 'http-request redirect location https://%[var(txn.host)]%[pathq] code 308 unless { ssl_fc }',
-    ...(cors ? corsRules(cors) : []),
-    ...(passwords ? passwordRules(passwords.id, passwords.realm) : []),
-    // Only Content-Length is checked, because HAProxy cannot cut off a body that has none.
-    Boolean(maxBodyBytes) && `http-request deny status 413 if { req.hdr_val(content-length) gt ${maxBodyBytes} }`,
+    ...response.preparation,
+    ...(policy.needsOneCheck ? [] : sourceRules(policy, 'http-request deny', context.unique('source'))),
+    ...(policy.denyHeaders ?? []).map(
+      ({ name, pattern }) =>
+        `http-request deny if { req.fhdr(${word(name)}) -m reg ${regex(pattern)} } ${patternMark(pattern)}`,
+    ),
+    policy.forcesTls &&
+      `http-request redirect location https://%[var(txn.host)]%[pathq] code ${policy.tlsRedirectStatus ?? 308} unless ${isHttps}`,
+    ...(clientCertificate ? certificateRules(clientCertificate) : []),
+    ...(cors ? (cors.isStatic ? staticCorsRules : corsRules)(cors) : []),
+    ...(policy.limits ?? []).flatMap((limit) => limitRules(limit, context)),
+    ...authenticationRules(policy, context),
+    ...(maxBodyBytes
+      ? [
+          `http-request deny status 413 if { req.hdr_val(content-length) gt ${maxBodyBytes} }`,
+          `http-request set-var(txn.body_limit,ifgt) int(${maxBodyBytes}) unless { req.fhdr(content-length) -m found }`,
+        ]
+      : []),
     ...(path ? pathRules(path) : []),
+    ...(rewrite ? rewriteRules(rewrite) : []),
     redirect && `http-request redirect location ${location(redirect)} code ${redirect.status}`,
-    ...requestHeaders.flatMap((changes) => headerRules('http-request', changes)),
-    ...responseHeaders.flatMap((changes) => headerRules('http-after-response', changes)),
+    ...(policy.requestHeaders ?? []).flatMap((edits) => headerRules('http-request', edits, format, context)),
+    ...response.rules,
   ]
 }
 
-export function cookieRule({ name, path, maxAgeSeconds, isSecure, sameSite }: StickyCookie): string {
-  const attributes = Object.entries({ Path: path && urlText(path), 'Max-Age': maxAgeSeconds, SameSite: sameSite })
+/** The request is gone when the response arrives, so `preparation` stores the values that the rules need. */
+function responseRules(policy: RequestPolicy, context: RuleContext): { preparation: Lines; rules: Lines } {
+  const { errorPages, locationChange, cookieChanges = [], responseHeaders = [], hsts } = policy
+  const [head, args] = errorPages ? subrequest(errorPages, context) : []
+  const preparation: Lines = [head]
+  const stored = (template: Template) => {
+    if (typeof template === 'string') return literal(template)
+    const variable = `txn.${context.unique('value')}`
+    preparation.push(`http-request set-var-fmt(${variable}) ${format(template)}`)
+    return `%[var(${variable})]`
+  }
+  const rules = [
+    ...(errorPages?.statuses ?? []).map(
+      (range) => `http-response lua.error-page ${args} if { status ${range.join(':')} }`,
+    ),
+    locationChange &&
+      `http-response set-header location ${stored(locationChange.to)}%[res.fhdr(location),bytes(${Buffer.byteLength(locationChange.from)})] if { res.fhdr(location) -m reg ${regex(`^${escapedPattern(locationChange.from)}`)} }`,
+    ...cookieChanges.map(({ attribute, from, to }) => {
+      const value =
+        attribute === 'path' ? `${escapedPattern(from)}(.*)` : `(?i:${escapedPattern(from.replace(/^\./, ''))})(;.*|$)`
+      // A backslash in the replacement could encode a line break.
+      return `http-response replace-header set-cookie ${regex(`^(.*?; *(?i:${attribute})=\\.?)${value}`)} ${literal(`\\1${to.replaceAll('\\', '%5C')}\\2`)}`
+    }),
+    hsts && `http-after-response set-header strict-transport-security ${literal(hsts)} if ${isHttps}`,
+    ...responseHeaders.flatMap((edits) => headerRules('http-after-response', edits, stored, context)),
+  ]
+  return { preparation, rules }
+}
+
+export function cookieRule({ name, path, maxAgeSeconds, isSecure, sameSite, domain }: StickyCookie): string {
+  const attributes = Object.entries({
+    Path: path && urlText(path),
+    'Max-Age': maxAgeSeconds,
+    SameSite: sameSite,
+    Domain: domain,
+  })
     .filter(([, value]) => value)
     .map(([key, value]) => ` attr ${word(`${key}=${value}`)}`)
   return `cookie ${word(name)} insert indirect nocache httponly${isSecure ? ' secure' : ''}${attributes.join('')}`
 }
 
-function passwordRules(id: string, realm: string): Lines {
-  const challenge = literal(`Basic realm=${JSON.stringify(realm)}`)
-  return [
-    `http-request lua.check-password ${id}`,
-    `http-request return status 401 hdr www-authenticate ${challenge} if { var(txn.password) -m str wrong }`,
-    'http-request deny status 503 unless { var(txn.password) -m str right }',
-  ]
-}
-
-function pathRules(change: PathChange): Lines {
-  const to = urlText(change.to)
-  if (change.kind === 'whole') return [`http-request set-path ${literal(to.startsWith('/') ? to : `/${to}`)}`]
-  // The route matched the decoded path. A path that matches only when decoded must not reach the pod without the
-  // rewrite.
-  const replace = (pattern: string, by: string, mark = '') => [
-    `http-request deny status 400 unless { path -m reg ${regex(pattern)} } ${mark}`,
-    `http-request replace-path ${regex(pattern)} ${literal(by)} ${mark}`,
-  ]
-  if (change.kind === 'pattern') {
-    const by = to.replace(/\$(\d)/g, '\\$1')
-    const rules = replace(change.pattern, by.startsWith('/') ? by : `/${by}`, patternMark(change.pattern))
-    return [...rules, !by.startsWith('/') && `http-request replace-path ${word('^/(/.*)')} ${literal('\\1')}`]
-  }
-  const prefix = `^(?:/++[^/]++){${change.segments}}`
-  return to === '/' ? replace(`${prefix}/?(.*)`, '/\\1') : replace(`${prefix}(.*)`, `${to.replace(/\/$/, '')}\\1`)
-}
-
 function location(redirect: Redirect): string {
-  if ('location' in redirect) return redirect.location.split('$request_uri').map(literal).join('%[pathq]')
+  if ('location' in redirect) return format(redirect.location)
   const { scheme, host, port } = redirect
   return `${scheme}://${host ? literal(host) : '%[var(txn.host)]'}${port ? `:${port}` : ''}%[pathq]`
 }
 
-function headerRules(when: string, { set = [], add = [], remove = [] }: HeaderChanges): Lines {
+/** Variables that always have a value. */
+const neverEmpty = new Set(['scheme', 'client', 'method', 'requestId'])
+
+function headerRules(
+  when: string,
+  { set = [], add = [], remove = [] }: HeaderEdits,
+  text: (value: Template) => string,
+  context: RuleContext,
+): Lines {
+  const write =
+    (action: string) =>
+    ({ name, value }: Header) => {
+      context.spell(name)
+      const mayBeEmpty =
+        typeof value !== 'string' && value.every((part) => typeof part !== 'string' && !neverEmpty.has(part.of))
+      if (!mayBeEmpty) return [`${when} ${action}-header ${word(name)} ${text(value)}`]
+      return [
+        `${when} set-var-fmt(txn.value) ${text(value)}`,
+        action === 'set' && `${when} del-header ${word(name)}`,
+        `${when} add-header ${word(name)} %[var(txn.value)] if { var(txn.value) -m len gt 0 }`,
+      ]
+    }
   return [
     ...remove.map((name) => `${when} del-header ${word(name)}`),
-    ...set.map(({ name, value }) => `${when} set-header ${word(name)} ${literal(value)}`),
-    ...add.map(({ name, value }) => `${when} add-header ${word(name)} ${literal(value)}`),
-  ]
-}
-
-function corsRules({
-  allowOrigins = [],
-  allowMethods = [],
-  allowHeaders = [],
-  exposeHeaders = [],
-  ...cors
-}: Cors): Lines {
-  const patternOf = (origin: string) =>
-    origin === '*'
-      ? '.'
-      : `^${origin
-          .split('*')
-          .map((part) => part.replace(/\W/g, '\\$&'))
-          .join('[\\w.-]+')}$`
-  const answer = (name: string, value: string, when = 'crossing') =>
-    `http-after-response set-header access-control-${name} ${value} if ${when}`
-  /** Browsers do not accept `*` for requests with credentials, so the requested value is echoed. */
-  const allow = (name: string, asked: string, allowed: string[]): Lines =>
-    allowed.includes('*')
-      ? [
-          `http-request set-var(txn.${name}) req.fhdr(access-control-request-${asked})`,
-          answer(`allow-${name}`, `%[var(txn.${name})]`, `crossing { var(txn.${name}) -m found }`),
-        ]
-      : [allowed.length > 0 && answer(`allow-${name}`, literal(allowed.join(', ')), 'crossing METH_OPTIONS')]
-  return [
-    'acl crossing var(txn.origin) -m found',
-    ...allowOrigins.map(
-      (origin) =>
-        `http-request set-var(txn.origin) req.fhdr(origin) if { req.fhdr(origin) -i -m reg ${regex(patternOf(origin))} }`,
-    ),
-    ...allow('methods', 'method', allowMethods),
-    ...allow('headers', 'headers', allowHeaders),
-    'http-request return status 204 if METH_OPTIONS { req.fhdr(origin) -m found } { req.fhdr(access-control-request-method) -m found }',
-    answer('allow-origin', '%[var(txn.origin)]'),
-    cors.allowCredentials && answer('allow-credentials', 'true'),
-    exposeHeaders.length > 0 && answer('expose-headers', literal(exposeHeaders.join(', '))),
-    cors.maxAge !== undefined && answer('max-age', `${cors.maxAge}`, 'crossing METH_OPTIONS'),
-    'http-after-response add-header vary Origin',
+    ...set.flatMap(write('set')),
+    ...add.flatMap(write('add')),
   ]
 }

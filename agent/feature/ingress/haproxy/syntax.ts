@@ -19,6 +19,9 @@ export const matchLimit = '(*LIMIT_MATCH=50000)'
 
 export const regex = (pattern: string): string => word(matchLimit + pattern)
 
+/** The same as an argument of a converter, where HAProxy parses quotes, commas and brackets a second time. */
+export const regexArgument = (pattern: string): string => word(`'${(matchLimit + pattern).replaceAll("'", `'"'"'`)}'`)
+
 /** A comment for a line with a user's pattern, which identifies the pattern if HAProxy refuses the line. */
 export const patternMark = (pattern: string): string => `# ${digestOf(pattern)}`
 

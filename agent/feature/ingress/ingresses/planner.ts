@@ -1,7 +1,6 @@
 import type { HTTPIngressPath, Ingress, IngressBackend } from '../../../../api/schema/generated/types/networking-v1.ts'
-import { attempt, checkedHost, checkedPath, quoted, ValidationError } from '../model/checks.ts'
-import type { HostOwners } from '../model/host-owners.ts'
-import { anyHost, nameOf, widerHosts } from '../model/hosts.ts'
+import { attempt, quoted, ValidationError } from '../model/checks.ts'
+import { anyHost, nameOf } from '../model/hosts.ts'
 import {
   byPrecedence,
   entryOf,
@@ -12,11 +11,18 @@ import {
   respondWith,
   type Site,
   siteOf,
+  stepsOf,
   type Target,
 } from '../model/model.ts'
 import type { Sources } from '../model/sources.ts'
-import { type Canary, type IngressAnnotations, readIngressAnnotations } from './annotations.ts'
-import { ingressDemand, isPattern } from './ingress-demand.ts'
+import type { ClusterSettings } from '../nginx/config-map.ts'
+import { addAliases } from './aliases.ts'
+import { type IngressAnnotations, readIngressAnnotations } from './annotations.ts'
+import { divide } from './canary.ts'
+import { addCertificates, ownHost, patternOf, ruleHosts, starOf, tlsHosts } from './hosts.ts'
+import { ingressDemand } from './ingress-demand.ts'
+import { hostKey, pathMatch, patternHosts } from './paths.ts'
+import { routePolicy } from './route-policy.ts'
 
 export const ingressPorts = { plain: 80, tls: 443 }
 
@@ -30,22 +36,18 @@ interface Gathered {
   fallbackOf?: Ingress
 }
 
-const ruleHosts = ({ spec }: Ingress) => (spec?.rules ?? []).flatMap(({ host }) => host || [])
-function tlsHosts(ingress: Ingress): string[] {
-  const entries = ingress.spec?.tls ?? []
-  const named = entries.flatMap(({ hosts }) => hosts ?? [])
-  return entries.every(({ hosts }) => hosts?.length) ? named : [...named, ...ruleHosts(ingress)]
-}
-const restrictsAccess = ({ isClosed, treatment }: IngressAnnotations) =>
-  isClosed || Boolean(treatment.allowFrom ?? treatment.denyFrom ?? treatment.passwords)
-const starOf = (host: string) => widerHosts(host)[1] ?? anyHost
-/** An Ingress's wildcard matches exactly one label. */
-const patternOf = (host: string) => host.replace('*.', '?.')
+const restrictsAccess = ({ isClosed, treatment, clientCertificate }: IngressAnnotations) =>
+  isClosed ||
+  Boolean(clientCertificate) ||
+  stepsOf(treatment).some((step) => step.allowFrom ?? step.denyFrom ?? step.passwords ?? step.forwardAuth)
 
 /** Plans Ingresses on ports 80 and 443 of the nodes' addresses, alongside the Gateways there. */
 export class IngressPlanner {
   readonly #sources: Sources
-  readonly #owners: HostOwners
+  readonly #settings: ClusterSettings
+  readonly #patternHosts: Set<string>
+  /** By `namespace host`, the oldest demand for client certificates. */
+  readonly #verified = new Map<string, IngressAnnotations['clientCertificate']>()
   readonly #admitted: { ingress: Ingress; wishes: IngressAnnotations }[] = []
   #hasIngresses = false
   readonly #hosts = new Map<string, Gathered>()
@@ -54,28 +56,34 @@ export class IngressPlanner {
   /** By `namespace host`, why all of that host is closed. */
   readonly #closedHosts = new Map<string, string>()
 
-  constructor(sources: Sources, owners: HostOwners) {
+  constructor(sources: Sources, settings: ClusterSettings, all: readonly Ingress[]) {
     this.#sources = sources
-    this.#owners = owners
+    this.#settings = settings
+    this.#patternHosts = patternHosts(all)
   }
 
   /** Takes an Ingress into the plan if its namespace's budget allows. The oldest has to come first. */
   admit(ingress: Ingress): void {
     this.#hasIngresses = true
     this.#sources.orTell(ingress, () => {
-      const wishes = readIngressAnnotations(ingress, this.#sources)
-      const refusal = attempt(() => this.#sources.budget.charge(ingress, ingressDemand(ingress, wishes)))
+      const wishes = readIngressAnnotations(ingress, this.#sources, this.#settings)
+      const patterns = (ingress.spec?.rules ?? [])
+        .flatMap(({ host, http }) => (this.#patternHosts.has(hostKey(ingress, host)) && http?.paths) || [])
+        .flatMap(({ path }) => (path && path !== '/' ? path : []))
+      const refusal = attempt(() => this.#sources.budget.charge(ingress, ingressDemand(ingress, wishes, patterns)))
       if (refusal instanceof ValidationError) {
         // Its requests would go to the host's other Ingresses, without its access rules.
         if (restrictsAccess(wishes))
           this.#closeHosts(ingress, `the ${nameOf(ingress)} restricts access there and is too large to be served`)
         throw refusal
       }
-      if (this.#hasBadPattern(ingress, wishes)) wishes.isClosed = true
+      if (this.#hasBadPattern(ingress, patterns)) wishes.isClosed = true
       if (wishes.closesHosts) {
         const annotation = `${wishes.closesHosts} of the ${nameOf(ingress)}`
         this.#closeHosts(ingress, `the annotation ${annotation} is meant for the whole host and is not enforced`)
       }
+      for (const host of wishes.clientCertificate?.check ? ruleHosts(ingress) : [])
+        entryOf(this.#verified, hostKey(ingress, host), () => wishes.clientCertificate)
       this.#admitted.push({ ingress, wishes })
       for (const host of tlsHosts(ingress)) this.#secured.add(`${ingress.metadata!.namespace} ${host}`)
     })
@@ -87,10 +95,10 @@ export class IngressPlanner {
     // Canaries come last, because each needs its main Ingress, whichever is older.
     const all = this.#admitted.toSorted((one, other) => Number(!!one.wishes.canary) - Number(!!other.wishes.canary))
     for (const { ingress, wishes } of all) {
-      if (!wishes.passesTls) this.#addCertificates(ingress, secure)
+      if (!wishes.passesTls) addCertificates(ingress, secure, this.#sources)
       for (const { host, http } of ingress.spec?.rules?.length ? ingress.spec.rules : [{}]) {
         this.#sources.orTell(ingress, () => {
-          const name = host ? this.#ownHost(host, ingress) : anyHost
+          const name = host ? ownHost(host, ingress, this.#sources) : anyHost
           if (wishes.passesTls) this.#passThrough(ingress, wishes, name, http?.paths[0]?.backend, secure)
           this.#addHost(ingress, wishes, name, http?.paths ?? [])
         })
@@ -110,6 +118,8 @@ export class IngressPlanner {
         if (by) authors.set(entry, by)
       }
     }
+    for (const { ingress, wishes } of all)
+      addAliases(ingress, wishes, [plain, secure], this.#sources, this.#settings.policy.tlsRedirectStatus)
   }
 
   #closeHosts(ingress: Ingress, why: string): void {
@@ -117,10 +127,9 @@ export class IngressPlanner {
   }
 
   /** Its other paths are closed and not left out, or their requests would go to another Ingress without its access rules. */
-  #hasBadPattern(ingress: Ingress, wishes: IngressAnnotations): boolean {
-    const paths = wishes.usesPatterns ? (ingress.spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? []) : []
+  #hasBadPattern(ingress: Ingress, patterns: string[]): boolean {
     const refusal = attempt(() => {
-      for (const { path = '', pathType } of paths) if (isPattern(path, pathType)) this.#sources.pattern(path, 'begin')
+      for (const path of patterns) this.#sources.pattern(path, 'begin')
     })
     if (!refusal) return false
     this.#sources.tell(
@@ -128,48 +137,6 @@ export class IngressPlanner {
       new ValidationError(`${refusal.message}: the Ingress is not served until that is corrected`),
     )
     return true
-  }
-
-  #ownHost(host: string, ingress: Ingress): string {
-    const refusal = this.#owners.refusal(checkedHost(host), ingress)
-    if (refusal) throw new ValidationError(refusal, 'HostConflict')
-    return host
-  }
-
-  #addCertificates(ingress: Ingress, site: Site): void {
-    const sources = this.#sources
-    const { namespace, name } = ingress.metadata!
-    const own = ruleHosts(ingress)
-    const byStar = Map.groupBy(own, starOf)
-    for (const { hosts, secretName } of ingress.spec?.tls ?? []) {
-      const key = `${namespace}/${secretName || `${name}-skein-tls`}`
-      const certificate = sources.orTell(ingress, () => sources.certificate(key, ingress))
-      if (!certificate) continue
-      const named = hosts?.length ? hosts : own
-      if (named.length === 0)
-        sources.tell(ingress, new ValidationError(`the Secret ${key} is not used for any host: name one in "hosts"`))
-      // A wildcard certificate serves this Ingress's own hosts, even if others have one for the same wildcard.
-      for (const host of [...named, ...named.flatMap((star) => byStar.get(star)?.splice(0) ?? [])]) {
-        if (host.startsWith('*') && this.#owners.refusal(host, ingress)) continue
-        sources.orTell(ingress, () => {
-          const served = entryOf(site.certificates, this.#ownHost(host, ingress), () => [certificate])
-          entryOf(site.authors, served, () => ingress)
-          if (host.startsWith('*')) return
-          if (served[0]?.id !== certificate.id) {
-            throw new ValidationError(
-              `${host} has another certificate already, so the Secret ${key} is not used for it`,
-              'HostConflict',
-            )
-          }
-          if (!certificate.leaf.checkHost(host)) {
-            throw new ValidationError(
-              `the certificate in the Secret ${key} does not name ${host}: browsers will warn`,
-              'WrongCertificate',
-            )
-          }
-        })
-      }
-    }
   }
 
   #passThrough(
@@ -213,26 +180,14 @@ export class IngressPlanner {
     }
     for (const given of paths) {
       this.#sources.orTell(ingress, () => {
-        const path = attempt(() => this.#pathMatch(given, wishes))
+        const path = attempt(() => pathMatch(given, this.#patternHosts.has(hostKey(ingress, host)), this.#sources))
         if (path instanceof ValidationError) {
           // Only the first bad pattern is reported.
           if (wishes.isClosed) return
           throw path
         }
-        const target = this.#target(ingress, wishes, host, given.backend)
-        const to = wishes.rewriteTo
-        if (to && to !== given.path && !wishes.isClosed) {
-          target.treatment.path =
-            path.kind === 'pattern'
-              ? { kind: 'pattern', pattern: path.value, to }
-              : { kind: 'whole', to: to.replace(/\$\d/g, '') }
-        }
-        // cert-manager's HTTP-01 solver must be reachable before there is a certificate.
-        if (given.path?.startsWith('/.well-known/acme-challenge')) target.treatment.forcesTls = false
-        const { sticky } = target.treatment
-        // Without a path, the cookies of two Services on one host would overwrite each other.
-        if (sticky && path.kind !== 'pattern') target.treatment.sticky = { ...sticky, path: sticky.path ?? path.value }
-        add(path, target, given.path || '/')
+        const written = given.path || '/'
+        add(path, this.#target(ingress, wishes, host, given.backend, path, written), written)
       })
     }
     if (wishes.canary) return
@@ -250,18 +205,14 @@ export class IngressPlanner {
     }
   }
 
-  #pathMatch({ path, pathType }: HTTPIngressPath, { usesPatterns }: IngressAnnotations): PathMatch {
-    const value = checkedPath(path || '/')
-    const { length } = value
-    if (pathType === 'Exact') return { kind: 'exact', value, length }
-    if (usesPatterns && isPattern(value, pathType))
-      return { kind: 'pattern', value: this.#sources.pattern(value, 'begin'), length }
-    if (value === '/') return everyPath
-    if (pathType !== 'Prefix') return { kind: 'begin', value, length }
-    return { kind: 'prefix', value: value.replace(/\/$/, ''), length }
-  }
-
-  #target(ingress: Ingress, wishes: IngressAnnotations, host: string, { service }: IngressBackend): Target {
+  #target(
+    ingress: Ingress,
+    wishes: IngressAnnotations,
+    host: string,
+    { service }: IngressBackend,
+    path = everyPath,
+    written = '/',
+  ): Target {
     if (wishes.isClosed) return respondWith(503)
     const { namespace } = ingress.metadata!
     const closedBy = this.#closedHosts.get(`${namespace} ${host}`)
@@ -275,22 +226,21 @@ export class IngressPlanner {
       return this.#sources.upstream(ingress, `${namespace}/${service.name}`, service.port?.name || service.port?.number)
     })
     const hasTls = [host, starOf(host)].some((name) => this.#secured.has(`${namespace} ${name}`))
-    return {
-      weight: 1,
-      to: upstream ? { ...upstream, protocol: wishes.protocol ?? upstream.protocol } : 503,
-      treatment: { ...wishes.treatment, forcesTls: wishes.treatment.forcesTls || (hasTls && wishes.prefersTls) },
-    }
+    const own = wishes.clientCertificate
+    const clientCertificate = own?.check ? own : (this.#verified.get(hostKey(ingress, host)) ?? own)
+    const usesStandby = wishes.standby !== undefined && (!upstream || this.#sources.upstreams.isEmpty(upstream))
+    const treatment = routePolicy(wishes, this.#settings, {
+      ingress,
+      service,
+      path,
+      written,
+      hasTls,
+      clientCertificate,
+      usesStandby,
+    })
+    if (usesStandby) return { weight: 1, to: wishes.standby!, treatment }
+    if (!upstream) return { weight: 1, to: 503, treatment }
+    const protocol = wishes.protocol ?? (wishes.guessesTls && upstream.suggestsTls ? 'https' : upstream.protocol)
+    return { weight: 1, to: { ...upstream, protocol, tls: wishes.backendTls }, treatment }
   }
-}
-
-/** Gives the canary its share of a rule, under the rule's own protections, and returns the rules for its switches. */
-function divide(rule: Rule, { to }: Target, { weight, total, switches }: Canary): Rule[] {
-  const main = rule.targets[0]!
-  if (typeof main.to === 'number' || typeof to === 'number') return []
-  const canary = { ...main, to: { ...to, protocol: main.to.protocol } }
-  rule.targets = [
-    { ...main, weight: total - weight },
-    { ...canary, weight },
-  ].filter((target) => target.weight > 0)
-  return switches.map(({ when, isOn }) => ({ path: rule.path, values: [when], targets: [isOn ? canary : main] }))
 }

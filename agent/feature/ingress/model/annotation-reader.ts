@@ -8,22 +8,30 @@ export const traefik = 'traefik.ingress.kubernetes.io/'
 /** Reads an object's annotations, and records which ones were invalid and which were never read. */
 export class AnnotationReader {
   readonly #unread: Map<string, string>
-  /** The error message of each invalid annotation, by key. */
-  readonly bad = new Map<string, string>()
+  readonly #defaults: Readonly<Record<string, string>>
+  /** The error of each invalid annotation, by key. */
+  readonly bad = new Map<string, ValidationError>()
 
-  constructor({ metadata }: KubernetesObject) {
+  /** @param defaults the values of absent annotations */
+  constructor({ metadata }: KubernetesObject, defaults: Readonly<Record<string, string>> = {}) {
     this.#unread = new Map(Object.entries(metadata?.annotations ?? {}).filter(([key]) => isForIngressController(key)))
+    this.#defaults = defaults
   }
 
-  /** Call it once for each key. Returns undefined if the annotation is absent or `parse` refuses it. */
+  /** Call it once for each key. Returns undefined if the annotation is absent or empty, or if `parse` refuses it. */
   read<T>(key: string, parse: (text: string) => T): T | undefined {
-    const text = this.#unread.get(key)
-    if (text === undefined) return undefined
+    const text = this.peek(key)
     this.#unread.delete(key)
-    const value = attempt(() => parse(text.trim()))
+    if (!text) return undefined
+    const value = attempt(() => parse(text))
     if (!(value instanceof ValidationError)) return value
-    this.bad.set(key, value.message)
+    this.bad.set(key, value)
     return undefined
+  }
+
+  /** The text of an annotation that has not been read yet. Charts often render empty values, which count as absent. */
+  peek(key: string): string | undefined {
+    return this.#unread.get(key)?.trim() || this.#defaults[key]?.trim() || undefined
   }
 
   get unread(): string[] {
@@ -32,7 +40,7 @@ export class AnnotationReader {
 
   get remarks(): ValidationError[] {
     const remarks = [...this.bad].map(
-      ([key, why]) => new ValidationError(`the annotation ${key} is not usable: ${why}`, 'BadAnnotation'),
+      ([key, why]) => new ValidationError(`the annotation ${key} is not usable: ${why.message}`, 'BadAnnotation'),
     )
     const { unread } = this
     if (unread.length === 0) return remarks
@@ -55,7 +63,8 @@ export function oneOf<const T extends string>(...words: T[]): (text: string) => 
   }
 }
 
-export const flag = (text: string): boolean => ['true', '1'].includes(oneOf('true', 'false', '1', '0')(text))
+export const flag = (text: string): boolean =>
+  ['true', '1', 't'].includes(oneOf('true', 'false', '1', '0', 't', 'f')(text))
 
 export const count = (text: string): number => checkedNumber(/^\d+$/.test(text) ? Number(text) : -1, 0, 2 ** 31)
 

@@ -2,7 +2,7 @@
 import { namespaces } from '../../../../api/schema/generated/resources.ts'
 import { compileSelector } from '../../../network/policy/selector.ts'
 import { type Gateway, gatewayGroup, type Listener, type ParentReference, type Route } from './gateway-kinds.ts'
-import type { Objects } from './sources.ts'
+import type { Objects } from './plan-input.ts'
 
 /** `namespace/name`, or undefined if the parent is not a Gateway. */
 export function parentKey(route: Route, reference: ParentReference): string | undefined {

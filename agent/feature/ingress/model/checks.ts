@@ -2,7 +2,9 @@
  * Validates user text before it enters a plan. The API checks much of it, but annotations can be any text, and the
  * installed Gateway API CRDs may be of any version.
  */
-import type { Cors, HeaderChanges } from './gateway-kinds.ts'
+
+import type { Cors } from './gateway-kinds.ts'
+import { type HeaderEdits, partsOf } from './template.ts'
 
 /** Why something cannot be served, with a `reason` for conditions and events. */
 export class ValidationError extends Error {
@@ -11,6 +13,13 @@ export class ValidationError extends Error {
     readonly reason = 'UnsupportedValue',
   ) {
     super(message)
+  }
+}
+
+/** A referenced object does not exist. Admission does not warn of that, because it may be next in the same manifest. */
+export class MissingObject extends ValidationError {
+  constructor(kind: string, key: string, reason?: string) {
+    super(`the ${kind} ${key} does not exist: create it, or name another`, reason)
   }
 }
 
@@ -62,9 +71,9 @@ export function checkedRedirect(status: number): number {
 /** These headers frame a message. Changing them could inject data into the next response on a client's connection. */
 const framing = new Set(['content-length', 'transfer-encoding', 'connection', 'upgrade'])
 
-export function checkedHeaders(changes: HeaderChanges): HeaderChanges {
+export function checkedHeaders<T extends HeaderEdits>(changes: T): T {
   const given = [...(changes.set ?? []), ...(changes.add ?? [])]
-  for (const { value } of given) checkedText(value)
+  for (const { value } of given) for (const part of partsOf(value)) if (typeof part === 'string') checkedText(part)
   for (const name of [...given.map(({ name }) => name), ...(changes.remove ?? [])]) {
     if (framing.has(checkedName(name).toLowerCase()))
       throw new ValidationError(`the header ${name} can be set only by the proxy`)
@@ -95,3 +104,6 @@ export function checkedCors(cors: Cors): Cors {
   checkedNumber(cors.maxAge ?? 0, 0, 2 ** 31)
   return cors
 }
+
+/** A regular expression that matches exactly this text. */
+export const escapedPattern = (text: string): string => text.replace(/[^\w\u0080-\uffff]/g, '\\$&')

@@ -10,8 +10,8 @@ import { controllerName, isOurIngress } from './classes.ts'
 import { type Gateway, gatewayclasses, gateways, type Route, routeKinds } from './gateway-kinds.ts'
 import { anyHost, byAge, nameOf, widerHosts } from './hosts.ts'
 import { entryOf } from './model.ts'
+import type { Objects } from './plan-input.ts'
 import { shareAnnotation } from './setting-names.ts'
-import type { Objects } from './sources.ts'
 
 export type ClaimingObjects = Pick<Objects, 'list' | 'get'>
 
@@ -59,6 +59,11 @@ export class HostOwners {
   /** All names and wildcards that have an owner. */
   get hosts(): Iterable<string> {
     return this.#holdings.keys()
+  }
+
+  /** The namespace that owns exactly this name. */
+  namespaceOf(host: string): string | undefined {
+    return this.#holdings.get(host)?.first.object.metadata?.namespace
   }
 
   /** Why the proxy does not serve the host for this object at the nodes' addresses. */

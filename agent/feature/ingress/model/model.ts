@@ -1,6 +1,8 @@
 /** The desired state of the proxy, for both Ingresses and Gateways. All text in it has passed `checks.ts`. */
+
 import type { KubernetesObject, ObjectMeta } from '../../../../api/object/object.ts'
-import type { Cors, HeaderChanges } from './gateway-kinds.ts'
+import type { Cors } from './gateway-kinds.ts'
+import type { Header, HeaderEdits, Template } from './template.ts'
 
 /** One port of a Service. */
 export interface Upstream {
@@ -15,6 +17,21 @@ export interface Upstream {
   hasAffinity: boolean
   /** The sticky cookie from the Service's annotations. */
   sticky?: StickyCookie
+  /** The port is 443 or its name begins with `https`, and the Service names no protocol. */
+  suggestsTls?: boolean
+  /** Without an `authority` the server's certificate is not verified. `serverName` is by default the request's host. */
+  tls?: { serverName?: string; authority?: Authority; certificate?: Certificate }
+  /** The address from which the endpoints in a range are reached. */
+  source?: { address: string; range: string }
+}
+
+/** CA certificates with their revocation lists. */
+export interface Authority {
+  id: string
+  /** The last 16 bytes of each certificate, in hex. */
+  signatures: string[]
+  /** As PEM. They are written once, so they do not count as settings of each route. */
+  files(): { pem: string; revoked: string }
 }
 
 export interface StickyCookie {
@@ -23,31 +40,124 @@ export interface StickyCookie {
   maxAgeSeconds?: number
   isSecure: boolean
   sameSite?: string
+  domain?: string
 }
 
-export type PathChange =
-  | { kind: 'whole'; to: string }
-  | { kind: 'prefix'; segments: number; to: string }
-  /** `to` may name the pattern's groups: `$1`. */
-  | { kind: 'pattern'; pattern: string; to: string }
+export type PathChange = { kind: 'whole'; to: string } | { kind: 'prefix'; segments: number; to: string }
 
-export type Redirect = { status: number } & ({ location: string } | { scheme: string; host?: string; port?: number })
+/** Changes the path of the requests that match, or redirects them. */
+export interface Rewrite {
+  /** From `Sources.pattern`. */
+  pattern: string
+  /** `decodedPath` is the path that routing saw; its groups are encoded again. The others include earlier changes. */
+  subject: 'decodedPath' | 'path' | 'url'
+  /** Replaces the whole subject. */
+  to: Template
+  /** Goes before the client's query. */
+  query?: Template
+  dropsQuery?: boolean
+  redirectStatus?: number
+}
+
+export type Redirect = { status: number } & ({ location: Template } | { scheme: string; host?: string; port?: number })
+
+/** A request without a body that the proxy makes for a client. */
+export interface Subrequest {
+  /** With `ownPort`, this proxy routes it by its Host header. */
+  to: Upstream | { ownPort: number }
+  method: Template
+  target: Template
+  /** Must include Host. */
+  headers: Header[]
+}
+
+/** The subrequest also has the client's headers. A 2xx response admits the client. */
+export interface ForwardAuth extends Subrequest {
+  /** The client's headers that are sent, if not all. */
+  onlyHeaders?: string[]
+  /** Go from the service's response to the pod. The client's own values never do. */
+  copiedHeaders: string[]
+  /** The client gets any other response as it is. Otherwise it gets only the status 401 or 403, or else 500. */
+  relaysRefusal?: boolean
+  /** Where the client is sent instead of a 401. */
+  signIn?: Template
+  /** When the client gets the service's cookies. */
+  cookies?: 'always' | 'unlessError'
+}
+
+/** A host can use one CA. Rules with another one refuse every request. */
+export interface ClientCertificate {
+  authority: Authority
+  mode: 'required' | 'optional' | 'unverified'
+  /** How many intermediate certificates the client may add. */
+  maxDepth?: number
+  subjectPattern?: string
+  errorPage?: Template
+}
+
+/** Counted on each node. */
+export interface Limit {
+  /** Begins with `namespace/`. Routes with the same id share their counters. */
+  id: string
+  /** By default the client's address. */
+  key?: Template
+  /** With a `rate` the size of a burst, up to 4 million. Otherwise the number of concurrent requests. */
+  capacity: number
+  /** Whole numbers. */
+  rate?: { requests: number; periodMs: number }
+  exempt?: string[]
+  status: number
+}
 
 /** What is applied to a request and its response, in this order. */
 export interface RequestPolicy {
+  /**
+   * Policies that are applied first, in order. Each changes the response in reverse order, if the request reached it. Their
+   * fields from `mirrors` on are not read.
+   */
+  chain?: RequestPolicy[]
   allowFrom?: string[]
   denyFrom?: string[]
+  /** Requests with a header that matches are refused. */
+  denyHeaders?: { name: string; pattern: string }[]
   forcesTls?: boolean
-  cors?: Cors
+  /** By default 308. */
+  tlsRedirectStatus?: number
+  clientCertificate?: ClientCertificate
+  /** `isStatic`: every response for an allowed origin has all the headers, and `*` is sent as it is. */
+  cors?: Cors & { isStatic?: boolean }
+  limits?: Limit[]
   /** `id` is a key of the plan's `passwords`. */
   passwords?: { id: string; realm: string }
+  forwardAuth?: ForwardAuth
+  /** It is enough to pass one of `allowFrom`, `passwords` and `forwardAuth`. */
+  needsOneCheck?: boolean
   maxBodyBytes?: number
   path?: PathChange
+  rewrite?: Rewrite
   redirect?: Redirect
-  requestHeaders?: HeaderChanges[]
-  responseHeaders?: HeaderChanges[]
+  requestHeaders?: HeaderEdits[]
+  /** Replaces a pod's responses with these statuses. `{status}` in the subrequest stands for the status. */
+  errorPages?: Subrequest & { statuses: [first: number, last: number][] }
+  /** Replaces the beginning of a pod's Location header. */
+  locationChange?: { from: string; to: Template }
+  /** Replace the Domain, or the beginning of the Path, of a pod's cookies. */
+  cookieChanges?: { attribute: 'domain' | 'path'; from: string; to: string }[]
+  responseHeaders?: HeaderEdits[]
+  /** The value of Strict-Transport-Security over HTTPS. */
+  hsts?: string
   /** `share` is from 0 to 1. */
-  mirrors?: { upstream: Upstream; share: number }[]
+  mirrors?: { upstream: Upstream; share: number; host?: string }[]
+  /** The media types that are compressed with gzip. An empty list stands for all. */
+  compressedTypes?: string[]
+  /** Requests with the same value go to the same pod. */
+  hashBy?: Template
+  /** Outside a rewrite, the groups in templates are those of this pattern in the decoded path. */
+  pathPattern?: string
+  /** The size of response head that the route needs. */
+  headBytes?: number
+  /** Overrides the proxy's setting. */
+  logsRequests?: boolean
   sticky?: StickyCookie
   connectTimeoutMs?: number
   /** How long to wait for the pod's response. */
@@ -179,3 +289,6 @@ export function byPrecedence(one: Rule, other: Rule): number {
 
 /** The ConfigMap with the responses to pending ACME challenges, by token. */
 export const challengesName = 'skein-acme-challenges'
+
+/** A policy's chain, followed by the policy itself. */
+export const stepsOf = (policy: RequestPolicy): RequestPolicy[] => [...(policy.chain ?? []).flatMap(stepsOf), policy]

@@ -1,14 +1,23 @@
 /** Passwords as `htpasswd` writes them. */
+
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import { secretText } from './certificates.ts'
 import { attempt, ValidationError } from './checks.ts'
 import { digestOf, entryOf } from './model.ts'
+import { cryptText, shaCrypt } from './sha-crypt.ts'
 
-/** bcrypt up to a cost of 12 (a quarter of a second), Apache's and the C library's MD5, SHA-1. */
-const knownHash = /^(\$2[aby]\$(0[4-9]|1[012])\$[\w./]{53}|\$(apr)?1\$[^$]{0,8}\$[\w./]{22}|\{SHA\}[\w+/]{27}=)$/
+/** The limits on cost and rounds keep one check at about a quarter of a second. */
+const knownHashes = [
+  /^\$2[aby]\$(0[4-9]|1[012])\$[\w./]{53}$/,
+  /^\$(apr)?1\$[^$]{0,8}\$[\w./]{22}$/,
+  /^\$[56]\$(rounds=([1-9]\d{3,4}|100000)\$)?[^$]{0,16}\$[\w./]{43,86}$/,
+  /^\{S?SHA\}[\w+/]{27,128}={0,2}$/,
+  /^\{PLAIN\}./,
+]
 
-type PasswordFile = { id: string; hashes: Map<string, string> }
+/** `remark` is about the entries that were skipped. */
+type PasswordFile = { id: string; hashes: Map<string, string>; remark?: string }
 type Form = 'auth-file' | 'auth-map'
 
 const known = new WeakMap<Secret, Map<Form, PasswordFile | ValidationError>>()
@@ -31,34 +40,41 @@ function read(secret: Secret, form: Form): PasswordFile {
       ? secretText(secret, 'auth').split('\n')
       : Object.keys(secret.data ?? {}).map((user) => `${user}:${secretText(secret, user)}`)
   const hashes = new Map<string, string>()
+  let remark: string | undefined
   const name = secret.metadata?.name
   for (const [index, line] of lines.entries()) {
     if (line.trim() === '' || line.startsWith('#')) continue
     const [user = '', hash = ''] = line.trim().split(':')
-    if (!knownHash.test(hash)) {
-      throw new ValidationError(
-        `entry ${index + 1} of the Secret ${name} is not bcrypt (cost 12 at most), MD5 or SHA-1; create it with htpasswd -B`,
-      )
-    }
-    hashes.set(user, hash)
+    if (knownHashes.some((form) => form.test(hash))) hashes.set(user, hash)
+    else
+      remark ??= `entry ${index + 1} of the Secret ${name} has an unsupported or too costly hash, so that user cannot sign in; create it with htpasswd -B`
   }
   if (hashes.size === 0)
-    throw new ValidationError(`the Secret ${name} contains no users; put the output of htpasswd into its key "auth"`)
-  return { id: `${secret.metadata?.namespace}.${digestOf(lines.join('\n'))}`, hashes }
+    throw new ValidationError(
+      remark ?? `the Secret ${name} contains no users; put the output of htpasswd into its key "auth"`,
+    )
+  return { id: `${secret.metadata?.namespace}.${digestOf(lines.join('\n'))}`, hashes, remark }
 }
 
 /** @param hash a hash that `passwordFile` has accepted */
 export async function isPassword(password: Buffer, hash: string): Promise<boolean> {
   // bcrypt reads 72 bytes; Bun would hash a longer password first, which htpasswd does not.
   if (hash.startsWith('$2')) return Bun.password.verify(password.subarray(0, 72), hash)
-  const [, scheme, salt] = hash.split('$')
-  const made = scheme
-    ? md5Crypt(password, `$${scheme}$`, salt!)
-    : `{SHA}${createHash('sha1').update(password).digest('base64')}`
-  return timingSafeEqual(Buffer.from(made), Buffer.from(hash))
+  const digest = (text: string) => createHash('sha256').update(text).digest()
+  return timingSafeEqual(digest(await hashLike(password, hash)), digest(hash))
 }
 
-const alphabet = './0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
+function hashLike(password: Buffer, hash: string): string | Promise<string> {
+  if (hash.startsWith('{PLAIN}')) return `{PLAIN}${password}`
+  if (hash.startsWith('{')) {
+    const [label, encoded] = hash.split('}')
+    const salt = Buffer.from(encoded!, 'base64').subarray(20)
+    return `${label}}${Buffer.concat([createHash('sha1').update(password).update(salt).digest(), salt]).toString('base64')}`
+  }
+  const [, scheme, salt] = hash.split('$')
+  return scheme === '5' || scheme === '6' ? shaCrypt(password, hash) : md5Crypt(password, `$${scheme}$`, salt!)
+}
+
 /** The order in which the digest's bytes are written, lowest bits first. */
 const byteOrder = [12, 6, 0, 13, 7, 1, 14, 8, 2, 15, 9, 3, 5, 10, 4, 11]
 
@@ -73,7 +89,5 @@ function md5Crypt(password: Buffer, scheme: string, salt: string): string {
     const [head, tail] = round % 2 ? [password, digest] : [digest, password]
     digest = md5(head, round % 3 ? salt : '', round % 7 ? password : '', tail)
   }
-  const number = byteOrder.reduceRight((sum, at) => (sum << 8n) | BigInt(digest[at]!), 0n)
-  const letters = Array.from({ length: 22 }, (_, at) => alphabet[Number((number >> BigInt(6 * at)) & 63n)])
-  return `${scheme}${salt}$${letters.join('')}`
+  return `${scheme}${salt}$${cryptText(digest, byteOrder)}`
 }

@@ -1,53 +1,26 @@
 import type { KubernetesObject } from '../../../../api/object/object.ts'
-import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
-import { namespaces, nodes, pods, secrets, services } from '../../../../api/schema/generated/resources.ts'
-import type { Secret, Service, ServicePort } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { EndpointSlice } from '../../../../api/schema/generated/types/discovery-v1.ts'
-import { serviceAccessRule } from '../../../../api/schema/warning/ingress-access.ts'
-import { EgressFilter } from '../../../network/address/egress-filter.ts'
-import type { Surroundings } from '../../../network/address/endpoint-selection.ts'
-import { reachableEndpoints } from '../../../network/services/service-frontends.ts'
-import { Budget } from './budget.ts'
+import { configmaps, secrets } from '../../../../api/schema/generated/resources.ts'
+import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
+import { authorityIn } from './authorities.ts'
+import { Budget, budgetFactor } from './budget.ts'
 import { certificateIn, type ReadCertificate } from './certificates.ts'
-import { attempt, checkedText, quoted, ValidationError } from './checks.ts'
+import { attempt, checkedText, MissingObject, quoted, ValidationError } from './checks.ts'
+import type { Origin } from './destinations.ts'
+import { HostOwners } from './host-owners.ts'
+import type { Authority, Subrequest } from './model.ts'
 import { type Certificate, digestOf, entryOf, type Problem, type Upstream } from './model.ts'
-import { serviceOptions } from './service-annotations.ts'
-
-/** The cluster objects that a plan is built from. A kind whose CRD is not installed has no objects. */
-export interface Objects {
-  list<T extends KubernetesObject>(ref: ResourceRef<T>, namespace?: string): T[]
-  get<T extends KubernetesObject>(ref: ResourceRef<T>, key: string): T | undefined
-  slicesOf(serviceKey: string): EndpointSlice[]
-}
-
-export interface PlanInput {
-  nodeName: string
-  serviceCidr: string
-  /** Read again at each change of endpoints. */
-  surroundings?(): Surroundings
-  /** All IP addresses of this machine. */
-  hostAddresses: readonly string[]
-  /** Where the node itself listens. */
-  reservedPorts: readonly number[]
-  /** Digests of patterns and ids of certificates that HAProxy would not load. */
-  unloadable: ReadonlySet<string>
-  nowMs: number
-}
+import type { Objects, PlanInput } from './plan-input.ts'
+import { type Resolved, Upstreams } from './upstreams.ts'
 
 /** For one object, since each becomes an event. Beyond it only the first of each reason is reported. */
 const maxProblems = 16
 
-const protocols = new Map<string | undefined, Upstream['protocol']>([
-  ['kubernetes.io/h2c', 'h2c'],
-  ['h2c', 'h2c'],
-  ['grpc', 'h2c'],
-  ['https', 'https'],
-  ['kubernetes.io/wss', 'https'],
-])
+/** Each CA gets a TLS listener of its own. */
+const maxAuthorities = 32
 
 /** Resolves the references of routes for one plan. Throws ValidationError for a reference that cannot be resolved. */
 export class Sources {
-  /** `resource key` of the Services and Secrets that were looked up. Changes to others cannot affect the plan. */
+  /** `resource key` of the Services, Secrets and ConfigMaps that were looked up. Changes to others cannot affect the plan. */
   readonly used = new Set<string>()
   /** Password files by their id: hashes by user. */
   readonly passwords = new Map<string, Map<string, string>>()
@@ -56,18 +29,22 @@ export class Sources {
   readonly certificates = new Map<string, Certificate>()
   readonly budget: Budget
   readonly #problems = new Map<KubernetesObject, Map<string, Problem>>()
-  /** By the upstream's name. */
-  readonly #upstreams = new Map<string, { upstream: Upstream; remarks: ValidationError[] }>()
-  readonly #reach: EgressFilter
+  readonly upstreams: Upstreams
+  /** The ids of the CAs that were asked for, by namespace. */
+  readonly authorities = new Map<string, Set<string>>()
+  #owners: HostOwners | undefined
 
   constructor(
     readonly objects: Objects,
     readonly facts: PlanInput,
   ) {
     this.budget = new Budget(objects)
-    this.#reach = new EgressFilter(objects.list(nodes), objects.list(pods), facts, (name) =>
-      objects.get(namespaces, name),
-    )
+    this.upstreams = new Upstreams(objects, facts, this.budget, this.used)
+  }
+
+  get owners(): HostOwners {
+    this.#owners ??= new HostOwners(this.objects)
+    return this.#owners
   }
 
   get problems(): Problem[] {
@@ -90,84 +67,66 @@ export class Sources {
 
   /** @param asker gets the warnings about a Service that is still usable */
   upstream(asker: KubernetesObject, key: string, wanted: number | string | undefined): Upstream {
-    this.used.add(`services ${key}`)
-    const service = this.objects.get(services, key)
-    const refuse = (end: string) => new ValidationError(`the Service ${key} ${end}`, 'BackendNotFound')
-    if (!service) throw refuse('does not exist: create it, or name another')
-    if (service.spec?.type === 'ExternalName') {
-      throw refuse('is an ExternalName, which could lead anywhere: give the address in an EndpointSlice instead')
-    }
-    const rule = serviceAccessRule(service.metadata?.annotations)
-    if (rule)
-      throw new ValidationError(
-        `the Service ${key} gets no requests, because its annotation ${rule.key} ${rule.why}`,
-        'Closed',
-      )
-    const ports = (service.spec?.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP')
-    const port = ports.find(({ name, port }) => wanted !== undefined && (name === wanted || port === wanted))
-    if (!port) {
-      throw refuse(
-        `has no TCP port ${wanted ?? 'without a number'}: it has ${ports.map(({ port }) => port).join(', ') || 'none'}`,
-      )
-    }
-    const found = entryOf(this.#upstreams, `${key}:${port.port}`, () => this.#resolve(key, service, port))
-    for (const remark of found.remarks) this.tell(asker, remark)
-    return found.upstream
+    return this.#reported(asker, this.upstreams.ofService(key, wanted))
   }
 
-  /** The Service's upstreams with their current endpoints, and whether the change also needs a new plan. */
-  upstreamsNow(key: string): { upstreams: Upstream[]; needsPlan: boolean } {
-    if (!this.budget.fitsEndpoints(key)) return { upstreams: [], needsPlan: true }
-    const service = this.objects.get(services, key)
-    const upstreams: Upstream[] = []
-    let needsPlan = this.budget.tooLarge.has(key)
-    for (const port of service?.spec?.ports ?? []) {
-      const planned = this.#upstreams.get(`${key}:${port.port}`)
-      if (!planned || (port.protocol ?? 'TCP') !== 'TCP') continue
-      const { upstream, remarks } = this.#resolve(key, service!, port)
-      needsPlan ||= remarks.join() !== planned.remarks.join()
-      upstreams.push(upstream)
+  /** @param isGranted an administrator chose the URL */
+  upstreamAt(asker: KubernetesObject, { host, port, isTls }: Origin, isGranted = false): Upstream {
+    const found = this.upstreams.ofHost(asker.metadata!.namespace!, host, port, { isGranted })
+    return {
+      ...this.#reported(asker, found),
+      protocol: isTls ? 'https' : 'http',
+      sticky: undefined,
+      hasAffinity: false,
     }
-    return { upstreams, needsPlan }
   }
 
-  #endpoints(key: string, service: Service, port: ServicePort, isSticky?: true) {
-    const { nodeName } = this.facts
-    const zone = this.objects.get(nodes, nodeName)?.metadata?.labels?.['topology.kubernetes.io/zone']
-    const facts = { family: 'IPv4', nodeName, zone, surroundings: this.facts.surroundings?.() } as const
-    const { cluster, local } = reachableEndpoints(service, this.objects.slicesOf(key), port, facts, isSticky)
-    const staysLocal =
-      service.spec?.externalTrafficPolicy === 'Local' || service.spec?.internalTrafficPolicy === 'Local'
-    const { allowed = [], barred } = Object.groupBy(staysLocal && local.length > 0 ? local : cluster, ({ address }) =>
-      this.#reach.allows(service.metadata!.namespace!, address) ? 'allowed' : 'barred',
-    )
-    const valid = allowed.filter(({ port }) => port > 0 && port < 65_536)
-    return { endpoints: valid.map(({ address, port }) => `${address}:${port}`), barred }
+  /**
+   * Like `upstreamAt`, but a host of the asker's own namespace is reached inside this proxy, without DNS. Another
+   * namespace's claim is not followed unless it is granted too: any tenant could claim an outside service's name.
+   */
+  destination(asker: KubernetesObject, origin: Origin, isGranted = false): Subrequest['to'] {
+    const { host, port, isTls } = origin
+    const namespace = asker.metadata!.namespace!
+    const owner = port === (isTls ? 443 : 80) && !this.upstreams.serviceKeyOf(host) && this.owners.namespaceOf(host)
+    if (!owner) return this.upstreamAt(asker, origin, isGranted)
+    const refusal = attempt(() => this.upstreams.checkGranted(isGranted ? '' : namespace, `${owner}/${host}`))
+    if (!refusal) return { ownPort: port }
+    const outside = attempt(() => this.upstreamAt(asker, origin, isGranted))
+    if (outside instanceof ValidationError) throw refusal
+    return outside
   }
 
-  #resolve(key: string, service: Service, port: ServicePort) {
-    const { endpoints, barred } = this.#endpoints(key, service, port)
-    const isAvoiding = Boolean(this.facts.surroundings?.().avoided.size)
-    const { scheme, sticky, remarks } = serviceOptions(service)
-    if (barred) {
-      const message = `the endpoint ${barred[0]!.address} of the Service ${key} is ignored: routes can lead to pods and other machines, but not to nodes or Services`
-      remarks.push(new ValidationError(message, 'EndpointNotAllowed'))
-    }
-    const upstream: Upstream = {
-      name: `${key}:${port.port}`,
-      endpoints,
-      stickyEndpoints: isAvoiding ? this.#endpoints(key, service, port, true).endpoints : undefined,
-      protocol: protocols.get(scheme ?? port.appProtocol?.toLowerCase()) ?? 'http',
-      hasAffinity: service.spec?.sessionAffinity === 'ClientIP',
-      sticky,
-    }
-    return { upstream, remarks }
+  #reported(asker: KubernetesObject, { upstream, remarks }: Resolved): Upstream {
+    for (const remark of remarks) this.tell(asker, remark)
+    return upstream
+  }
+
+  configMap(key: string): Record<string, string> {
+    this.used.add(`configmaps ${key}`)
+    const found = this.objects.get(configmaps, key)
+    if (!found) throw new MissingObject('ConfigMap', key)
+    return found.data ?? {}
+  }
+
+  authority(key: string): Authority {
+    const authority = authorityIn(this.secret(key, 'InvalidCertificateRef'))
+    if (typeof authority === 'string') throw new ValidationError(`the Secret ${key} ${authority}`)
+    const namespace = key.split('/')[0]!
+    const ids = entryOf(this.authorities, namespace, () => new Set())
+    const limit = maxAuthorities * budgetFactor(this.objects, namespace)
+    if (!ids.has(authority.id) && ids.size >= limit)
+      throw new ValidationError(`the namespace uses more than ${limit} CA Secrets`, 'OverBudget')
+    ids.add(authority.id)
+    if (this.facts.unloadable.has(authority.id))
+      throw new ValidationError(`OpenSSL refuses ca.crt or ca.crl of the Secret ${key}: replace it`)
+    return authority
   }
 
   secret(key: string, reason: string): Secret {
     this.used.add(`secrets ${key}`)
     const secret = this.objects.get(secrets, key)
-    if (!secret) throw new ValidationError(`the Secret ${key} does not exist: create it, or name another`, reason)
+    if (!secret) throw new MissingObject('Secret', key, reason)
     return secret
   }
 

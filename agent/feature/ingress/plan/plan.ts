@@ -8,11 +8,14 @@ import { IngressPlanner, ingressPorts } from '../ingresses/planner.ts'
 import { attempt, ValidationError } from '../model/checks.ts'
 import { isOurIngress } from '../model/classes.ts'
 import { type Route, routeKinds } from '../model/gateway-kinds.ts'
-import { HostOwners } from '../model/host-owners.ts'
 import { byAge } from '../model/hosts.ts'
 import { type Certificate, challengesName, type Ports, type Problem, siteOf } from '../model/model.ts'
+import type { Objects, PlanInput } from '../model/plan-input.ts'
+import type { ProxySettings } from '../model/proxy-settings.ts'
 import { defaultCertificateName } from '../model/setting-names.ts'
-import { type Objects, type PlanInput, Sources } from '../model/sources.ts'
+import { Sources } from '../model/sources.ts'
+import type { Upstreams } from '../model/upstreams.ts'
+import { clusterSettings } from '../nginx/config-map.ts'
 import { excludeOwnedHosts } from './wildcard-gaps.ts'
 
 /** The desired state of the proxy, and the problems to report on its objects. */
@@ -25,7 +28,12 @@ export interface Plan {
   patterns: ReadonlyMap<string, string>
   certificates: ReadonlyMap<string, Certificate>
   used: ReadonlySet<string>
-  upstreamsNow: Sources['upstreamsNow']
+  upstreamsNow: Upstreams['now']
+  settings: ProxySettings
+  /** The ids of the CAs. */
+  authorities: ReadonlySet<string>
+  /** The outside host names that have to be looked up. */
+  names: ReadonlySet<string>
   ingresses: Ingress[]
   gateways: PlannedGateway[]
   routes: PlannedRoute[]
@@ -35,13 +43,14 @@ export interface Plan {
 /** Pure. A problem in one object affects only that object. */
 export function createPlan(objects: Objects, facts: PlanInput): Plan {
   const sources = new Sources(objects, facts)
-  const owners = new HostOwners(objects)
+  const { owners } = sources
+  const settings = clusterSettings(sources)
   const classes = objects.list(ingressclasses)
   const ours = objects
     .list(ingresses)
     .filter((ingress) => isOurIngress(ingress, classes))
     .sort(byAge)
-  const planner = new IngressPlanner(sources, owners)
+  const planner = new IngressPlanner(sources, settings, ours)
   const gateways = planGateways(sources)
   const byKey = new Map(gateways.map((planned) => [keyOf(planned.gateway), planned]))
   const routes: PlannedRoute[] = []
@@ -62,8 +71,12 @@ export function createPlan(objects: Objects, facts: PlanInput): Plan {
   const defaultCertificate = given instanceof ValidationError ? undefined : given
   const { passwords, patterns, certificates, used, problems } = sources
   for (const key of sources.budget.tooLarge) used.add(`services ${key}`)
-  const upstreamsNow = (key: string) => sources.upstreamsNow(key)
+  const upstreamsNow = (key: string) => sources.upstreams.now(key)
+  used.add(`configmaps kube-system/${challengesName}`)
   return {
+    settings: settings.proxy,
+    authorities: new Set(sources.authorities.values().flatMap((ids) => [...ids])),
+    names: new Set(sources.upstreams.names.values().flatMap((names) => [...names])),
     upstreamsNow,
     ports,
     challenges,

@@ -4,7 +4,7 @@ import { type ProxyState, proxyStateOf } from '../../../network/ownership/ingres
 import { isIpv4, reportOf } from '../../../network/ownership/node-report.ts'
 import { poolAddresses } from '../gateway/sites.ts'
 import { ValidationError } from '../model/checks.ts'
-import type { Objects } from '../model/sources.ts'
+import type { Objects } from '../model/plan-input.ts'
 
 /** The Service in kube-system that gets a pool address, if there is a pool, for all routes at the nodes' addresses. */
 export const sharedServiceName = 'skein-ingress'

@@ -8,7 +8,7 @@ import { ValidationError } from '../model/checks.ts'
 import { controllerName, hasOurStatus, isOurIngress } from '../model/classes.ts'
 import { gatewayclasses, gatewayGroup, gateways, routeKinds } from '../model/gateway-kinds.ts'
 import { metadataOf } from '../model/model.ts'
-import type { Objects } from '../model/sources.ts'
+import type { Objects } from '../model/plan-input.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Proxies } from './addresses.ts'
 import {

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { Client } from '../../../../api/client/client.ts'
 import { closeMemoryApi, type MemoryApi, openMemoryApi } from '../../../../api/local/test/memory-api.ts'
 import {
+  configmaps,
   customresourcedefinitions,
   events,
   ingresses,
@@ -89,6 +90,8 @@ export class ProxyLab {
   readonly seen: Seen[] = []
   /** Warnings and errors of the proxy. */
   readonly complaints: string[] = []
+  /** The addresses of outside host names. */
+  readonly dns = new Map<string, string[]>()
   client!: Client
   watch!: IngressWatch
   options!: IngressOptions
@@ -120,6 +123,8 @@ export class ProxyLab {
       client: this.client,
       nodeName: 'node-1',
       serviceCidr: '10.43.0.0/16',
+      clusterCidr: '10.42.0.0/16',
+      lookUp: async (name) => this.dns.get(name) ?? [],
       reservedPorts: [6443],
       directory,
       clock: systemClock,
@@ -189,7 +194,8 @@ export class ProxyLab {
     this.#sliceChanged(key)
   }
 
-  async certificate(host: string, key = 'ec -pkeyopt ec_paramgen_curve:P-256') {
+  /** @param issuer the host of an earlier certificate; without it the certificate is self-signed */
+  async certificate(host: string, key = 'ec -pkeyopt ec_paramgen_curve:P-256', issuer?: string) {
     const [certificate, keyFile] = [join(this.directory, `${host}.crt`), join(this.directory, `${host}.key`)]
     const names = ['-subj', `/CN=${host}`, '-addext', `subjectAltName=DNS:${host}`]
     await output([
@@ -200,6 +206,9 @@ export class ProxyLab {
       '-newkey',
       ...key.split(' '),
       ...names,
+      ...(issuer
+        ? ['-CA', join(this.directory, `${issuer}.crt`), '-CAkey', join(this.directory, `${issuer}.key`)]
+        : []),
       '-out',
       certificate,
       '-keyout',
@@ -216,6 +225,12 @@ export class ProxyLab {
   async secret(name: string, stringData: Record<string, string>, namespace = 'default'): Promise<void> {
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, stringData }
     await this.client.resource(secrets, namespace).patch(name, secret, { type: 'apply', fieldManager: 'test' })
+  }
+
+  async configMap(key: string, data: Record<string, string>): Promise<void> {
+    const [namespace, name] = key.split('/')
+    const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data }
+    await this.client.resource(configmaps, namespace).patch(name!, object, { type: 'apply', fieldManager: 'test' })
   }
 
   /** Resolves when it is in force, as its status tells. */

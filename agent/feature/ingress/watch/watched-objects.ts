@@ -5,7 +5,7 @@ import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { customresourcedefinitions } from '../../../../api/schema/generated/resources.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import type { Objects } from '../model/sources.ts'
+import type { Objects } from '../model/plan-input.ts'
 
 /** `before` is absent when the object was added or deleted. */
 export type Changed = (ref: ResourceRef, object: KubernetesObject, before?: KubernetesObject) => void
