@@ -70,6 +70,9 @@ test("commands come from Skein's annotations or Velero's", () => {
       .post,
   ).toMatchObject({ command: ['a', 'b'], timeoutMs: 90_000, continuesOnError: true })
   expect(policy({ [`${velero}/command`]: '["/sbin/fsfreeze", "-u", "/data"]' }).post).toBeUndefined()
+  const timeoutOf = (text: string) =>
+    policy({ [`${velero}/command`]: 'a', [`${velero}/timeout`]: text }).post?.timeoutMs
+  expect(['1.5m', '500ms', '300', '-1s', '4h'].map(timeoutOf)).toEqual([90_000, 500, 30_000, 30_000, 3_600_000])
   expect(() => policy({ 'skein.local/backup-freeze': '1h' })).toThrow('from 0s to 5m')
 })
 

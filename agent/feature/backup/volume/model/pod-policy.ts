@@ -1,4 +1,5 @@
 /** How a pod's annotations ask to be treated during a backup. Pure. */
+import { parseDuration } from '../../../../../api/schema/form.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 
 export const podAnnotations = {
@@ -8,6 +9,8 @@ export const podAnnotations = {
   timeout: 'skein.local/backup-timeout',
   freeze: 'skein.local/backup-freeze',
 } as const
+
+const maxHookMinutes = 60
 
 export interface Hook {
   phase: 'pre' | 'post'
@@ -39,7 +42,10 @@ function hookOf(pod: Pod, phase: Hook['phase']): Hook | undefined {
   const name = isOwn ? podAnnotations[phase] : velero('command')
   const text = annotations[name]?.trim()
   const usesOwn = isOwn || !text
-  const timeoutMs = durationOf(pod, usesOwn ? podAnnotations.timeout : velero('timeout'), 60) || 30_000
+  const timeoutMs =
+    (usesOwn
+      ? durationOf(pod, podAnnotations.timeout, maxHookMinutes)
+      : veleroTimeoutMs(annotations[velero('timeout')])) || 30_000
   if (!text) return undefined
   const command =
     /^\[\s*["'\]]/.test(text) && text.endsWith(']') ? arrayOf(name, text) : isOwn ? ['/bin/sh', '-c', text] : [text]
@@ -54,6 +60,11 @@ function hookOf(pod: Pod, phase: Hook['phase']): Hook | undefined {
       annotations[isOwn ? podAnnotations.container : velero('container')] ?? pod.spec?.containers[0]?.name ?? '',
     continuesOnError: !isOwn && annotations[velero('on-error')] === 'Continue',
   }
+}
+
+/** Velero takes any Go duration and ignores other values, so neither may prevent a backup. 0 means the default. */
+function veleroTimeoutMs(text = ''): number {
+  return Math.min(Math.max(0, parseDuration(text) ?? 0) / 1e6, maxHookMinutes * 60_000)
 }
 
 function arrayOf(name: string, text: string): string[] {
