@@ -66,6 +66,8 @@ export interface UserSnapshot {
   takenAt?: string
   /** The size of the volume at that time. */
   sizeBytes?: number
+  /** It was found on disk after the cluster was restored, and no VolumeSnapshotContent refers to it yet. */
+  orphaned?: boolean
 }
 
 export interface VolumeState {

@@ -1,5 +1,6 @@
 import type { ReplicatedVolume } from '../../../../api/object/volume-kind.ts'
 import type { HeldState } from './held-state.ts'
+import { isWronglyTrashed } from './restored-cluster.ts'
 
 /**
  * Deletes one image of a volume in the trash: copies before primaries, and the oldest first. Returns whether there was one.
@@ -17,6 +18,7 @@ export async function dropTrashedImage(
   const rankOf = ({ role, volume }: HeldState) => `${Number(role === 'primary')}${volume.status.trashedAt}`
   const [held] = all
     .filter(({ record, volume, parts, name }) => record && isSpare(volume) && !parts.users.isUsed(name))
+    .filter((held) => !isWronglyTrashed(held, held.volume.status))
     .sort((one, other) => rankOf(one).localeCompare(rankOf(other)))
   if (!held) return false
   return held.exclusively(async () => {

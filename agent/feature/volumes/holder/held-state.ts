@@ -17,6 +17,8 @@ export interface HolderParts extends Pick<HolderContext, 'nodeName' | 'images' |
   users: Omit<ReplicatedUsers, 'provide'>
   events: EventSink
   plugins: HolderPlugin[]
+  /** Changes whenever the cluster's state may have gone back in time. */
+  timeline?: string
 }
 
 const maxConflicts = 8
@@ -33,6 +35,7 @@ export abstract class HeldState implements HeldVolume {
   /** The size to which this process has set the filesystem and its limit. */
   appliedBytes: number | undefined
   isMissing = false
+  failedMounts = 0
   populating: AbortController | undefined
   readonly #mutex = new KeyedMutex()
 
@@ -59,6 +62,11 @@ export abstract class HeldState implements HeldVolume {
 
   get record(): Readonly<ImageRecord> | undefined {
     return this.parts.images.get(this.name)?.record
+  }
+
+  /** Whether the Volume may be older than the image; see restored-cluster.ts. */
+  get isRestored(): boolean {
+    return this.record?.timeline !== undefined && this.record.timeline !== this.parts.timeline
   }
 
   get image(): Image {

@@ -1,8 +1,11 @@
 /** The steps that give a node the right kind of image for its role, and take it away. */
 import { withRetiring } from '../decision/primary-change.ts'
+import { succeeds } from '../image/program.ts'
 import { isDiverged } from '../image/store.ts'
 import { isFullyHeld } from './decisions.ts'
 import type { HeldState } from './held-state.ts'
+
+const mountAttempts = 3
 
 export function missingData(held: HeldState): Error {
   held.isMissing = true
@@ -62,9 +65,41 @@ export async function follow(held: HeldState): Promise<void> {
     const { mirror, epoch } = held.volume.status
     if (mirror?.state === 'current' && image.record.primaryEpoch !== epoch) await image.note(formerPrimary)
   } else if (role !== 'orphan') {
-    await image.mount()
+    if (!(await mountOrReplace(held))) return
     for (const hooks of held.hooks ?? []) if (image.hasData()) await hooks.demoted?.()
     if (!image.hasData()) await image.note(formerPrimary)
+  }
+}
+
+/**
+ * Replaces an image that cannot be mounted by an empty one, which the primary then fills. The old image stays as an orphan.
+ * If the host is at fault, the new image cannot be mounted either, and nothing changes. Returns false after a replacement.
+ */
+async function mountOrReplace(held: HeldState): Promise<boolean> {
+  const { image, parts } = held
+  try {
+    await image.mount()
+    held.failedMounts = 0
+    return true
+  } catch (error) {
+    if (++held.failedMounts < mountAttempts || !(await isPrimaryServing(held))) throw error
+    const problem = `the image on node ${parts.nodeName} cannot be mounted (${(error as Error).message})`
+    await held.stopHooks()
+    await parts.images
+      .replace(held.name, async () => {
+        if (await succeeds(image.mount())) throw new Error('it works again')
+      })
+      .catch(({ message }: Error) => Promise.reject(new Error(`${problem}, and was not replaced: ${message}`)))
+    held.failedMounts = 0
+    held.appliedBytes = undefined
+    held.event(
+      'Warning',
+      'VolumeDamaged',
+      `A copy is being rebuilt, because ${problem}. That image is kept as an orphan.`,
+    )
+    held.wake()
+    await image.close()
+    return false
   }
 }
 
@@ -72,6 +107,7 @@ export async function follow(held: HeldState): Promise<void> {
 export async function retire(held: HeldState): Promise<boolean> {
   const { record, parts } = held
   const { status } = held.volume
+  if (record?.hasUncheckedSnapshots && !record.isLayered) return false
   const isUnique = record !== undefined && (await mayHoldUniqueData(held))
   if (record) {
     if ((isUnique && !record.isLayered) || held.hooks?.some((hooks) => hooks.mayRetire?.() === false)) return false

@@ -1,4 +1,5 @@
 import type { LocalApi } from '../../../../api/local/local-api.ts'
+import type { Keyring } from '../../../../mesh/identity/keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
@@ -13,6 +14,7 @@ import type { HolderRoutes } from './routes.ts'
 export interface HolderNeeds {
   directory: DataDirectory
   assignment: NodeAssignment
+  keyring: Keyring
   mesh: Mesh
   attribution: TrafficAttribution
   localApi: LocalApi

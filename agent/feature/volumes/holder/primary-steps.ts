@@ -19,7 +19,11 @@ export async function lead(held: HeldState): Promise<number | undefined> {
   const device = await layer?.promote()
   // A mirror got its filesystem from the other node.
   if (layer && populated) await image.note({ isFormatted: true })
-  await image.mount(device)
+  await image.mount(device).catch((error) => {
+    // The volume is as unavailable as without an image, and has the same remedies.
+    held.isMissing = populated === true
+    throw error
+  })
   const snapshot = populated && !image.hasData() ? await newestSnapshot(held) : undefined
   if (image.record.primaryEpoch !== epoch) await image.note({ epoch, primaryEpoch: epoch, sealedAt: undefined })
   if (!image.hasData()) {

@@ -9,6 +9,7 @@ const patienceMs = 1000
 export class ReportCache {
   #ofPlugins: Partial<HolderReport> = {}
   #usedBytes: number | undefined
+  #fault: string | undefined
   #measuring: Promise<void> | undefined
   #expiresMs = 0
 
@@ -30,6 +31,7 @@ export class ReportCache {
   /** Empty if this node neither has an image nor has failed to get one. */
   async fresh(): Promise<HolderReport[]> {
     this.#expiresMs = performance.now() + maxAgeMs
+    this.#fault = this.held.record && this.held.image.fault()
     const inTime = <T>(work: Promise<T>) => within(patienceMs, work, () => new Error('the volume does not respond'))
     // One at a time, because each blocked call occupies a thread. After a failure the last value stays.
     this.#measuring ??= this.#measure().finally(() => {
@@ -51,7 +53,7 @@ export class ReportCache {
 
   #build(): HolderReport[] {
     const { name, parts, record, role, isMissing } = this.held
-    const error = this.error()
+    const error = (record && this.#fault) ?? this.error()
     if (!record && !error) return []
     return [
       {

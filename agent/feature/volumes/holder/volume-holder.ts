@@ -8,6 +8,7 @@ import { HeldState } from './held-state.ts'
 import { follow, provideImage, retire } from './image-steps.ts'
 import { announce, finishHandover, lead, seal } from './primary-steps.ts'
 import { ReportCache } from './report-cache.ts'
+import { correctRestoredVolume, isWronglyTrashed, timelineNote } from './restored-cluster.ts'
 
 const revisionOf = ({ metadata }: ReplicatedVolume): number => Number(metadata!.resourceVersion)
 /** The first failures are often a wait for another node, and get no event. */
@@ -92,7 +93,8 @@ export class VolumeHolder extends HeldState {
       }
     }
     if (!this.stored.status.purged) await this.#steps(attempt)
-    else if (this.record || this.parts.images.unreadable.has(this.name)) await this.giveUp('remove')
+    else if (this.record || this.parts.images.unreadable.has(this.name))
+      await this.giveUp(isWronglyTrashed(this, this.stored.status) ? 'setAside' : 'remove')
     this.reports.expire()
     if (errors.length > 0) {
       if (delays.length > 0) this.#reconciler.wakeAfter(Math.min(...delays))
@@ -123,7 +125,8 @@ export class VolumeHolder extends HeldState {
       await attempt(() => this.update((state) => withDiskEpoch(state, this.parts.nodeName, this.record)))
     }
     if (!isUp) return
-    for (const step of this.record ? [announce, finishHandover, allocate] : []) await attempt(() => step(this))
+    for (const step of this.record ? [correctRestoredVolume, announce, finishHandover, allocate] : [])
+      await attempt(() => step(this))
     if (this.role === 'retiring') await attempt(() => retire(this))
   }
 
@@ -134,7 +137,12 @@ export class VolumeHolder extends HeldState {
     if (role !== 'primary') await this.depose()
     await provideImage(this)
     if (!this.record) return undefined
-    await this.image.note({ epoch, claim: spec.claim, ...(populated && { term: { epoch, primary } }) })
+    await this.image.note({
+      epoch,
+      claim: spec.claim,
+      ...timelineNote(this),
+      ...(populated && { term: { epoch, primary } }),
+    })
     // The change has asked for another run.
     if (role !== this.role) return undefined
     if (role === 'primary') return lead(this)

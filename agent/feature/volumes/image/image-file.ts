@@ -1,3 +1,4 @@
+import { existsSync, readFileSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { imageBytesFor } from '../../../../api/object/volume-kind.ts'
@@ -34,6 +35,17 @@ export class ImageFile {
 
   get isMounted(): boolean {
     return mountsBelow([this.directory]).includes(this.top)
+  }
+
+  fault(): string | undefined {
+    if (!this.device) return undefined
+    const file = imageFileIn(this.directory)
+    if (!existsSync(file))
+      return `${file} was deleted, so its data is lost when Skein restarts: if this node is the primary, drain it first`
+    const mounts = readFileSync('/proc/self/mounts', 'latin1').split('\n')
+    const top = mounts.find((line) => line.startsWith(`${this.device} `) && line.includes(',subvol=/ '))
+    if (!top?.includes(' btrfs ro,')) return undefined
+    return 'its filesystem has become read-only: see dmesg, check the disk, and reboot the server'
   }
 
   note(change: Partial<ImageRecord>): Promise<void> {

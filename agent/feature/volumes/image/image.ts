@@ -20,6 +20,12 @@ export interface ImageRecord {
   primaryEpoch?: number
   /** Writes were stopped for a handover in `primaryEpoch`, at this resourceVersion of the Volume. */
   sealedAt?: string
+  /** The `HolderParts.timeline` with whose Volume this image was last compared. */
+  timeline?: string
+  /** As in the Volume of that timeline. */
+  trashedAt?: string
+  /** The Volume's list of snapshots may be older than the image, so no snapshot may be deleted yet. */
+  hasUncheckedSnapshots?: boolean
   /** Whether the file has a filesystem. */
   isFormatted?: boolean
   /** The file is below a mirror, and must not be mounted directly. */
@@ -56,6 +62,8 @@ export interface Image {
   /** For subvolumes that are being received or filled. */
   readonly incomingPath: string
   readonly isMounted: boolean
+  /** Why a mounted image no longer stores writes. Does not touch the image's filesystem, which may be frozen. */
+  fault(): string | undefined
   /** Merges `notes` by key. Rejects a lower epoch. */
   note(change: Partial<Omit<ImageRecord, 'format' | 'volume'>>): Promise<void>
   /** Returns the loop device, which is reused if it exists. */

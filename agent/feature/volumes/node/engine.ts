@@ -44,7 +44,12 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   const events = new EventRecorder(client, mesh.consensus.clock, log)
   const plugins: HolderPlugin[] = []
   const shared = { nodeName, images, reports, log }
-  const own = new NodeHolders({ ...shared, stored: client.resource(replicatedVolumes), users, events, plugins }, volume)
+  // A recovery changes only the generation. A second restore of the same snapshot changes only the node's key.
+  const timeline = `${node.keyring.operations.generation}/${mesh.links.self}`
+  const own = new NodeHolders(
+    { ...shared, stored: client.resource(replicatedVolumes), users, events, plugins, timeline },
+    volume,
+  )
   const context: HolderContext = {
     ...shared,
     node,

@@ -4,5 +4,6 @@ import { defineFeature } from '../../../framework/feature.ts'
 export const volumeSources = defineFeature({
   name: 'volumes-sources',
   controllers: () => import('../snapshot/controllers.ts'),
+  warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
 })

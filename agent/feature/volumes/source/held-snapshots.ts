@@ -13,7 +13,7 @@ export async function reconcileSnapshots(held: HeldVolume, nodeName: string, cli
     present.filter(
       (name) => !snapshots.some((one) => one.name === name && (one.node === nodeName || !retiring.includes(nodeName))),
     )
-  if (surplusIn(volume).length > 0) {
+  if (surplusIn(volume).length > 0 && !image.record.hasUncheckedSnapshots) {
     // A snapshot can arrive from the primary before this node has seen its entry.
     for (const name of surplusIn(await client.resource(replicatedVolumes).get(held.name)))
       await image.deleteSnapshot(name)

@@ -3,12 +3,15 @@ import type { Mesh } from '../../../cluster/mesh.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
+import type { Warning } from '../../../framework/warning.ts'
 import { trashConvertedCall } from '../../../worker/volume/local-path/rpc.ts'
+import type { HeldVolume } from '../holder/plugin.ts'
 import type { SourceContext } from './fill/context.ts'
 import { Fills } from './fill/fills.ts'
 import { convertStream } from './fill/peer-rpc.ts'
 import { type ReplicatedData, replicatedData } from './fill/replicated-data.ts'
 import { cancelConversionCall, cloneCall, convertCall, definitionsCall } from './fill/rpc.ts'
+import { volumeSnapshotOrphaned } from './warnings.ts'
 
 interface Needs {
   directory: DataDirectory
@@ -18,6 +21,7 @@ interface Needs {
   running: RunningNode
 }
 
+const maxWarnings = 20
 const conversions = () => import('../convert/requests.ts')
 
 /** Only registers the calls. Their code is loaded at first use. */
@@ -40,6 +44,7 @@ export async function start({
   })
   return {
     gives: { fills: context.fills, replicatedData: replicatedData(context) },
+    warnings: () => (context.fills.holder?.allHeld() ?? []).flatMap(orphanedSnapshots).slice(0, maxWarnings),
     admin: [
       handle(definitionsCall, async () => ({
         created: await (await import('../snapshot/install.ts')).installSnapshotApi(context.client),
@@ -53,6 +58,12 @@ export async function start({
       }),
     ],
   }
+}
+
+function orphanedSnapshots({ name, role, volume: { spec, status } }: HeldVolume): Warning[] {
+  const handles = (status.snapshots ?? []).filter(({ orphaned }) => orphaned).map((one) => `${name}/${one.name}`)
+  if (role !== 'primary' || handles.length === 0) return []
+  return [volumeSnapshotOrphaned(`${spec.claim.namespace}/${spec.claim.name}`, handles)]
 }
 
 /** Errors of the API, of disks and of other nodes are for the administrator to correct. */

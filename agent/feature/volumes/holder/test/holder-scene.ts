@@ -18,6 +18,7 @@ export class HolderScene {
   images!: ImageStore
   node!: NodeHolders
   #revision = 0
+  #restores = 0
 
   private constructor(private readonly disk: RealImages) {}
 
@@ -57,6 +58,15 @@ export class HolderScene {
     this.node.changed('v')
   }
 
+  /** As after a restore of the cluster to this state. */
+  async restore(state: Partial<VolumeState>): Promise<void> {
+    await this.node.stop()
+    this.#restores++
+    this.store(state)
+    await this.restart()
+    await this.run()
+  }
+
   async close(): Promise<void> {
     await this.node.stop()
     await this.disk.close()
@@ -74,6 +84,7 @@ export class HolderScene {
     }
     return {
       nodeName: 'a',
+      timeline: String(this.#restores),
       images: this.images,
       log: silentLogger,
       reports: { ask },

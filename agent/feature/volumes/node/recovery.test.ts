@@ -1,0 +1,68 @@
+import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test'
+import { rm, writeFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import type { Client } from '../../../../api/client/client.ts'
+import { dropTrashedImage } from '../holder/disk-pressure.ts'
+import { HolderScene } from '../holder/test/holder-scene.ts'
+import { imageFileIn } from '../image/image-file.ts'
+import { runProgram } from '../image/program.ts'
+import { reconcileSnapshots } from '../source/held-snapshots.ts'
+
+setDefaultTimeout(60_000)
+let scene: HolderScene
+beforeEach(async () => {
+  scene = await HolderScene.open()
+  scene.store({ populated: false })
+  await scene.run()
+})
+afterEach(() => scene.close())
+
+const image = () => scene.images.get('v')!
+const imageNames = () => scene.images.list().map(({ record }) => record.volume)
+
+test('a restored cluster keeps later snapshots, and forgets deleted ones', async () => {
+  const client = { resource: () => ({ get: async () => scene.volume }) } as unknown as Client
+  scene.hooks.reconcile = () => reconcileSnapshots(scene.node.holders.get('v')!, 'a', client)
+  scene.store({ snapshots: [{ name: 'user-later' }] })
+  await scene.run()
+  await scene.restore({ snapshots: [{ name: 'user-deleted', node: 'a' }] })
+  await scene.run()
+  expect(await image().snapshots()).toMatchObject([{ name: 'user-later' }])
+  expect(scene.state.snapshots).toMatchObject([{ name: 'user-later', node: 'a', orphaned: true }])
+  scene.store({})
+  await scene.run()
+  expect(await image().snapshots()).toEqual([])
+})
+
+test('a restored cluster does not purge a volume that was undeleted later', async () => {
+  const trashedAt = '2020-01-01T00:00:00Z'
+  scene.hasQuorum = false
+  await scene.restore({ trashedAt })
+  expect(await dropTrashedImage([...scene.node.holders.values()], [])).toBe(false)
+  scene.hasQuorum = true
+  await scene.run()
+  expect(scene.state.trashedAt).toBeUndefined()
+  await scene.restore({ trashedAt, purged: true })
+  expect(imageNames()).toEqual(['v.1'])
+})
+
+test('an image that cannot be mounted is replaced only on a copy whose primary has the data, and is kept', async () => {
+  const runs = async () => [await scene.run(), await scene.run(), await scene.run(), await scene.run()].at(-1)
+  await scene.node.stop()
+  await image().close()
+  await writeFile(imageFileIn(image().directory), Buffer.alloc(2 ** 17), { flag: 'r+' })
+  await scene.restart()
+  expect(await runs()).toMatchObject({ missing: true })
+  scene.store({ epoch: 2, primary: 'b', copies: ['a'] })
+  expect([(await runs())?.error, imageNames()]).toEqual([expect.stringContaining('mount'), ['v']])
+  scene.others.b = { primaryEpoch: 2 }
+  expect([(await runs())?.error, imageNames()]).toEqual([undefined, ['v', 'v.1']])
+})
+
+test('a mounted image that is read-only or deleted is reported', async () => {
+  await scene.run()
+  await runProgram(['mount', '-o', 'remount,ro', dirname(image().dataPath)])
+  expect((await scene.run())?.error).toContain('read-only')
+  await rm(imageFileIn(image().directory))
+  expect((await scene.run())?.error).toContain('was deleted')
+})
