@@ -51,6 +51,8 @@ export class VolumeScene {
 
   /** @param sites The site of `node-0`, `node-1` and so on. */
   static async start(sites = ['a', 'a', 'b']): Promise<VolumeScene> {
+    // The leader loads these at first use, and virtual time would run on while it waits for the disk.
+    await Promise.all([import('../controllers.ts'), import('../crd.ts')])
     const scene = new VolumeScene()
     const featureControllers = volumeControllers({
       holderReports: scene.holders,
