@@ -93,3 +93,11 @@ test('a copy that was away when the primary died is judged by its age', () => {
   expect(readyFor(1e7)).toHaveProperty('to', 'a2')
   expect(readyFor(10_000)).toHaveProperty('refusal')
 })
+
+test('the former primary of a mirror stays its peer until the promotion is accepted', () => {
+  const mirror = { peer: 'a2', state: 'outdated', fencings: 1, slot: 0 } as const
+  const nodes = nodesOf('a1 a2 a3', { a2: { health: 'dead' } })
+  const peerIf = (accepted: boolean) =>
+    place({ ...alone, mirror, promotion: { from: 'a2', accepted } }, specOf(0, 'mirrored'), nodes).mirror?.peer
+  expect([peerIf(false), peerIf(true)]).toEqual(['a2', 'a3'])
+})

@@ -35,6 +35,8 @@ export function choosePrimary(needs: Needs, nodes: readonly NodeFacts[]): string
 export function place(state: VolumeState, spec: VolumeSpec, nodes: Nodes, options: PlacementOptions = {}): VolumeState {
   const primary = nodes.get(state.primary)
   if (primary?.health !== 'ready' || state.handover || state.trashedAt || state.purged) return state
+  // A new primary that finds its data unfit gives the volume back to its peer.
+  if (state.mirror && state.promotion && !state.promotion.accepted) return state
   const held = holdersOf(state)
   const usable = [...nodes.values()].filter((node) => {
     if (node === primary) return false
