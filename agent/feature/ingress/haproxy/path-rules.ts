@@ -54,10 +54,11 @@ const groupOf = (pattern: string, number: number) =>
 
 /** Defines the groups of the route's path that the rules use. */
 export function pathGroups(pattern: string | undefined, rules: Lines): Lines {
-  const numbers = new Set(pattern ? rules.join().match(/(?<=var\(txn\.capture)\d/g) : [])
-  return [...numbers].map(
+  const text = pattern ? rules.join() : ''
+  const numbers = [1, 2, 3, 4, 5, 6, 7, 8, 9].filter((number) => text.includes(`var(txn.capture${number})`))
+  return numbers.map(
     (number) =>
-      `http-request set-var(txn.capture${number}) var(txn.path),${groupOf(pattern!, Number(number))},lua.escape(path)`,
+      `http-request set-var(txn.capture${number}) var(txn.path),${groupOf(pattern!, number)},lua.escape(path)`,
   )
 }
 

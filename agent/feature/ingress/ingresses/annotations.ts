@@ -42,7 +42,9 @@ export interface IngressAnnotations {
 
 /** Whether the Ingress is closed if this annotation is not usable. */
 export const isProtective = (key: string): boolean =>
-  key.startsWith(nginx) && /^(auth-(?!realm|type|secret-type)|proxy-ssl-(secret|name))/.test(key.slice(nginx.length))
+  key.startsWith(nginx) &&
+  !/-(realm|type)$/.test(key) &&
+  /^(auth-|proxy-ssl-(secret|name))/.test(key.slice(nginx.length))
 
 /** @param reader afterwards holds the annotations that were ignored or not usable */
 export function readIngressAnnotations(

@@ -16,11 +16,10 @@ export interface Origin {
 
 /** Splits a URL into its origin and the rest. The error leaves out the URL, which may contain a password. */
 export function splitUrl(url: string): Origin & { rest: string } {
-  const [start, scheme, authority, host, port] =
-    /^(https?):\/\/(([a-z0-9.-]{1,253})(?::(\d{1,5}))?)(?=[/?$]|$)/i.exec(url) ?? []
+  const [start, scheme, authority, host, port] = /^(https?):\/\/(([a-z0-9.-]{1,253})(?::(\d{1,5}))?)/i.exec(url) ?? []
   const isTls = scheme?.toLowerCase() === 'https'
   const number = Number(port ?? (isTls ? 443 : 80))
-  if (!start || number < 1 || number > 65_535 || /\s/.test(url))
+  if (!start || !'/?$'.includes(url.charAt(start.length)) || number < 1 || number > 65_535 || /\s/.test(url))
     throw new ValidationError('expected a URL such as http://NAME.NAMESPACE.svc:8080/path, with a fixed host name')
   return {
     isTls,

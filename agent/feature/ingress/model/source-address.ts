@@ -1,6 +1,6 @@
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { NetworkPolicy } from '../../../../api/schema/generated/types/networking-v1.ts'
-import { contains, formatAddress, parseAddress, parseCidr } from '../../../network/address/address.ts'
+import { contains, formatAddress, gatewayOf, parseAddress, parseCidr } from '../../../network/address/address.ts'
 
 /** False for a malformed range, which earlier releases stored unchecked. */
 export function isInRange(address: string, range: string): boolean {
@@ -21,8 +21,7 @@ export function sourceAddress(
   policies: readonly NetworkPolicy[],
 ): string | undefined {
   if (!node?.spec?.podCIDR) return undefined
-  const { address } = parseCidr(node.spec.podCIDR)
-  const gateway = formatAddress(address.with(-1, address.at(-1)! + 1))
+  const gateway = formatAddress(gatewayOf(node.spec.podCIDR))
   if (!hostAddresses.includes(gateway)) return undefined
   const wouldBlock = policies
     .flatMap(({ spec }) => spec?.ingress ?? [])

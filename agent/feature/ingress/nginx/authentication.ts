@@ -40,7 +40,7 @@ export function clientCertificate(from: Reading): { check?: ClientCertificate; h
   const options = {
     maxDepth: from.read('auth-tls-verify-depth', count) || 1,
     subjectPattern: from.read('auth-tls-match-cn', (text) =>
-      from.sources.pattern(`.*(?:${text.replace(/^(["'])(.*)\1$/, '$2')}).*`, 'whole'),
+      from.sources.pattern(`.*(?:${text.replace(/^["']|["']$/g, '')}).*`, 'whole'),
     ),
     errorPage: from.read('auth-tls-error-page', from.template),
   }
@@ -99,7 +99,7 @@ function serviceAt(
   isGranted: boolean,
 ): Pick<Subrequest, 'to' | 'target'> & { host: Template } {
   const targetOf = (rest: string) => from.template(/^(\/|\$request_uri)/.test(rest) ? rest : `/${rest}`)
-  const [own, scheme] = /^(https?):\/\/\$(?:host|http_host|best_http_host|server_name)(?=\/)/.exec(url) ?? []
+  const [own, scheme] = /^(https?):\/\/\$(?:host|http_host|best_http_host|server_name)\//.exec(url) ?? []
   if (own) {
     const { rules = [], defaultBackend } = from.ingress.spec ?? {}
     if (defaultBackend || rules.some(({ host }) => !host))
@@ -109,7 +109,7 @@ function serviceAt(
     return {
       to: { ownPort: scheme === 'https' ? 443 : 80 },
       host: [{ of: 'host' }],
-      target: targetOf(url.slice(own.length)),
+      target: targetOf(url.slice(own.length - 1)),
     }
   }
   const origin = splitUrl(url)
