@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { btrfsArchive } from '../../agent/payload/btrfs-programs.ts'
+import { drbdArchive } from '../../agent/payload/drbd-programs.ts'
 import { manifestPath, type PayloadManifest } from '../../agent/payload/manifest.ts'
 import { proxyArchive } from '../../agent/payload/proxy-program.ts'
 import { resticArchive } from '../../agent/payload/restic-program.ts'
@@ -14,6 +15,7 @@ import {
   btrfsPins,
   btrfsSharedPins,
   debianNames,
+  drbdPin,
   type PackagePin,
   packagePins,
   proxyPins,
@@ -68,25 +70,32 @@ function payloadFiles(packages: FetchedPackage[], target: Target): PackedFile[] 
     content: withOlderGlibc(file.content, firstGlibc),
   })
   const resticTar = writeTar(restic.files.map(forOlderGlibc))
+  const drbd = extract(drbdPin, packages, target)
+  const drbdTar = writeTar(drbd.files.map(forOlderGlibc))
   return [
     ...runtime.flatMap(({ files }) => files).map(forOlderGlibc),
     { path: btrfsArchive, mode: 0o644, content: packBtrfs(packages, target) },
     ...btrfsPins.map((pin) => extract(pin, packages, target).licence),
     { path: proxyArchive, mode: 0o644, content: Bun.zstdCompressSync(proxyTar, { level: nestedLevel }) },
     { path: resticArchive, mode: 0o644, content: Bun.zstdCompressSync(resticTar, { level: nestedLevel }) },
-    ...[...runtime, ...proxy, restic].map(({ licence }) => licence),
+    { path: drbdArchive, mode: 0o644, content: Bun.zstdCompressSync(drbdTar, { level: nestedLevel }) },
+    ...[...runtime, ...proxy, restic, drbd].map(({ licence }) => licence),
   ]
 }
 
 /** The payload's packages for a target, from the cache or Debian; `update` asks for Debian's newest revisions. */
 export function fetchPackages(target: Target, update: boolean): FetchedPackage[] {
   const { architecture } = debianNames[target]
-  return Object.entries({ payload: runtimePins, proxy: proxyPins, btrfs: btrfsPins, restic: [resticPin] }).flatMap(
-    ([cache, pins]) => {
-      const wishes = pins.map(({ name, suite, upstream, fixed }) => ({ name, suite, upstream, fixed }))
-      return fetchDebianPackages({ cache, architecture, wishes, update })
-    },
-  )
+  return Object.entries({
+    payload: runtimePins,
+    proxy: proxyPins,
+    btrfs: btrfsPins,
+    restic: [resticPin],
+    drbd: [drbdPin],
+  }).flatMap(([cache, pins]) => {
+    const wishes = pins.map(({ name, suite, upstream, fixed }) => ({ name, suite, upstream, fixed }))
+    return fetchDebianPackages({ cache, architecture, wishes, update })
+  })
 }
 
 export interface PackedPayload {

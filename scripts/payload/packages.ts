@@ -130,7 +130,11 @@ export const btrfsPins: readonly PackagePin[] = [
     name: 'btrfs-progs',
     suite: 'trixie',
     upstream: '6.14',
-    files: { 'bin/btrfs': 'usr/bin/btrfs', 'bin/mkfs.btrfs': 'usr/sbin/mkfs.btrfs' },
+    files: {
+      'bin/btrfs': 'usr/bin/btrfs',
+      'bin/btrfstune': 'usr/bin/btrfstune',
+      'bin/mkfs.btrfs': 'usr/sbin/mkfs.btrfs',
+    },
   },
   trixieLibrary('libblkid1', '2.41.5', 'libblkid.so.1'),
   trixieLibrary('libuuid1', '2.41.5', 'libuuid.so.1'),
@@ -145,7 +149,15 @@ export const btrfsSharedPins: readonly PackagePin[] = proxyPins.flatMap((pin) =>
   return { ...pin, files: { ...libraryFiles(['libc.so.6']), 'bin/skein-btrfs': 'usr/lib/{triplet}/{loader}' } }
 })
 
-export const packagePins: readonly PackagePin[] = [...runtimePins, ...proxyPins, ...btrfsPins, resticPin]
+/** The tools for the kernel's DRBD 8.4. They go into an archive of their own, and need only the host's C library. */
+export const drbdPin: PackagePin = {
+  name: 'drbd-utils',
+  suite: 'bookworm',
+  upstream: '9.22.0',
+  files: { 'bin/drbdsetup': 'lib/drbd/drbdsetup-84', 'bin/drbdmeta': 'sbin/drbdmeta' },
+}
+
+export const packagePins: readonly PackagePin[] = [...runtimePins, ...proxyPins, ...btrfsPins, resticPin, drbdPin]
 
 function libraryFiles(sonames: string[]): Record<string, string> {
   return Object.fromEntries(sonames.map((soname) => [`lib/${soname}`, `usr/lib/{triplet}/${soname}`]))

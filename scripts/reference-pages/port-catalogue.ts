@@ -5,8 +5,8 @@ export interface PortEntry {
   /** Shown in place of the numbers. */
   label?: string
   /** `all`: every address of the host. `overlay`: the node's InternalIP. */
-  address: 'all' | 'loopback' | 'overlay' | 'multicast' | 'probe namespace'
-  when: 'always' | 'autonomy' | 'vxlan' | 'public' | 'ingress' | 'dashboard' | 'publishing' | 'services' | 'rendezvous'
+  address: 'all' | 'loopback' | 'overlay' | 'private' | 'multicast' | 'probe namespace'
+  when: 'always' | 'autonomy' | 'vxlan' | 'public' | 'ingress' | 'dashboard' | 'publishing' | 'services' | 'mirrors' | 'rendezvous'
   /** No socket is bound to the port: the kernel redirects its packets. */
   isRedirect?: true
   clients: string
@@ -38,6 +38,7 @@ export const portCatalogue: readonly PortEntry[] = [
   { protocols: tcp, ports: [6480], address: 'loopback', when: 'dashboard', clients: 'browsers', purpose: 'The [web dashboard](../tasks/dashboard.md). Each port that you forward there opens one more free port.' },
   { protocols: tcp, ports: [28473], address: 'overlay', when: 'publishing', clients: 'other nodes', purpose: 'Reverse tunnels of [published applications](../tasks/publishing.md). The node also opens the published ports.' },
   { protocols: tcp, ports: [], label: 'chosen by the kernel', address: 'overlay', when: 'publishing', clients: 'the node itself', purpose: "The node's ingress proxy passes connections for published host names to the agent through these ports." },
+  { protocols: tcp, ports: [29000, 29999], label: '29000 to 29999', address: 'private', when: 'mirrors', clients: 'the other node of the mirror', purpose: 'DRBD, one port for each `mirrored` volume. Packets from pods and other hosts are dropped.' },
   { protocols: both, ports: [30000, 32767], label: '30000 to 32767', address: 'all', when: 'services', isRedirect: true, clients: 'your users', purpose: 'NodePorts, and the health check ports of Services with `externalTrafficPolicy: Local`.' },
   { protocols: udp, ports: [49737, 49738, 49739, 49740], address: 'all', when: 'rendezvous', clients: 'all nodes', purpose: 'Rendezvous and relay for nodes behind NAT.' },
   { protocols: tcp, ports: [49737], address: 'all', when: 'rendezvous', clients: 'nodes that publish', purpose: 'Reverse tunnels of [published applications](../tasks/publishing.md). Only with `--allow-publish`.' },

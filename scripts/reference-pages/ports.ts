@@ -9,6 +9,7 @@ const conditions: Record<PortEntry['when'], string> = {
   public: 'the node has a public address',
   ingress: 'an Ingress or Gateway exists',
   dashboard: 'after `skein dashboard`',
+  mirrors: 'with a mirrored volume',
   autonomy: 'with an autonomous namespace',
   publishing: 'with `--allow-publish`',
   services: 'a Service uses the port',

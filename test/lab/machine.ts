@@ -161,6 +161,8 @@ export class Machine {
     this.#qemu = Bun.spawn(
       [
         ...((network?.host ?? lan?.router)?.command([]) ?? []),
+        // In a session of its own, as a server of the lab is: the kernel shares the processors out by session.
+        ...(lan ? ['setsid'] : []),
         'qemu-system-x86_64',
         '-nodefaults',
         '-no-reboot',

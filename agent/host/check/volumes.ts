@@ -1,8 +1,11 @@
 import { imageObstacle } from '../../feature/volumes/image/host-support.ts'
+import { mirrorObstacle } from '../../feature/volumes/mirror/host.ts'
 import { degraded, ok, type RequirementResult } from './result.ts'
 
 export async function checkVolumes(): Promise<RequirementResult[]> {
   const obstacle = await imageObstacle()
   if (obstacle) return [degraded('volumes', obstacle, 'this node holds no volumes of the classes copied and mirrored')]
-  return [ok('volumes', 'btrfs and loop devices')]
+  // Many kernels lack DRBD, and most clusters do not need it.
+  const noMirrors = await mirrorObstacle()
+  return [ok('volumes', noMirrors ? `class copied, but not mirrored: ${noMirrors}` : 'classes copied and mirrored')]
 }

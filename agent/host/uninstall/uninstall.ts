@@ -10,6 +10,7 @@ import { forgetNode, releaseConfiguration } from '../../cluster/node-record.ts'
 import { programDirectory } from '../../feature/ingress/haproxy/paths.ts'
 import { endProxy } from '../../feature/ingress/haproxy/processes.ts'
 import { releaseImages } from '../../feature/volumes/image/loop.ts'
+import { removeMirrors } from '../../feature/volumes/mirror/removal.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../framework/data-directory.ts'
 import { assertNoneRuns } from '../../framework/status.ts'
 import { removeNetwork } from '../../network/network.ts'
@@ -82,6 +83,7 @@ async function removeParts(options: CoreOptions, directory: DataDirectory, log: 
   const sources = { options, assignment, directory, addresses, payload, log }
   await endProxy(programDirectory(directory.network))
   await removeWorker({ ...workerOptions(sources), clock: systemClock })
+  await removeMirrors(directory, payload)
   await releaseImages(directory.volumeImages)
   await removeNetwork(networkOptions(sources))
 }

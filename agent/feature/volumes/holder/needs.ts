@@ -5,6 +5,7 @@ import type { NodeAssignment } from '../../../cluster/assignment/node-assignment
 import type { Mesh } from '../../../cluster/mesh.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { TrafficAttribution } from '../../../framework/traffic-attribution.ts'
+import type { NetworkAccess } from '../../../network/network-access.ts'
 import type { Payload } from '../../../payload/payload.ts'
 import type { ReplicatedUsers } from '../../../worker/replicated-users.ts'
 import type { VolumeUsers } from '../../../worker/volume-users.ts'
@@ -18,6 +19,7 @@ export interface HolderNeeds {
   mesh: Mesh
   attribution: TrafficAttribution
   localApi: LocalApi
+  networkAccess: NetworkAccess
   volumeUsers: VolumeUsers
   replicatedUsers: ReplicatedUsers
   holderReports: HolderRoutes

@@ -40,7 +40,7 @@ export type PrimaryStep =
   | 'fence'
   | 'promote'
   | 'resume'
-  /** Disconnect, have the peer accept an offer, note `peer`, and connect. */
+  /** Disconnect, have the peer accept an offer, resume if it is the noted `peer`, note `peer`, and connect. */
   | 'offer'
   /** Fetch the peer's ticket, check again for `in-sync`, return the ticket, remove `aloneEpoch`, and store `markCurrent`. */
   | 'confirm'
@@ -86,7 +86,9 @@ function mayWriteAlone(state: VolumeState, device: MirrorDevice, note: MirrorNot
 
 /** An offer lets the peer be overwritten, so none is made while the volume may still go back to the peer. */
 export function mayOffer(state: VolumeState, device: MirrorDevice): boolean {
-  return state.mirror !== undefined && !isUnaccepted(state) && !isConnected(device)
+  if (!state.mirror || isUnaccepted(state) || isConnected(device)) return false
+  // Until a promotion begins a new generation, DRBD would take a crashed former primary as the source.
+  return device.isPrimary || state.mirror.state === 'current'
 }
 
 /** Whether `self` becomes the target of the offering node. It then disconnects, notes a new ticket and `peer`, and connects. */
@@ -156,5 +158,9 @@ export interface Generations {
 
 /** Split brain: whether the peer has a version from which the primary's does not descend. It must be kept before a resync. */
 export function hasDiverged(device: MirrorDevice, own: Generations, primary: Generations): boolean {
-  return mayForce(device) && own.current !== primary.current && !primary.earlier.includes(own.current)
+  return mayForce(device) && !descendsFrom(primary, own)
+}
+
+export function descendsFrom(later: Generations, { current }: Generations): boolean {
+  return later.current === current || later.earlier.includes(current)
 }

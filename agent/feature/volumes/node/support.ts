@@ -8,10 +8,11 @@ import { thresholdQuantity } from '../../../worker/model/eviction-thresholds.ts'
 import { publishedFreeBytes } from '../holder/decisions.ts'
 import type { HolderNeeds } from '../holder/needs.ts'
 import { imageObstacle } from '../image/host-support.ts'
+import { mirrorObstacle } from '../mirror/host.ts'
 
 async function supportedModes({ payload }: HolderNeeds): Promise<VolumeMode[]> {
   if (!payload || (await imageObstacle())) return []
-  return ['copied']
+  return (await mirrorObstacle()) ? ['copied'] : ['copied', 'mirrored']
 }
 
 /** Keeps this node's support annotation current when woken. Images are not offered the room whose use would evict pods. */

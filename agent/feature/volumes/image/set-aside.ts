@@ -1,0 +1,45 @@
+/** A mirror's diverged version is a whole image that was set aside, because a resync overwrites every snapshot. */
+import { basename } from 'node:path'
+import type { Image, ImageStore } from './image.ts'
+import { imageFileIn } from './image-file.ts'
+import { runProgram } from './program.ts'
+
+export interface SetAsideVersion {
+  volume: string
+  snapshot: string
+  keptAtMs: number
+}
+
+export const versionIn = ({ record }: Image): SetAsideVersion | undefined =>
+  record.notes?.setAside as SetAsideVersion | undefined
+
+/** The orphan that holds this diverged version of a volume, if it is not in the volume's own image. */
+export function setAsideImage(images: ImageStore, volume: string, snapshot: string): Image | undefined {
+  return images.list().find((image) => versionIn(image)?.volume === volume && versionIn(image)?.snapshot === snapshot)
+}
+
+/** Whether the image is a former mirror that was set aside and has not been opened yet. */
+export const isUnopened = (image: Image): boolean =>
+  image.record.volume === basename(image.directory) && image.record.notes?.mirror !== undefined
+
+/** Gives such an image a snapshot that can be cloned, and a new UUID, without which it could not be mounted beside the volume. */
+export async function openSetAside(images: ImageStore, image: Image): Promise<SetAsideVersion> {
+  const name = image.record.volume
+  const dot = name.lastIndexOf('.')
+  const version = {
+    volume: name.slice(0, dot),
+    snapshot: `diverged-image-${name.slice(dot + 1)}`,
+    keptAtMs: Date.now(),
+  }
+  await image.note({ isLayered: false, isFormatted: true })
+  try {
+    // Mounting replays the filesystem's log, which must be empty before the UUID changes.
+    await image.mount()
+    await image.snapshot(version.snapshot)
+  } finally {
+    await image.close()
+  }
+  await runProgram(await images.tuneCommand('-m', imageFileIn(image.directory)))
+  await image.note({ notes: { mirror: undefined, setAside: version } })
+  return version
+}

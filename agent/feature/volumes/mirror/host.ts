@@ -1,0 +1,57 @@
+/** The kernel's DRBD module, which all programs of a host share. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { runProgram, succeeds } from '../image/program.ts'
+
+const helperParameter = '/sys/module/drbd/parameters/usermode_helper'
+/** Status 0 allows a resync, but is no valid answer to `fence-peer`. So I/O stays frozen until the agent resumes it. */
+const helper = '/bin/true'
+
+const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '')
+
+/** Empty while the module is not loaded. Reading it never waits for a disk or the peer. */
+export const readProcDrbd = (): string => textOf('/proc/drbd')
+
+export const isModuleOurs = (): boolean => textOf(helperParameter).trim() === helper
+
+export interface DrbdHost {
+  procDrbd: string
+  helper: string
+  /** The names in /etc/drbd.d. */
+  configurationFiles: string[]
+}
+
+/** The module has one helper for all devices, so Skein cannot share it. */
+export function conflictOn(host: DrbdHost): string | undefined {
+  const version = /^version: (\S+)/.exec(host.procDrbd)?.[1]
+  if (version && !version.startsWith('8.4.')) return `this machine has DRBD ${version}, and not the kernel's own 8.4`
+  if (host.helper === helper) return undefined
+  const isUsed = host.procDrbd.includes(' cs:') || host.configurationFiles.some((name) => name.endsWith('.res'))
+  return isUsed ? 'this machine already uses DRBD (see /proc/drbd and /etc/drbd.d)' : undefined
+}
+
+/** Why this machine cannot hold a mirror; undefined if it can. Loads no module. */
+export async function mirrorObstacle(): Promise<string | undefined> {
+  const procDrbd = readProcDrbd()
+  const version = procDrbd ? '' : await runProgram(['modinfo', '--field', 'version', 'drbd']).catch(() => undefined)
+  if (version === undefined) return 'this machine lacks the kernel module drbd'
+  return conflictOn({
+    procDrbd: procDrbd || `version: ${version}`,
+    helper: textOf(helperParameter).trim(),
+    configurationFiles: existsSync('/etc/drbd.d') ? readdirSync('/etc/drbd.d') : [],
+  })
+}
+
+export async function loadModule(): Promise<void> {
+  const obstacle = await mirrorObstacle()
+  if (obstacle) throw new Error(`${obstacle}, so it cannot hold a mirrored volume`)
+  if (!readProcDrbd()) await runProgram(['modprobe', 'drbd'])
+  await writeFile(helperParameter, helper)
+  // DRBD's tools lock files in /var/lock, which is usually a link to /run/lock. They report it themselves if it is missing.
+  for (const path of ['/run/lock', '/var/lock']) await succeeds(mkdir(path))
+}
+
+/** False without systemd. */
+export async function isMachineStopping(): Promise<boolean> {
+  return (await runProgram(['systemctl', 'show', '--property=SystemState']).catch(() => '')).includes('=stopping')
+}

@@ -1,0 +1,168 @@
+/** Each case begins and ends with a current mirror. */
+import { strict as assert } from 'node:assert'
+import { readFileSync, statfsSync } from 'node:fs'
+import { beginHandover, completeHandover } from '../../decision/handover.ts'
+import { withPrimary } from '../../decision/primary-change.ts'
+import { setAsideImage } from '../../image/set-aside.ts'
+import type { MirrorScene } from './scene.ts'
+import { type SceneNode, shell } from './scene-node.ts'
+
+/** Resolves when the write is acknowledged. */
+const write = (node: SceneNode, text: string): Promise<string> =>
+  shell(
+    `echo $$ >${node.cgroup}/cgroup.procs; printf ${text} | dd of=${node.dataPath}/file conv=fsync,notrunc,sync bs=16`,
+  )
+
+const read = (folder: string): string => readFileSync(`${folder}/file`, 'utf8').replaceAll('\0', '')
+
+async function expectServed(scene: MirrorScene, node: SceneNode, text: string): Promise<void> {
+  await scene.until(`${node.name} serves the volume`, () => scene.primary === node && node.isServing)
+  assert.equal(read(node.dataPath), text)
+}
+
+const untilFrozen = (scene: MirrorScene): Promise<void> =>
+  scene.until('the primary is frozen', () => scene.primary.mirror?.state === 'frozen')
+
+async function handOver(scene: MirrorScene): Promise<void> {
+  scene.store({ status: beginHandover(scene.state, 'mirrored', scene.peer.name)! })
+  await scene.until('it is flushed', () => scene.state.handover?.flushed === true)
+  scene.store({ status: completeHandover(scene.state)! })
+}
+
+export const cases: Record<string, (scene: MirrorScene, primary: SceneNode, peer: SceneNode) => Promise<void>> = {
+  async 'a handover needs no resync'(scene, primary, peer) {
+    const { fencings } = scene.state.mirror!
+    await write(primary, 'handed')
+    await handOver(scene)
+    await expectServed(scene, peer, 'handed')
+    assert.equal(scene.state.mirror!.fencings, fencings)
+  },
+
+  async 'a write without the peer waits for the fencing'(scene, primary, peer) {
+    await peer.setCable('pulled')
+    await write(primary, 'alone')
+    assert.equal(scene.state.mirror!.state, 'outdated')
+    await peer.setCable('plugged')
+  },
+
+  async 'a frozen primary is demoted without acknowledging'(scene, primary, peer) {
+    await write(primary, 'before')
+    await primary.setCable('pulled')
+    const refused = assert.rejects(write(primary, 'frozen'))
+    await untilFrozen(scene)
+    // One kernel cannot mount both.
+    await peer.stopAgent()
+    scene.store({
+      status: { ...withPrimary(scene.state, peer.name, scene.state.epoch + 1), promotion: { from: primary.name } },
+    })
+    primary.isCut = false
+    primary.catchUp()
+    primary.isCut = true
+    await refused
+    await scene.until('it is unmounted', () => !primary.images.get('v')!.isMounted)
+    await peer.startAgent()
+    await expectServed(scene, peer, 'before')
+    await primary.setCable('plugged')
+  },
+
+  async 'writes need no agent'(_scene, primary, peer) {
+    for (const node of [primary, peer]) await node.stopAgent()
+    await write(primary, 'unattended')
+    for (const node of [primary, peer]) await node.startAgent()
+  },
+
+  async 'a peer that shuts down needs no quorum, and declines a failover'(scene, primary, peer) {
+    scene.hasQuorum = false
+    await peer.volume!.shutDown()
+    await write(primary, 'outdating')
+    for (const node of [peer, primary]) await node.powerOff()
+    scene.hasQuorum = true
+    scene.store({
+      status: { ...withPrimary(scene.state, peer.name, scene.state.epoch + 1), promotion: { from: primary.name } },
+    })
+    for (const node of [peer, primary]) await node.powerOn()
+    await expectServed(scene, primary, 'outdating')
+  },
+
+  async 'a frozen primary goes on without quorum when its peer has rebooted'(scene, primary, peer) {
+    scene.hasQuorum = false
+    await peer.powerOff()
+    const written = write(primary, 'waited')
+    await untilFrozen(scene)
+    await peer.powerOn()
+    await written
+    await scene.untilCurrent()
+  },
+
+  async 'both reboot without quorum'(scene, primary, peer) {
+    await write(primary, 'rebooted')
+    scene.hasQuorum = false
+    await Promise.all([primary.powerOff(), peer.powerOff()])
+    for (const node of [primary, peer]) await node.powerOn()
+    await expectServed(scene, primary, 'rebooted')
+  },
+
+  async 'it grows while mounted, and keeps its size after a failover'(scene, primary, peer) {
+    const sizeBytes = scene.volume.spec.sizeBytes + 2 ** 25
+    const before = statfsSync(primary.dataPath).blocks
+    scene.store({ spec: { ...scene.volume.spec, sizeBytes } })
+    await scene.until('it has grown', () => scene.state.capacityBytes === sizeBytes)
+    await write(primary, 'grown')
+    await primary.powerOff()
+    await scene.failOver()
+    await expectServed(scene, peer, 'grown')
+    assert(statfsSync(peer.dataPath).blocks > before)
+    await primary.powerOn()
+  },
+
+  async 'both versions are kept if both nodes were forced'(scene, primary, peer) {
+    await assert.rejects(peer.volume!.force(), /connected/)
+    scene.hasQuorum = false
+    await primary.setCable('pulled')
+    const written = write(primary, 'left')
+    await untilFrozen(scene)
+    await primary.volume!.force()
+    await written
+    await primary.powerOff()
+    await scene.until('the peer is alone', () => peer.mirror?.state === 'disconnected')
+    await peer.volume!.force()
+    await scene.until('the peer serves', () => peer.isServing)
+    await write(peer, 'right')
+    scene.hasQuorum = true
+    await expectServed(scene, peer, 'right')
+    await primary.powerOn()
+    await scene.untilCurrent()
+    // In one kernel, the kept image can be opened only while the other node has not mounted the volume.
+    await peer.powerOff()
+    await primary.stopAgent()
+    await primary.startAgent()
+    await scene.until('the version is reported', async () => (await primary.report())?.diverged !== undefined)
+    await scene.failOver()
+    await expectServed(scene, primary, 'right')
+    const { snapshot } = (await primary.report())!.diverged![0]!
+    const kept = setAsideImage(primary.images, 'v', snapshot)!
+    await kept.mount()
+    assert.equal(read((await kept.snapshots())[0]!.path), 'left')
+    await primary.images.remove(kept.record.volume)
+    await peer.powerOn()
+  },
+
+  async 'a disk error of the peer outdates it'(scene, primary, peer) {
+    peer.failDisk()
+    await write(primary, 'degraded')
+    await scene.until('it is outdated', () => scene.state.mirror!.state === 'outdated')
+    await peer.powerOff()
+    await peer.powerOn()
+  },
+
+  async 'the peer is replaced'(scene, primary, peer) {
+    const spare = scene.nodes.find((node) => node !== primary && node !== peer)!
+    await spare.install()
+    await write(primary, 'replaced')
+    const mirror = { peer: spare.name, state: 'outdated', fencings: scene.state.mirror!.fencings + 1, slot: 0 } as const
+    scene.store({ status: { ...scene.state, mirror, retiring: [peer.name] } })
+    await scene.until('the former peer has no image', () => peer.images.list().length === 0)
+    await handOver(scene)
+    await expectServed(scene, spare, 'replaced')
+  },
+}

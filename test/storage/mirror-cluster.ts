@@ -1,0 +1,106 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { VolumeState } from '../../api/object/volume-kind.ts'
+import { nameRegistry, registryNumber } from '../conformance/registry.ts'
+import type { Host } from '../lab/host.ts'
+import { builtExecutable, Lab } from '../lab/lab.ts'
+import { Machine } from '../lab/machine.ts'
+import type { Server } from '../lab/server.ts'
+import { until } from '../lab/until.ts'
+import { volumesOf } from './copied-volumes.ts'
+import { databaseFiles } from './machine-programs.ts'
+
+const network = 7
+const lastBytes: Record<string, number> = { m1: 11, m2: 12 }
+
+/** Three nodes on one LAN: the virtual machines m1 and m2, whose kernel has DRBD, and a cordoned server of the lab. */
+export class MirrorCluster {
+  readonly machines: Record<string, Machine> = {}
+  server!: Server
+  /** Never started: it lends its host and its folder to an image registry. */
+  registry!: Server
+  #lab: Lab | undefined
+  #router!: Host
+  readonly #scratch = mkdtempSync(join(tmpdir(), 'skein-mirror-'))
+
+  async open(): Promise<void> {
+    const lab = await Lab.forTest('mirror')
+    this.#lab = lab
+    const { router } = await (await lab.segment()).network('shop', network, 'plain')
+    this.#router = router
+    this.registry = await lab.publicServer('registry', registryNumber, { images: ['busybox'], sharesExecutable: true })
+    this.server = await lab.networkServer('s1', router, network, 2, { flags: ['--dht', 'none'], images: ['busybox'] })
+    await nameRegistry(this.#scratch)
+    const files = {
+      ...(await databaseFiles(this.#scratch)),
+      '/usr/local/bin/skein': builtExecutable,
+      '/var/lib/skein/images': join(this.registry.dataDirectory, 'images'),
+      '/var/lib/skein/worker/certs.d': join(this.#scratch, 'worker/certs.d'),
+    }
+    const serving = this.server.up().then(() => this.server.kubectl(['cordon', 's1']))
+    const joining = Object.entries(lastBytes).map(async ([name, last]) => {
+      const hardware = { lan: { router, number: network, last }, processors: 1, diskGigabytes: 16, hasJournal: true }
+      const machine = await Machine.create({ name, files, init: 'none', ...hardware })
+      this.machines[name] = machine
+      await this.#boot(name)
+      await serving
+      await machine.output(`chmod 700 /var/lib/skein; echo ${await this.server.token()} >/root/token`)
+      await this.startAgent(name, '--join /root/token')
+    })
+    await Promise.all([serving, ...joining])
+    await this.untilWhole()
+  }
+
+  async startAgent(name: string, flags = ''): Promise<void> {
+    // Compiling costs more than it gains under emulation.
+    const start = `BUN_JSC_useDFGJIT=0 setsid skein start --data-dir /var/lib/skein --name ${name} --dht none ${flags}`
+    await this.machines[name]!.output(`${start} >>/root/agent.log 2>&1 & echo $! >/run/agent.pid`)
+  }
+
+  async killAgent(name: string): Promise<void> {
+    await this.machines[name]!.output('kill -9 $(cat /run/agent.pid)')
+  }
+
+  async powerOn(name: string): Promise<void> {
+    await this.#boot(name)
+    await this.startAgent(name)
+  }
+
+  async setCable(name: string, cable: 'plugged' | 'pulled'): Promise<void> {
+    const bridge = cable === 'plugged' ? ['master', 'lan'] : ['nomaster']
+    await this.#router.output(['ip', 'link', 'set', `host${lastBytes[name]}`, ...bridge])
+  }
+
+  untilWhole(): Promise<void> {
+    const countReady = async () => (await this.server.kubectl(['get', 'nodes'])).match(/ Ready/g)?.length
+    return this.until('three nodes are ready', async () => (await countReady()) === 3)
+  }
+
+  async stateOf(claim: string): Promise<VolumeState> {
+    return (await volumesOf(this.server)).find(({ spec }) => spec.claim.name === claim)!.status
+  }
+
+  async untilCurrent(claim: string): Promise<{ primary: string; peer: string }> {
+    await this.until('the mirror is current', async () => (await this.stateOf(claim)).mirror?.state === 'current')
+    const { primary, mirror } = await this.stateOf(claim)
+    return { primary, peer: mirror!.peer }
+  }
+
+  /** Requests fail while a leader is elected. */
+  until(what: string, holds: () => Promise<boolean>): Promise<void> {
+    return until(what, async () => (await holds().catch(() => false)) || Bun.sleep(2000).then(() => false), 900_000)
+  }
+
+  async close(): Promise<void> {
+    for (const machine of Object.values(this.machines)) await machine.remove()
+    await this.#lab?.close()
+    rmSync(this.#scratch, { recursive: true })
+  }
+
+  async #boot(name: string): Promise<void> {
+    await this.machines[name]!.boot(undefined, 'quiet cryptomgr.notests')
+    // As systemd and udev would.
+    await this.machines[name]!.output('mount --make-rshared /; modprobe -a loop tun overlay btrfs')
+  }
+}
