@@ -45,7 +45,7 @@ export class MirrorCluster {
       this.machines[name] = machine
       await this.#boot(name)
       await serving
-      await machine.output(`chmod 700 /var/lib/skein; echo ${await this.server.token()} >/root/token`)
+      await machine.output(`chmod 700 /var/lib/skein; umask 077; echo ${await this.server.token()} >/root/token`)
       await this.startAgent(name, '--join /root/token')
     })
     await Promise.all([serving, ...joining])

@@ -122,6 +122,11 @@ export class Drbd {
     await this.#setup('resize', this.minor, how === 'alone' ? '--assume-peer-has-space' : '--assume-clean')
   }
 
+  /** DRBD does not flush what a resync has written. */
+  async flushImage(): Promise<void> {
+    await runProgram(['sync', this.loop])
+  }
+
   async down(): Promise<void> {
     await this.#setup('down', this.#resource)
   }

@@ -117,6 +117,7 @@ export class MirrorLayer implements BlockLayer {
     if (device && (device.isPrimary || device.disk !== 'failed')) return
     // A disk that failed under a secondary has missed writes, and its metadata may not say so.
     if (device) await side.write({ ticket: crypto.randomUUID() })
+    if (side.note.ticket) await side.write({ needsFullResync: true })
     await side.disconnect()
     await side.attach()
   }

@@ -73,7 +73,7 @@ export class Primary {
     // A resync may have begun before the disconnect.
     if (!mayForce(side.device)) return
     await side.drbd.promote(isConnected(device) ? 'connected' : 'alone')
-    await side.write({ ticket: undefined })
+    await side.write({ ticket: undefined, needsFullResync: undefined })
     this.isConfirmed = false
     this.peerIsReady()
   }

@@ -22,10 +22,12 @@ export async function answerOffer(side: Side, from: string, offer: Offer): Promi
   const own = await drbd.generations()
   if (hasDiverged(side.device, own, offer.generations)) return 'diverged'
   await side.write({ ticket: crypto.randomUUID(), aloneEpoch: undefined, forcedEpoch: undefined })
-  if (own.current !== justCreated && !descendsFrom(offer.generations, own)) {
-    // This is half a resync from another primary, to which DRBD would refuse to add.
+  // DRBD would refuse to add to half a resync from another primary.
+  const isUnrelated = own.current !== justCreated && !descendsFrom(offer.generations, own)
+  if (isUnrelated || side.note.needsFullResync) {
     await drbd.down()
     await drbd.createMetadata('empty')
+    await side.write({ needsFullResync: undefined })
     await side.attach()
   }
   await side.connect(from, { local, remote, port }, offer.secret)
@@ -35,6 +37,9 @@ export async function answerOffer(side: Side, from: string, offer: Offer): Promi
 export async function answerTicket(side: Side, from: string, returned: string | undefined): Promise<MirrorResponse> {
   const { device, note } = side
   if (device.disk === 'failed') throw new Error(`node ${side.node.name} has a disk error`)
-  if (returned !== undefined && returned === note.ticket && from === note.peer) await side.write({ ticket: undefined })
+  if (returned !== undefined && returned === note.ticket && from === note.peer && !note.needsFullResync) {
+    await side.drbd.flushImage()
+    await side.write({ ticket: undefined })
+  }
   return { ticket: side.note.ticket }
 }

@@ -23,6 +23,8 @@ export interface MirrorNode {
 
 export interface StoredNote extends MirrorNote {
   hasMetadata?: boolean
+  /** A resync was cut short by a reboot or a disk error, which may have lost blocks that DRBD counts as copied. */
+  needsFullResync?: boolean | undefined
   endpoints?: Endpoints | undefined
 }
 

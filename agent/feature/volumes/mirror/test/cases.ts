@@ -45,6 +45,22 @@ export const cases: Record<string, (scene: MirrorScene, primary: SceneNode, peer
     await peer.setCable('plugged')
   },
 
+  async 'a finished resync survives a power cut'(scene, primary, peer) {
+    await peer.setCable('pulled')
+    await write(primary, 'resynced')
+    // Any later flush by the filesystem would hide the fault.
+    await shell(`sync -f ${primary.dataPath}`)
+    await peer.setCable('plugged')
+    await scene.untilCurrent()
+    scene.hasQuorum = false
+    await Promise.all([primary.powerOff(), peer.powerOff()])
+    scene.hasQuorum = true
+    await peer.powerOn()
+    await scene.failOver()
+    await expectServed(scene, peer, 'resynced')
+    await primary.powerOn()
+  },
+
   async 'a frozen primary is demoted without acknowledging'(scene, primary, peer) {
     await write(primary, 'before')
     await primary.setCable('pulled')

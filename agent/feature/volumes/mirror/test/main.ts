@@ -10,7 +10,7 @@ import { scenePrograms, shell } from './scene-node.ts'
 
 const [what, argument = ''] = process.argv.slice(2)
 await loadModule()
-await shell(`modprobe -a loop btrfs; mount --make-rshared /
+await shell(`modprobe -a loop btrfs; mount --make-rshared /; mount -o remount,size=1500M /tmp
 nft 'flush ruleset; table ip cables {
   set pulled { type ipv4_addr; }
   chain input { type filter hook input priority 0; ip saddr @pulled drop; ip daddr @pulled drop; }

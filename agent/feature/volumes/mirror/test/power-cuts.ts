@@ -54,13 +54,15 @@ exec setpriv --reuid 65534 --regid 65534 --clear-groups sh -ec "$0" >${run}/log 
 }
 
 /** In turn. After a cut of the peer alone, the next failover shows whether it has caught up. */
-const victims = ['primary', 'both, peer first', 'peer', 'resync', 'both, peer first', 'both, primary first'] as const
+const victims = ['primary', 'both, peer first', 'peer', 'both, peer first', 'both, primary first'] as const
+/** A cut of the peer during its resync is rare here, because a full resync follows. */
+const victimOf = (cut: number) => (cut % 25 === 8 ? 'resync' : victims[cut % victims.length]!)
 
 export async function powerCuts(scene: MirrorScene, count: number): Promise<void> {
   await shell(`tar -xf /opt/postgres.tar -C ${scene.primary.dataPath}; sync -f ${scene.primary.dataPath}`)
   await recover(scene, [0, 0])
   for (let cut = 0; cut < count; cut++) {
-    const victim = victims[cut % victims.length]!
+    const victim = victimOf(cut)
     const { primary, peer } = scene
     if (victim !== 'resync') await scene.untilCurrent()
     else

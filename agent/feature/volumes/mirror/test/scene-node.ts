@@ -74,12 +74,12 @@ export class SceneNode {
 
   async install(): Promise<void> {
     for (const path of [this.directory, this.cgroup]) mkdirSync(path, { recursive: true })
-    await shell(`mkfs.ext4 -qF -E lazy_journal_init ${this.directory}.disk 2G`)
+    await shell(`mkfs.ext4 -qF -E lazy_journal_init /tmp/${this.name}.disk 2G`)
     await this.powerOn()
   }
 
   async powerOn(): Promise<void> {
-    await runProgram(['mount', '-t', 'ext4', '-o', 'loop,noinit_itable', `${this.directory}.disk`, this.directory])
+    await runProgram(['mount', '-t', 'ext4', '-o', 'loop,noinit_itable', `/tmp/${this.name}.disk`, this.directory])
     await this.setCable('plugged')
     await this.startAgent()
   }
