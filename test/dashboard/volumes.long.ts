@@ -20,9 +20,8 @@ let browser: Browser
 const described = async (pvc: string): Promise<VolumeSummary> =>
   JSON.parse(await s1.ask('volumes', 'describe', pvc, '--output', 'json'))
 const shows = (server: Server, command: string, pattern: RegExp) =>
-  until(
-    `${command} shows ${pattern}`,
-    async () => pattern.test((await server.skein(command.split(' '))).stdout),
+  until(`${command} shows ${pattern}`, async () =>
+    pattern.test((await server.skein([...command.split(' '), '--data-dir', server.dataDirectory])).stdout),
   )
 
 function run(namespace: string, name: string, storageClassName: string, more = 'exec sleep 100000'): Promise<string> {
@@ -105,7 +104,8 @@ test('a replicated volume is undeleted and purged', async () => {
 })
 
 test('promote asks first, and the former primary reports its diverged version until that is purged', async () => {
-  const promote = (stdin: string) => s1.skein(['volumes', 'promote', 'shop/orders'], { stdin })
+  const promote = (stdin: string) =>
+    s1.skein(['volumes', 'promote', 'shop/orders', '--data-dir', s1.dataDirectory], { stdin })
   expect((await promote('y\n')).stderr).toContain('s2 is running')
   // Its pod goes on writing.
   await s2.end('SIGKILL')

@@ -48,9 +48,9 @@ export const promote: Subcommand<Flags> = {
 export function planText({ from, to, volumes, isAlone }: PromotionPlan): string {
   if (isAlone)
     return [
-      `${to} will write to ${volumes.map(({ pvc }) => pvc).join(', ')} without the other server and without quorum.`,
+      `${to} will write to ${volumes.map(({ pvc }) => pvc).join(', ')} without waiting for the other server or for quorum.`,
       ...(from === to ? [] : [`${to} lacks whatever ${from} has written since they were last connected.`]),
-      'Make sure that the other server is off. Otherwise both may write, and you will have to choose one version.',
+      'Make sure that the other server is off. Otherwise both may write, and one of the two versions is set aside as diverged.',
     ].join('\n')
   const lines = [
     `The primary changes from ${from} to ${to}.`,

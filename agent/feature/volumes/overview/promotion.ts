@@ -17,7 +17,9 @@ export async function promote(sources: Sources, request: Request): Promise<Promo
   const { client, holders } = sources
   const volume = findVolume(sources, request.volume)
   const name = nameOf(volume)
-  if (!(await orNothing(quorumTimeoutMs, client.resource(replicatedVolumes).get(name))))
+  const { primary: current, mirror } = volume.status
+  const keepsPrimary = mirror && request.force && request.to === current && current === sources.nodeName
+  if (keepsPrimary || !(await orNothing(quorumTimeoutMs, client.resource(replicatedVolumes).get(name))))
     return promoteAlone(sources, volume, request)
   const plan = await planPromotion(client, holders, name, { to: request.to, isForced: request.force })
   const { from, to } = plan
@@ -30,7 +32,7 @@ export async function promote(sources: Sources, request: Request): Promise<Promo
   return { from, to, isPrimaryRunning, volumes, digest }
 }
 
-/** Without quorum, only a mirror's own node can decide, and it notes the decision on its disk. */
+/** Without quorum, or to keep a primary that refuses to write, the node decides alone and notes that on its disk. */
 async function promoteAlone(
   { nodeName, holders }: Sources,
   volume: ReplicatedVolume,

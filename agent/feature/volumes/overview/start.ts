@@ -2,6 +2,7 @@ import type { LocalApi } from '../../../../api/local/local-api.ts'
 import type { JsonSchema } from '../../../../api/schema/validation/structural/schema.ts'
 import type { VirtualResource } from '../../../../api/server/verb/virtual.ts'
 import { virtualKind } from '../../../../api/server/verb/virtual-kind.ts'
+import { within } from '../../../../mesh/clock/deadline.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { Mesh } from '../../../cluster/mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
@@ -60,7 +61,9 @@ export async function start(node: Needs): Promise<Started> {
   return {
     async warnings() {
       const volumes = holders.volumes()
-      return nodeWarnings(volumes, holders.own(), await holderNodes(client, volumes))
+      // The cached reports may be hours old. They serve only if the images do not respond in time.
+      const own = await within(2000, holders.ask(sources.nodeName), () => new Error('late')).catch(() => holders.own())
+      return nodeWarnings(volumes, own, await holderNodes(client, volumes))
     },
     metrics: () => volumeMetrics(holders.volumes(), holders.own()),
     admin: [

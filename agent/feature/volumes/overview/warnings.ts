@@ -65,7 +65,7 @@ export const volumeSplitBrain = defineWarning(
     severity: 'critical',
     scope: 'node',
     summary: 'Both servers of a mirrored volume have written after a forced promotion. Both versions are kept.',
-    remedy: 'Run skein volumes describe, and choose the version to continue with.',
+    remedy: 'Wait until the mirror has set its version aside, then see skein volumes describe.',
   },
   (pvc: string) => ({ subject: pvc, text: `both servers have written to the PVC ${pvc}, so it is not mirrored` }),
 )
