@@ -11,14 +11,7 @@ import { create, hasCopyOf, imagesOn, logged, sizedClaim, storageClass, volumesO
 import { countingScript, databaseSet } from './databases.ts'
 
 let cluster: SiteCluster
-afterEach(async () => {
-  // A power cut would copy each disk.
-  const disks = cluster.servers.flatMap(({ disk }) => disk ?? [])
-  for (const server of cluster.servers) server.disk = undefined
-  await cluster.powerOffAll()
-  for (const disk of disks) await disk.detach()
-  await cluster.close()
-}, 300_000)
+afterEach(() => cluster.close(), 300_000)
 
 const print = (figures: string) => console.log(`${figures}, load ${loadavg()[0]!.toFixed(1)}`)
 const inPod = (server: Server, script: string) =>

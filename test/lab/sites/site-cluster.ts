@@ -154,8 +154,11 @@ export class SiteCluster {
 
   async close(): Promise<void> {
     try {
+      // A power cut would copy and compare each disk.
+      const disks = this.servers.flatMap(({ disk }) => disk ?? [])
+      for (const server of this.servers) server.disk = undefined
       await this.powerOffAll()
-      for (const { disk } of this.servers) await disk?.unmount()
+      for (const disk of disks) await disk.detach()
       await this.lab.close()
     } finally {
       this.#restoreLimits()
