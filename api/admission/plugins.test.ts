@@ -147,3 +147,12 @@ test('a new node takes no pods yet, and a limit range without a name gets one', 
   const { metadata } = await t.client.resource(limitranges, 'default').create({ metadata: {}, spec: { limits: [] } })
   expect(metadata?.name).toMatch(/^[-0-9a-f]{36}$/)
 })
+
+test('a copied PVC whose data source would be dropped is rejected, instead of beginning empty', async () => {
+  await t.client.resource(storageclasses).create({ metadata: { name: 'ours' }, provisioner: 'volumes.skein.local' })
+  const refusal = (spec: object) => failure(claims().create(claim('restored', { storageClassName: 'ours', ...spec })))
+  const dataSource = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 'first' }
+  expect(await refusal({ dataSource: { kind: 'VolumeSnapshot', name: 'first' } })).toContain('with the apiGroup')
+  expect(await refusal({ dataSourceRef: { ...dataSource, namespace: 'shop' } })).toContain('dataSourceRef.namespace')
+  expect(await refusal({ dataSource })).toBe('none')
+})
