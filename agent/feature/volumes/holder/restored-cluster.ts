@@ -21,9 +21,12 @@ export async function correctRestoredVolume(held: HeldState): Promise<void> {
   const { image } = held
   if (held.role === 'orphan') return
   if (held.isRestored) {
-    const { status } = await held.update((state) =>
-      isWronglyTrashed(held, state) && !state.purged ? { ...state, trashedAt: image.record.trashedAt } : undefined,
-    )
+    const { status } = await held.update((state) => {
+      if (!isWronglyTrashed(held, state) || state.purged) return undefined
+      const { trashedAt: _, ...untrashed } = state
+      const { trashedAt } = image.record
+      return trashedAt ? { ...state, trashedAt } : untrashed
+    })
     if (status.purged) return
     await image.note({ timeline: held.parts.timeline })
   }

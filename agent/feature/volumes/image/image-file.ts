@@ -70,6 +70,9 @@ export class ImageFile {
   allocate(sizeBytes: number): Promise<void> {
     return this.#mutex.run('loop', async () => {
       if (sizeBytes <= this.record.sizeBytes) return
+      // A deleted file would be created again, empty.
+      const fault = this.fault()
+      if (fault) throw new Error(fault)
       await allocateFile(imageFileIn(this.directory), imageBytesFor(sizeBytes))
       this.#loop = await attachLoop(imageFileIn(this.directory))
       await this.note({ sizeBytes })

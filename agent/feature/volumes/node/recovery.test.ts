@@ -7,6 +7,7 @@ import { HolderScene } from '../holder/test/holder-scene.ts'
 import { imageFileIn } from '../image/image-file.ts'
 import { runProgram } from '../image/program.ts'
 import { reconcileSnapshots } from '../source/held-snapshots.ts'
+import { orphanData } from '../source/orphan.ts'
 
 setDefaultTimeout(60_000)
 let scene: HolderScene
@@ -41,7 +42,7 @@ test('a restored cluster does not purge a volume that was undeleted later', asyn
   expect(await dropTrashedImage([...scene.node.holders.values()], [])).toBe(false)
   scene.hasQuorum = true
   await scene.run()
-  expect(scene.state.trashedAt).toBeUndefined()
+  expect(Object.keys(scene.state)).not.toContain('trashedAt')
   await scene.restore({ trashedAt, purged: true })
   expect(imageNames()).toEqual(['v.1'])
 })
@@ -65,4 +66,21 @@ test('a mounted image that is read-only or deleted is reported', async () => {
   expect((await scene.run())?.error).toContain('read-only')
   await rm(imageFileIn(image().directory))
   expect((await scene.run())?.error).toContain('was deleted')
+  expect(
+    await image()
+      .allocate(2 ** 21)
+      .catch(String),
+  ).toContain('was deleted')
+})
+
+test('an orphaned image is a source only for its own PVC, and only if it has data', async () => {
+  const holder = { images: scene.images, nodeName: 'a', held: (name: string) => scene.node.holders.get(name) }
+  const read = (pvc: string) => orphanData(holder, 'v', pvc).catch(String)
+  expect(await read('shop/data')).toContain('no orphaned image')
+  scene.store({ epoch: 2, primary: 'b', copies: [] })
+  await scene.run()
+  expect(await read('other/data')).toContain('belonged to the PVC shop/data')
+  expect(await read('shop/data')).toMatchObject({ source: { snapshot: (await image().snapshots())[0]!.name } })
+  await image().deleteData()
+  expect(await read('shop/data')).toContain('no complete copy')
 })

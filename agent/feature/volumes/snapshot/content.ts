@@ -44,7 +44,8 @@ export function nextContentStep({ content, volume, isBound, isRead, hasNode }: C
       return failed(`a volume can have at most ${maxSnapshotsPerVolume} snapshots: delete an older one`)
     return { snapshots: [...all, { name: handle.snapshot }] }
   }
-  if (entry.orphaned) return { snapshots: all.map((one) => (one === entry ? { ...one, orphaned: undefined } : one)) }
+  const { orphaned, ...imported } = entry
+  if (orphaned) return { snapshots: all.map((one) => (one === entry ? imported : one)) }
   if (!entry.node) return { status: { readyToUse: false } }
   if (!hasNode(entry.node)) return failed(`the snapshot is on the node ${entry.node}, which has left the cluster`)
   const creationTime = Date.parse(entry.takenAt!) * 1e6

@@ -1,17 +1,22 @@
+import { timestamp } from '../../../../api/object/time.ts'
 import { type VolumeSource, volumeDriver } from '../../../../api/object/volume-kind.ts'
 import { nameOf, namespaceOf } from '../../../control/object/meta.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import type { FolderOwner } from '../../../worker/volume/local-path/folder-owner.ts'
+import { sizeText } from '../control/objects.ts'
 import { boundClaim } from './fill/bound-claim.ts'
 import type { SourceContext } from './fill/context.ts'
 import { followFill } from './fill/follow.ts'
 import { createClaim } from './fill/new-volume.ts'
 import type { CloneRequest, FillUpdate } from './fill/rpc.ts'
+import { orphanData } from './orphan.ts'
 
 export async function* clone(
   context: SourceContext,
   request: CloneRequest,
   signal: AbortSignal,
 ): AsyncGenerator<FillUpdate> {
+  if (request.orphan !== undefined) return yield* cloneOrphan(context, request.orphan, request, signal)
   const { claim, bound } = await boundClaim(context.client, request.pvc)
   const { csi, accessModes, capacity, storageClassName = '' } = bound.spec!
   if (csi?.driver !== volumeDriver)
@@ -29,9 +34,37 @@ export async function* clone(
     storage: String(capacity?.storage),
     storageClassName: storageClass,
   }
+  yield* fillNewClaim(context, wanted, source, signal)
+}
+
+async function* cloneOrphan(
+  context: SourceContext,
+  image: string,
+  request: CloneRequest,
+  signal: AbortSignal,
+): AsyncGenerator<FillUpdate> {
+  const { record, source, copiedAtMs } = await orphanData(context.fills.holder, image, request.pvc)
+  if (copiedAtMs !== undefined)
+    yield { progress: { step: `using a copy as of ${timestamp(copiedAtMs)}; the former primary's image may be newer` } }
+  const wanted = {
+    namespace: record.claim.namespace,
+    name: request.to,
+    accessModes: ['ReadWriteOnce'],
+    storage: sizeText(record.sizeBytes),
+    storageClassName: request.storageClass ?? record.mode,
+  }
+  yield* fillNewClaim(context, wanted, source, signal)
+}
+
+async function* fillNewClaim(
+  context: SourceContext,
+  wanted: FolderOwner & { storageClassName: string },
+  source: VolumeSource,
+  signal: AbortSignal,
+): AsyncGenerator<FillUpdate> {
   const volume = await createClaim(context, wanted, source)
   for await (const progress of followFill(context, volume, signal)) yield { progress }
-  yield { result: { pvc: `${namespace}/${to}`, volume, storageClass } }
+  yield { result: { pvc: `${wanted.namespace}/${wanted.name}`, volume, storageClass: wanted.storageClassName } }
 }
 
 /** Asks every node, because a former primary need not be a holder any more. */

@@ -27,7 +27,8 @@ export async function* readVolume(context: HolderContext, source: Source): Async
     .list()
     .filter(({ record }) => record.volume.startsWith(`${source.volume}.`) && record.isFormatted && !record.isLayered)
   for (const image of [context.images.get(source.volume), ...setAside]) {
-    if (image && setAside.includes(image)) await image.mount()
+    const isOrphan = (held?.role ?? 'orphan') === 'orphan' && !image?.record.isLayered
+    if (image && (isOrphan || setAside.includes(image))) await image.mount()
     const snapshot = image?.isMounted && (await image.snapshots()).find(({ name }) => name === source.snapshot)
     if (!snapshot) continue
     using reading = held && image.record.isLayered ? untilHandover(held) : undefined

@@ -25,6 +25,7 @@ export const cloneCall = adminCall('volumes-clone', {
   pvc: field.string,
   to: field.string,
   diverged: optionalText,
+  orphan: optionalText,
   storageClass: optionalText,
 }).streams<FillUpdate>()
 export type CloneRequest = RequestOf<typeof cloneCall>
