@@ -56,7 +56,7 @@ function holderWarnings(volume: ReplicatedVolume, report: HolderReport): Warning
   const { node, error, mirror, usedBytes = 0, capacityBytes } = report
   const isPrimary = node === volume.status.primary
   const found: Warning[] = []
-  if (report.missing && isPrimary) found.push(warn.volumeImageMissing(pvc, node))
+  if (report.missing && isPrimary) found.push(warn.volumeImageMissing(pvc, node, error))
   else if (error) found.push(warn.volumeImageFailed(pvc, node, error))
   if (mirror?.state === 'frozen') found.push(warn.volumeMirrorFrozen(pvc, node))
   if (mirror?.state === 'split-brain') found.push(warn.volumeSplitBrain(pvc))

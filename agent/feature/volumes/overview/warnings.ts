@@ -93,10 +93,9 @@ export const volumeImageMissing = defineWarning(
     summary: 'The image file of a replicated volume is missing on its primary, so its pods do not start.',
     remedy: 'Check that the data disk is mounted. If the image is lost, run skein volumes promote.',
   },
-  (pvc: string, node: string) => ({
+  (pvc: string, node: string, error?: string) => ({
     subject: pvc,
-    text: `the image of the PVC ${pvc} is missing on ${node}`,
-    remedy: `mount the data disk, or run skein volumes promote ${pvc}`,
+    text: `the image of the PVC ${pvc} is missing or unusable on ${node}${error ? `: ${error}` : ''}`,
   }),
 )
 
