@@ -11,6 +11,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/site', 'Node', 'The [site](../tasks/sites.md) of the node. Skein sets it unless you do.'],
   ],
   'Annotations that you set': [
+    ['skein.local/alerts', 'Namespace, workload, Pod, Secret, PersistentVolumeClaim', '`"false"` turns off its [application alerts](../tasks/alerts.md#application-alerts).'],
     ['skein.local/allowed-addresses', 'Namespace', 'Reserved addresses that the namespace [may use](../tasks/load-balancers.md#port-conflicts-and-grants), such as `10.43.0.50, 192.168.1.240/28`.'],
     ['skein.local/allowed-ports', 'Namespace', 'Reserved ports that the namespace [may use](../tasks/load-balancers.md#port-conflicts-and-grants), such as `22, UDP/53, 8000-8099`.'],
     ['skein.local/backup', 'PersistentVolumeClaim', '`"false"` excludes the volume from [backups](../tasks/volume-backups.md) and their warnings.'],

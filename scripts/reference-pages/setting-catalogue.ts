@@ -61,9 +61,13 @@ export const settingDescriptions: Record<string, { about?: string; keys?: Record
   },
   'Secret skein-notify-NAME of type skein.local/notify': {
     about:
-      'One receiver of [alerts](../tasks/alerts.md), with either `webhook` or `mail`. `skein notify add` writes this object.',
+      'One receiver of [alerts](../tasks/alerts.md), with one of `webhook`, `mail` and `heartbeat`. `skein notify add` writes this object.',
     keys: {
       webhook: 'The URL of the webhook. Skein only ever displays its host, and does not follow redirects.',
+      format:
+        'The [message format](../tasks/alerts.md#chat-services) of the webhook. By default it is detected from the URL.',
+      heartbeat: "The URL of a dead man's switch.",
+      every: 'The interval of the heartbeat, from `5s` to `1d`. The default is `5m`.',
       token: 'Sent to the webhook as `Authorization: Bearer`.',
       mail: 'The email addresses of the recipients.',
       smtp: 'The mail server as `HOST[:PORT]`. The default port is 587 with a login and 25 without. Use `smtps://HOST` or port 465 for implicit TLS.',

@@ -1,6 +1,7 @@
 /** Turns the nodes' reports into alerts, and recognises the alerts that were already sent. Pure. */
 import { nodeSilent } from '../../cluster/warnings.ts'
 import { type Severity, type Warning, type WarningId, warningIdOf, warningKey } from '../../framework/warning.ts'
+import { isPublished } from './applications/warnings.ts'
 import { digestOf } from './digest.ts'
 import { legacyAlertId, legacyLine } from './legacy-sentences.ts'
 import { isAlertedFromReports, type Report, silentNodes } from './report.ts'
@@ -92,7 +93,9 @@ export function activeAlerts(reports: readonly Report[], members: readonly strin
   const silent = silentNodes(reports, members).map(({ warning }) => alertOf(warning, undefined, rules))
   const reported = reports.flatMap((report) =>
     report.warnings
-      ? report.warnings.filter(isAlertedFromReports).map((warning) => alertOf(warning, report.node, rules))
+      ? report.warnings
+          .filter(isAlertedFromReports)
+          .map((warning) => alertOf(warning, isPublished(warning) ? undefined : report.node, rules))
       : uncodedAlerts(report),
   )
   return [

@@ -9,11 +9,18 @@ import {
   removeReceiverCall,
   testReceiverCall,
 } from './rpc.ts'
+import { webhookFormats } from './webhook-formats.ts'
 
 /** Each of these flags sets the key of the same name in the receiver's Secret. */
-const plainFlags = ['webhook', 'mail', 'smtp', 'from', 'user', 'after'] as const
+const plainFlags = ['webhook', 'format', 'heartbeat', 'every', 'mail', 'smtp', 'from', 'user', 'after'] as const
 /** Each of these flags names a file that contains the value of a key. */
-const fileFlags = { webhookFile: 'webhook', tokenFile: 'token', passwordFile: 'password', caFile: 'ca.crt' } as const
+const fileFlags = {
+  heartbeatFile: 'heartbeat',
+  webhookFile: 'webhook',
+  tokenFile: 'token',
+  passwordFile: 'password',
+  caFile: 'ca.crt',
+} as const
 
 type ReceiverFlags = RunningNodeFlags & Partial<Record<(typeof plainFlags)[number] | keyof typeof fileFlags, string>>
 
@@ -21,7 +28,7 @@ const add: Subcommand<ReceiverFlags> = {
   name: 'add',
   summary: 'add a webhook or email receiver for alerts',
   description:
-    'Give either a webhook URL, or email addresses and an SMTP server. The receiver applies to the whole cluster.',
+    'Give a webhook URL, a heartbeat URL, or email addresses and an SMTP server. The receiver applies to the whole cluster.',
   examples: {
     'skein notify add chat --webhook-file /root/chat-url': 'Post alerts to the URL in this file.',
     'skein notify add ops --mail ops@example.org --smtp mail.example.org --user skein --password-file /root/password':
@@ -30,8 +37,12 @@ const add: Subcommand<ReceiverFlags> = {
   declare(command) {
     command
       .argument('<name>', 'name of the receiver, such as ops')
-      .option('--webhook <url>', 'URL to which alerts are posted as JSON')
+      .option('--webhook <url>', 'URL to which alerts are posted')
       .option('--webhook-file <file>', 'file that contains the webhook URL; use it if the URL includes a secret')
+      .option('--format <format>', `${webhookFormats.join(', ')} (default: detected from the webhook URL)`)
+      .option('--heartbeat <url>', "URL of a dead man's switch, which the cluster requests periodically")
+      .option('--heartbeat-file <file>', 'file that contains the heartbeat URL')
+      .option('--every <duration>', 'interval of the heartbeat (default: 5m)')
       .option('--token-file <file>', "file that contains the webhook's bearer token")
       .option('--mail <addresses>', 'email recipients, separated by commas', (address: string, earlier?: string) =>
         earlier ? `${earlier},${address}` : address,

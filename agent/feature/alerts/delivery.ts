@@ -1,6 +1,10 @@
+import { hostname } from 'node:os'
+import { unescape as percentDecoded } from 'node:querystring'
+import { domainToASCII } from 'node:url'
 import { within } from '../../../mesh/clock/deadline.ts'
 import { mailText, type Notification } from './notification.ts'
 import type { Mail, Receiver, Webhook } from './receiver.ts'
+import { webhookRequest } from './webhook-formats.ts'
 
 /** Without a problem, the message has arrived. */
 export interface Outcome {
@@ -18,33 +22,72 @@ export const deliveryMs = 60_000
 
 /** Sends from this node. Never rejects. */
 export function deliver({ way }: Receiver, message: Notification): Promise<Outcome> {
-  return way.kind === 'webhook' ? post(way, message) : mail(way, message)
+  return way.kind === 'mail' ? mail(way, message) : callWebhook(way, message)
 }
 
-async function post({ url, token, caPem }: Webhook, message: Notification): Promise<Outcome> {
-  // Chat services show `text`, and take what is in angle brackets for links and calls to everybody.
-  const text = message.text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
+async function callWebhook({ kind, format, url, token, caPem }: Webhook, message: Notification): Promise<Outcome> {
+  const { body, query = {} } = webhookRequest(format, url, message)
+  const target = new URL(url.origin + url.pathname + url.search)
+  for (const [key, value] of Object.entries(query)) if (!url.searchParams.has(key)) target.searchParams.set(key, value)
+  const [type, content] =
+    typeof body === 'string' ? ['text/plain; charset=utf-8', body] : ['application/json', JSON.stringify(body)]
   try {
     const login =
       url.username && `Basic ${Buffer.from(decodeURIComponent(`${url.username}:${url.password}`)).toString('base64')}`
     const authorization = token ? `Bearer ${token}` : login
-    const response = await fetch(url.origin + url.pathname + url.search, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json', 'user-agent': 'skein', ...(authorization && { authorization }) },
-      body: JSON.stringify({ ...message, text }),
+    const response = await fetch(target, {
+      ...(kind === 'webhook' && { method: 'POST', body: content }),
+      headers: {
+        ...(kind === 'webhook' && { 'content-type': type }),
+        'user-agent': 'skein',
+        ...(authorization && { authorization }),
+      },
       // A redirect would turn it into a GET that passes for a success.
       redirect: 'manual',
       keepalive: false,
       signal: AbortSignal.timeout(connectMs),
       ...(caPem !== undefined && { tls: { ca: caPem } }),
     })
-    await response.body?.cancel()
-    return response.ok ? {} : { problem: `${url.host} responded with status ${response.status}`, isRefused: true }
+    if (response.ok) {
+      await response.body?.cancel()
+      return {}
+    }
+    const reason = await reasonOf(response, [url.pathname, url.search, url.password, authorization].join(' '))
+    return {
+      problem: `${url.host} responded with status ${response.status}${reason && `: ${reason}`}`,
+      isRefused: true,
+    }
   } catch (error) {
     // Its message may have the URL in it.
     const { code, name } = error as NodeJS.ErrnoException
     return { problem: `${url.host} is unreachable (${typeof code === 'string' ? code : name})` }
   }
+}
+
+/** The start of an error response. Servers often repeat the request, so every word of `secrets` is removed. */
+async function reasonOf({ body, headers }: Response, secrets: string): Promise<string> {
+  const reader = body?.getReader()
+  // The status is reported even if the body breaks off.
+  const first = await reader?.read().catch(() => undefined)
+  await reader?.cancel().catch(() => {})
+  if (!first?.value || headers.get('content-type')?.includes('html')) return ''
+  const word = /[\p{L}\p{N}]+/gu
+  const hidden = `${secrets} ${percentDecoded(secrets)}`.match(word) ?? []
+  const isSecret = (text: string) =>
+    hidden.some((one: string) => one === text || (one.length > 7 && text.includes(one)))
+  const text = Buffer.from(first.value)
+    .toString('utf8', 0, 4096)
+    .replace(word, (one) => (isSecret(one) ? '*' : one))
+  return text
+    .replace(/[\s\p{Cc}]+/gu, ' ')
+    .trim()
+    .slice(0, 200)
+}
+
+/** The name for EHLO. Some relays refuse nodemailer's default for a host without a domain, which is `[127.0.0.1]`. */
+export function greetingName(host: string, from: string): string {
+  const name = host.includes('.') && !host.startsWith('localhost') ? host : from.split('@')[1]!
+  return domainToASCII(name) || host
 }
 
 async function mail({ to, from, server, login, caPem }: Mail, message: Notification): Promise<Outcome> {
@@ -56,6 +99,7 @@ async function mail({ to, from, server, login, caPem }: Mail, message: Notificat
     host: server.hostname.replace(/[[\]]/g, ''),
     port: Number(server.port) || (secure ? 465 : login ? 587 : 25),
     secure,
+    name: greetingName(hostname(), from),
     auth: login,
     requireTLS: isStrict,
     tls: { ca: caPem, rejectUnauthorized: isStrict },

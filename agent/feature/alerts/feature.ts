@@ -11,6 +11,6 @@ export const alerts = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
-  warnings: () => [import('./warnings.ts')],
+  warnings: () => [import('./warnings.ts'), import('./applications/warnings.ts')],
   load: () => import('./start.ts'),
 })

@@ -2,7 +2,7 @@ import { nextBackoffMs } from '../../../mesh/clock/backoff.ts'
 import { within } from '../../../mesh/clock/deadline.ts'
 import { readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { linkedMembers, type Peer } from '../../framework/peer-rpc.ts'
+import type { Peer } from '../../framework/peer-rpc.ts'
 import type { NodeStatus } from '../../framework/status.ts'
 import { type Acknowledgement, type Warning, warningKey } from '../../framework/warning.ts'
 import { AcknowledgementExpiry } from './acknowledgement.ts'
@@ -12,6 +12,7 @@ import { deliver, type Outcome } from './delivery.ts'
 import { Ledger, type LedgerEntry } from './ledger.ts'
 import { CodeSupport } from './legacy-sentences.ts'
 import { type Notification, notificationOf } from './notification.ts'
+import { dueHeartbeat, type Outbox, sendersOf } from './outbox.ts'
 import { type Answer, ledgerCall, sendCall } from './peer-rpc.ts'
 import type { Receiver } from './receiver.ts'
 import { clusterWarnings, type Report, uncertainNodes } from './report.ts'
@@ -30,20 +31,9 @@ interface NotifierOptions extends ReportExchangeOptions {
   log: Logger
 }
 
-/** The coordinator's state for one receiver. */
-interface Outbox {
-  debouncer: Debouncer
-  sending?: Promise<void>
-  failure?: { warning: Warning; pauseMs: number; atMs: number; count: number }
-  /** The node that got the last message out, and is asked first. */
-  sender?: string
-}
-
 /** Another node may be let in where one is not, but fifty wrong logins lock an account. */
 const maxRefusals = 3
 const deliveryBackoff = { firstMs: 10_000, maxMs: 10 * 60_000 }
-/** Asking a node opens a link to it. So after this many failed attempts, each retry asks only a few other nodes. */
-const [attemptsByAll, othersPerRetry] = [3, 2]
 
 /**
  * One node's share in alerting. Among the nodes that reach each other, the one with the lowest number is the coordinator: it collects
@@ -127,7 +117,7 @@ export class Notifier {
 
   /** Sends a message that says nothing, the way that any would go. Throws with why it did not arrive. */
   test(receiver: string): Promise<Outcome & { node: string }> {
-    return this.#send(receiver, { wrong: [], over: [] }, this.#senders(this.#options.nodeName))
+    return this.#send(receiver, { wrong: [], over: [] }, sendersOf(this.#options.peers, this.#options.nodeName))
   }
 
   report(digest: string, asker: string): Promise<Answer> {
@@ -179,7 +169,8 @@ export class Notifier {
     const lastedMs = knownSilences(peers.members().filter(({ key }) => gone().includes(key)))
     // If all receivers fail, the cluster is offline, and there is nobody to notify of that.
     const undelivered = this.warnings.length === receivers.length ? [] : this.warnings
-    for (const { name, afterMs } of receivers) {
+    for (const receiver of receivers) {
+      const { name, afterMs, way } = receiver
       const outbox = this.#outboxes.get(name) ?? { debouncer: new Debouncer() }
       this.#outboxes.set(name, outbox)
       const { failure } = outbox
@@ -188,7 +179,10 @@ export class Notifier {
       const amended = this.openFor(name).flatMap((entry) => withCodes(entry, active) ?? [])
       for (const entry of amended) this.#ledger.amend(entry)
       if (amended.length > 0) void Promise.all([this.#store(), this.#spread(name, { wrong: amended, over: [] })])
-      const changes = outbox.debouncer.due({ active, open: this.openFor(name), uncertain, lastedMs, nowMs }, afterMs)
+      const changes =
+        way.kind === 'heartbeat'
+          ? dueHeartbeat(receiver, receivers, this.#outboxes, nowMs)
+          : outbox.debouncer.due({ active, open: this.openFor(name), uncertain, lastedMs, nowMs }, afterMs)
       if (changes === undefined) outbox.failure = undefined
       else if (failure === undefined || nowMs >= failure.atMs + failure.pauseMs)
         outbox.sending ??= this.#post(name, changes, outbox)
@@ -224,15 +218,18 @@ export class Notifier {
   async #post(receiver: string, changes: AlertChanges, outbox: Outbox): Promise<void> {
     const { log, clock } = this.#options
     try {
-      const senders = this.#senders(outbox.sender, outbox.failure?.count)
+      const senders = sendersOf(this.#options.peers, outbox.sender, outbox.failure?.count)
       const { node, rejected } = await this.#send(receiver, changes, senders)
-      log.info('notification sent', { receiver, node, wrong: changes.wrong.length, over: changes.over.length })
+      const isHeartbeat = changes.wrong.length + changes.over.length === 0
+      if (!isHeartbeat)
+        log.info('notification sent', { receiver, node, wrong: changes.wrong.length, over: changes.over.length })
       if (rejected?.length)
         log.warn('the mail server rejected these addresses', { receiver, rejected: rejected.join(', ') })
       outbox.sender = node
+      outbox.sentMs = clock.monotonicMs()
       outbox.failure = undefined
       this.#record(receiver, changes)
-      await Promise.all([this.#storing, this.#spread(receiver, changes)])
+      if (!isHeartbeat) await Promise.all([this.#storing, this.#spread(receiver, changes)])
     } catch (error) {
       const warning = deliveryFailed(receiver, (error as Error).message)
       const pauseMs = nextBackoffMs(deliveryBackoff, outbox.failure?.pauseMs)
@@ -240,15 +237,6 @@ export class Notifier {
       log.warn('failed to send a notification; trying again', { error: warning.text })
     }
     outbox.sending = undefined
-  }
-
-  /** The nodes that try to send a message, in order. */
-  #senders(first: string | undefined, failures = 0): Peer[] {
-    const all = linkedMembers(this.#options.peers).sort((a, b) => Number(b.name === first) - Number(a.name === first))
-    if (failures < attemptsByAll) return all
-    const others = all.slice(1)
-    const inTurn = others.map((_, at) => others[(failures * othersPerRetry + at) % others.length]!)
-    return [...all.slice(0, 1), ...inTurn.slice(0, othersPerRetry)]
   }
 
   /** One node after the other, never two at a time: it is to arrive once. */

@@ -1,7 +1,10 @@
 import { receiverSchema } from './settings.ts'
+import { detectFormat, type WebhookFormat } from './webhook-formats.ts'
 
 export interface Webhook {
-  kind: 'webhook'
+  /** A heartbeat is a periodic GET request without alerts. */
+  kind: 'webhook' | 'heartbeat'
+  format: WebhookFormat
   /** Secret: chat services put the key into it. */
   url: URL
   token?: string
@@ -20,7 +23,7 @@ export interface Mail {
 
 export interface Receiver {
   name: string
-  /** How long something has to be wrong, or right again, before it is told. */
+  /** How long a change must last before it is sent. For a heartbeat, the interval. */
   afterMs: number
   way: Webhook | Mail
 }
@@ -29,6 +32,9 @@ export interface Receiver {
 export function parseReceiver(name: string, data: Readonly<Record<string, string>>): Receiver {
   const {
     webhook,
+    format,
+    heartbeat,
+    every = 5 * 60_000,
     token,
     mail,
     smtp,
@@ -38,7 +44,14 @@ export function parseReceiver(name: string, data: Readonly<Record<string, string
     'ca.crt': caPem,
     after: afterMs,
   } = receiverSchema.read(data)
-  if (webhook !== undefined) return { name, afterMs, way: { kind: 'webhook', url: webhook, token, caPem } }
+  if (heartbeat !== undefined)
+    return { name, afterMs: every, way: { kind: 'heartbeat', format: 'json', url: heartbeat, token, caPem } }
+  if (webhook !== undefined)
+    return {
+      name,
+      afterMs,
+      way: { kind: 'webhook', format: format ?? detectFormat(webhook), url: webhook, token, caPem },
+    }
   // The schema requires `mail` and `smtp` without a webhook.
   const [to, server] = [mail!, smtp!]
   const sender = from ?? (user?.includes('@') ? user : to[0]!)
@@ -48,5 +61,5 @@ export function parseReceiver(name: string, data: Readonly<Record<string, string
 
 /** Where it goes, without what is secret. */
 export function targetOf({ way }: Receiver): string {
-  return way.kind === 'webhook' ? `webhook at ${way.url.host}` : `mail to ${way.to.join(', ')} via ${way.server.host}`
+  return way.kind !== 'mail' ? `${way.kind} at ${way.url.host}` : `mail to ${way.to.join(', ')} via ${way.server.host}`
 }

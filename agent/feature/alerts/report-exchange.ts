@@ -4,6 +4,7 @@ import type { PeerKey } from '../../../mesh/link/links.ts'
 import { elect, precedesThisNode } from '../../framework/election.ts'
 import { linkedMembers, type Peer, type Peers } from '../../framework/peer-rpc.ts'
 import type { Warning } from '../../framework/warning.ts'
+import { isPublished } from './applications/warnings.ts'
 import type { Ledger, LedgerEntry } from './ledger.ts'
 import { type Answer, changedCall, ledgerCall, reportCall } from './peer-rpc.ts'
 import { type Report, reportOf } from './report.ts'
@@ -18,6 +19,8 @@ export interface ReportExchangeOptions {
   hasLeader(): boolean
   /** The members that the leader has recorded as gone. */
   gone(): readonly PeerKey[]
+  /** The warnings about applications that every node has. */
+  published(): Warning[]
 }
 
 interface LocalState {
@@ -87,9 +90,11 @@ export class ReportExchange {
     const { ledger } = this.#local
     const linked = linkedMembers(peers).map(({ name }) => name)
     if (precedesThisNode(peers, asker)) this.#askedMs = clock.monotonicMs()
-    const warnings = await this.#local.warnings()
+    const warnings = await this.#ownWarnings()
     this.#reported.set(asker, { warnings, atMs: clock.monotonicMs() })
-    return { ...reportOf(nodeName, warnings, linked), ...(digest !== ledger.digest && { ledger: ledger.entries }) }
+    const report = reportOf(nodeName, warnings, linked)
+    if (asker === peers.links.self) report.warnings?.push(...this.#options.published())
+    return { ...report, ...(digest !== ledger.digest && { ledger: ledger.entries }) }
   }
 
   /** Drops the report of one node, or of all nodes. */
@@ -113,7 +118,7 @@ export class ReportExchange {
       ),
     )
     if (earlier.length === 0) return false
-    const current = { warnings: await this.#local.warnings(), atMs: clock.monotonicMs() }
+    const current = { warnings: await this.#ownWarnings(), atMs: clock.monotonicMs() }
     const reach = async ({ key }: Peer): Promise<boolean> => {
       if (!mustCall && isKnown(current, this.#reported.get(key))) return true
       // Set first, because the coordinator may request a newer report before the call returns.
@@ -126,6 +131,10 @@ export class ReportExchange {
       if ((await Promise.all(earlier.splice(0, count).map(reach))).includes(true)) return true
     }
     return false
+  }
+
+  async #ownWarnings(): Promise<Warning[]> {
+    return (await this.#local.warnings()).filter((warning) => !isPublished(warning))
   }
 
   #announce(peer: PeerKey): Promise<boolean> {

@@ -5,12 +5,14 @@ import { durationMs } from '../../framework/duration.ts'
 import { type Reject, type SettingsData, SettingsSchema, settingsNamespace } from '../../framework/settings.ts'
 import { invalidValue, secretSettings, systemConfigMapCheck } from '../../framework/settings-checks.ts'
 import { acknowledgementsName, maxAcknowledgements, parseAcknowledgement } from './acknowledgement.ts'
+import { detectFormat, webhookFormats } from './webhook-formats.ts'
 
 /** Each receiver is a Secret of this type. */
 export const receiverSecrets = { namespace: settingsNamespace, type: 'skein.local/notify', prefix: 'skein-notify-' }
 
 const keysOf = {
-  webhook: ['webhook', 'token', 'ca.crt', 'after'],
+  webhook: ['webhook', 'format', 'token', 'ca.crt', 'after'],
+  heartbeat: ['heartbeat', 'token', 'ca.crt', 'every'],
   mail: ['mail', 'smtp', 'from', 'user', 'password', 'ca.crt', 'after'],
 }
 
@@ -18,17 +20,28 @@ const expectedServer = 'expected HOST[:PORT] or smtps://HOST[:PORT]; give the us
 const isMailAddress = (text: string) => /^[^\s@<>"]+@[^\s@<>"]+$/.test(text)
 const notEmpty = (text: string, reject: Reject) => text || reject('expected a value: give one, or leave the key out')
 
+function parseUrl(text: string, reject: Reject): URL | undefined {
+  const url = URL.parse(text)
+  return url !== null && ['http:', 'https:'].includes(url.protocol)
+    ? url
+    : reject('expected a URL that begins with https:// or http://')
+}
+
+function parseDelay(text: string, reject: Reject): number | undefined {
+  const delayMs = durationMs(text) ?? 0
+  return delayMs >= 5000 && delayMs <= 24 * 3600_000 ? delayMs : reject('expected from 5s to 1d, such as 5m')
+}
+
 export const receiverSchema = new SettingsSchema({
   isSecret: true,
   keys: {
-    webhook: {
-      parse(text, reject) {
-        const url = URL.parse(text)
-        return url !== null && ['http:', 'https:'].includes(url.protocol)
-          ? url
-          : reject('expected a URL that begins with https:// or http://')
-      },
+    webhook: { parse: parseUrl },
+    format: {
+      parse: (text, reject) =>
+        webhookFormats.find((one) => one === text) ?? reject(`expected one of ${webhookFormats.join(', ')}`),
     },
+    heartbeat: { parse: parseUrl },
+    every: { parse: parseDelay },
     token: { parse: (text, reject) => (/^[!-~]+$/.test(text) ? text : reject('expected one word')) },
     mail: {
       parse(text, reject) {
@@ -52,13 +65,7 @@ export const receiverSchema = new SettingsSchema({
       parse: (text, reject) =>
         text.includes('-----BEGIN CERTIFICATE-----') ? text : reject('expected certificates as PEM'),
     },
-    after: {
-      default: '1m',
-      parse(text, reject) {
-        const afterMs = durationMs(text) ?? 0
-        return afterMs >= 5000 && afterMs <= 24 * 3600_000 ? afterMs : reject('expected from 5s to 1d, such as 5m')
-      },
-    },
+    after: { default: '1m', parse: parseDelay },
   },
   checkCombination,
   unknownKeyEffect: 'While the key is there, this release sends no alerts to this receiver',
@@ -66,15 +73,20 @@ export const receiverSchema = new SettingsSchema({
 
 function checkCombination(data: SettingsData, reject: (key: string, message: string) => void): void {
   const has = (key: string) => data[key] !== undefined
-  if (has('webhook') === has('mail')) {
+  if (!has('heartbeat') && has('webhook') === has('mail')) {
     for (const key of has('mail') ? ['webhook', 'mail'] : ['webhook']) reject(key, 'expected either webhook or mail')
     return
   }
-  const [kind, other] = has('mail') ? (['mail', 'webhook'] as const) : (['webhook', 'mail'] as const)
-  for (const key of keysOf[other].filter((each) => has(each) && !keysOf[kind].includes(each))) {
+  const kind = (['heartbeat', 'mail', 'webhook'] as const).find(has)!
+  for (const key of [...new Set(Object.values(keysOf).flat())].filter(
+    (each) => has(each) && !keysOf[kind].includes(each),
+  )) {
     reject(key, `${key} cannot be used with ${kind}: expected ${keysOf[kind].join(', ')}`)
   }
-  if (kind === 'webhook') return
+  const url = URL.parse(data.webhook ?? '')
+  if (url && (data.format?.trim() ?? detectFormat(url)) === 'telegram' && !url.searchParams.get('chat_id'))
+    reject('webhook', 'expected a Telegram URL that ends with /sendMessage?chat_id=ID')
+  if (kind !== 'mail') return
   if (!has('smtp')) reject('smtp', `smtp: ${expectedServer}`)
   if (has('user') !== has('password'))
     reject(has('user') ? 'password' : 'user', 'user and password must be given together')

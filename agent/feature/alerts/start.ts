@@ -9,8 +9,12 @@ import { handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
+import { volumeMetrics } from '../../worker/metrics/volume-metrics.ts'
 import type { AcknowledgeSources } from './acknowledge.ts'
 import { AcknowledgementStore } from './acknowledgement-store.ts'
+import { monitorApplications } from './applications/monitor.ts'
+import { PublishedWarnings } from './applications/published.ts'
+import { VolumeMonitor } from './applications/volume-monitor.ts'
 import type { Notifier } from './notifier.ts'
 import { servePeerCalls } from './peer-rpc.ts'
 import { targetOf } from './receiver.ts'
@@ -35,7 +39,7 @@ interface Needs {
   log: Logger
 }
 
-/** Sends alerts and keeps acknowledgements. It is idle while there are neither receivers nor acknowledgements. */
+/** Watches applications, sends alerts and keeps acknowledgements. */
 export async function start({
   running,
   directory,
@@ -52,6 +56,12 @@ export async function start({
   const receivers = () => receiversOf(stored.list()).receivers
   const acknowledgements = new AcknowledgementStore(client, log, () => reconciler.wake())
   running.warnings.useAcknowledgements(nodeName, () => acknowledgements.list())
+  const applications = new PublishedWarnings(client, log)
+  const published = () => {
+    const { leader, term } = mesh.consensus.leadership
+    return applications.list(leader === null ? undefined : term)
+  }
+  const volumes = new VolumeMonitor({ client, nodeName, measure: volumeMetrics, log })
   let opened: Promise<Notifier> | undefined
   const load = async () => {
     const { Notifier } = await import('./notifier.ts')
@@ -63,6 +73,7 @@ export async function start({
       peers,
       receivers,
       status,
+      published,
       isQuiet: () => cluster.membership.isQuiet,
       hasLeader: () => mesh.consensus.leadership.leader !== null,
       gone: () => cluster.membership.gone,
@@ -82,6 +93,7 @@ export async function start({
     async reconcile() {
       // Otherwise an acknowledged warning could be alerted right after a start.
       await acknowledgements.synced()
+      await applications.informer.synced()
       return (await open()).round()
     },
     failed: ({ message }) => log.warn('alerts were not evaluated; trying again', { error: message }),
@@ -101,14 +113,19 @@ export async function start({
     nowMs: () => mesh.consensus.clock.nowMs(),
   }
   return {
-    runnables: [{ runsOn: 'one-node', reconciler }],
+    runnables: [
+      { runsOn: 'one-node', reconciler },
+      { runsOn: 'leader', client, log, start: (term) => monitorApplications({ ...term, nowMs: sources.nowMs, log }) },
+    ],
     async stop() {
       stored.stop()
       acknowledgements.stop()
+      applications.informer.stop()
+      await volumes.stop()
       // A message that has just arrived is noted, and not sent again.
       if (opened) await Promise.race([(await opened).sent(), Bun.sleep(2000)])
     },
-    warnings,
+    warnings: async () => [...(await warnings()), ...published(), ...volumes.warnings],
     admin: [
       handle(acknowledgeCall, async (selector) => (await import('./acknowledge.ts')).acknowledge(sources, selector)),
       handle(unacknowledgeCall, async (selector) =>

@@ -25,6 +25,8 @@ export class AlertingCluster {
   readonly notifications: Notification[] = []
   readonly nodes = new Map<string, Notifier | OlderNotifier>()
   acknowledgements: Acknowledgement[] = []
+  published: Warning[] = []
+  heartbeats = 0
   hasQuorum = true
   gone: string[] = []
   readonly #directory = mkdtempSync(join(tmpdir(), 'skein-alerts-'))
@@ -41,6 +43,7 @@ export class AlertingCluster {
       const [, receiver = '', node = ''] = new URL(request.url).pathname.split('/')
       if (request.headers.get('authorization') !== 'Bearer hush') return new Response('', { status: 401 })
       if (this.barred.has(node) || this.barred.has(receiver)) return Response.redirect('/elsewhere')
+      if (request.method === 'GET') return new Response(String(++this.heartbeats))
       const notification = (await request.json()) as Notification
       this.notifications.push(notification)
       this.#arrived.push(`${receiver} by ${node}: ${notification.text.split('\n').slice(1).join(' | ')}`)
@@ -89,9 +92,16 @@ export class AlertingCluster {
     const peers = this.#linked.all.find(({ links }) => links.self === nodeName)!
     const receivers = () =>
       this.#receivers.map((name) =>
-        parseReceiver(name, { webhook: `${this.webhook.url}${name}/${nodeName}/hush`, token: 'hush\r\n' }),
+        parseReceiver(name, {
+          [name === 'heartbeat' ? name : 'webhook']: `${this.webhook.url}${name}/${nodeName}/hush`,
+          token: 'hush\r\n',
+        }),
       )
-    const warnings = () => [...(this.warnings[nodeName] ?? []), ...this.nodes.get(nodeName)!.warnings]
+    const warnings = () => [
+      ...this.published,
+      ...(this.warnings[nodeName] ?? []),
+      ...this.nodes.get(nodeName)!.warnings,
+    ]
     const nowMs = () => this.#nowMs
     const shared = { peers, receivers, file: join(this.#directory, nodeName) }
     const node = isOlder
@@ -104,6 +114,7 @@ export class AlertingCluster {
           acknowledgements: this.#store,
           isQuiet: () => this.nodes.values().every((one) => one instanceof Notifier),
           hasLeader: () => this.hasQuorum,
+          published: () => this.published,
           gone: () => this.gone,
           wake: () => this.#woken.add(nodeName),
           clock: { nowMs, monotonicMs: nowMs },
