@@ -57,6 +57,12 @@ export const settingDescriptions: Record<string, { about?: string; keys?: Record
       'account.key': 'The account key: an unencrypted ECDSA P-256 private key in PEM format.',
       'ca.crt': "The CA for the ACME server's own TLS certificate, if that CA is not publicly trusted.",
       domains: 'The domains that use this issuer. If empty, the issuer is used for every public name.',
+      namespaces: 'The namespaces that may use this issuer, or `*`. Required with `dns`, as is `domains`.',
+      dns: 'The DNS-01 provider: `rfc2136`, `acme-dns` or `cloudflare`. Without it, the issuer uses HTTP-01.',
+      'dns-server': "`HOST[:PORT]` of the zone's primary server, or the URL of the provider's API.",
+      'dns-key': 'The TSIG key, the acme-dns accounts or the Cloudflare API token.',
+      'dns-check-servers':
+        "The IP addresses at which Skein waits for the record. The default is the zone's name servers.",
     },
   },
   'Secret skein-notify-NAME of type skein.local/notify': {

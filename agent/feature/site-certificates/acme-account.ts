@@ -6,6 +6,7 @@ interface Directory {
   newNonce: string
   newAccount: string
   newOrder: string
+  renewalInfo?: string
   meta?: { termsOfService?: string; externalAccountRequired?: boolean }
 }
 
@@ -31,8 +32,14 @@ export class AcmeError extends Error {
     /** Such as `badNonce` or `rateLimited`. */
     readonly kind: string,
     readonly retryAfterMs: number,
+    readonly status: number,
   ) {
     super(message)
+  }
+
+  /** Repeating the request will not help. */
+  get isPermanent(): boolean {
+    return this.status < 500 && ![408, 429].includes(this.status) && this.kind !== 'badNonce'
   }
 }
 
@@ -70,6 +77,17 @@ export class Account {
     const asked = registration ? await account.#application(registration) : { onlyReturnExisting: true }
     account.#url = (await account.post(directory.newAccount, asked)).location
     return account
+  }
+
+  /** Undefined if the server does not support RFC 9773. The request needs no signature. */
+  static async renewalInfo(issuer: Issuer, id: string, signal: AbortSignal): Promise<AcmeResponse | undefined> {
+    const account = new Account(issuer, signal)
+    const { renewalInfo } = parsed<Directory>((await account.#fetch(issuer.server, {})).text)
+    return renewalInfo ? account.#fetch(`${renewalInfo.replace(/\/$/, '')}/${id}`, {}) : undefined
+  }
+
+  get hasRenewalInfo(): boolean {
+    return this.#directory.renewalInfo !== undefined
   }
 
   get newOrderUrl(): string {
@@ -137,7 +155,7 @@ export class Account {
     const retryAfterMs = /^\d+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.now() || 0
     if (ok) return { text, location: headers.get('location') ?? '', retryAfterMs }
     const { type = '', detail = `status ${status}` } = parsed<{ type: string; detail: string }>(text)
-    throw new AcmeError(`${host} says: ${detail}`, type.split(':').at(-1)!, retryAfterMs)
+    throw new AcmeError(`${host} says: ${detail}`, type.split(':').at(-1)!, retryAfterMs, status)
   }
 }
 

@@ -1,14 +1,16 @@
+import { randomBytes } from 'node:crypto'
 import { isReason } from '../../../api/object/api-error.ts'
 import { configmaps, secrets } from '../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../api/schema/generated/types/core-v1.ts'
 import { settingsNamespace } from '../../framework/settings.ts'
 import { Account } from './acme-account.ts'
 import { ownIssuer } from './annotations.ts'
+import { openProvider } from './dns/open.ts'
 import { isDnsName, privateDomains, withoutWildcard } from './names.ts'
 import type { CertificateOptions } from './options.ts'
 import type { CertificateListing, NewIssuer, Trust } from './rpc.ts'
 import { issuedLabel, storedCertificateIn } from './secret.ts'
-import { authoritySettings, domainsIn, issuerOf, issuerSecretOf, issuerSecrets } from './settings.ts'
+import { authoritySettings, domainsIn, issuerOf, issuerSchema, issuerSecretOf, issuerSecrets } from './settings.ts'
 import { SiteCa } from './site-ca.ts'
 import { SiteKey } from './site-key.ts'
 
@@ -37,7 +39,15 @@ export class Administration {
       .list({ ...asKnownHere, fieldSelector: `type=${issuerSecrets.type}` })
     const issued = await client.resource(secrets).list({ ...asKnownHere, labelSelector: issuedLabel })
     return {
-      issuers: issuers.items.map(issuerOf).map(({ name, server, domains }) => ({ name, server, domains })),
+      issuers: issuers.items
+        .map(issuerOf)
+        .map(({ name, server, domains, namespaces, dns }) => ({
+          name,
+          server,
+          domains,
+          namespaces,
+          dns: dns?.provider,
+        })),
       certificates: issued.items.flatMap((object) => {
         const held = storedCertificateIn(object)
         const secret = `${object.metadata!.namespace}/${object.metadata!.name}`
@@ -62,7 +72,7 @@ export class Administration {
     return { domains }
   }
 
-  /** Registers the account at once, so that the administrator sees any error. */
+  /** Registers the account and writes a test record at once, so that the administrator sees any error. */
   async addIssuer(asked: NewIssuer, signal: AbortSignal): Promise<void> {
     const { name } = asked
     if (!isDnsName(name) || name === ownIssuer)
@@ -74,12 +84,17 @@ export class Administration {
       domains: asked.domains.map(domainOf),
       accountKey: (await SiteKey.make('ECDSA 256', [])).pem,
     }
+    if (issuer.dns || issuer.namespaces) issuerSchema.read(issuerSecretOf(issuer).stringData!)
     const resource = this.#options.client.resource(secrets, settingsNamespace)
     await resource.create(issuerSecretOf(issuer), { dryRun: true }).catch((error) => {
       throw isReason(error, 'AlreadyExists')
         ? new Error(`${name} already exists: run skein certificate remove-issuer ${name} first`)
         : error
     })
+    if (issuer.dns) {
+      const add = openProvider(issuer.dns)
+      for (const domain of issuer.domains) await (await add(domain, randomBytes(32).toString('base64url'))).remove()
+    }
     await Account.open(issuer, signal, asked)
     await resource.create(issuerSecretOf(issuer))
   }

@@ -8,8 +8,10 @@ import {
   type Subcommand,
   usageStatus,
 } from '../../framework/command.ts'
+import { dnsProviders } from './dns/provider.ts'
 import {
   addIssuerCall,
+  addRestrictedIssuerCall,
   allowDomainCall,
   type CertificateListing,
   listCertificatesCall,
@@ -27,6 +29,11 @@ interface IssuerFlags extends RunningNodeFlags {
   caFile?: string
   eabId?: string
   eabKeyFile?: string
+  namespaces?: string
+  dns?: string
+  dnsServer?: string
+  dnsKeyFile?: string
+  dnsCheckServers?: string
 }
 
 const knownServers = new Map([
@@ -114,12 +121,23 @@ const addIssuer: Subcommand<IssuerFlags> = {
         '--ca-file <file>',
         "CA certificate for the ACME server, if a public CA did not sign the server's certificate",
       )
+      .option('--namespaces <names>', 'namespaces that may use the issuer, separated by commas, or * (default: all)')
+      .option(
+        '--dns <provider>',
+        `use DNS-01 with one of ${dnsProviders.join(', ')}; requires --domains and --namespaces`,
+      )
+      .option('--dns-server <address>', "HOST[:PORT] of the zone's primary server, or the URL of acme-dns")
+      .option('--dns-key-file <file>', 'file that contains the TSIG key, the acme-dns accounts or the Cloudflare token')
+      .option(
+        '--dns-check-servers <addresses>',
+        "wait until these servers have the record (default: the zone's name servers)",
+      )
       .option('--eab-id <id>', 'key ID for external account binding')
       .option('--eab-key-file <file>', 'file that contains the HMAC key for external account binding')
   },
   async run(flags, [name = defaultIssuer], context) {
     const issuer = await issuerOf(name, flags)
-    await askNode(flags, addIssuerCall, issuer)
+    await askNode(flags, issuer.dns || issuer.namespaces ? addRestrictedIssuerCall : addIssuerCall, issuer)
     return print(context, { name, server: issuer.server }, `the issuer ${name} has an account with ${issuer.server}`)
   },
 }
@@ -149,11 +167,29 @@ function print(context: CommandContext, value: object, text: string): number {
 
 async function issuerOf(
   name: string,
-  { server, email, agreeTerms = false, domains, caFile, eabId, eabKeyFile }: IssuerFlags,
+  {
+    server,
+    email,
+    agreeTerms = false,
+    domains,
+    caFile,
+    eabId,
+    eabKeyFile,
+    namespaces,
+    dns,
+    dnsServer,
+    dnsKeyFile,
+    dnsCheckServers,
+  }: IssuerFlags,
 ): Promise<NewIssuer> {
   if (!server)
     throw new CommandError('specify the ACME server: --server letsencrypt, or the URL of its directory', usageStatus)
   if (!eabId !== !eabKeyFile) throw new CommandError('--eab-id and --eab-key-file must be given together', usageStatus)
+  if (
+    (dns ?? dnsServer ?? dnsKeyFile ?? dnsCheckServers) !== undefined &&
+    !(dns && dnsKeyFile && domains && namespaces)
+  )
+    throw new CommandError('DNS-01 requires --dns, --dns-key-file, --domains and --namespaces', usageStatus)
   const read = async (file: string) => (await readFile(file, 'utf8')).trim()
   return {
     name,
@@ -161,6 +197,15 @@ async function issuerOf(
     agreesToTerms: agreeTerms,
     server: knownServers.get(server) ?? server,
     domains: domains?.split(',') ?? [],
+    namespaces: namespaces?.split(','),
+    dns: dns
+      ? {
+          provider: dns,
+          server: dnsServer,
+          key: await read(dnsKeyFile!),
+          checkServers: dnsCheckServers?.split(',') ?? [],
+        }
+      : undefined,
     caPem: caFile === undefined ? undefined : await read(caFile),
     binding: eabId && eabKeyFile ? { id: eabId, key: await read(eabKeyFile) } : undefined,
   }
@@ -175,7 +220,10 @@ function listingText({ issuers, certificates }: CertificateListing): string {
   return [
     rows.length === 0 ? 'no certificate was issued yet' : tableText(['SECRET', 'ISSUER', 'EXPIRES', 'NAMES'], rows),
     ...issuers.map(
-      ({ name, server, domains }) => `issuer ${name}: ${server}, for ${domains.join(', ') || 'every public name'}`,
+      ({ name, server, domains, namespaces, dns }) =>
+        `issuer ${name}: ${server}, for ${domains.join(', ') || 'every public name'}` +
+        (namespaces ? `, in the namespaces ${namespaces.join(', ')}` : '') +
+        (dns ? `, with DNS-01 by ${dns}` : ''),
     ),
   ].join('\n')
 }

@@ -7,10 +7,9 @@ import type { KubernetesObject } from '../../../api/object/object.ts'
 import { secrets } from '../../../api/schema/generated/resources.ts'
 import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Warning } from '../../framework/warning.ts'
-import { AcmeError } from './acme-account.ts'
-import { publisher } from './acme-challenges.ts'
-import { orderCertificate, type Publish } from './acme-order.ts'
-import { RateLimit } from './acme-rate-limit.ts'
+import { Attempts } from './acme-attempts.ts'
+import { OrderFailed } from './acme-order.ts'
+import { RenewalAdvice, renewalId } from './acme-renewal.ts'
 import { ownIssuer } from './annotations.ts'
 import { type DesiredCertificate, desiredCertificatesOf } from './desired-certificates.ts'
 import type { CertificateOptions } from './options.ts'
@@ -38,8 +37,8 @@ export class CertificateController {
   readonly #events: EventRecorder
   readonly #planning: WorkQueue
   readonly #queue: WorkQueue
-  readonly #publish: Publish
-  readonly #pace = new RateLimit()
+  readonly #attempts: Attempts
+  readonly #advice = new RenewalAdvice()
   readonly #problems = new Map<string, string>()
   /** `inputs` holds everything that the next step depends on, except time. */
   #wishes = new Map<string, DesiredCertificate & { inputs: string }>()
@@ -49,7 +48,7 @@ export class CertificateController {
     const { client, clock, log } = options
     this.#options = options
     this.#events = new EventRecorder(client, clock, log)
-    this.#publish = publisher(options, this.#stopped.signal)
+    this.#attempts = new Attempts(options, this.#stopped.signal)
     this.#planning = createWorkQueue({ work: async () => this.#plan(), log })
     this.#queue = createWorkQueue({
       work: (key) => this.#work(key),
@@ -96,7 +95,7 @@ export class CertificateController {
       this.#wishes.set(key, { ...wish, inputs })
       if (before.get(key)?.inputs !== inputs) this.#queue.add(key)
     }
-    for (const key of before.keys()) if (!wishes.has(key)) this.#queue.add(key)
+    for (const key of [...before.keys(), ...this.#sources.attemptKeys()]) if (!wishes.has(key)) this.#queue.add(key)
 
     const nowMs = this.#options.clock.monotonicMs()
     const warnedMs = new Map([...this.#warnedMs].filter(([, atMs]) => nowMs - atMs < lookAgainMs / 2))
@@ -113,6 +112,7 @@ export class CertificateController {
     const wish = this.#wishes.get(key)
     if (wish === undefined) {
       this.#forget(key)
+      await this.#endAttempt(key)
       return
     }
     try {
@@ -141,10 +141,16 @@ export class CertificateController {
     const nowMs = clock.nowMs()
     const policy = { domains: this.#sources.domains(), clusterDomain, nodeNames: nodeNames() }
     const step = nextStep(wish, held, { issuers: this.#sources.issuers(), policy, nowMs })
-    if (step.kind === 'order') return this.#order(key, wish, step.issuer)
+    if (step.kind === 'order') return this.#order(key, wish, step.issuer, secret)
     if (step.kind === 'rest') {
+      const { issuer, untilMs } = step
+      const advisedMs = issuer
+        ? await this.#advice.renewalMs(key, issuer, secret!, nowMs, this.#stopped.signal)
+        : Infinity
+      if (issuer && advisedMs <= nowMs) return this.#order(key, wish, issuer, secret)
       this.#problems.delete(key)
-      return step.untilMs - nowMs
+      await this.#endAttempt(key)
+      return Math.min(untilMs, advisedMs) - nowMs
     }
     if (step.kind === 'refuse') this.#fail(key, wish, step.why)
     else {
@@ -165,45 +171,34 @@ export class CertificateController {
     return lookAgainMs
   }
 
-  async #order(key: string, wish: DesiredCertificate, issuer: Issuer): Promise<number> {
+  async #order(key: string, wish: DesiredCertificate, issuer: Issuer, current?: Secret): Promise<number> {
     const { clock } = this.#options
-    const asked = JSON.stringify([wish.names, wish.terms, issuer])
-    const waitMs = this.#pace.afterFailureMs(key, asked, clock.monotonicMs())
-    if (waitMs > 0) {
-      this.#fail(key, wish, this.#problems.get(key) ?? 'the last order has failed')
-      return waitMs
-    }
-    // A dry run first: a certificate that a quota or policy keeps out of its Secret would still count against rate
-    // limits.
-    await this.#write(wish, issuer.server, { chain: '', key: '' }, true)
-    const turnMs = this.#pace.admit(wish.namespace, clock.monotonicMs())
-    if (turnMs > 0) {
-      this.#fail(key, wish, 'this namespace has reached its hourly limit of orders, so the order is delayed')
-      return turnMs
-    }
-    try {
-      const issued = await orderCertificate(
-        issuer,
-        await SiteKey.make(wish.terms.key, wish.names),
-        this.#publish,
-        this.#stopped.signal,
-      )
-      const held = storedCertificateIn(await this.#write(wish, issuer.server, issued))
+    const write = async (issued: Issued, dryRun: boolean) => {
+      const held = storedCertificateIn(await this.#write(wish, issuer.server, issued, dryRun))
       // Otherwise it would be ordered again in an endless loop.
-      if (held === undefined || !isAsDesired(held, wish, clock.nowMs()))
-        throw new Error("the new certificate is already due for renewal, or has other names: check the cluster's time")
-      this.#pace.forget(key)
-      this.#tell(
-        wish.objects,
-        'Normal',
-        'Issued',
-        `the Secret ${wish.secretName} has a certificate from ${issuer.server}`,
-      )
-      return lookAgainMs
-    } catch (error) {
-      this.#fail(key, wish, (error as Error).message)
-      return this.#pace.failed(key, asked, clock.monotonicMs(), error instanceof AcmeError ? error.retryAfterMs : 0)
+      if (!dryRun && (held === undefined || !isAsDesired(held, wish, clock.nowMs())))
+        throw new OrderFailed(
+          "the new certificate is already due for renewal, or has other names: check the cluster's time",
+        )
     }
+    const replaces = current && storedCertificateIn(current)?.signer === issuer.server ? renewalId(current) : undefined
+    const failure = await this.#attempts.run(key, { wish, issuer, replaces, write })
+    if (failure) {
+      this.#fail(key, wish, failure.problem)
+      return failure.waitMs
+    }
+    this.#advice.issued(key, clock.nowMs())
+    this.#tell(
+      wish.objects,
+      'Normal',
+      'Issued',
+      `the Secret ${wish.secretName} has a certificate from ${issuer.server}`,
+    )
+    return lookAgainMs
+  }
+
+  async #endAttempt(key: string): Promise<void> {
+    if (this.#sources.attemptKeys().includes(key)) await this.#attempts.remove(key)
   }
 
   /** Bypasses the informer, which may lack the last write. That would cause an unnecessary order. */
@@ -229,7 +224,7 @@ export class CertificateController {
   #forget(key: string): void {
     this.#problems.delete(key)
     this.endsMs.delete(key)
-    this.#pace.forget(key)
+    this.#advice.forget(key)
   }
 
   #fail(key: string, { objects, secretName }: DesiredCertificate, why: string): void {

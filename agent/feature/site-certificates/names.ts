@@ -31,10 +31,10 @@ function isWithin(name: string, domain: string): boolean {
   return name === domain || name.endsWith(`.${domain}`)
 }
 
-/** Why HTTP-01 cannot prove this name; `domains` are those that an issuer of the site's own serves. */
-export function acmeRefusal(name: string, domains: readonly string[]): string | undefined {
-  if (name.startsWith('*.')) return `${name} is a wildcard, which HTTP-01 cannot validate`
-  if (domains.length > 0)
+/** Why an ACME issuer that is limited to `domains` does not sign this name. */
+export function acmeRefusal(name: string, domains: readonly string[], usesDns: boolean): string | undefined {
+  if (!usesDns && name.startsWith('*.')) return `${name} is a wildcard, which HTTP-01 cannot validate`
+  if (usesDns || domains.length > 0)
     return domains.some((domain) => isWithin(name, domain)) ? undefined : `${name} is not among the issuer's domains`
   const isPrivate =
     !name.includes('.') || [...privateDomains, 'localhost', 'invalid', 'svc'].some((domain) => isWithin(name, domain))

@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import { HostOwners } from '../ingress/model/host-owners.ts'
 import { storedObjects } from '../ingress/test/stored-objects.ts'
-import { RateLimit } from './acme-rate-limit.ts'
+import { pauseAfterFailure, RateLimit } from './acme-rate-limit.ts'
 import { termsOf } from './annotations.ts'
 import { desiredCertificatesOf, gatewaySite, ingressSite, type Site } from './desired-certificates.ts'
 import { nextStep } from './plan.ts'
@@ -91,8 +91,22 @@ test('a Gateway has no Secret made in another namespace', () => {
 
 test('an authority is asked less often after each failure, and 20 times an hour for a namespace', () => {
   const pace = new RateLimit()
-  expect([0, 0, 3600_000].map((retryAfterMs) => pace.failed('key', 'a', 0, retryAfterMs) / 60_000)).toEqual([2, 4, 60])
-  expect(['a', 'b'].map((asked) => pace.afterFailureMs('key', asked, 0))).toEqual([3600_000, 0])
+  const pauses = [pauseAfterFailure(), pauseAfterFailure(120_000), pauseAfterFailure(240_000, 3600_000)]
+  expect(pauses.map(({ waitMs }) => waitMs / 60_000)).toEqual([2, 4, 60])
   expect(Array.from({ length: 30 }, () => pace.admit('shop', 0)).lastIndexOf(0)).toBe(19)
   expect([pace.admit('other', 0), pace.admit('shop', 3600_000)]).toEqual([0, 0])
+})
+
+test.each([
+  ['*.shop.example.com', ['shop'], 'order'],
+  ['shop.example.com', ['*'], 'order'],
+  ['shop.example.com', ['other'], 'refuse'],
+  ['shop.example.com', undefined, 'refuse'],
+  ['*.example.com', ['shop'], 'refuse'],
+  ['myshop.example.com', ['shop'], 'refuse'],
+])('DNS-01 for %s with the namespaces %j: %s', (name, namespaces, kind) => {
+  const dns = { provider: 'cloudflare', key: '', checkServers: [] }
+  const issuer = { ...issuers[0]!, domains: ['shop.example.com'], namespaces: namespaces && [...namespaces], dns }
+  const wish = { namespace: 'shop', secretName: 'tls', names: [name], terms: termsOf({}), objects: [] }
+  expect(nextStep(wish, undefined, { issuers: [issuer], policy, nowMs: 0 })).toMatchObject({ kind })
 })

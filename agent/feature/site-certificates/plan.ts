@@ -6,7 +6,7 @@ import { type StoredCertificate, termsText } from './secret.ts'
 import type { Issuer } from './settings.ts'
 
 export type Step =
-  | { kind: 'rest'; untilMs: number }
+  | { kind: 'rest'; untilMs: number; issuer?: Issuer }
   /** Sign with the cluster's own CA. `why` says why the requested issuer is not used. */
   | { kind: 'sign'; why?: string }
   | { kind: 'order'; issuer: Issuer }
@@ -31,6 +31,13 @@ export function isAsDesired(held: StoredCertificate, wish: DesiredCertificate, n
   return hasNames && held.terms === termsText(wish) && nowMs < renewalMs(held, wish)
 }
 
+/** DNS-01 also proves names that do not lead to the cluster, so such an issuer is closed unless it lists namespaces. */
+function namespaceRefusal({ name, dns, namespaces = dns ? [] : ['*'] }: Issuer, namespace: string): string | undefined {
+  return namespaces.includes(namespace) || namespaces.includes('*')
+    ? undefined
+    : `the namespace ${namespace} may not use the issuer ${name}`
+}
+
 export function nextStep(
   wish: DesiredCertificate,
   held: StoredCertificate | undefined,
@@ -42,7 +49,7 @@ export function nextStep(
     isAsDesired(held, wish, nowMs) &&
     // A certificate that was issued while cluster time was ahead is not valid yet.
     (signer !== ownIssuer || held.beginMs <= nowMs)
-  const rest = (): Step => ({ kind: 'rest', untilMs: renewalMs(held!, wish) })
+  const rest = (issuer?: Issuer): Step => ({ kind: 'rest', issuer, untilMs: renewalMs(held!, wish) })
   const first = (obstacleTo: (name: string) => string | undefined) => names.map(obstacleTo).find(Boolean)
   const notOwn = first((name) => siteCaRefusal(name, policy))
   const byOwn = (why?: string): Step => {
@@ -53,7 +60,10 @@ export function nextStep(
 
   const issuer = issuers.find(({ name }) => name === terms.issuer) ?? issuers.find(({ name }) => name === defaultIssuer)
   const notAcme =
-    issuer === undefined ? 'no ACME issuer is set up for it' : first((name) => acmeRefusal(name, issuer.domains))
+    issuer === undefined
+      ? 'no ACME issuer is set up for it'
+      : (namespaceRefusal(issuer, wish.namespace) ??
+        first((name) => acmeRefusal(name, issuer.domains, issuer.dns !== undefined)))
   // A publicly trusted certificate is never replaced by a private one while it is still valid for any of the names.
   const isWorthKeeping =
     held !== undefined &&
@@ -65,7 +75,7 @@ export function nextStep(
       ? { kind: 'refuse', why: `${notAcme}, so the current certificate is kept until it expires` }
       : byOwn(notAcme)
   }
-  if (isFrom(issuer.server)) return rest()
+  if (isFrom(issuer.server)) return rest(issuer)
   const needsStandIn = !isWorthKeeping && notOwn === undefined && !isFrom(ownIssuer)
   return needsStandIn ? { kind: 'sign', why: `${issuer.name} has not issued one yet` } : { kind: 'order', issuer }
 }

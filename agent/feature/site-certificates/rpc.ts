@@ -11,7 +11,7 @@ export interface Trust {
 }
 
 export interface CertificateListing {
-  issuers: Pick<Issuer, 'name' | 'server' | 'domains'>[]
+  issuers: (Pick<Issuer, 'name' | 'server' | 'domains' | 'namespaces'> & { dns?: string })[]
   certificates: { secret: string; names: string[]; signer: string; ends: string }[]
 }
 
@@ -27,8 +27,7 @@ export const allowDomainCall = adminCall('certificate-allow', {
   isAllowed: field.boolean,
 }).returns<{ domains: string[] }>()
 
-/** Registers an ACME account and stores it as an issuer. */
-export const addIssuerCall = adminCall('certificate-add-issuer', {
+const issuerFields = {
   name: field.string,
   server: field.string,
   domains: field.array(field.string),
@@ -36,6 +35,21 @@ export const addIssuerCall = adminCall('certificate-add-issuer', {
   email: field.optional(field.string),
   agreesToTerms: field.boolean,
   binding: field.optional(field.object({ id: field.string, key: field.string })),
-} satisfies FieldsFor<NewIssuer>).returns<void>()
+  namespaces: field.optional(field.array(field.string)),
+  dns: field.optional(
+    field.object({
+      provider: field.string,
+      server: field.optional(field.string),
+      key: field.string,
+      checkServers: field.array(field.string),
+    }),
+  ),
+} satisfies FieldsFor<NewIssuer>
+
+/** Registers an ACME account and stores it as an issuer. */
+export const addIssuerCall = adminCall('certificate-add-issuer', issuerFields).returns<void>()
+
+/** For `namespaces` and `dns`. An older agent refuses this call, where it would ignore those fields. */
+export const addRestrictedIssuerCall = adminCall('certificate-add-restricted-issuer', issuerFields).returns<void>()
 
 export const removeIssuerCall = adminCall('certificate-remove-issuer', { name: field.string }).returns<void>()

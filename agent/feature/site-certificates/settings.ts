@@ -3,9 +3,11 @@ import { createPrivateKey } from 'node:crypto'
 import type { ObjectCheck } from '../../../api/object/object-check.ts'
 import { customresourcedefinitions, ingresses } from '../../../api/schema/generated/resources.ts'
 import type { ConfigMap, Secret } from '../../../api/schema/generated/types/core-v1.ts'
-import { decodeSecretData, type SettingKey, SettingsSchema } from '../../framework/settings.ts'
+import { decodeSecretData, type SettingKey, type SettingsData, SettingsSchema } from '../../framework/settings.ts'
 import { configMapSettings, secretSettings, warningAbout } from '../../framework/settings-checks.ts'
 import { ignoredAmong, issuerNamedBy, termsOf } from './annotations.ts'
+import { openProvider } from './dns/open.ts'
+import type { DnsSettings } from './dns/provider.ts'
 import { isDnsName } from './names.ts'
 
 /**
@@ -25,12 +27,19 @@ export interface Issuer {
   caPem?: string
   /** The domains that it is used for. If empty, every public name. */
   domains: string[]
+  /** The namespaces that may use it, or `*`. The default is all for HTTP-01, and none for DNS-01. */
+  namespaces?: string[]
+  dns?: DnsSettings
 }
+
+const wordsOf = (text = '') => text.split(/[\s,]/).filter(Boolean)
+/** `checkDns` validates these keys together. */
+const dnsKey: SettingKey<string> = { parse: (text) => text }
 
 const domains: SettingKey<string[]> = {
   default: '',
   parse(text, reject) {
-    const words = text.toLowerCase().split(/[\s,]/).filter(Boolean)
+    const words = wordsOf(text.toLowerCase())
     if (!words.every(isDnsName)) {
       reject('expected domains without wildcards, such as shop.example.org, separated by commas or white space')
     }
@@ -44,7 +53,7 @@ const expectedServer = 'the https:// URL of an ACME directory'
 const expectedKey = 'an unencrypted ECDSA P-256 private key as PEM'
 
 /** An invalid value is returned as it is, so that the order which uses it fails with its own error. */
-const issuerSchema = new SettingsSchema({
+export const issuerSchema = new SettingsSchema({
   isSecret: true,
   keys: {
     server: {
@@ -68,8 +77,43 @@ const issuerSchema = new SettingsSchema({
       },
     },
     domains,
+    namespaces: {
+      parse(text, reject) {
+        const names = wordsOf(text)
+        if (!names.every((name) => /^(?:\*|[a-z0-9-]{1,63})$/.test(name)))
+          reject('expected namespaces separated by commas, or *')
+        return names
+      },
+    },
+    dns: dnsKey,
+    'dns-server': dnsKey,
+    'dns-key': dnsKey,
+    'dns-check-servers': dnsKey,
   },
+  checkCombination: checkDns,
 })
+
+function dnsSettingsIn(data: SettingsData): DnsSettings | undefined {
+  const [provider, server, key, checkServers] = ['dns', 'dns-server', 'dns-key', 'dns-check-servers'].map(
+    (name) => data[name]?.trim() || undefined,
+  )
+  if (!(provider ?? server ?? key ?? checkServers)) return undefined
+  return { provider: provider ?? '', server, key: key ?? '', checkServers: wordsOf(checkServers) }
+}
+
+function checkDns(data: SettingsData, reject: (key: string, message: string) => void): void {
+  const dns = dnsSettingsIn(data)
+  if (dns === undefined) return
+  try {
+    openProvider(dns)
+  } catch (error) {
+    reject('dns', (error as Error).message)
+  }
+  for (const key of ['domains', 'namespaces']) {
+    if (wordsOf(data[key]).length === 0)
+      reject(key, `an issuer with DNS-01 must list its ${key}, because it can prove any name in a zone`)
+  }
+}
 
 function isAccountKey(pem: string): boolean {
   try {
@@ -92,14 +136,28 @@ export function issuerOf({ metadata, data }: Secret): Issuer {
     accountKey: values['account.key'] ?? '',
     caPem: values['ca.crt'],
     domains: values.domains ?? [],
+    namespaces: values.namespaces,
+    dns: dnsSettingsIn(decodeSecretData(data)),
   }
 }
 
-export function issuerSecretOf({ name, server, accountKey, caPem = '', domains }: Issuer): Secret {
+export function issuerSecretOf({ name, server, accountKey, caPem = '', domains, namespaces, dns }: Issuer): Secret {
   return {
     metadata: { name: issuerSecrets.prefix + name },
     type: issuerSecrets.type,
-    stringData: { server, 'account.key': accountKey, 'ca.crt': caPem, domains: domains.join(' ') },
+    stringData: {
+      server,
+      'account.key': accountKey,
+      'ca.crt': caPem,
+      domains: domains.join(' '),
+      ...(namespaces && { namespaces: namespaces.join(' ') }),
+      ...(dns && {
+        dns: dns.provider,
+        'dns-server': dns.server ?? '',
+        'dns-key': dns.key,
+        'dns-check-servers': dns.checkServers.join(' '),
+      }),
+    },
   }
 }
 

@@ -20,6 +20,7 @@ import {
   isOurIngress,
   routeKinds,
 } from '../ingress/index.ts'
+import { attemptIn, attemptSecretType } from './acme-attempts.ts'
 import { gatewaySite, ingressSite, type Site } from './desired-certificates.ts'
 import type { CertificateOptions } from './options.ts'
 import { authoritySettings, domainsIn, type Issuer, issuerOf, issuerSecrets } from './settings.ts'
@@ -52,6 +53,7 @@ export function followSources({ client, log }: CertificateOptions, changed: () =
     namespaces: follow(namespaces),
     definitions: follow(customresourcedefinitions),
     issuers: follow(secrets, { namespace, fieldSelector: `type=${issuerSecrets.type}` }),
+    attempts: follow(secrets, { namespace, fieldSelector: `type=${attemptSecretType}` }),
     certificates: follow(secrets, { fieldSelector: 'type=kubernetes.io/tls' }),
     settings: follow(configmaps, { namespace, fieldSelector: `metadata.name=${authoritySettings}` }),
   }
@@ -102,6 +104,8 @@ export function followSources({ client, log }: CertificateOptions, changed: () =
       return { sites, owners }
     },
     issuers: (): Issuer[] => all.issuers.list().map(issuerOf),
+    /** The certificates that have an unfinished order or a back-off. */
+    attemptKeys: () => all.attempts.list().flatMap((secret) => attemptIn(secret).key ?? []),
     domains: () => domainsIn(all.settings.list()[0]),
     certificates: all.certificates,
     stop() {

@@ -10,7 +10,14 @@ import { gauge } from '../../framework/metrics.ts'
 import { linkedMembers } from '../../framework/peer-rpc.ts'
 import type { OnLeader } from '../../framework/runnable.ts'
 import { type Certificates, startCertificates } from './certificates.ts'
-import { addIssuerCall, allowDomainCall, listCertificatesCall, removeIssuerCall, trustCall } from './rpc.ts'
+import {
+  addIssuerCall,
+  addRestrictedIssuerCall,
+  allowDomainCall,
+  listCertificatesCall,
+  removeIssuerCall,
+  trustCall,
+} from './rpc.ts'
 
 interface Needs {
   keyring: Keyring
@@ -61,6 +68,7 @@ export async function start({ keyring: { authority }, assignment, mesh, localApi
       handle(listCertificatesCall, async () => (await administration()).list()),
       handle(allowDomainCall, async (request) => (await administration()).allow(request)),
       handle(addIssuerCall, async (issuer, signal) => (await administration()).addIssuer(issuer, signal)),
+      handle(addRestrictedIssuerCall, async (issuer, signal) => (await administration()).addIssuer(issuer, signal)),
       handle(removeIssuerCall, async (request) => (await administration()).removeIssuer(request)),
     ],
   }
