@@ -95,7 +95,7 @@ test('a wrong key, server or folder is one sentence, and no secret is in a log',
   expect(await refusal(sftp, 'user-key', 'host-key')).toContain('authentication failed for shop')
   expect(await refusal(`${sftp}/none`)).toContain('no such folder')
   expect(await refusal(bucket, 'hush-s3', 'other')).toContain('SignatureDoesNotMatch')
-  expect(await refusal(bucket, ':8333', ':8334')).toContain('ConnectionRefused')
+  expect(await refusal(bucket, ':8333', ':8334')).toContain('is unreachable')
   expect(readFileSync(join(servers[2].directory, 'agent.log'), 'utf8')).not.toContain('hush')
 }, 300_000)
 

@@ -39,15 +39,13 @@ export class Administration {
       .list({ ...asKnownHere, fieldSelector: `type=${issuerSecrets.type}` })
     const issued = await client.resource(secrets).list({ ...asKnownHere, labelSelector: issuedLabel })
     return {
-      issuers: issuers.items
-        .map(issuerOf)
-        .map(({ name, server, domains, namespaces, dns }) => ({
-          name,
-          server,
-          domains,
-          namespaces,
-          dns: dns?.provider,
-        })),
+      issuers: issuers.items.map(issuerOf).map(({ name, server, domains, namespaces, dns }) => ({
+        name,
+        server,
+        domains,
+        namespaces,
+        dns: dns?.provider,
+      })),
       certificates: issued.items.flatMap((object) => {
         const held = storedCertificateIn(object)
         const secret = `${object.metadata!.namespace}/${object.metadata!.name}`

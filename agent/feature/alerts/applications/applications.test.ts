@@ -74,13 +74,11 @@ test('warnings are published, survive an election, and end when the namespace op
     .resource(deployments, 'shop')
     .create({ metadata: { name: 'web' }, spec: { replicas: 1, selector: { matchLabels: labels }, template } })
   const { certificatePem } = await createCa('old', Date.now() - 80 * 86_400_000, 90 * 86_400_000)
-  await client
-    .resource(secrets, 'shop')
-    .create({
-      metadata: { name: 'tls' },
-      type: 'kubernetes.io/tls',
-      stringData: { 'tls.crt': certificatePem, 'tls.key': '' },
-    })
+  await client.resource(secrets, 'shop').create({
+    metadata: { name: 'tls' },
+    type: 'kubernetes.io/tls',
+    stringData: { 'tls.crt': certificatePem, 'tls.key': '' },
+  })
   let nowMs = Date.now()
   const lead = (term: number) => monitorApplications({ client, term, nowMs: () => nowMs, log, batchMs: 5 })
   const published = new PublishedWarnings(client, log)

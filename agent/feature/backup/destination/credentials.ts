@@ -3,8 +3,14 @@ import { readPrivateFile } from '../../../../mesh/identity/private-file.ts'
 
 const names = [
   ...(['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN', 'AWS_REGION', 'AWS_ENDPOINT_URL'] as const),
+  ...(['S3_ADDRESSING_STYLE', 'S3_DELETE_VERSIONS'] as const),
   ...(['SFTP_HOST_KEY', 'SFTP_KEY_FILE', 'SFTP_KEY_PASSPHRASE', 'SFTP_PASSWORD'] as const),
 ]
+
+const choices: Record<string, string[]> = {
+  S3_ADDRESSING_STYLE: ['path', 'virtual'],
+  S3_DELETE_VERSIONS: ['true', 'false'],
+}
 
 export type Credentials = Partial<Record<(typeof names)[number], string>>
 
@@ -28,8 +34,19 @@ export function parseCredentials(file: string, text: string): Credentials {
       throw new Error(`line ${index + 1} of ${file}: expected NAME=VALUE with one of ${names.join(', ')}`)
     }
     if (name in credentials) throw new Error(`line ${index + 1} of ${file}: ${name} is set twice; remove one`)
-    const value = after.join('=').trim()
-    credentials[name] = /^(?:".*"|'.*')$/.test(value) ? value.slice(1, -1) : value
+    const value = parseValue(name, after.join('='))
+    if (choices[name]?.includes(value) === false)
+      throw new Error(`line ${index + 1} of ${file}: ${name} must be ${choices[name].join(' or ')}`)
+    credentials[name] = value
   }
   return credentials
+}
+
+/** Removes quotes and a comment. In an SFTP password without quotes, `#` is an ordinary character. */
+function parseValue(name: string, text: string): string {
+  const value = text.trim()
+  const commented = /^(?:"([^"]*)"|'([^']*)')\s+#/.exec(value)
+  if (commented) return commented[1] ?? commented[2]!
+  if (/^(?:".*"|'.*')$/.test(value)) return value.slice(1, -1)
+  return name === 'SFTP_PASSWORD' || name === 'SFTP_KEY_PASSPHRASE' ? value : text.split(/\s#/)[0]!.trim()
 }

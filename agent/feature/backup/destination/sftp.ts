@@ -50,7 +50,28 @@ async function logIn(client: Client, { host, port, user }: SftpAddress, credenti
       isRefused ? new Error(`authentication failed for ${user}: check the key or password in the credentials`) : error,
     )
   })
-  client.connect({ host, port, username: user, privateKey, passphrase, password, hostVerifier, readyTimeout: 30_000 })
+  let hasSentPassword = false
+  client.on('keyboard-interactive', (_name, _instructions, _language, prompts, respond) => {
+    // A round without prompts only shows a message.
+    if (prompts.length === 0) respond([])
+    else if (hasSentPassword || prompts.length > 1 || prompts[0]!.echo)
+      reject(new Error(`the server asks ${user} for more than the password: check the password, or use SFTP_KEY_FILE`))
+    else {
+      hasSentPassword = true
+      respond([password!])
+    }
+  })
+  client.connect({
+    host,
+    port,
+    username: user,
+    privateKey,
+    passphrase,
+    password,
+    tryKeyboard: Boolean(password),
+    hostVerifier,
+    readyTimeout: 30_000,
+  })
   client.setNoDelay(true)
   await promise
 }

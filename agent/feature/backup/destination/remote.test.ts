@@ -1,0 +1,101 @@
+import { expect, test } from 'bun:test'
+import { generateKeyPairSync } from 'node:crypto'
+import { once } from 'node:events'
+import type { AddressInfo } from 'node:net'
+import { type ParsedKey, Server, utils } from 'ssh2'
+import { parseCredentials } from './credentials.ts'
+import { bucketAt } from './s3.ts'
+import { accessOf } from './s3-signature.ts'
+import { sftpAt } from './sftp.ts'
+
+const login = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'hush' }
+
+/** Refuses uploads without a checksum, as a bucket with Object Lock does. */
+function serveBucket(respond: (line: string) => Response) {
+  const requests: string[] = []
+  const server = Bun.serve({
+    hostname: '127.0.0.1',
+    port: 0,
+    async fetch(request) {
+      const checksum = Bun.MD5.hash(await request.arrayBuffer(), 'base64')
+      if (request.method === 'PUT' && request.headers.get('content-md5') !== checksum)
+        return new Response('', { status: 400 })
+      requests.push(request.method + new URL(request.url).search)
+      return respond(requests.at(-1)!)
+    },
+  })
+  const bucket = bucketAt(
+    { kind: 's3', text: '', bucket: 'b', prefix: '' },
+    { ...login, AWS_ENDPOINT_URL: server.url.href, S3_DELETE_VERSIONS: 'true' },
+  )
+  return { ...bucket, requests, [Symbol.asyncDispose]: () => server.stop(true) }
+}
+
+async function* content(sizeBytes: number, error?: Error) {
+  yield Buffer.alloc(sizeBytes, 'abc')
+  if (error) throw error
+}
+
+test('uploads have checksums, are retried, and are aborted if their source fails', async () => {
+  let count = 0
+  await using bucket = serveBucket(() => new Response('<UploadId>u</UploadId>', { status: count++ ? 200 : 503 }))
+  await bucket.write('small', content(10))
+  await expect(bucket.write('large', content(6 << 20, new Error('damaged')))).rejects.toThrow('damaged')
+  expect(bucket.requests).toEqual(['PUT', 'PUT', 'POST?uploads=', 'PUT?partNumber=1&uploadId=u', 'DELETE?uploadId=u'])
+})
+
+test.each([false, true])(
+  "only a file's own versions are deleted, and a locked one keeps its marker (locked: %p)",
+  async (isLocked) => {
+    const entry = (kind: string, key: string, id: number) =>
+      `<${kind}><Key>${key}</Key><VersionId>${id}</VersionId></${kind}>`
+    const listing =
+      entry('DeleteMarker', 'a&amp;b', 2) + entry('Version', 'a&#38;b', 1) + entry('Version', 'a&amp;b.kept', 3)
+    await using bucket = serveBucket(
+      (line) => new Response(listing, { status: isLocked && line.endsWith('Id=1') ? 403 : 200 }),
+    )
+    await bucket.remove('a&b')
+    expect(bucket.requests.slice(2)).toEqual((isLocked ? [1] : [1, 2]).map((id) => `DELETE?versionId=${id}`))
+  },
+)
+
+test('credentials can have comments, and choose virtual-hosted addressing', () => {
+  const parsed = parseCredentials(
+    'file',
+    'AWS_ENDPOINT_URL=s3.test # ours\nS3_ADDRESSING_STYLE="virtual" # why\nSFTP_PASSWORD=a #b',
+  )
+  expect([accessOf('b', { ...login, ...parsed }).bucketUrl, parsed.SFTP_PASSWORD]).toEqual([
+    'https://b.s3.test',
+    'a #b',
+  ])
+  expect(() => parseCredentials('file', 'S3_DELETE_VERSIONS=yes')).toThrow('true or false')
+})
+
+test('SFTP logs in to a server that offers only keyboard-interactive', async () => {
+  const key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'sec1', format: 'pem' })
+  const server = new Server({ hostKeys: [key] }, (client) => {
+    client.on('authentication', (context) => {
+      if (context.method !== 'keyboard-interactive') context.reject(['keyboard-interactive'])
+      else
+        context.prompt([{ prompt: 'Password:', echo: false }], ([answer]) =>
+          answer === 'hush' ? context.accept() : context.reject(),
+        )
+    })
+    client.on('session', (accept) => accept().on('sftp', (start) => start())).on('error', () => {})
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const { port } = server.address() as AddressInfo
+  const hostKey = (utils.parseKey(key) as ParsedKey).getPublicSSH().toString('base64')
+  const open = (password: string) =>
+    sftpAt(
+      { kind: 'sftp', text: '', user: 'ann', host: '127.0.0.1', port, path: '.' },
+      { SFTP_HOST_KEY: hostKey, SFTP_PASSWORD: password },
+    )
+  try {
+    const destination = await open('hush')
+    destination.close!()
+    await expect(open('wrong')).rejects.toThrow('authentication failed')
+  } finally {
+    server.close()
+  }
+}, 60_000)
