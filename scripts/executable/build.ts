@@ -7,6 +7,7 @@ import { writeTrailer } from '../../agent/payload/appended.ts'
 import { archivePath, distributePayload, fetchPackages, type PayloadFacts } from '../payload/pack.ts'
 import { debianNames, type Target } from '../payload/packages.ts'
 import { missingFixes } from '../payload/security.ts'
+import { addCpuCheck } from './cpu-check.ts'
 import { embedPlugin } from './embed.ts'
 import { embedPagePlugin } from './embed-page.ts'
 
@@ -102,6 +103,7 @@ async function compile({ target, outfile }: BuildOrder, payload: PayloadFacts | 
     })
     for (const line of result.logs) console.error(String(line))
     if (!result.success) process.exit(1)
+    if (target === 'linux-x64' && !addCpuCheck(fresh)) console.error('build: this Bun has no room for the CPU check')
     if (payload) {
       const archive = readFileSync(archivePath(target, dist))
       appendFileSync(fresh, archive)

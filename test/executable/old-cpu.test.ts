@@ -1,0 +1,16 @@
+import { expect, test } from 'bun:test'
+import { join } from 'node:path'
+import { permanentFailure } from '../../agent/host/systemd/unit.ts'
+import { dist } from './built.ts'
+
+test.if(process.arch === 'x64')(
+  'a CPU without x86-64-v2 gets an explanation',
+  () => {
+    for (const cpu of ['qemu64', 'kvm64']) {
+      const { exitCode, stderr } = Bun.spawnSync(['qemu-x86_64-static', '-cpu', cpu, join(dist, 'skein'), 'version'])
+      expect(stderr.toString()).toContain('this CPU does not support x86-64-v2')
+      expect(exitCode).toBe(permanentFailure)
+    }
+  },
+  60_000,
+)
