@@ -64,3 +64,8 @@ test.if(Bun.which('systemd-analyze') !== null)('systemd itself finds no fault wi
     rmSync(directory, { recursive: true })
   }
 })
+
+test('the node starts once the host has its addresses', () => {
+  const unit = unitText({ executable: '/usr/bin/skein', flags: [], mounts: [] })
+  expect(unit).toContain('Wants=network-online.target\nAfter=network-online.target\n')
+})

@@ -37,6 +37,8 @@ export function unitText({ executable, flags, mounts, added = [] }: UnitOptions)
   return `[Unit]
 Description=Skein: Kubernetes node
 After=network.target
+Wants=network-online.target
+After=network-online.target
 ${mountsComment}
 RequiresMountsFor=${mounts.map(quotedPath).join(' ')}
 StartLimitIntervalSec=0
