@@ -40,6 +40,8 @@ export interface ClusterTimes {
 /** The response is a secret. */
 export const createTokenCall = adminCall('token-create', { ttlMs: field.number, uses: field.number }).returns<{
   token: string
+  /** Why servers on other networks may be unable to use it. */
+  warning?: string
 }>()
 
 export const listTokensCall = adminCall('token-list').returns<ListedToken[]>()
@@ -54,6 +56,13 @@ export const removeNodeCall = adminCall('node-remove', {
   name: field.string,
   force: field.optional(field.boolean),
 }).returns<{ name: string }>()
+
+/** Also drains the node first, and deletes its Node object afterwards. Streams progress messages. */
+export const drainAndRemoveCall = adminCall('node-drain-remove', {
+  name: field.string,
+  force: field.optional(field.boolean),
+  timeoutMs: field.number,
+}).streams<string>()
 
 /** With `wanted`, it first sets the desired number of voters. */
 export const votersCall = adminCall('node-voters', { wanted: field.optional(field.number) }).returns<VotersView>()

@@ -12,6 +12,7 @@ import { history, reversal } from '../feature/history/feature.ts'
 import { ingress } from '../feature/ingress/feature.ts'
 import { loadBalancer } from '../feature/load-balancer/feature.ts'
 import { monitoring } from '../feature/monitoring/feature.ts'
+import { nodeRemoval } from '../feature/node-removal/feature.ts'
 import { publish } from '../feature/publish/feature.ts'
 import { siteCertificates } from '../feature/site-certificates/feature.ts'
 import { siteDeployment } from '../feature/site-deployment/feature.ts'
@@ -62,6 +63,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(snapshotSave)
   .with(core.adminSocket)
   .with(core.localApi)
+  .with(nodeRemoval)
   .with(core.siteClient)
   .with(alerts)
   .with(history)

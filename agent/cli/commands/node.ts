@@ -1,7 +1,20 @@
-import { type ListedNode, listNodesCall, removeNodeCall, type VotersView, votersCall } from '../../cluster/rpc.ts'
-import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
+import {
+  drainAndRemoveCall,
+  type ListedNode,
+  listNodesCall,
+  removeNodeCall,
+  type VotersView,
+  votersCall,
+} from '../../cluster/rpc.ts'
+import {
+  askNode,
+  declareDataDirectory,
+  nodeItems,
+  type RunningNodeFlags,
+} from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
 import { CommandError, type CommandGroup, type Subcommand, usageStatus } from '../../framework/command.ts'
+import { durationMs } from '../../framework/duration.ts'
 
 const list: Subcommand<RunningNodeFlags> = {
   name: 'list',
@@ -15,20 +28,35 @@ const list: Subcommand<RunningNodeFlags> = {
   },
 }
 
-const remove: Subcommand<RunningNodeFlags & { force?: boolean }> = {
+const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; timeout?: string }> = {
   name: 'remove',
   summary: 'remove a node from the cluster',
   description: 'Run this on another node. Then run skein uninstall on the removed server, if it still exists.',
-  examples: { 'skein node remove server-3': 'Remove the node server-3.' },
+  examples: {
+    'skein node remove server-3 --drain': 'Move the pods away, remove the node, and delete its Node object.',
+    'skein node remove server-3': 'Only end the membership of server-3.',
+  },
   declare(command) {
-    command.argument('<name>', 'name of the node, as skein node list shows it')
-    command.option('--force', 'remove it even if it has the newest or only data of a copied or mirrored volume')
+    command
+      .argument('<name>', 'name of the node, as skein node list shows it')
+      .option('--drain', 'evict its pods first, and delete its Node object afterwards')
+      .option('--timeout <duration>', 'with --drain: how long to wait for pods and volumes to move (default: 10m)')
+      .option('--force', 'remove it even if it has the newest or only data of a volume, or pods that cannot move')
   },
   async run(flags, [name = ''], context) {
-    const removed = await askNode(flags, removeNodeCall, { name, force: flags.force })
-    context.print(
-      context.output === 'json' ? JSON.stringify(removed) : `node ${removed.name} was removed from the cluster`,
-    )
+    const { force, drain, timeout } = flags
+    if (timeout !== undefined && !drain) throw new CommandError('--timeout requires --drain', usageStatus)
+    const timeoutMs = durationMs(timeout ?? '10m')
+    if (timeoutMs === undefined)
+      throw new CommandError(`--timeout ${timeout}: expected a duration such as 10m`, usageStatus)
+    const isText = context.output !== 'json'
+    if (drain) {
+      for await (const step of nodeItems(flags, drainAndRemoveCall, { name, force, timeoutMs })) {
+        if (isText) context.print(step)
+      }
+    } else await askNode(flags, removeNodeCall, { name, force })
+    context.print(isText ? `node ${name} was removed from the cluster` : JSON.stringify({ name }))
+    if (isText && !drain) context.print(`its Node object stays: delete it with kubectl delete node ${name}`)
     return 0
   },
 }
