@@ -13,7 +13,7 @@ import type { RunningNode } from '../framework/feature.ts'
 import type { OpenCluster } from './cluster.ts'
 import type { MemberOptions } from './flags.ts'
 import type { Mesh } from './mesh.ts'
-import { hostAddresses, reachableAt } from './own-addresses.ts'
+import { hostAddresses, joinReachWarning, reachableAt } from './own-addresses.ts'
 import {
   createTokenCall,
   type ListedNode,
@@ -81,13 +81,19 @@ async function assertWritable(sources: AdminSources): Promise<void> {
   )
 }
 
-async function create(sources: AdminSources, { ttlMs, uses }: TokenOptions): Promise<{ token: string }> {
+async function create(
+  sources: AdminSources,
+  { ttlMs, uses }: TokenOptions,
+): Promise<{ token: string; warning?: string }> {
   if (!(ttlMs > 0 && ttlMs <= maxTtlMs))
     throw new AdminRefusal("a token's lifetime must be greater than zero and at most 366 days")
   if (!(Number.isInteger(uses) && uses > 0 && uses <= maxUses))
     throw new AdminRefusal(`a token must allow 1 to ${maxUses} uses`)
   await assertWritable(sources)
-  return { token: await createJoinToken(sources, { ttlMs, uses }) }
+  const { options, cluster, mesh } = sources
+  const usesDht = mesh.finding.usesPublicDht || typeof options.mesh.dht === 'object'
+  const warning = joinReachWarning(waysToJoin(options, cluster, mesh), usesDht)
+  return { token: await createJoinToken(sources, { ttlMs, uses }), warning }
 }
 
 /** Creates a join token and returns its text, which is secret and is not stored. */

@@ -33,6 +33,8 @@ export interface JoinOrCreateOptions {
   nodeKey: NodeKey
   log: Logger
   signal: AbortSignal
+  /** Called with the reason why a join has not succeeded yet. */
+  retrying?(reason: string): void
 }
 
 /** A node's assignment, and the keys that all members share. */
@@ -146,6 +148,7 @@ async function join(enter: JoinOrCreateOptions, { text, from }: FoundToken): Pro
     name,
     log,
     signal,
+    retrying: enter.retrying,
     replace: options.join.replace,
     diallers: [
       new WebSocketJoinDialler(() => [...met.values()].flatMap(({ webSocket }) => webSocket.map(endpointIn))),

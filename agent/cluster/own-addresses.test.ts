@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
 import { memberFlags } from './flags.ts'
-import { reachableAt } from './own-addresses.ts'
+import { joinReachWarning, reachableAt } from './own-addresses.ts'
 
 const at = (flags: object, addresses: string[]) =>
   reachableAt(memberFlags.parse({ name: 'a', ...flags }).mesh, addresses)
@@ -27,4 +27,13 @@ test('IPv6 addresses stand in brackets', () => {
     '[2001:db8::1]:6444',
     '10.0.0.2:6444',
   ])
+})
+
+test('a token with only private addresses gets a warning', () => {
+  const members = ['192.168.1.5:6444', '[fd00::5]:6444']
+  expect(joinReachWarning({ members, rendezvous: [] }, false)).toContain('192.168.1.5:6444 cannot join')
+  expect(joinReachWarning({ members, rendezvous: [] }, true)).toContain('depends on the DHT')
+  expect(joinReachWarning({ members, rendezvous: ['meet.test:49737'] }, false)).toBeUndefined()
+  for (const member of ['51.10.0.1:6444', 'shop.test:6444'])
+    expect(joinReachWarning({ members: [member], rendezvous: [] }, false)).toBeUndefined()
 })

@@ -1,6 +1,8 @@
+import { isIP } from 'node:net'
+import type { TokenEndpoints } from '../../mesh/identity/token.ts'
 import type { PeerAddresses } from '../../mesh/link/links.ts'
 import type { IsOverlayAddress } from '../../mesh/link/underlay-addresses.ts'
-import { formatEndpoint } from '../../mesh/swarm/endpoint.ts'
+import { formatEndpoint, hostOf, isGlobal } from '../../mesh/swarm/endpoint.ts'
 import { hostInterfaces } from '../../mesh/udx/host-interfaces.ts'
 import { isPodLink } from '../network/netlink/device-names.ts'
 import type { MeshOptions } from './flags.ts'
@@ -18,4 +20,12 @@ export function reachableAt({ listen, advertise }: MeshOptions, addresses: reado
   const hosts = isAny ? addresses.filter((host) => listen.host === '::' || !host.includes(':')) : [listen.host]
   const unique = [...new Set([...advertise, ...hosts.map((host) => formatEndpoint({ host, port: listen.port }))])]
   return { udp: unique, webSocket: unique.map((endpoint) => `ws://${endpoint}/skein`) }
+}
+
+/** A warning if a server on another network may be unable to join with a token that has these endpoints. */
+export function joinReachWarning({ members, rendezvous }: TokenEndpoints, usesDht: boolean): string | undefined {
+  const isPublic = members.map(hostOf).some((host) => isIP(host) === 0 || isGlobal(host))
+  if (isPublic || rendezvous.length > 0) return undefined
+  const others = usesDht ? 'depends on the DHT, which cannot connect all NAT routers' : 'cannot join'
+  return `no member has a public address or a rendezvous, so a server that cannot reach ${members[0] ?? 'this node'} ${others}: for such servers, set --advertise or --rendezvous here first`
 }

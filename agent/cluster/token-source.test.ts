@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { chmodSync, chownSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { parseToken } from '../../mesh/identity/token.ts'
 import { hasRoot } from '../../test/lab/root.ts'
 import { tokenTail } from '../payload/packed-token.ts'
 import { findToken, type TokenSources } from './token-source.ts'
@@ -69,4 +70,9 @@ test('nor a link, a pipe that nobody writes, or a file without end', async () =>
   writeFileSync(beside, '', { mode: 0o600 })
   truncateSync(beside, 2 ** 40)
   expect(await refusal()).toStartWith(`${beside} is 1099511627776 bytes long, where`)
+})
+
+test('a token file that does not exist is named', async () => {
+  const { text } = (await findToken({ ...sources, flag: beside }))!
+  expect(() => parseToken(text)).toThrow(`${beside}: give --join a file that exists`)
 })

@@ -98,6 +98,11 @@ export class RunningFeatures implements RunningNode {
     return Object.assign(own, ...told, await this.warnings.status())
   }
 
+  /** Shows in the status why a component is still starting. */
+  explainWait(name: ComponentName, message: string): void {
+    this.#board.set(name, 'starting', message)
+  }
+
   /** Marks a component as failed after its start. The node is not ready from then on. */
   fail(name: ComponentName, message: string): void {
     this.#board.set(name, 'failed', message)

@@ -32,6 +32,8 @@ interface JoinOptions {
   diallers: JoinDialler[]
   log: Logger
   signal: AbortSignal
+  /** Called with the reason when an attempt fails differently from the one before. */
+  retrying?(reason: string): void
   /** Before the second try; it doubles up to 5 s. Default 250. */
   firstPauseMs?: number
 }
@@ -68,7 +70,10 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
       const isLasting = performance.now() - (notKnownSinceMs ?? Infinity) >= notKnownPauses * firstPauseMs
       if (error instanceof TokenNotKnown && isLasting) throw new JoinRefused(message)
       notKnownSinceMs = error instanceof TokenNotKnown ? (notKnownSinceMs ?? performance.now()) : undefined
-      if (message !== said) log.warn(`cannot join yet, retrying: ${message}`)
+      if (message !== said) {
+        log.warn(`cannot join yet, retrying: ${message}`)
+        options.retrying?.(message)
+      }
       said = message
     }
     await new Promise((resolve) => setTimeout(resolve, pauseMs))

@@ -57,6 +57,9 @@ export function formatToken({ clusterKey, secret, endpoints }: JoinToken): strin
 /** Throws TokenError for what is not a whole token. */
 export function parseToken(text: string): JoinToken {
   const trimmed = text.trim()
+  if (/^[.~]{0,2}\/|\.token$/.test(trimmed) && !trimmed.includes(prefix)) {
+    throw new TokenError(`no join token was read from ${trimmed}: give --join a file that exists and is not empty`)
+  }
   if (!trimmed.startsWith(prefix)) {
     throw new TokenError(
       `that is not a join token (tokens begin with ${prefix}): create a token with skein token add on a member`,

@@ -25,7 +25,8 @@ export const command: CommandModule<Flags> = {
   async run(flags, _args, context) {
     const out = resolve(flags.out)
     if (out === process.execPath) throw new CommandError('--out names this executable: choose another file')
-    const { token } = await askNode(flags, createTokenCall, tokenRequest(flags))
+    const { token, warning } = await askNode(flags, createTokenCall, tokenRequest(flags))
+    if (warning) context.log.warn(warning)
     const unfinished = `${out}.new`
     try {
       await copyFile(process.execPath, unfinished)

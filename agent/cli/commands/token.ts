@@ -16,7 +16,9 @@ const add: Subcommand<RunningNodeFlags & TokenFlags> = {
   ignoredArguments: 1,
   declare: (command) => declareTokenFlags(command, 1),
   async run(flags, _args, context) {
-    const { token } = await askNode(flags, createTokenCall, tokenRequest(flags))
+    const { token, warning } = await askNode(flags, createTokenCall, tokenRequest(flags))
+    // A script may capture both output streams as the token.
+    if (warning && context.isTerminal) context.log.warn(warning)
     context.print(context.output === 'json' ? JSON.stringify({ token }) : token)
     return 0
   },

@@ -17,12 +17,14 @@ import { activateNextState } from '../../cluster/recovery/next-state.ts'
 import { recoverIfRequested } from '../../cluster/recovery/recover.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
+import type { RunningFeatures } from '../../framework/running-features.ts'
 
 interface Needs {
   options: MemberOptions
   directory: DataDirectory
   log: Logger
   signal: AbortSignal
+  running: RunningFeatures
 }
 
 interface Identity {
@@ -35,11 +37,12 @@ interface Identity {
 }
 
 /** Establishes the node's identity: resumes, joins or creates a cluster, then performs a pending recovery. */
-export async function start({ options, directory, log, signal }: Needs): Promise<Started<Identity>> {
+export async function start({ options, directory, log, signal, running }: Needs): Promise<Started<Identity>> {
   const nodeKey = await openNodeKey(directory.nodeKey)
   // An interrupted restore must be completed before the identity files are read.
   await activateNextState(directory, log)
-  const entered = await joinOrCreateCluster({ options, directory, log, nodeKey, signal })
+  const retrying = (reason: string) => running.explainWait('mesh', `cannot join yet: ${reason}`)
+  const entered = await joinOrCreateCluster({ options, directory, log, nodeKey, signal, retrying })
   await recordMembership({ options, directory, log, assignment: entered.assignment })
   const answering = (voters: readonly PeerKey[]) =>
     reachableVoters({ ...entered, options, directory, log, nodeKey }, voters)
