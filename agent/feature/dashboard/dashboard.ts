@@ -15,12 +15,14 @@ import { pageFiles } from './assets/embedded.ts'
 import { type MeshSources, MeshWatch } from './mesh/mesh-watch.ts'
 import type { OpenedDashboard, OpenRequest } from './rpc.ts'
 import { type DashboardServer, startDashboardServer } from './server/dashboard-server.ts'
+import type { NamedUser } from './server/own-namespace.ts'
 import { Sessions } from './server/sessions.ts'
 
 export interface DashboardOptions extends MeshSources {
   directory: Pick<DataDirectory, 'page' | 'pageCertificate'>
   clusterName: string
   gateway: Gateway
+  namespaceOf?(user: NamedUser): string | undefined
   authority: KeyedCertificate
   clock: Clock
   log: Logger
@@ -110,6 +112,7 @@ export class Dashboard {
       log,
       files: await pageFiles(),
       names: { node: nodeName, cluster: clusterName },
+      namespaceOf: this.sources.namespaceOf,
       meshLines: (signal: AbortSignal) => this.#mesh.lines(signal),
     }
     let server: DashboardServer

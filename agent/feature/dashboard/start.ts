@@ -1,4 +1,7 @@
 import { existsSync } from 'node:fs'
+import type { LocalApi } from '../../../api/local/local-api.ts'
+import { rolebindings } from '../../../api/schema/generated/resources.ts'
+import type { RoleBinding } from '../../../api/schema/generated/types/rbac-v1.ts'
 import type { Gateway } from '../../../api/server/gateway.ts'
 import type { Keyring } from '../../../mesh/identity/keyring.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
@@ -12,6 +15,7 @@ import type { Dashboard } from './dashboard.ts'
 import { reportStream } from './mesh/peer-rpc.ts'
 import { ownReport, reportsAndHeartbeats } from './mesh/report.ts'
 import { closeDashboardCall, openDashboardCall } from './rpc.ts'
+import { type NamedUser, ownNamespace } from './server/own-namespace.ts'
 import { dashboardNotServed } from './warnings.ts'
 
 interface Needs {
@@ -20,6 +24,7 @@ interface Needs {
   keyring: Keyring
   mesh: Mesh
   apiGateway: Gateway
+  localApi: LocalApi
   running: RunningNode
   log: Logger
 }
@@ -31,6 +36,7 @@ export async function start({
   keyring,
   mesh,
   apiGateway,
+  localApi,
   running,
   log,
 }: Needs): Promise<Started> {
@@ -40,6 +46,8 @@ export async function start({
     clusterName: assignment.clusterName,
     authority: keyring.authority,
     gateway: apiGateway,
+    namespaceOf: (user: NamedUser) =>
+      ownNamespace(localApi.registry.view().list(rolebindings) as unknown as RoleBinding[], user),
     tunnels: mesh.tunnels,
     clock: mesh.consensus.clock,
     log: log.child('page'),

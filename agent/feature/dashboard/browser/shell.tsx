@@ -48,14 +48,15 @@ function View({ parts: [view = '', id = '', namespace = '-', name = '', tab] }: 
   return <ObjectView {...{ kind, name, tab }} namespace={kind.isNamespaced ? namespace : undefined} />
 }
 
-function NamespaceChoice({ user }: SessionInfo) {
+function NamespaceChoice({ user, namespace }: SessionInfo) {
   const chosen = useLive(chosenNamespace)
   const { rows, error } = useCollection(namespaces, {})
   const isConfined = error?.code === 403
   const set = (name: string) => chosenNamespace.set(name.trim())
   // Who may not list the namespaces hardly may see into all of them.
   useEffect(() => {
-    if (isConfined && chosen === '') set(user.startsWith('system:serviceaccount:') ? user.split(':')[2]! : 'default')
+    if (isConfined && chosen === '')
+      set(namespace ?? (user.startsWith('system:serviceaccount:') ? user.split(':')[2]! : 'default'))
   }, [isConfined])
   const label = texts.common.namespace
   const all = texts.shell.allNamespaces

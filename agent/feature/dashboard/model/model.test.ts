@@ -6,7 +6,7 @@ import { rebase, valueOfDocument, yamlDocument, yamlText } from './edit.ts'
 import { fieldErrorsOf, keysAround, positionOf } from './field-position.ts'
 import { credentialsIn, signWith } from './kubeconfig.ts'
 import { LogBuffer, maxLogLines } from './log-buffer.ts'
-import { drainAction, rolloutOf } from './workload.ts'
+import { drainAction, podStatusOn, rolloutOf } from './workload.ts'
 
 describe('an edit', () => {
   const read = (text: string) => valueOfDocument(yamlDocument(text))
@@ -96,6 +96,8 @@ test.each([
   ['short', {}, { readyReplicas: 1, updatedReplicas: 2 }],
   ['rolling', {}, { readyReplicas: 2, updatedReplicas: 2, replicas: 3 }],
   ['ready', { updateStrategy: { type: 'OnDelete' } }, { readyReplicas: 2 }],
+  ['down', {}, { replicas: 2, currentRevision: 'a', updateRevision: 'a' }],
+  ['rolling', {}, { replicas: 2, currentRevision: 'a', updateRevision: 'b' }],
   ['stuck', {}, { conditions: [{ type: 'Progressing', status: 'False' }] }],
 ])('a workload is %s with %j and %j', (state, spec, status) => {
   const workload: ApiObject = { apiVersion: '', kind: '', metadata: {}, spec: { replicas: 2, ...spec }, status }
@@ -108,6 +110,22 @@ test('a drain knows what would be lost', () => {
   })
   const scratch = { containers: [], volumes: [{ name: 'a', emptyDir: {} }] }
   const pods = [{}, of('DaemonSet'), of('ReplicaSet'), { ...of('ReplicaSet'), spec: scratch }]
-  expect(pods.map(drainAction)).toEqual(['isLost', 'stays', 'moves', 'losesData'])
+  expect(pods.map((pod) => drainAction(pod))).toEqual(['isLost', 'stays', 'moves', 'losesData'])
+  const nodeSelectorTerms = [{ matchExpressions: [{ key: 'host', operator: 'In' as const, values: ['n1'] }] }]
+  const local = {
+    spec: { claimRef: { name: 'db' }, nodeAffinity: { required: { nodeSelectorTerms } } },
+    status: { phase: 'Bound' as const },
+  }
+  const volumes = [{ name: 'a', persistentVolumeClaim: { claimName: 'db' } }]
+  expect(drainAction({ ...of('StatefulSet'), spec: { containers: [], nodeName: 'n1', volumes } }, [local])).toBe(
+    'waits',
+  )
   expect(drainAction({ metadata: { deletionTimestamp: 'now' }, status: { phase: 'Failed' } })).toBe('moves')
+})
+
+test('pods on a node that is down do not look healthy', () => {
+  const shownOn = (Node: string) =>
+    ['Running', 'Terminating', 'Completed'].map((Status) => podStatusOn(new Set(['dead']), { Status, Node }))
+  expect(shownOn('dead')).toEqual(['NodeNotReady', 'NodeNotReady', 'Completed'])
+  expect(shownOn('alive')).toEqual(['Running', 'Terminating', 'Completed'])
 })

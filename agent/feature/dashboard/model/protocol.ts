@@ -29,6 +29,8 @@ export const provenText = (origin: string, challenge: string): string => `skein 
 
 export interface SessionInfo {
   user: string
+  /** A namespace in which the user has a role. */
+  namespace?: string
   cluster: string
   node: string
 }

@@ -1,6 +1,7 @@
 /** How workloads and pods are doing. Pure. */
 import type { ApiObject, ObjectMeta } from '../../../../api/object/object.ts'
-import type { Pod, PodSpec } from '../../../../api/schema/generated/types/core-v1.ts'
+import { isPinnedTo } from '../../../../api/object/pinned-volume.ts'
+import type { PersistentVolume, Pod, PodSpec } from '../../../../api/schema/generated/types/core-v1.ts'
 import { parseQuantity } from '../../../../api/schema/quantity.ts'
 
 export type Tone = 'good' | 'moving' | 'warn' | 'bad' | 'quiet'
@@ -56,8 +57,12 @@ export function rolloutOf(workload: ApiObject): Rollout {
   const updated = status.updatedReplicas ?? status.updatedNumberScheduled ?? 0
   const strategy = spec.updateStrategy as { type?: string; rollingUpdate?: { partition?: number } } | undefined
   const due = strategy?.type === 'OnDelete' ? 0 : wanted - (strategy?.rollingUpdate?.partition ?? 0)
+  // A StatefulSet does not count a terminating pod as updated, and on a dead node a pod terminates forever.
+  const hasOneRevision = status.updateRevision !== undefined && status.updateRevision === status.currentRevision
   const isRolling =
-    status.observedGeneration !== metadata.generation || updated < due || (status.replicas ?? 0) > wanted
+    status.observedGeneration !== metadata.generation ||
+    (updated < due && !(hasOneRevision && ready < wanted)) ||
+    (status.replicas ?? 0) > wanted
   const stateOf = (): Rollout['state'] => {
     if (holds(workload, 'Progressing', 'False') || holds(workload, 'ReplicaFailure')) return 'stuck'
     if (spec.paused) return 'paused'
@@ -115,8 +120,16 @@ export function toneOf(status: string): Tone {
   return /^(?:Running|Ready|Active|Bound|Available)$/.test(status) ? 'good' : 'quiet'
 }
 
-/** What draining its node means for a pod; the cases are those of kubectl drain. */
-export function drainAction({ metadata, spec, status }: Pod): 'stays' | 'moves' | 'losesData' | 'isLost' {
+/** A pod's Status column. A node that is down no longer updates its pods, so they would still look healthy. */
+export function podStatusOn(downNodes: ReadonlySet<unknown>, { Status = '', Node }: Record<string, string>): string {
+  return downNodes.has(Node) && ['good', 'moving'].includes(toneOf(Status)) ? 'NodeNotReady' : Status
+}
+
+/** What draining its node means for a pod: the cases of kubectl drain, and `waits` if one of `volumes` ties it to the node. */
+export function drainAction(
+  { metadata, spec, status }: Pod,
+  volumes: readonly PersistentVolume[] = [],
+): 'stays' | 'waits' | 'moves' | 'losesData' | 'isLost' {
   const owner = metadata?.ownerReferences?.find(({ controller }) => controller)
   const isOver = status?.phase === 'Succeeded' || status?.phase === 'Failed'
   if (owner?.kind === 'DaemonSet' || metadata?.annotations?.['kubernetes.io/config.mirror']) return 'stays'
@@ -124,5 +137,11 @@ export function drainAction({ metadata, spec, status }: Pod): 'stays' | 'moves' 
   if (metadata?.deletionTimestamp) return 'moves'
   if (isOver) return 'stays'
   if (!owner) return 'isLost'
+  const claims = spec?.volumes?.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []) ?? []
+  const isMounted = ({ spec, status }: PersistentVolume) =>
+    status?.phase === 'Bound' &&
+    spec?.claimRef?.namespace === metadata?.namespace &&
+    claims.includes(spec?.claimRef?.name ?? '')
+  if (volumes.some((volume) => isMounted(volume) && isPinnedTo(volume, spec?.nodeName ?? ''))) return 'waits'
   return spec?.volumes?.some(({ emptyDir }) => emptyDir) ? 'losesData' : 'moves'
 }

@@ -4,11 +4,13 @@ import type { Gateway, GatewayCaller } from '../../../../api/server/gateway.ts'
 import { parseRequest } from '../../../../api/server/request/request-info.ts'
 import { maxStreams, type SessionInfo, sessionHeader } from '../model/protocol.ts'
 import type { Forwards } from './forwards.ts'
+import type { NamedUser } from './own-namespace.ts'
 import { type BrowserSocket, type StreamSources, Streams } from './streams.ts'
 
 export interface SessionSources extends StreamSources {
   forwards: Forwards
   names: Omit<SessionInfo, 'user'>
+  namespaceOf?(user: NamedUser): string | undefined
   addressOf(request: Request): string
 }
 
@@ -57,7 +59,14 @@ export function sessionRoutes(sources: SessionSources) {
       { body: signIn },
     )
     .derive(async ({ request }) => ({ signedIn: await sessions.find(secretOf(request.headers), addressOf(request)) }))
-    .get('/session', ({ signedIn }): SessionInfo => ({ ...names, user: signedIn.session.user.name }))
+    .get(
+      '/session',
+      ({ signedIn }): SessionInfo => ({
+        ...names,
+        user: signedIn.session.user.name,
+        namespace: sources.namespaceOf?.(signedIn.session.user),
+      }),
+    )
     .delete('/session', ({ signedIn }) => sessions.end(signedIn.session))
     .get('/forwards', ({ signedIn }) => forwards.of(signedIn.session))
     .post('/forwards', ({ signedIn, body }) => forwards.open(signedIn, body), {

@@ -1,8 +1,9 @@
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import type { ApiObject } from '../../../../../api/object/object.ts'
-import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { PersistentVolume, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { drainAction } from '../../model/workload.ts'
-import { pathOf, pods } from '../cluster/kinds.ts'
+import { useCollection } from '../cluster/collection.ts'
+import { kindAt, pathOf, pods } from '../cluster/kinds.ts'
 import { patch, type RequestError, requestApi, withQuery } from '../cluster/request.ts'
 import { type Action, framed, podSelectionOf, type Subject, usePodsOf } from '../cluster/subject.ts'
 import { pause } from '../state/live.ts'
@@ -14,6 +15,7 @@ import { Failure } from '../widget/layout.tsx'
 
 const words = texts.drain
 const roundMs = 2000
+const persistentVolumes = kindAt('v1', 'persistentvolumes', 'PersistentVolume', { isNamespaced: false })
 
 const hasToLeave = (pod: Pod) => drainAction(pod) !== 'stays'
 const isLoss = (pod: Pod) => drainAction(pod) !== 'moves'
@@ -59,11 +61,15 @@ async function drain(node: Subject, mayLose: boolean, signal: AbortSignal, held:
 export function Drain(deed: Action) {
   const { pods: all, isLoading, error } = usePodsOf(deed)
   const leaving = all.filter(hasToLeave)
+  const volumeList = useCollection(persistentVolumes, {})
+  const volumes = volumeList.rows.map(({ object }) => object as ApiObject & PersistentVolume)
+  const needsConsent = (pod: Pod) => drainAction(pod, volumes) !== 'moves'
   const [mayLose, setMayLose] = useState(false)
   const [reasons, setReasons] = useState(new Map())
   const closing = useMemo(() => new AbortController(), [])
   useLayoutEffect(() => () => closing.abort(), [])
-  const isClear = !isLoading && !error && (mayLose || !leaving.some(isLoss))
+  const isClear =
+    !isLoading && (!volumeList.isLoading || volumeList.error) && !error && (mayLose || !leaving.some(needsConsent))
   const act = isClear ? () => drain(deed, mayLose, closing.signal, setReasons) : undefined
   return (
     <Confirm {...framed('drain', deed, act)} look="danger">
@@ -72,15 +78,15 @@ export function Drain(deed: Action) {
       <ul class="stack">
         {leaving.map((pod) => (
           <li key={pod.metadata.uid} class="row">
-            <Badge tone={isLoss(pod) ? 'bad' : 'moving'}>
-              {pod.metadata.deletionTimestamp ? words.leaving : words.fates[drainAction(pod)]}
+            <Badge tone={needsConsent(pod) ? 'bad' : 'moving'}>
+              {pod.metadata.deletionTimestamp ? words.leaving : words.fates[drainAction(pod, volumes)]}
             </Badge>
             {`${pod.metadata.namespace}/${pod.metadata.name}`}
             <small>{reasons.get(pod.metadata.uid)}</small>
           </li>
         ))}
       </ul>
-      {leaving.some(isLoss) && <Check label={words.consent} value={mayLose} set={setMayLose} />}
+      {leaving.some(needsConsent) && <Check label={words.consent} value={mayLose} set={setMayLose} />}
     </Confirm>
   )
 }

@@ -224,6 +224,7 @@ export const texts = {
     fates: {
       stays: 'Stays',
       moves: 'Will be replaced',
+      waits: 'Stays down: its volume is on this node',
       losesData: 'Loses its emptyDir',
       isLost: 'Will not be replaced',
     },

@@ -66,6 +66,7 @@ function adviceOn(pod: Row): Pick<Problem, 'advice' | 'link'> {
     advice: `${status}: ${advice}`,
     link: linkToObject('pods', pod.object.metadata, ...tab),
   })
+  if (status === 'NodeNotReady') return at(words.notReady(pod.cells.Node ?? ''))
   if (status.includes('Image')) return at(words.image)
   if (status.includes('OOM')) return at(words.memory)
   if (status.includes('Config')) return at(words.configuration)

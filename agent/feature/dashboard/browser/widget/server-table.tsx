@@ -1,7 +1,7 @@
 import { toneOf } from '../../model/workload.ts'
 import type { Collection, Row, ServerColumn } from '../cluster/collection.ts'
 import { type Kind, pods } from '../cluster/kinds.ts'
-import { restartsOf } from '../cluster/workloads.ts'
+import { restartsOf, useNodeHealth } from '../cluster/workloads.ts'
 import { linkToObject } from '../state/route.ts'
 import { texts } from '../text/texts.ts'
 import { Age, Badge } from './indicators.tsx'
@@ -36,7 +36,7 @@ export function cellOf(kind: Kind, name: string): Partial<Column<Row>> {
 
 /** The columns are the server's, as `kubectl get` shows them. */
 export function ServerTable({ kind, list, filter, withNamespace, isWide }: Props) {
-  const { rows, error, isLoading } = list
+  const { rows, error, isLoading } = useNodeHealth(kind, list)
   const isShown = ({ name, priority }: ServerColumn) => name !== 'Name' && (isWide || !priority || name === 'Node')
   const served = list.columns.filter(isShown).map(({ name }) => name)
   const onPhone = served.includes('Status') ? 'Status' : served[0]
