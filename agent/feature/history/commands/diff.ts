@@ -1,7 +1,8 @@
-import { momentForms } from '../model/moment.ts'
+import { momentForms, momentOf } from '../model/moment.ts'
 import { nameText, type ObjectDiff } from '../shared/kinds.ts'
 import { onNode } from './history-command.ts'
 import { momentIn, plain } from './log.ts'
+import { allNamespacesOption, objectsIn } from './object-arguments.ts'
 
 interface DiffFlags {
   namespace?: string
@@ -22,6 +23,7 @@ export const command = onNode<DiffFlags>({
       .argument('[to]', 'in the same forms as from (default: now)')
       .argument('[objects...]', 'only these objects, such as deployment/web')
       .option('-n, --namespace <name>', 'only objects in this namespace')
+      .addOption(allNamespacesOption())
       .option('-l, --selector <labels>', 'only objects that have these labels now')
       .option('--secrets', 'include the values of Secrets')
       // `-2h` is a time, not a flag.
@@ -29,9 +31,11 @@ export const command = onNode<DiffFlags>({
   },
   async run(flags, [from = '', ...rest], context, history) {
     const { namespace, selector, secrets = false } = flags
-    const to = rest[0]?.includes('/') ? undefined : rest.shift()
+    const [next = '', name] = rest
+    const isKind = name !== undefined && !name.includes('/') && /^[a-z]/i.test(next) && !momentOf(next, new Date())
+    const to = next.includes('/') || isKind ? undefined : rest.shift()
     const moments = { from: momentIn(from), ...(to !== undefined && { to: momentIn(to) }) }
-    const request = { ...moments, objects: rest, namespace, selector, secrets }
+    const request = { ...moments, objects: objectsIn(rest), namespace, selector, secrets }
     let isFirst = true
     for await (const diff of history.diff(request)) {
       const text = context.output === 'json' ? JSON.stringify(diff) : diffText(diff, context.color)

@@ -4,6 +4,7 @@ import type { LogRequest } from '../query/queries.ts'
 import type { LoggedOperation, Moment, ShownOperation } from '../shared/kinds.ts'
 import { writeRepository } from './git-export.ts'
 import { onNode } from './history-command.ts'
+import { allNamespacesOption, objectsIn } from './object-arguments.ts'
 
 interface LogFlags {
   namespace?: string
@@ -28,6 +29,7 @@ export const command = onNode<LogFlags>({
     command
       .argument('[objects...]', 'only changes to these objects, such as deployment/web')
       .option('-n, --namespace <name>', 'only changes in this namespace')
+      .addOption(allNamespacesOption())
       .option('-l, --selector <labels>', 'only changes to objects that have these labels now')
       .option('--author <name>', 'only changes by this user')
       .option('--since <time>', 'only later changes: a duration such as 2h, or a time such as "yesterday 14:00"')
@@ -40,7 +42,7 @@ export const command = onNode<LogFlags>({
   },
   async run(flags, objects, context, history) {
     const { namespace, selector, author, since, before, limit, all, follow, secrets = false } = flags
-    const scope = { objects, namespace, selector, author, isAll: all }
+    const scope = { objects: objectsIn(objects), namespace, selector, author, isAll: all }
     const request: LogRequest = {
       ...scope,
       limit: numberOf('--limit', limit ?? '100'),

@@ -1,10 +1,11 @@
+import type { ApiObject } from '../../../../api/object/object.ts'
 import type { TransactionHistory } from '../../../../mesh/store/replicated/transaction-history.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
 import type { KeyRange } from '../../../../mesh/store/view/rows.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { closedSecret } from '../model/permissions.ts'
 import { type QueryContext, slicesOf } from '../model/query-context.ts'
-import { controllerOf, nameOf, parsedObject } from '../model/stored-object.ts'
+import { controllerOf, isDerived, nameOf, parsedObject } from '../model/stored-object.ts'
 import type { ObjectDiff } from '../shared/kinds.ts'
 import { bareDiff, objectDiff, parsedDiff } from './shown-object.ts'
 
@@ -43,7 +44,7 @@ export async function* differences(inquiry: QueryContext, asked: Asked): AsyncGe
     for (const key of keys) {
       const [before, after] = [earlier.get(key), later.get(key)]
       const [was, is] = [parsedObject(before), parsedObject(after)]
-      if (!isOwnedToo && controllerOf(is ?? was)) continue
+      if (!isOwnedToo && isLeftOut(key, was, is)) continue
       const isClosed = async (value: unknown, revision: Revision) =>
         value !== null && !(await inquiry.rights.mayOpen(key, revision))
       if ((await isClosed(before, from)) || (await isClosed(after, to))) {
@@ -55,6 +56,17 @@ export async function* differences(inquiry: QueryContext, asked: Asked): AsyncGe
       if (diff !== undefined) yield diff
     }
   }
+}
+
+/** Whether a controller maintains the object for another one. Some controllers set no owner reference. */
+export function isLeftOut(key: string, was: ApiObject | undefined, is: ApiObject | undefined): boolean {
+  const [name, object] = [nameOf(key)!, is ?? was]
+  if (object === undefined) return false
+  if (controllerOf(object) || isDerived(name, object)) return true
+  // The default ServiceAccount comes and goes with its namespace.
+  if (name.resource !== 'serviceaccounts' || name.name !== 'default' || (was && is)) return false
+  const hasSettings = Object.keys(object).some((field) => !['apiVersion', 'kind', 'metadata'].includes(field))
+  return !hasSettings && !object.metadata.labels && !object.metadata.annotations
 }
 
 /** The values at a revision, by key. Undefined: no longer kept. Null: absent, or not readable by the user. */

@@ -1,3 +1,5 @@
+import { verdictOf } from '../../../../api/object/site.ts'
+import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { PastOperation } from '../../../../mesh/store/replicated/transaction-history.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
 import type { LogPast } from './log.ts'
@@ -38,7 +40,8 @@ export function pastWithCauses(inquiry: QueryContext): LogPast {
   }
   return {
     before: (...query) => past.before(...query),
-    behind: (...query) => past.behind(...query),
+    behind: async (operation, key) =>
+      (await followsNodeHealth(inquiry, operation, key)) ? undefined : past.behind(operation, key),
     async read(place) {
       const operation = await past.read(place)
       if (operation && loopOf(operation) === 'statefulset-controller') return await withSetAsCause(inquiry, operation)
@@ -50,6 +53,20 @@ export function pastWithCauses(inquiry: QueryContext): LogPast {
 }
 
 const loopOf = ({ author }: PastOperation) => author.user.replace('system:serviceaccount:kube-system:', '')
+
+/** Whether the node controller reacted to a node's silence or condition. No earlier change of the Node causes that. */
+async function followsNodeHealth({ past }: QueryContext, operation: PastOperation, key: string): Promise<boolean> {
+  if (loopOf(operation) !== 'node-controller' || nameOf(key)?.resource !== 'nodes') return false
+  const nodeAt = async (revision: Revision) => (parsedObject((await past.valueAt(key, revision))?.value) ?? {}) as Node
+  const [before, after] = await Promise.all([nodeAt(operation.revision - 1), nodeAt(operation.revision)])
+  const taintsOf = ({ spec }: Node) => new Set(spec?.taints?.map(({ key, effect }) => `${key}:${effect}`))
+  const onlyOn = (one: Node, other: Node) => [...taintsOf(one)].filter((taint) => !taintsOf(other).has(taint))
+  return (
+    verdictOf(before) !== verdictOf(after) ||
+    onlyOn(after, before).some((taint) => !taint.startsWith('node.kubernetes.io/unschedulable:')) ||
+    onlyOn(before, after).some((taint) => taint.startsWith('node.kubernetes.io/unreachable:'))
+  )
+}
 
 /**
  * A StatefulSet creates its next pod when one becomes ready. That status is not kept, so the set counts as the cause.

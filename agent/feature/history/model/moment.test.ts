@@ -15,6 +15,10 @@ test.each([
   ['Yesterday', local(1, 28)],
   ['Tuesday 14:00', local(1, 24, 14)],
   ['sunday', local(1, 22)],
+  ['90m ago', local(2, 1, 8, 0)],
+  ['08:05:07', { timeMs: local(2, 1, 8, 5).timeMs + 7000 }],
+  ['Jan 31, 2026, 8:05:00\u202fPM', local(0, 31, 20, 5)],
+  ['Saturday, 31 January 2026', local(0, 31)],
   ['today', local(2, 1)],
   ['8:05', local(2, 1, 8, 5)],
   ['2026-01-31', local(0, 31)],
@@ -28,6 +32,7 @@ test.each([
 test.each([
   '',
   'tomorrow',
+  'Feb 30, 2026',
   '25:00',
   '8:61',
   'yesterday 2',
