@@ -63,6 +63,27 @@ export async function addPool(client: Client, { name, addresses }: NewPool): Pro
   return { name, ...spec }
 }
 
+/** Refuses a pool whose addresses are in use, unless forced. An advertisement that also names other pools stays. */
+export async function removePool(
+  client: Client,
+  { name, force }: { name: string; force?: boolean },
+): Promise<{ name: string }> {
+  const named = (await poolsOf(client)).filter(({ metadata }) => metadata?.name === name)
+  const pool = named.find(({ metadata }) => metadata?.namespace === namespace) ?? named[0]
+  if (!pool) throw new AdminRefusal(`no pool is named ${name}: skein pool list shows them`)
+  if (!force && (pool.status?.assignedIPv4 || pool.status?.assignedIPv6)) {
+    throw new AdminRefusal(
+      `Services have addresses from the pool ${name}: see skein pool list; --force removes it anyway`,
+    )
+  }
+  await client.resource(poolsRef, pool.metadata?.namespace).delete(name)
+  const advertisements = client.resource(advertisementsRef, pool.metadata?.namespace)
+  const own = (await advertisements.list()).items.find(({ metadata }) => metadata?.name === name)
+  if (Bun.deepEquals(own?.spec?.ipAddressPools, [name]) && !own?.spec?.ipAddressPoolSelectors)
+    await advertisements.delete(name)
+  return { name }
+}
+
 export async function listPools(client: Client, { plan, api, announcer }: AnnouncedAddresses): Promise<PoolList> {
   const pools = readPools(await poolsOf(client), []).map(({ name, object, fault }) => ({
     name,

@@ -1,7 +1,7 @@
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
 import type { CommandGroup, Subcommand } from '../../framework/command.ts'
-import { addPoolCall, enablePoolsCall, listPoolsCall, type PoolList } from './rpc.ts'
+import { addPoolCall, enablePoolsCall, listPoolsCall, type PoolList, removePoolCall } from './rpc.ts'
 
 const add: Subcommand<RunningNodeFlags> = {
   name: 'add',
@@ -36,6 +36,20 @@ const list: Subcommand<RunningNodeFlags> = {
   },
 }
 
+const remove: Subcommand<RunningNodeFlags & { force?: boolean }> = {
+  name: 'remove',
+  summary: 'remove a pool and its L2Advertisement',
+  examples: { 'skein pool remove shop': 'Remove the pool shop, if no Service uses it.' },
+  declare(command) {
+    command.argument('<name>', 'name of the pool').option('--force', 'remove it even if Services use its addresses')
+  },
+  async run(flags, [name = ''], context) {
+    const removed = await askNode(flags, removePoolCall, { name, force: flags.force })
+    context.print(context.output === 'json' ? JSON.stringify(removed) : `the pool ${name} was removed`)
+    return 0
+  },
+}
+
 const enable: Subcommand<RunningNodeFlags> = {
   name: 'enable',
   summary: 'install the IPAddressPool and L2Advertisement CRDs',
@@ -50,7 +64,7 @@ const enable: Subcommand<RunningNodeFlags> = {
   },
 }
 
-export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [add, list, enable] }
+export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [add, list, remove, enable] }
 
 function listText({ pools, addresses }: PoolList): string {
   const ofPools = pools.map((pool) => [pool.name, pool.addresses.join(', '), pool.fault ?? 'good'])

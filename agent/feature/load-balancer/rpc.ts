@@ -20,3 +20,9 @@ export const listPoolsCall = adminCall('pool-list').returns<PoolList>()
 
 /** Installs the CRDs for pools and advertisements. */
 export const enablePoolsCall = adminCall('pool-enable').returns<Record<string, never>>()
+
+/** Deletes an IPAddressPool and the L2Advertisement that was created with it. */
+export const removePoolCall = adminCall('pool-remove', {
+  name: field.string,
+  force: field.optional(field.boolean),
+}).returns<{ name: string }>()

@@ -12,7 +12,7 @@ import type { NetworkAccess } from '../../network/network-access.ts'
 import { type ApiAddress, apiAddressText } from '../../network/ownership/api-address.ts'
 import { AnnouncedAddresses } from './announce/announced-addresses.ts'
 import type { loadBalancerFlags } from './flags.ts'
-import { addPoolCall, enablePoolsCall, listPoolsCall } from './rpc.ts'
+import { addPoolCall, enablePoolsCall, listPoolsCall, removePoolCall } from './rpc.ts'
 
 interface Needs extends ComponentSources {
   options: ComponentSources['options'] & ValueOf<typeof loadBalancerFlags>
@@ -53,6 +53,7 @@ export async function start(node: Needs): Promise<Started> {
     admin: [
       handle(enablePoolsCall, async () => (await poolAdmin()).enablePools(client)),
       handle(addPoolCall, async (pool) => (await poolAdmin()).addPool(client, pool)),
+      handle(removePoolCall, async (pool) => (await poolAdmin()).removePool(client, pool)),
       handle(listPoolsCall, async () => (await poolAdmin()).listPools(client, addresses)),
     ],
   }
