@@ -51,6 +51,7 @@ async function skein(argv: string[], terminal: Partial<Terminal> = {}) {
 describe('a command line that makes no sense', () => {
   test.each([
     [['versoin'], "skein: unknown command 'versoin' (Did you mean version?); see skein help\n"],
+    [['server'], "skein: unknown command 'server' (Did you mean install or start?); see skein help\n"],
     [['fai'], "skein: unknown command 'fai' (Did you mean fail?); see skein help\n"],
     [['v'], "skein: unknown command 'v' (Did you mean version?); see skein help\n"],
     [['xyzzy'], "skein: unknown command 'xyzzy'; see skein help\n"],

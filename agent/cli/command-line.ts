@@ -57,11 +57,31 @@ function makeProgram(terminal: Terminal): Command {
     .showSuggestionAfterError(true)
 }
 
-/** Suggests the only command that starts with the unknown word: `stat` means status. */
-function begunCommand({ message }: CommanderError, program: Command): string | undefined {
+/** Commands of k3s, kubeadm and other tools. The nearest spelling would mislead: `server` is not `recover`. */
+const equivalents = new Map(
+  Object.entries({
+    server: 'install or start',
+    init: 'install',
+    agent: 'install --join',
+    join: 'install --join',
+    backup: 'snapshot or volumes backup',
+    'etcd-snapshot': 'snapshot',
+    reset: 'uninstall',
+    remove: 'node remove or uninstall',
+    drain: 'kubectl drain, or node remove --drain',
+    stop: 'systemctl stop skein',
+    restart: 'systemctl restart skein',
+    history: 'log',
+    rollback: 'undo',
+  }),
+)
+
+/** Suggests the unknown word's equivalent, or the only command that starts with it: `stat` means status. */
+function suggestedCommand({ message }: CommanderError, program: Command): string | undefined {
   const word = /unknown command '(.+?)'/.exec(message)?.[1]
   const begun = program.commands.flatMap(namesOf).filter((name) => word !== undefined && name.startsWith(word))
-  return begun.length === 1 ? `unknown command '${word}' (Did you mean ${begun[0]}?)` : undefined
+  const meant = equivalents.get(word ?? '') ?? (begun.length === 1 ? begun[0] : undefined)
+  return meant && `unknown command '${word}' (Did you mean ${meant}?)`
 }
 
 /** Turns a permission error into advice to run as root, and drops Bun's wrong guess about a socket that it may not open. */
@@ -166,7 +186,7 @@ export async function runCommandLine(
     if (error instanceof CommanderError) {
       if (error.exitCode === 0) return 0
       const help = selected === undefined ? 'skein help' : `skein help ${selected.command.path}`
-      terminal.err(`skein: ${begunCommand(error, program) ?? usageLine(error)}; see ${help}\n`)
+      terminal.err(`skein: ${suggestedCommand(error, program) ?? usageLine(error)}; see ${help}\n`)
       return usageStatus
     }
     const isDebug = program.opts<GlobalFlags>().logLevel === 'debug'

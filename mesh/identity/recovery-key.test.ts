@@ -7,6 +7,7 @@ test('what is sealed for a recovery key opens with its text, and with no other',
   const key = createRecoveryKey()
   const sealed = encryptFor(key.publicKey, content)
   expect(Buffer.from(sealed).includes(content)).toBe(false)
+  expect(parseRecoveryKey(key.text.replace(/.{30}/g, '$&\r\n '))).toEqual(key)
   expect(parseRecoveryKey(`${key.text}\n`)).toEqual(key)
   expect(Buffer.from(decryptWith(parseRecoveryKey(key.text), sealed))).toEqual(content)
   expect(() => decryptWith(createRecoveryKey(), sealed)).toThrow('belongs to another cluster')

@@ -41,14 +41,16 @@ export function createRecoveryKey(): RecoveryKey {
 
 /** Throws for a text that is no recovery key, or has a slip; never says what it was. */
 export function parseRecoveryKey(text: string): RecoveryKey {
-  const [, hex = '', check] = /^skein-recovery-1-([0-9a-f]{64})([0-9a-f]{8})$/.exec(text.trim()) ?? []
+  // A key that was printed or mailed often comes back with line breaks.
+  const joined = text.replace(/\s/g, '')
+  const [, hex = '', check] = /^skein-recovery-1-([0-9a-f]{64})([0-9a-f]{8})$/.exec(joined) ?? []
   const secret = Buffer.from(hex, 'hex')
   if (check === undefined || checkDigits(secret) !== check) {
     throw new Error(
       'the recovery key is invalid or incomplete: a recovery key begins with skein-recovery-1- and has 72 digits',
     )
   }
-  return { text: text.trim(), publicKey: bytesOf(createPublicKey(privateKeyOf(secret))).toString('hex') }
+  return { text: joined, publicKey: bytesOf(createPublicKey(privateKeyOf(secret))).toString('hex') }
 }
 
 /** Encrypts content so that only the recovery key can decrypt it. */

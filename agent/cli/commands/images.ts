@@ -1,6 +1,8 @@
-import { existsSync, openSync, unlinkSync } from 'node:fs'
+import { createReadStream, existsSync, openSync, statSync, unlinkSync } from 'node:fs'
 import { mkdtemp, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
+import { pipeline } from 'node:stream'
+import { createGunzip, createZstdDecompress } from 'node:zlib'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../framework/command/running-node.ts'
 import { tableText } from '../../framework/command/table-text.ts'
 import { type CommandContext, CommandError, type CommandGroup, usageStatus } from '../../framework/command.ts'
@@ -29,7 +31,7 @@ export const command: CommandGroup = {
       declare(command) {
         command.argument(
           '<files...>',
-          'OCI image layouts in tar files, or the output of docker save; - reads standard input',
+          'OCI image layouts in tar files, or the output of docker save, optionally compressed with gzip or zstd; - reads standard input',
         )
       },
       run: importArchives,
@@ -90,9 +92,10 @@ function namesOf({ tags, digests }: ListedImage): string[] {
 async function importArchives(flags: RunningNodeFlags, archives: string[], context: CommandContext): Promise<number> {
   const imported: string[] = []
   for (const archive of archives) {
-    const file = archive === '-' ? await keepInput(flags) : resolve(archive)
+    const file = await readablePath(flags, archive)
     const { images } = await askNode(flags, importImagesCall, { file }).catch((error: Error) => {
-      throw archive === '-' ? new CommandError(error.message.replaceAll(file, 'standard input')) : error
+      const name = archive === '-' ? 'standard input' : resolve(archive)
+      throw name === file ? error : new CommandError(error.message.replaceAll(file, name))
     })
     imported.push(...images)
     if (context.output !== 'json') for (const image of images) context.print(`imported ${image}`)
@@ -101,11 +104,29 @@ async function importArchives(flags: RunningNodeFlags, archives: string[], conte
   return 0
 }
 
+/** By the first bytes of a file, in hexadecimal. */
+const decompressors = { '1f8b08': createGunzip, '28b52f': createZstdDecompress }
+
+/** The path at which the node can read the archive, uncompressed. */
+async function readablePath(flags: RunningNodeFlags, archive: string): Promise<string> {
+  const path = archive === '-' ? await keepInput(flags, Bun.stdin.stream()) : resolve(archive)
+  // The node explains what is wrong with anything else.
+  if (!statSync(path, { throwIfNoEntry: false })?.isFile()) return path
+  const magic = Buffer.from(await Bun.file(path).slice(0, 3).bytes()).toString('hex')
+  if (!(magic in decompressors)) return path
+  const decompressor = decompressors[magic as keyof typeof decompressors]()
+  // An error of either stream reaches the reader of the result.
+  const chunks = pipeline(createReadStream(path), decompressor, () => {})
+  return keepInput(flags, chunks).catch((error: Error) => {
+    throw error instanceof CommandError ? error : new CommandError(`cannot decompress ${archive}: ${error.message}`)
+  })
+}
+
 /**
- * Copies standard input to the node's disk, because an archive is not read sequentially. The file is unlinked at once, so it
+ * Copies a stream to the node's disk, because an archive is not read sequentially. The file is unlinked at once, so it
  * disappears however this process ends. Returns the path by which the node can open it until then.
  */
-async function keepInput({ dataDir }: RunningNodeFlags): Promise<string> {
+async function keepInput({ dataDir }: RunningNodeFlags, chunks: AsyncIterable<Uint8Array>): Promise<string> {
   const { adminSocket, run } = dataDirectoryAt(resolve(dataDir))
   // Reports that no node runs before a large archive is read.
   if (!existsSync(adminSocket)) await askNode({ dataDir }, listImagesCall)
@@ -115,7 +136,7 @@ async function keepInput({ dataDir }: RunningNodeFlags): Promise<string> {
   unlinkSync(path)
   await rmdir(folder)
   const writer = Bun.file(file).writer()
-  for await (const chunk of Bun.stdin.stream()) {
+  for await (const chunk of chunks) {
     writer.write(chunk)
     await writer.flush()
   }

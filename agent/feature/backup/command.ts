@@ -75,13 +75,14 @@ const take: Subcommand<RunningNodeFlags> = {
   name: 'take',
   summary: 'take a snapshot now, and store it like a scheduled snapshot',
   description:
-    'The snapshot counts towards the number that is kept. The exit status is 1 if a node or destination could not be reached.',
+    'The snapshot counts towards the number that is kept. The exit status is 1 if a destination failed. An unreachable node is only reported.',
   examples: { 'skein snapshot take': 'Take a snapshot and show where it was stored.' },
   ignoredFlags: ['--plain', ...restoreFlags],
   async run(flags, _args, context) {
     const taken = await askNode(flags, takeSnapshotCall)
-    const { snapshots, problems } = await askNode(flags, listSnapshotsCall)
-    return show({ snapshots: snapshots.filter(({ name }) => name === taken.name), problems }, context)
+    const { snapshots, problems, silentNodes = 0 } = await askNode(flags, listSnapshotsCall)
+    show({ snapshots: snapshots.filter(({ name }) => name === taken.name), problems }, context)
+    return problems.length > silentNodes ? 1 : 0
   },
 }
 

@@ -1,8 +1,11 @@
 import { StoreError } from '../../../mesh/store/store.ts'
 import type { Registry } from '../registry.ts'
 
-/** Called when there is no quorum and a read is served from this node's cache, with the time since the last update. */
-export type OnStaleRead = (ageMs: number) => void
+/**
+ * Called when there is no quorum and a read is served from this node's cache, with the time since the last update.
+ * That is undefined if there has been no update since the node started.
+ */
+export type OnStaleRead = (ageMs: number | undefined) => void
 
 /** Who reads again this soon after no majority answered waits a moment only. */
 const memoryMs = 10_000
@@ -25,7 +28,7 @@ export async function readNewest(registry: Registry, behind?: OnStaleRead): Prom
   const isPatient = clock.monotonicMs() - lastMs > memoryMs
   const answer = isAnswered(registry)
   const isNewest = await (isPatient ? answer : Promise.race([answer, Bun.sleep(momentMs).then(() => false)]))
-  if (!isNewest) behind(Math.max(0, clock.nowMs() - cache.newestMs))
+  if (!isNewest) behind(cache.newestMs > 0 ? Math.max(0, clock.nowMs() - cache.newestMs) : undefined)
 }
 
 async function isAnswered(registry: Registry): Promise<boolean> {

@@ -94,8 +94,9 @@ export class Call {
   }
 
   /** What is answered is what this node knew so long ago. */
-  warnBehind = (ageMs: number): void => {
-    this.warn(`no quorum is reachable: this response shows the node's data from ${humanDuration(ageMs)} ago`)
+  warnBehind = (ageMs: number | undefined): void => {
+    const when = ageMs === undefined ? 'before its last start' : `${humanDuration(ageMs)} ago`
+    this.warn(`no quorum is reachable: this response shows the node's data from ${when}`)
     if (this.quorumAdvice) this.warn(this.quorumAdvice)
   }
 

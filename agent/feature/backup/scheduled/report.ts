@@ -37,6 +37,8 @@ export interface Listing {
   snapshots: Listed[]
   /** One message for each node or destination that could not be read or written. */
   problems: string[]
+  /** How many of the problems only say that a node did not respond. Absent if none. */
+  silentNodes?: number
 }
 
 export function listingOf(all: readonly SnapshotInventory[]): Listing {

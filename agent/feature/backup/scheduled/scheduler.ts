@@ -183,6 +183,7 @@ export class SnapshotScheduler {
     const silent = this.#options.peers.members().filter(({ name }) => !all.some(({ node }) => node === name))
     return {
       snapshots,
+      ...(silent.length > 0 && { silentNodes: silent.length }),
       problems: [
         ...problems,
         ...silent.map(
