@@ -1,6 +1,6 @@
 /** The hosts of an Ingress, and their certificates. */
 import type { Ingress } from '../../../../api/schema/generated/types/networking-v1.ts'
-import { checkedHost, ValidationError } from '../model/checks.ts'
+import { checkedHost, MissingObject, ValidationError } from '../model/checks.ts'
 import { anyHost, widerHosts } from '../model/hosts.ts'
 import { entryOf, type Site } from '../model/model.ts'
 import type { Sources } from '../model/sources.ts'
@@ -27,7 +27,15 @@ export function addCertificates(ingress: Ingress, site: Site, sources: Sources):
   const byStar = Map.groupBy(own, starOf)
   for (const { hosts, secretName } of ingress.spec?.tls ?? []) {
     const key = `${namespace}/${secretName || `${name}-skein-tls`}`
-    const certificate = sources.orTell(ingress, () => sources.certificate(key, ingress))
+    const certificate = sources.orTell(ingress, () => {
+      try {
+        return sources.certificate(key, ingress)
+      } catch (error) {
+        // Skein issues this certificate itself, and the issuer reports its own failures.
+        if (!secretName && error instanceof MissingObject) return undefined
+        throw error
+      }
+    })
     if (!certificate) continue
     const named = hosts?.length ? hosts : own
     if (named.length === 0)
