@@ -120,6 +120,7 @@ export async function retire(held: HeldState): Promise<boolean> {
     hasLeft = Bun.deepEquals(state, status)
     return hasLeft ? withRetiring(state, others) : undefined
   })
-  if (hasLeft && record) await held.giveUp(isUnique ? 'setAside' : 'remove')
+  // While the response was on its way, this node may have been given a role again.
+  if (hasLeft && record && held.role === 'orphan') await held.giveUp(isUnique ? 'setAside' : 'remove')
   return hasLeft
 }

@@ -1,5 +1,6 @@
 import type { ReplicatedVolume } from '../../../../api/object/volume-kind.ts'
 import { SetupError } from '../../../worker/volume/driver/setup-error.ts'
+import { setAsideImage } from '../image/set-aside.ts'
 import { isDiverged } from '../image/store.ts'
 import { mountRefusal, roleOf } from './decisions.ts'
 import type { HolderParts } from './held-state.ts'
@@ -57,6 +58,8 @@ export class NodeHolders {
   /** Deletes an orphan, or one diverged version. */
   async purge(name: string, diverged?: string): Promise<void> {
     const { images, users } = this.parts
+    const kept = diverged === undefined ? undefined : setAsideImage(images, name, diverged)
+    if (kept) return images.remove(kept.record.volume).then(() => this.holders.get(name)?.wake())
     const [holder, image] = [this.holders.get(name), images.get(name)]
     if (!image && !images.unreadable.has(name)) throw new Error(`it has no image of ${name}`)
     if (diverged !== undefined) {

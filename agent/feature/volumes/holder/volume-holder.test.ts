@@ -116,3 +116,17 @@ test('the published room ignores small changes, and never exceeds the real room'
   for (const free of [9.5e9, 10.5e9]) expect(publishedFreeBytes(free, published)).toBe(published)
   for (const free of [8e9, 20e9]) expect(publishedFreeBytes(free, published)).toBeWithin(free * 0.8, free)
 })
+
+test('a retiring node that has become a copy again before its update returns keeps its image', async () => {
+  await runWith({ primary: 'b', copies: ['a'] })
+  const { directory } = image()
+  const { stored } = scene.node.holders.get('v')!.parts
+  stored.update = async ({ status }) => {
+    const retired = scene.store(status)
+    scene.store({ primary: 'b', copies: ['a'] })
+    return retired
+  }
+  scene.others.b = { primaryEpoch: 1 }
+  await runWith({ primary: 'b', copies: [], retiring: ['a'] })
+  expect([scene.state.copies, image()?.directory]).toEqual([['a'], directory])
+})

@@ -83,6 +83,8 @@ export class BtrfsImage extends ImageFile implements Image {
 
   async snapshots(): Promise<Snapshot[]> {
     const found = new Map<string, Snapshot>()
+    // btrfs lists a snapshot that is being created before its path can be opened.
+    const complete = await readdir(this.#snapshotsPath).catch((): string[] => [])
     for (const { path: relative, uuid, receivedUuid } of await this.#list()) {
       if (!relative.startsWith('snapshots/')) continue
       const [name, path] = [basename(relative), join(this.top, relative)]
@@ -91,7 +93,7 @@ export class BtrfsImage extends ImageFile implements Image {
           this.#known.get(uuid)?.createdAtMs ?? parseCreationMs(await this.#btrfs('subvolume', 'show', path))
         found.set(uuid, { name, path, uuid, receivedUuid, createdAtMs })
       } catch (error) {
-        if (await has(this.#snapshotsPath, name)) throw error
+        if (complete.includes(name) && (await has(this.#snapshotsPath, name))) throw error
       }
     }
     this.#known = found

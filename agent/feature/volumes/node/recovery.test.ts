@@ -58,6 +58,10 @@ test('an image that cannot be mounted is replaced only on a copy whose primary h
   expect([(await runs())?.error, imageNames()]).toEqual([expect.stringContaining('mount'), ['v']])
   scene.others.b = { primaryEpoch: 2 }
   expect([(await runs())?.error, imageNames()]).toEqual([undefined, ['v', 'v.1']])
+  // A mirror's diverged version is also an image that was set aside.
+  await scene.images.get('v.1')!.note({ notes: { setAside: { volume: 'v', snapshot: 'diverged-image-1' } } })
+  await scene.node.purge('v', 'diverged-image-1')
+  expect(imageNames()).toEqual(['v'])
 })
 
 test('a mounted image that is read-only or deleted is reported', async () => {
