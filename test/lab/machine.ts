@@ -156,7 +156,8 @@ export class Machine {
     const kernel = ['-kernel', join(directory, 'vmlinuz'), '-initrd', join(directory, 'initrd')]
     const { network, lan, processors = 2 } = this.#options
     const size = ['-smp', `${processors}`, '-m', '2048']
-    const machine = ['-machine', 'pc,accel=tcg', '-cpu', 'max,la57=off', ...size, '-display', 'none']
+    // With ERMS, memory is copied by an instruction that QEMU emulates byte by byte.
+    const machine = ['-machine', 'pc,accel=tcg', '-cpu', 'max,la57=off,erms=off', ...size, '-display', 'none']
     const disk = `file=${join(directory, 'disk')},format=raw,if=virtio,cache=unsafe`
     this.#qemu = Bun.spawn(
       [

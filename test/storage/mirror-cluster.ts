@@ -14,7 +14,7 @@ import { databaseFiles } from './machine-programs.ts'
 const network = 7
 const lastBytes: Record<string, number> = { m1: 11, m2: 12 }
 
-/** Three nodes on one LAN: the virtual machines m1 and m2, whose kernel has DRBD, and a cordoned server of the lab. */
+/** Three nodes on one LAN: the virtual machines m1 and m2, whose kernel has DRBD, and a cordoned server, the only voter. */
 export class MirrorCluster {
   readonly machines: Record<string, Machine> = {}
   server!: Server
@@ -38,7 +38,10 @@ export class MirrorCluster {
       '/var/lib/skein/images': join(this.registry.dataDirectory, 'images'),
       '/var/lib/skein/worker/certs.d': join(this.#scratch, 'worker/certs.d'),
     }
-    const serving = this.server.up().then(() => this.server.kubectl(['cordon', 's1']))
+    const serving = this.server
+      .up()
+      .then(() => this.server.kubectl(['cordon', 's1']))
+      .then(() => this.server.ask('node', 'voters', '1'))
     const joining = Object.entries(lastBytes).map(async ([name, last]) => {
       const hardware = { lan: { router, number: network, last }, processors: 1, diskGigabytes: 16, hasJournal: true }
       const machine = await Machine.create({ name, files, init: 'none', ...hardware })
@@ -54,8 +57,10 @@ export class MirrorCluster {
 
   async startAgent(name: string, flags = ''): Promise<void> {
     // Compiling costs more than it gains under emulation.
-    const start = `BUN_JSC_useDFGJIT=0 setsid skein start --data-dir /var/lib/skein --name ${name} --dht none ${flags}`
-    await this.machines[name]!.output(`${start} >>/root/agent.log 2>&1 & echo $! >/run/agent.pid`)
+    const start = `BUN_JSC_useDFGJIT=0 skein start --data-dir /var/lib/skein --name ${name} --dht none ${flags}`
+    // As a service would, because containerd may start too slowly. Status 137 is that of `killAgent`.
+    const service = `until ${start} & echo $! >/run/agent.pid; wait $!; [ $? = 137 ]; do sleep 1; done`
+    await this.machines[name]!.output(`setsid sh -c '${service}' >>/root/agent.log 2>&1 &`)
   }
 
   async killAgent(name: string): Promise<void> {
@@ -87,7 +92,7 @@ export class MirrorCluster {
     return { primary, peer: mirror!.peer }
   }
 
-  /** Requests fail while a leader is elected. */
+  /** A failed request counts as not yet. */
   until(what: string, holds: () => Promise<boolean>): Promise<void> {
     return until(what, async () => (await holds().catch(() => false)) || Bun.sleep(2000).then(() => false), 900_000)
   }

@@ -18,7 +18,8 @@ const metadataBytesFor = (imageBytes: number): number => (1 + Math.ceil(imageByt
 const metadataFileBytes = metadataBytesFor(16 * 2 ** 40)
 const defaultResyncBytesPerSecond = 100 * mebibyte
 
-const diskOptions = ['--fencing=resource-and-stonith', '--on-io-error=detach', '--discard-zeroes-if-aligned=no']
+const fencing = '--fencing=resource-and-stonith'
+const diskOptions = [fencing, '--on-io-error=detach', '--discard-zeroes-if-aligned=no']
 /** A silent peer is given up after 3 s plus 3 s (given in tenths). */
 const netOptions = ['--protocol=C', '--ping-int=3', '--ping-timeout=30', '--connect-int=2', '--cram-hmac-alg=sha256']
 
@@ -89,6 +90,7 @@ export class Drbd {
   }
 
   async connect(endpoints: Endpoints, secret: string): Promise<void> {
+    await this.#setup('disk-options', this.minor, fencing)
     const options = [...netOptions, `--shared-secret=${secret}`]
     await this.#setup('connect', this.#resource, ...addressesOf(endpoints), ...options)
   }
@@ -98,9 +100,12 @@ export class Drbd {
     await this.#setup('disconnect', ...addressesOf(endpoints), `--force=${how === 'abruptly' ? 'yes' : 'no'}`)
   }
 
-  /** `alone` overrides DRBD's own checks, so the peer must be fenced. */
+  /** `alone` overrides DRBD's own checks, so the peer must be fenced and the link down. */
   async promote(how: 'alone' | 'connected'): Promise<void> {
-    await this.#setup('primary', this.minor, `--force=${how === 'alone' ? 'yes' : 'no'}`)
+    // With --force, DRBD 8.4.11 sometimes begins two generations, and then no longer knows the peer's. `connect` restores fencing.
+    if (how === 'alone') await this.#setup('disk-options', this.minor, '--fencing=dont-care')
+    const isForced = how === 'alone' && this.status()?.disk === 'outdated'
+    await this.#setup('primary', this.minor, `--force=${isForced ? 'yes' : 'no'}`)
   }
 
   async demote(): Promise<void> {

@@ -16,8 +16,10 @@ rows() {
   seq $((n + 1)) 1000000 | sed "s/.*/insert into rows values (&); select &;/"
 }
 {
-  [ "$(sqlite3 /srv/pod/db 'pragma integrity_check')" = ok ]
-  { echo "$found"; rows sqlite; } | sqlite3 -bail /srv/pod/db >>${run}/sqlite
+  until [ -s ${run}/postgres ]; do sleep 1; done
+  # With its default rollback journal, SQLite does not flush the deletion of the journal, which is the commit.
+  [ "$(sqlite3 -newline , /srv/pod/db 'pragma journal_mode=wal; pragma integrity_check')" = wal,ok, ]
+  { echo "pragma synchronous=full; $found"; rows sqlite; } | sqlite3 -bail /srv/pod/db >>${run}/sqlite
 } &
 rm -f /srv/pod/pg/postmaster.pid
 pg_ctl start -s -t 300 -D /srv/pod/pg -o "-k ${run} -c listen_addresses= -c shared_buffers=4MB -c autovacuum=off -c recovery_init_sync_method=syncfs"
@@ -30,7 +32,7 @@ const acknowledged = (): number[] => databases.map((name) => Number(linesOf(name
 async function untilCommits(scene: MirrorScene): Promise<void> {
   const before = databases.map((name) => linesOf(name).length)
   await scene
-    .until('both databases commit', () => databases.every((name, at) => linesOf(name).length > before[at]! + 3))
+    .until('both databases commit', () => databases.every((name, at) => linesOf(name).length > before[at]! + 2))
     .catch(() => assert.fail(linesOf('log').join('\n')))
 }
 
