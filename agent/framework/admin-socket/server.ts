@@ -18,9 +18,10 @@ export function serveAdmin(
   const server = Bun.serve({
     unix: path,
     maxRequestBodySize: maxRequestBytes,
+    // A handler can take long, and the reader of a snapshot can have a slow disk. On a Unix socket, `server.timeout` does
+    // not hold for a streamed response, and Bun's types lack this option.
+    ...({ idleTimeout: 0 } as object),
     async fetch(request) {
-      // A handler can take long, and the reader of a snapshot can have a slow disk.
-      server.timeout(request, 0)
       if (running >= maxConcurrentRequests) {
         return errorResponse(503, `${running} requests are in progress: try again later`)
       }
