@@ -170,6 +170,7 @@ describe('the host', () => {
   test('has what pods and the API need', () => {
     const addresses = node.sh('ip -4 addr show dev lo')
     expect(addresses).toContain('10.44.0.1/32')
+    expect(addresses).toContain('10.42.0.1/32')
     // A program of the host that listens everywhere would be reached at a service's address that were the host's own.
     expect(addresses).not.toContain('10.43.0')
     expect(node.sh('ip route show 10.43.0.0/16')).toContain('dev lo')

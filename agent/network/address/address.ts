@@ -109,3 +109,9 @@ export function overlaps(one: Cidr, other: Cidr): boolean {
   const [wide, narrow] = one.prefixLength <= other.prefixLength ? [one, other] : [other, one]
   return contains(wide, narrow.address)
 }
+
+/** The first address of a node's pod range, which belongs to the node. */
+export function gatewayOf(podCidr: string): Address {
+  const { address } = parseCidr(podCidr)
+  return address.with(-1, address.at(-1)! + 1)
+}

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { addressOf, contains, formatAddress, formatCidr, parseCidr } from '../address/address.ts'
+import { addressOf, contains, formatAddress, formatCidr, gatewayOf, parseCidr } from '../address/address.ts'
 import { tunnelName } from '../netlink/device-names.ts'
 import { type Link, type Route, type RouteNetlink, skeinRouteProtocol } from '../netlink/route.ts'
 import { raiseConntrackLimits } from './connection-tracking.ts'
@@ -57,6 +57,11 @@ export class HostRepair {
     const source = addressOf(nodeAddress)
     if (!netlink.addresses().some(({ address }) => formatAddress(address) === nodeAddress))
       this.#repair(`address ${nodeAddress}`, () => netlink.addAddress({ link, address: source, prefixLength: 32 }))
+    const gateway = gatewayOf(this.#options.podCidr)
+    if (!netlink.addresses().some((one) => one.link === link && formatAddress(one.address) === formatAddress(gateway)))
+      this.#repair(`address ${formatAddress(gateway)}`, () =>
+        netlink.addAddress({ link, address: gateway, prefixLength: 32 }),
+      )
     const routes = netlink.routes()
     const toServices = { destination: parseCidr(serviceCidr), link, source, protocol: skeinRouteProtocol }
     if (!routes.some((route) => route.link === link && destinationOf(route) === destinationOf(toServices)))

@@ -1,5 +1,5 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { addressOf, type Cidr, contains, formatAddress, parseCidr } from '../address/address.ts'
+import { addressOf, type Cidr, contains, formatAddress, gatewayOf, parseCidr } from '../address/address.ts'
 import { type Link, RouteNetlink, skeinRouteProtocol } from '../netlink/route.ts'
 import { removeCniConfiguration, writeCniConfiguration } from './cni-configuration.ts'
 import { findOverlaps } from './overlap.ts'
@@ -45,6 +45,14 @@ export function preparePodNetwork(options: PodNetworkOptions): void {
     for (const text of options.ownServiceAddresses) netlink.removeAddress(onLoopback(addressOf(text)))
     const node = addressOf(options.nodeAddress)
     if (!isElsewhere(node, netlink, links)) netlink.addAddress(onLoopback(node))
+    // The ingress proxy connects from the gateway's address, also while no pod's device has it. After a node has got
+    // another range, its former gateway is another node's.
+    const gateway = gatewayOf(options.podCidr)
+    for (const known of netlink.addresses()) {
+      const isOfPods = known.link === loopback.index && contains(parseCidr(options.clusterCidr), known.address)
+      if (isOfPods && formatAddress(known.address) !== formatAddress(gateway)) netlink.removeAddress(known)
+    }
+    netlink.addAddress(onLoopback(gateway))
     // Where a program's packets to a service would go if the rules did not lead them to an endpoint. Only the address
     // they leave with matters.
     netlink.replaceRoute({
@@ -62,13 +70,13 @@ export function preparePodNetwork(options: PodNetworkOptions): void {
 }
 
 /** Removes what `preparePodNetwork` made. Forwarding stays on: others may have come to need it. */
-export function removePodNetwork({ cniDirectory, nodeAddress, ownServiceAddresses }: PodNetworkOptions): void {
+export function removePodNetwork({ cniDirectory, nodeAddress, podCidr, ownServiceAddresses }: PodNetworkOptions): void {
   const netlink = new RouteNetlink()
   try {
     removeCniConfiguration(cniDirectory)
     for (const route of netlink.routes()) if (route.protocol === skeinRouteProtocol) netlink.removeRoute(route)
     const loopback = netlink.links().find(({ name }) => name === 'lo')!
-    for (const text of [nodeAddress, ...ownServiceAddresses]) {
+    for (const text of [nodeAddress, formatAddress(gatewayOf(podCidr)), ...ownServiceAddresses]) {
       const address = addressOf(text)
       netlink.removeAddress({ link: loopback.index, address, prefixLength: address.length * 8 })
     }
