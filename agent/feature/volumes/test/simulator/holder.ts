@@ -108,6 +108,7 @@ export abstract class HolderModel<Image extends DiskState> {
     const outcome = yield* world.update(server, (stored) =>
       Bun.deepEquals(stored, state) ? withRetiring(stored, rest) : undefined,
     )
-    if (outcome === 'stored' && this.images.delete(server)) world.note(server.name, 'image deleted')
+    if (outcome !== 'stored' || roleOf(this.stateOf(server), server.name) !== 'orphan') return
+    if (this.images.delete(server)) world.note(server.name, 'image deleted')
   }
 }
