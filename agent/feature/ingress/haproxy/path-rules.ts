@@ -43,12 +43,6 @@ export function pathRules(change: PathChange): Lines {
   ]
 }
 
-const subjects = {
-  decodedPath: '%[var(txn.path)]',
-  path: '%[path]',
-  url: '%[var(txn.scheme)]://%[req.fhdr(host)]%[pathq]',
-}
-
 const groupOf = (pattern: string, number: number) =>
   `regsub(${regexArgument(`${pattern}(?s:.*)`)},${word(`'\\${number}'`)})`
 
@@ -62,7 +56,7 @@ export function pathGroups(pattern: string | undefined, rules: Lines): Lines {
   )
 }
 
-export function rewriteRules({ pattern, subject, to, query, dropsQuery, redirectStatus }: Rewrite): Lines {
+export function rewriteRules({ pattern, to, query, dropsQuery, redirectStatus }: Rewrite): Lines {
   const mark = patternMark(pattern)
   const rule = (action: string, condition = '') =>
     `http-request ${action} if { var(txn.matched) -m found } ${condition}`
@@ -73,20 +67,18 @@ export function rewriteRules({ pattern, subject, to, query, dropsQuery, redirect
     )
     const groups = [...new Set(numbers)].flatMap((number) => [
       rule(`set-var-fmt(txn.group${number}) ${literal('')}`),
-      rule(`set-var(txn.group) var(txn.subject),${groupOf(pattern, number)}`, mark),
-      rule(`set-var(txn.group${number}) var(txn.group)`, subject === 'decodedPath' ? isPlain : ''),
-      subject === 'decodedPath' &&
-        rule(`set-var(txn.group${number}) var(txn.group),lua.escape(${escaping})`, `!${isPlain}`),
+      rule(`set-var(txn.group) var(txn.path),${groupOf(pattern, number)}`, mark),
+      rule(`set-var(txn.group${number}) var(txn.group)`, isPlain),
+
+      rule(`set-var(txn.group${number}) var(txn.group),lua.escape(${escaping})`, `!${isPlain}`),
     ])
     return [...groups, rule(`set-var-fmt(txn.${variable}) ${format(template, 'group')}`)]
   }
   const hasQuery = '{ query -m len gt 0 }'
   const append = (text: string, condition: string) => rule(`set-var-fmt(txn.new) %[var(txn.new)]${text}`, condition)
   return [
-    ...(subject === 'decodedPath' ? [] : resolveDots(dotted)),
-    `http-request set-var-fmt(txn.subject) ${subjects[subject]}`,
     'http-request unset-var(txn.matched)',
-    `http-request set-var(txn.matched) bool(1) if { var(txn.subject) -m reg ${regex(pattern)} } ${mark}`,
+    `http-request set-var(txn.matched) bool(1) if { var(txn.path) -m reg ${regex(pattern)} } ${mark}`,
     ...expand('new', to, 'path'),
     ...(query ? [...expand('query', query, 'query'), append('?%[var(txn.query)]', '')] : []),
     !dropsQuery && append(`${query ? '&' : '?'}%[query]`, hasQuery),

@@ -49,9 +49,7 @@ export type PathChange = { kind: 'whole'; to: string } | { kind: 'prefix'; segme
 export interface Rewrite {
   /** From `Sources.pattern`. */
   pattern: string
-  /** `decodedPath` is the path that routing saw; its groups are encoded again. The others include earlier changes. */
-  subject: 'decodedPath' | 'path' | 'url'
-  /** Replaces the whole subject. */
+  /** Replaces the whole path. The pattern sees the decoded path, and its groups are encoded again. */
   to: Template
   /** Goes before the client's query. */
   query?: Template
@@ -71,14 +69,10 @@ export interface Subrequest {
   headers: Header[]
 }
 
-/** The subrequest also has the client's headers. A 2xx response admits the client. */
+/** The subrequest also has the client's headers. A 2xx response admits the client. 401 and 403 are passed on. */
 export interface ForwardAuth extends Subrequest {
-  /** The client's headers that are sent, if not all. */
-  onlyHeaders?: string[]
   /** Go from the service's response to the pod. The client's own values never do. */
   copiedHeaders: string[]
-  /** The client gets any other response as it is. Otherwise it gets only the status 401 or 403, or else 500. */
-  relaysRefusal?: boolean
   /** Where the client is sent instead of a 401. */
   signIn?: Template
   /** When the client gets the service's cookies. */
@@ -95,12 +89,10 @@ export interface ClientCertificate {
   errorPage?: Template
 }
 
-/** Counted on each node. */
+/** Counted on each node, for each client address. */
 export interface Limit {
   /** Begins with `namespace/`. Routes with the same id share their counters. */
   id: string
-  /** By default the client's address. */
-  key?: Template
   /** With a `rate` the size of a burst, up to 4 million. Otherwise the number of concurrent requests. */
   capacity: number
   /** Whole numbers. */

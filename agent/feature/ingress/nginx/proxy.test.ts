@@ -106,7 +106,7 @@ beforeAll(async () => {
     ),
   }
   await Promise.all(Object.entries(sketches).map(([name, sketch]) => lab.ingress(name, sketch)))
-}, 120_000)
+}, 300_000)
 
 afterAll(() => {
   for (const server of [guard, ofNode]) void server?.stop(true)

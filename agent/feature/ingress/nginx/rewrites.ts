@@ -11,7 +11,7 @@ export function redirect(from: Reading): PathRewrite | undefined {
     const to = from.read(`${kind}-redirect`, from.template)
     if (!to) return undefined
     const redirectStatus = from.read(`${kind}-redirect-code`, (text) => checkedRedirect(Number(text))) ?? usual
-    return { subject: 'decodedPath', to, dropsQuery: true, redirectStatus } as const
+    return { to, dropsQuery: true, redirectStatus } as const
   }
   return read('temporal', 302) ?? read('permanent', 301)
 }
@@ -21,7 +21,6 @@ export function rewriteTarget(from: Reading): PathRewrite | undefined {
   return from.read('rewrite-target', (text) => {
     const [path, ...query] = checkedText(text, 1024).replace(/\?$/, '').split('?')
     return {
-      subject: 'decodedPath',
       to: from.template(path!),
       query: query.length > 0 ? from.template(query.join('?')) : undefined,
       dropsQuery: text.endsWith('?'),
