@@ -6,7 +6,17 @@ export interface PortEntry {
   label?: string
   /** `all`: every address of the host. `overlay`: the node's InternalIP. */
   address: 'all' | 'loopback' | 'overlay' | 'private' | 'multicast' | 'probe namespace'
-  when: 'always' | 'autonomy' | 'vxlan' | 'public' | 'ingress' | 'dashboard' | 'publishing' | 'services' | 'mirrors' | 'rendezvous'
+  when:
+    | 'always'
+    | 'autonomy'
+    | 'vxlan'
+    | 'public'
+    | 'ingress'
+    | 'dashboard'
+    | 'publishing'
+    | 'services'
+    | 'mirrors'
+    | 'rendezvous'
   /** No socket is bound to the port: the kernel redirects its packets. */
   isRedirect?: true
   clients: string

@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { CronJob, Job } from '../../../../api/schema/generated/types/batch-v1.ts'
 import type { ContainerStatus, Pod, Secret } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { ObjectMeta } from '../../../../api/schema/generated/types/meta-v1.ts'
 import { type Warning, warningKey } from '../../../framework/warning.ts'
 import { isMuted, limited } from './selection.ts'
 import {
@@ -101,7 +102,7 @@ function named({ kind = '', metadata: { namespace = '', name = '' } = {} }: Kube
 
 /** The object and the workloads that control it, such as a pod, its Job and that Job's CronJob. */
 function withOwners(object: KubernetesObject, all: Applications, depth = 2): KubernetesObject[] {
-  const { namespace, ownerReferences } = object.metadata ?? {}
+  const { namespace, ownerReferences }: ObjectMeta = object.metadata ?? {}
   const { kind = '', name = '' } = ownerReferences?.find(({ controller }) => controller) ?? {}
   const owner =
     kind === 'ReplicaSet'
