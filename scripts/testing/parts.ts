@@ -52,7 +52,7 @@ export function allParts(): Part[] {
 
 /** Rows of parts that run beside each other: whole clusters mostly wait, and the other tests compute on one core. */
 export function lanesOf(parts: readonly Part[]): Part[][] {
-  return [...Map.groupBy(parts, ({ name }) => /^(conformance|cluster|fault)\//.test(name)).values()]
+  return [...Map.groupBy(parts, ({ name }) => /^(outside|conformance|cluster|fault)\//.test(name)).values()]
 }
 
 /** The long runs (`*.long.ts`, in no full run) whose path has `name` in it. */
