@@ -74,6 +74,16 @@ export function primaryStep(state: VolumeState, device: MirrorDevice, note: Mirr
   return mayOffer(state, device) ? 'offer' : 'wait'
 }
 
+/**
+ * Replaces `primaryStep` once writes have stopped for a handover. An offer would give the successor a ticket that nobody returns,
+ * so a lost connection is fenced instead, which cancels the handover.
+ */
+export function sealedStep({ handover, mirror }: VolumeState, device: MirrorDevice, note: MirrorNote): PrimaryStep {
+  if (!handover || handover.flushed || mirror?.state !== 'current' || !mayPromote(device, note)) return 'wait'
+  if (device.link === 'in-sync') return 'confirm'
+  return device.link === 'resyncing' ? 'wait' : 'fence'
+}
+
 const isUnaccepted = ({ promotion }: VolumeState): boolean => promotion !== undefined && !promotion.accepted
 
 function isFit(state: VolumeState, device: MirrorDevice, note: MirrorNote): boolean {

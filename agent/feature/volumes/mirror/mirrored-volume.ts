@@ -102,7 +102,7 @@ export class MirroredVolume implements VolumeHooks {
     const device = side.status()
     const diverged = divergedVersions(side.node.images, side.held.name)
     const kept = diverged.length > 0 ? { diverged } : {}
-    if (!device) return kept
+    if (!device || !this.layer.isUp) return kept
     const error = this.#error ?? this.#primary.pairingError
     const state = this.#isDiverged ? 'split-brain' : reportedState(device)
     const mirror = { state, resyncPercent: device.resyncPercent, isBehind: !mayPromote(device, side.note) } as const

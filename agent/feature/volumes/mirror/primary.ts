@@ -13,6 +13,7 @@ import {
   mayOffer,
   type PrimaryStep,
   primaryStep,
+  sealedStep,
 } from './decisions.ts'
 import type { Side } from './side.ts'
 
@@ -49,7 +50,7 @@ export class Primary {
   /** Takes the steps that let this node write. Call it under the lock. Only the holder promotes, because it mounts next. */
   async advance(caller: 'holder' | 'event'): Promise<void> {
     const { side } = this
-    for (let steps = 0; steps < maxSteps && !side.held.seal; steps++) {
+    for (let steps = 0; steps < maxSteps; steps++) {
       const [step, seen] = [this.#step(), side.state]
       if (step === 'disconnect') await side.disconnect()
       else if (step === 'decline') await this.#decline(seen)
@@ -62,7 +63,8 @@ export class Primary {
 
   #step(): PrimaryStep {
     const { side } = this
-    return this.isActive() && side.held.role === 'primary' ? primaryStep(side.state, side.device, side.note) : 'wait'
+    if (!this.isActive() || side.held.role !== 'primary') return 'wait'
+    return (side.held.seal ? sealedStep : primaryStep)(side.state, side.device, side.note)
   }
 
   async #promote(): Promise<void> {
@@ -112,13 +114,12 @@ export class Primary {
     return next !== undefined
   }
 
-  /** A sealed primary is secondary already, but must still get in sync to finish its handover. */
   #pairingStep(): 'confirm' | 'offer' | undefined {
     const { side } = this
     const step = this.#step()
     if (step === 'wait' || step === 'decline' || step === 'disconnect' || !side.state.mirror) return undefined
-    if (step === 'confirm' || (side.held.seal && side.device.link === 'in-sync')) return 'confirm'
-    return mayOffer(side.state, side.device) ? 'offer' : undefined
+    if (step === 'confirm') return 'confirm'
+    return !side.held.seal && mayOffer(side.state, side.device) ? 'offer' : undefined
   }
 
   async #pair(): Promise<Requeue> {

@@ -1,7 +1,7 @@
 /** Each case begins and ends with a current mirror. */
 import { strict as assert } from 'node:assert'
 import { readFileSync, statfsSync } from 'node:fs'
-import { beginHandover, completeHandover } from '../../decision/handover.ts'
+import { beginHandover, cancelHandover, completeHandover } from '../../decision/handover.ts'
 import { withPrimary } from '../../decision/primary-change.ts'
 import { setAsideImage } from '../../image/set-aside.ts'
 import type { MirrorScene } from './scene.ts'
@@ -79,6 +79,21 @@ export const cases: Record<string, (scene: MirrorScene, primary: SceneNode, peer
     await peer.startAgent()
     await expectServed(scene, peer, 'before')
     await primary.setCable('plugged')
+  },
+
+  async 'a handover that loses its peer is fenced'(scene, primary, peer) {
+    await write(primary, 'stayed')
+    await primary.stopAgent()
+    await peer.stopAgent()
+    await primary.startAgent()
+    scene.store({ status: beginHandover(scene.state, 'mirrored', peer.name)! })
+    await scene.until('it is unmounted', () => !primary.images.get('v')!.isMounted)
+    await peer.setCable('pulled')
+    await scene.until('it is outdated', () => scene.state.mirror!.state === 'outdated')
+    scene.store({ status: cancelHandover(scene.state)! })
+    await expectServed(scene, primary, 'stayed')
+    await peer.setCable('plugged')
+    await peer.startAgent()
   },
 
   async 'writes need no agent'(_scene, primary, peer) {
