@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { build } from '../conformance/programs.ts'
 import { serveImages } from '../conformance/registry.ts'
 import { runTests } from '../conformance/run.ts'
-import { create, sizedClaim, storageClass } from './copied-volumes.ts'
+import { create, hasCopyOf, sizedClaim, storageClass } from './copied-volumes.ts'
 import { countingScript, databaseSet, postgresShell } from './databases.ts'
 import { emptyTrash, externalTests, writeTestDriver } from './external-tests.ts'
 import type { MirrorCluster } from './mirror-cluster.ts'
@@ -59,6 +59,10 @@ ${countingScript.replace('usleep 200000', 'sleep 2').replace('\nserve\n', '\nser
   const withCopy = storageClass('with-copy', { mode: 'mirrored', copies: '1' })
   await create(cluster.server, withCopy, sizedClaim('db', '256Mi', 'with-copy'), databaseSet('db', script))
   const { primary } = await cluster.untilCurrent('db')
+  // A cordoned node gets no copy.
+  await cluster.server.kubectl(['uncordon', 's1'])
+  await cluster.until('s1 has a copy', async () => hasCopyOf(cluster.server, 'pg'))
+  await cluster.server.kubectl(['cordon', 's1'])
   await untilRunning(cluster, primary)
   await untilStarted(cluster, primary)
   return cluster.server.ask('volumes', 'describe', 'default/db')

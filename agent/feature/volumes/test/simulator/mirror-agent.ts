@@ -35,7 +35,7 @@ export class MirrorAgent {
 
   /** Only the holder promotes. */
   *advance(caller: 'holder' | 'event'): Task {
-    if (['wait', 'offer', 'confirm'].includes(this.#step()) || this.#isSealed()) return
+    if (['wait', 'offer', 'confirm'].includes(this.#step())) return
     yield* this.locked(() => this.#takeStep(caller))
   }
 
@@ -61,13 +61,15 @@ export class MirrorAgent {
   #step(): PrimaryStep {
     const { world, server } = this.around
     const [state, image] = [this.around.state(), this.around.image()]
-    return image && state.primary === server.name ? world.decide.primaryStep(state, image.device, image.note) : 'wait'
+    if (!image || state.primary !== server.name) return 'wait'
+    return world.decide[this.#isSealed() ? 'sealedStep' : 'primaryStep'](state, image.device, image.note)
   }
 
   #pairingStep(): 'confirm' | 'offer' | undefined {
     const step = this.#step()
     if (step === 'wait' || step === 'decline' || step === 'disconnect') return undefined
-    if (step === 'confirm' || (this.#isSealed() && this.#image.device.link === 'in-sync')) return 'confirm'
+    if (step === 'confirm') return 'confirm'
+    if (this.#isSealed()) return undefined
     return this.around.world.decide.mayOffer(this.around.state(), this.#image.device) ? 'offer' : undefined
   }
 
@@ -80,7 +82,7 @@ export class MirrorAgent {
   *#takeStep(caller: 'holder' | 'event'): Task {
     const { world, server, isPeerReachable } = this.around
     const [step, seen] = [this.#step(), this.around.state()]
-    if (step === 'wait' || this.#isSealed()) return
+    if (step === 'wait') return
     const { device, note } = this.#image
     const wasConnected = isConnected(device)
     yield
