@@ -19,6 +19,7 @@ import type { Logger } from '../../../mesh/logger/logger.ts'
 import { withUsualPriority } from '../../../mesh/thread/priority.ts'
 import type { Payload } from '../../payload/payload.ts'
 import type { RegistryDirectories } from '../oci/registry.ts'
+import { removeBrokenCniResults } from './cni-results.ts'
 import { connectRuntime, type RuntimeConnection, runtimeMessage } from './connection.ts'
 import { containerdConfiguration } from './containerd-configuration.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
@@ -124,6 +125,7 @@ export class Containerd {
     } else {
       // Another configuration or an upgraded payload: containers live on without it.
       if (found) await this.#end(found.pid)
+      await removeBrokenCniResults()
       await this.#launch(this.#options.signal)
     }
     this.#supervisor = this.#supervise()
