@@ -47,6 +47,6 @@ test('later writes, snapshots and volumes survive the restore', async () => {
 
   expect(await append('c', 'data', n1)).toBe('a b c')
   await until('status warns', async () => JSON.stringify(await n1.status()).includes('volume-snapshot-orphaned'))
-  await n1.ask('volumes', 'clone', 'default/later', '--orphan', orphan, '--to', 'later')
+  await n1.ask('volumes', 'clone', 'default/later', '--from-orphan', orphan, '--to', 'later')
   expect(await append('y', 'later', n1)).toBe('x y')
 }, 1_200_000)

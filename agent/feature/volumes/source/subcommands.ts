@@ -51,14 +51,14 @@ const convert: Subcommand<RunningNodeFlags & { class?: string; size?: string; ca
   },
 }
 
-const clone: Subcommand<RunningNodeFlags & { to: string; diverged?: string; orphan?: string; class?: string }> = {
+const clone: Subcommand<RunningNodeFlags & { to: string; diverged?: string; fromOrphan?: string; class?: string }> = {
   name: 'clone',
   summary: 'copy a replicated volume, or a diverged version of it, into a new PVC on this node',
   examples: {
     'skein volumes clone shop/data --to data-test': 'Copy the current data.',
     'skein volumes clone shop/data --diverged diverged-1-1896000000000 --to data-lost':
       'Read what a former primary wrote after a failover.',
-    'skein volumes clone shop/data --orphan pvc-5d41402a --to data':
+    'skein volumes clone shop/data --from-orphan pvc-5d41402a --to data':
       'Recover a volume that a restored cluster does not know.',
   },
   declare(command) {
@@ -66,13 +66,13 @@ const clone: Subcommand<RunningNodeFlags & { to: string; diverged?: string; orph
       .argument('<pvc>', claimHelp)
       .requiredOption('--to <name>', 'name of a new PVC in the same namespace')
       .option('--diverged <version>', 'copy this diverged version, as VERSION or NODE/VERSION')
-      .option('--orphan <image>', 'copy this orphaned image of this node; the PVC need not exist any more')
+      .option('--from-orphan <image>', 'copy this orphaned image of this node; the PVC need not exist any more')
       .option('--class <name>', 'StorageClass of the new PVC (default: that of the volume)')
   },
   run(flags, [pvc = ''], context) {
-    const { to, diverged, orphan, class: storageClass } = flags
+    const { to, diverged, fromOrphan: orphan, class: storageClass } = flags
     if (diverged !== undefined && orphan !== undefined)
-      throw new CommandError('give either --diverged or --orphan', usageStatus)
+      throw new CommandError('give either --diverged or --from-orphan', usageStatus)
     return follow(nodeItems(flags, cloneCall, { pvc, to, diverged, orphan, storageClass }), context)
   },
 }
