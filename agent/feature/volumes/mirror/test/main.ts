@@ -26,7 +26,7 @@ try {
   await scene.untilCurrent()
   if (what === 'cuts') await powerCuts(scene, Number(argument))
   for (const [name, run] of Object.entries(what === 'cases' ? cases : {})) {
-    if (!new RegExp(argument).test(name)) continue
+    if (!name.includes(argument)) continue
     await run(scene, scene.primary, scene.peer)
     scene.hasQuorum = true
     await scene.untilCurrent()
