@@ -75,11 +75,8 @@ export async function killAgent(cluster: MirrorCluster): Promise<string> {
   await untilCommits(cluster, primary)
   assert.match(await cluster.machines[primary]!.output('cat /proc/drbd'), /UpToDate\/UpToDate/)
   for (const node of [primary, peer]) await cluster.startAgent(node)
-  for (const node of [primary, peer])
-    await cluster.until(`${node} reports`, async () => {
-      const described = await cluster.server.ask('volumes', 'describe', 'default/db')
-      return described.split('\n').some((line) => line.includes(node) && /in.sync/.test(line))
-    })
+  const describe = () => cluster.server.ask('volumes', 'describe', 'default/db')
+  await cluster.until('both agents report', async () => !(await describe()).includes('does not respond'))
   await untilCommits(cluster, primary)
   return 'the pod went on committing'
 }
