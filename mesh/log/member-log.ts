@@ -243,7 +243,7 @@ export class MemberLog implements CommittedLog {
   async readIndex(): Promise<number> {
     this.#assertOpen()
     this.feed.active()
-    const late = () => new StoreError('NoQuorum', 'the voters did not confirm the latest state in time')
+    const late = () => new StoreError('NoQuorum', 'no quorum confirmed the latest state in time')
     const asked = this.#driver.readIndex()
     if (this.#read?.asked !== asked) this.#read = { asked, inTime: within(this.#timeoutMs(readTimeoutMs), asked, late) }
     return this.#read.inTime

@@ -95,7 +95,7 @@ export class Proposer {
       isUnknown ||= outcome === 'unknown'
       if (this.#options.clock.monotonicMs() >= deadlineMs) {
         if (isUnknown) throw mayBeCommitted()
-        throw new StoreError('NoQuorum', 'the voters did not respond in time, and nothing was written')
+        throw new StoreError('NoQuorum', 'no quorum responded in time, and nothing was written')
       }
       // A new leader gets the proposal at once.
       if (this.#leader === leader || this.#leader === null) await this.#leaderChanged.next(retryMs)
