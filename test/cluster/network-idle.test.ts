@@ -77,8 +77,12 @@ describe('two sites behind NATs, whose link opens on demand', () => {
       other.sh('nft add table ip cut')
       other.sh('nft add chain ip cut c { type filter hook prerouting priority -400 \\; policy drop \\; }')
       expect(await source(pod, '10.43.1.2', 80, 300)).toBe('timeout')
+      // The socket goes on connecting, and a retransmitted SYN would create the flow again.
+      pod.sh('nft add table ip mute')
+      pod.sh('nft add chain ip mute c { type filter hook output priority 0 \\; policy drop \\; }')
       await until('it is silent', async () => (await stateOf(lab(), 1, 2)).endsWith('no answer'))
       await until('the flow is removed', () => !flows())
+      pod.sh('nft delete table ip mute')
       other.sh('nft delete table ip cut')
       await untilEqual('the answer', () => source(pod, '10.43.1.2', 80, 1000), 'pod2 10.42.1.2')
       await until('it answers', async () => !(await stateOf(lab(), 1, 2)).endsWith('no answer'))
