@@ -165,6 +165,8 @@ export abstract class HeldState implements HeldVolume {
     this.startHooks()
     const { layer } = this
     await this.stopHooks()
+    // The peer is purged at the same time. That would freeze the unmount for ever, since nothing fences any more.
+    if (this.record && this.image.isMounted && this.stored.status.purged) await layer?.abort()
     if (this.record) await this.unmount()
     await layer?.down()
     await this.parts.images[how](this.name)

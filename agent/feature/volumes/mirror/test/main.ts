@@ -33,6 +33,14 @@ try {
     console.log(`ok at ${Math.round(performance.now() / 1000)} s: ${name}`)
   }
   for (const node of [scene.primary, scene.peer]) assert.equal(node.images.list().length, 1, 'an image was set aside')
+  // A purge in which the peer goes first, so that the primary is frozen with unwritten data.
+  await scene.primary.stopAgent()
+  await Bun.write(`${scene.primary.dataPath}/unflushed`, 'text')
+  scene.store({ status: { ...scene.state, purged: true } })
+  await scene.until('the peer has purged its image', () => scene.peer.images.list().length === 0)
+  console.log('the peer has purged its image')
+  await scene.primary.startAgent()
+  await scene.until('the primary has purged its image', () => scene.primary.images.list().length === 0)
   console.log('all passed')
 } catch (error) {
   console.log(`${(error as Error).stack}\n${await scene.describe()}`)
