@@ -1,4 +1,4 @@
-/** Runs inside the virtual machine of test/storage/mirror-engine.long.ts: `main cases [PATTERN]` or `main cuts COUNT`. */
+/** Runs inside the virtual machine of test/storage/mirror-engine.long.ts: `main cases [SUBSTRING]` or `main cuts COUNT`. */
 import { strict as assert } from 'node:assert'
 import { silentLogger } from '../../../../../mesh/logger/logger.ts'
 import { followEvents } from '../events.ts'
