@@ -87,3 +87,12 @@ test('who follows gets what comes on any node', async () => {
   await files[0]!.write(event(4, 'after'))
   expect((await last).done).toBe(true)
 })
+
+test('events that were already read are not delivered after an abort', async () => {
+  for (let at = 0; at < 10; at++) await files[at % 2]!.write(event(at, `e${at}`))
+  const over = new AbortController()
+  const events = ask(members.slice(0, 2), {}, over.signal)
+  await events.next()
+  over.abort()
+  expect(await Array.fromAsync(events)).toEqual([])
+})

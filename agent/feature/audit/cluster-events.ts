@@ -53,7 +53,10 @@ export async function* clusterEvents(
     return { node: name, events: eventsOf(tunnels, key, query, over.signal) }
   })
   try {
-    yield* merge([own, ...theirs])
+    for await (const event of merge([own, ...theirs])) {
+      if (signal.aborted) return
+      yield event
+    }
   } finally {
     signal.removeEventListener('abort', end)
     end()
