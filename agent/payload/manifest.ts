@@ -9,15 +9,17 @@ export interface PayloadFile {
   sha256: string
 }
 
-/** A Debian package that files were taken from. */
+/** A Debian package or Go module that files were taken from. */
 export interface PayloadPackage {
   name: string
-  /** With Debian's revision, e.g. `1.7.24~ds1-6+deb13u1`. */
+  /** With Debian's revision, e.g. `1.1.3-1`. */
   version: string
   /** The Debian release, such as `trixie`. Its security updates have the same name here. */
-  suite: string
+  suite?: string
+  /** The Go module's path, for a program that was built from source. */
+  module?: string
   architecture: string
-  /** The hash of the package file, as apt verified it. */
+  /** The hash of the package file, as apt verified it, or of a Go build's inputs. */
   sha256: string
 }
 

@@ -199,7 +199,10 @@ async function readiness({ connection: { runtime }, isShuttingDown }: WorkerCont
   if (isShuttingDown) return { ready: false, message: 'node is shutting down' }
   try {
     const { status } = await runtime.status({}, { timeoutMs: 10_000 })
-    const failed = status?.conditions.filter((condition) => !condition.status) ?? []
+    // Other conditions are informational, such as containerd's deprecation warnings.
+    const required = ['RuntimeReady', 'NetworkReady']
+    const failed =
+      status?.conditions.filter((condition) => !condition.status && required.includes(condition.type)) ?? []
     if (failed.length === 0) return { ready: true }
     const texts = failed.map(({ type, reason, message }) => `${type}=false reason:${reason} message:${message}`)
     return { ready: false, message: `container runtime is not ready: ${texts.join(', ')}` }

@@ -12,8 +12,6 @@ export interface PackageWish {
   suite: string
   /** Upstream version (with Debian's epoch where there is one); any Debian revision of it fits. Undefined: any. */
   upstream?: string
-  /** The first revision that has every security fix known when this was written: older ones are taken with a warning. */
-  fixed?: string
 }
 
 export interface FetchedPackage {

@@ -23,8 +23,13 @@ export interface SuiteOptions {
   hasty?: boolean
 }
 
-export function run(command: string[], cwd?: string): string {
-  const result = Bun.spawnSync(command, { cwd, stdout: 'pipe', stderr: 'pipe', env: { ...process.env, LC_ALL: 'C' } })
+export function run(command: string[], cwd?: string, variables: Record<string, string> = {}): string {
+  const result = Bun.spawnSync(command, {
+    cwd,
+    stdout: 'pipe',
+    stderr: 'pipe',
+    env: { ...process.env, ...variables, LC_ALL: 'C' },
+  })
   if (result.exitCode !== 0) {
     throw new Error(`${command[0]} failed (exit ${result.exitCode}):\n${result.stderr.toString().trim()}`)
   }
@@ -95,7 +100,7 @@ export function withSuite<T>(wanted: SuiteOptions, mirrors: Mirrors, use: (aptOp
       run(['apt-get', ...options, '--error-on=any', 'update'])
       return options
     }
-    if (suite === 'sid') return use(update(main))
+    if (suite === 'sid' || suite.endsWith('-backports')) return use(update(main))
     let options: string[]
     try {
       options = update(main + security)

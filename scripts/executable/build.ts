@@ -6,7 +6,6 @@ import { parseArgs } from 'node:util'
 import { writeTrailer } from '../../agent/payload/appended.ts'
 import { archivePath, distributePayload, fetchPackages, type PayloadFacts } from '../payload/pack.ts'
 import { debianNames, type Target } from '../payload/packages.ts'
-import { missingFixes } from '../payload/security.ts'
 import { addCpuCheck } from './cpu-check.ts'
 import { embedPlugin } from './embed.ts'
 import { embedPagePlugin } from './embed-page.ts'
@@ -62,7 +61,6 @@ function readPayload(target: Target, updatePackages: boolean): PayloadFacts | un
   if (wanted === 'none') return undefined
   if (wanted !== 'debian') refuse(`SKEIN_PAYLOAD=${wanted}: expected "none", or unset`)
   const packages = fetchPackages(target, updatePackages)
-  for (const line of missingFixes(packages)) console.error(`build: ${line}`)
   return distributePayload(target, packages, dist)
 }
 

@@ -1,4 +1,4 @@
-/** Packs the runtime payload from Debian packages: `dist/payload-TARGET.tar.zst` and `.json` beside it. */
+/** Packs the runtime payload from Debian packages and Go modules: `dist/payload-TARGET.tar.zst` and `.json` beside it. */
 
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,6 +10,7 @@ import { proxyArchive } from '../../agent/payload/proxy-program.ts'
 import { resticArchive } from '../../agent/payload/restic-program.ts'
 import { writeTar } from '../../agent/payload/tar.ts'
 import { type FetchedPackage, fetchDebianPackages, sha256 } from '../debian/fetch.ts'
+import { buildGoPrograms, type GoPin, goPins } from './go-programs.ts'
 import { withOlderGlibc } from './older-glibc.ts'
 import {
   btrfsPins,
@@ -51,6 +52,18 @@ function extract(pin: PackagePin, packages: FetchedPackage[], target: Target) {
   }
 }
 
+function readBuilt(pin: GoPin, packages: FetchedPackage[]): ReturnType<typeof extract> {
+  const { file: folder } = packages.find(({ name }) => name === pin.name)!
+  return {
+    files: pin.programs.map(({ name }) => ({
+      path: `bin/${name}`,
+      mode: 0o755,
+      content: readFileSync(join(folder, name)),
+    })),
+    licence: { path: `licences/${pin.name}`, mode: 0o644, content: readFileSync(join(folder, 'licence')) },
+  }
+}
+
 /** Every build packs the nested archives to learn the checksum: a level that takes about a second. */
 const nestedLevel = 10
 
@@ -60,7 +73,10 @@ function packBtrfs(packages: FetchedPackage[], target: Target): Uint8Array {
 }
 
 function payloadFiles(packages: FetchedPackage[], target: Target): PackedFile[] {
-  const runtime = runtimePins.map((pin) => extract(pin, packages, target))
+  const runtime = [
+    ...goPins.map((pin) => readBuilt(pin, packages)),
+    ...runtimePins.map((pin) => extract(pin, packages, target)),
+  ]
   const proxy = proxyPins.map((pin) => extract(pin, packages, target))
   const { firstGlibc } = debianNames[target]
   const proxyTar = writeTar(proxy.flatMap(({ files }) => files))
@@ -86,16 +102,17 @@ function payloadFiles(packages: FetchedPackage[], target: Target): PackedFile[] 
 /** The payload's packages for a target, from the cache or Debian; `update` asks for Debian's newest revisions. */
 export function fetchPackages(target: Target, update: boolean): FetchedPackage[] {
   const { architecture } = debianNames[target]
-  return Object.entries({
-    payload: runtimePins,
+  const debian = Object.entries({
+    runtime: runtimePins,
     proxy: proxyPins,
     btrfs: btrfsPins,
     restic: [resticPin],
     drbd: [drbdPin],
   }).flatMap(([cache, pins]) => {
-    const wishes = pins.map(({ name, suite, upstream, fixed }) => ({ name, suite, upstream, fixed }))
+    const wishes = pins.map(({ name, suite, upstream }) => ({ name, suite, upstream }))
     return fetchDebianPackages({ cache, architecture, wishes, update })
   })
+  return [...debian, ...buildGoPrograms(target, update)]
 }
 
 export interface PackedPayload {
@@ -115,8 +132,9 @@ export function packPayload(target: Target, packages: FetchedPackage[], level: n
     format: 1,
     target,
     packages: packages.map(({ name, version, architecture, sha256 }) => {
-      const { suite } = packagePins.find((pin) => pin.name === name)!
-      return { name, version, suite, architecture, sha256 }
+      const suite = packagePins.find((pin) => pin.name === name)?.suite
+      const module = goPins.find((pin) => pin.name === name)?.module
+      return { name, version, suite, module, architecture, sha256 }
     }),
     files: files.map(({ path, mode, content }) => ({ path, sizeBytes: content.length, mode, sha256: sha256(content) })),
   }
@@ -138,8 +156,8 @@ export interface PayloadFacts {
   archiveSha256: string
 }
 
-/** Level 19 keeps the decoder's window at 8 MiB; higher levels need up to 128 MiB to unpack. */
-const distributionLevel = 19
+/** Level 19 would save a tenth of the size, but take over a minute. Above 19, unpacking needs up to 128 MiB. */
+const distributionLevel = 12
 
 export function archivePath(target: Target, dist: string): string {
   return join(dist, `payload-${target}.tar.zst`)

@@ -29,29 +29,12 @@ export const debianNames = {
 export type Target = keyof typeof debianNames
 
 /**
- * What runs containers is of trixie: containerd 1.6 of bookworm lacks GetContainerEvents, runc 1.1.5 the fixes of 2025
- * and 2026, and bookworm's plugins are built by a Go of 2023. Libraries are loaded into processes that have the
+ * containerd and runc are built from source (go-programs.ts). The CNI plugins come from trixie, because bookworm's
+ * were built with a Go release of 2023. Libraries are loaded into processes that have the
  * machine's own C library, so they are of bookworm, the oldest Debian that we run on, or are changed to run there
  * (older-glibc.ts). catatonit is a static init whose `-P` is a pause that reaps orphans.
  */
 export const runtimePins: readonly PackagePin[] = [
-  {
-    name: 'containerd',
-    suite: 'trixie',
-    upstream: '1.7.24',
-    fixed: '1.7.24~ds1-6+deb13u2',
-    files: {
-      'bin/containerd': 'usr/bin/containerd',
-      'bin/containerd-shim-runc-v2': 'usr/bin/containerd-shim-runc-v2',
-    },
-  },
-  {
-    name: 'runc',
-    suite: 'trixie',
-    upstream: '1.1.15',
-    fixed: '1.1.15+ds1-2+deb13u1',
-    files: { 'bin/runc': 'usr/sbin/runc' },
-  },
   { name: 'catatonit', suite: 'bookworm', upstream: '0.1.7', files: { 'bin/pause': 'usr/bin/catatonit' } },
   {
     name: 'containernetworking-plugins',

@@ -15,18 +15,6 @@ export function isOlder(version: string, than: string): boolean {
   return Bun.spawnSync(['dpkg', '--compare-versions', version, 'lt', than]).exitCode === 0
 }
 
-/** A line for each package that is older than the first one with all fixes known when its pin was written. */
-export function missingFixes(packages: readonly Version[]): string[] {
-  return packages.flatMap(({ name, version }) => {
-    const fixed = packagePins.find((pin) => pin.name === name)?.fixed
-    if (fixed === undefined || !isOlder(version, fixed)) return []
-    return [
-      `${name} ${version} lacks security fixes that Debian has since ${fixed}: specify a mirror that has them in ` +
-        'SKEIN_DEBIAN_MIRROR (its debian-security is expected beside it), then run scripts/build --update-packages',
-    ]
-  })
-}
-
 /** A line for each packed package of which a suite offers a newer version, with what to do. */
 export function newerVersions(packed: readonly Version[], offered: readonly Version[]): string[] {
   return packed.flatMap(({ name, version }) => {

@@ -24,6 +24,7 @@ const definitions: Record<string, string> = {
   [`${containerd}/services/containers/v1/containers.proto`]: `${containerd}/services/containers/v1/containers.proto`,
   [`${containerd}/services/content/v1/content.proto`]: `${containerd}/services/content/v1/content.proto`,
   [`${containerd}/services/snapshots/v1/snapshots.proto`]: `${containerd}/services/snapshots/v1/snapshots.proto`,
+  [`${containerd}/services/leases/v1/leases.proto`]: `${containerd}/services/leases/v1/leases.proto`,
   [`${containerd}/types/mount.proto`]: `${containerd}/types/mount.proto`,
   [`${containerd}/types/metrics.proto`]: `${containerd}/types/metrics.proto`,
   [`${containerd}/types/descriptor.proto`]: `${containerd}/types/descriptor.proto`,

@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { cpSync, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { goPins } from '../../scripts/payload/go-programs.ts'
 import { packagePins } from '../../scripts/payload/packages.ts'
-import { isOlder, missingFixes } from '../../scripts/payload/security.ts'
+import { isOlder } from '../../scripts/payload/security.ts'
 import { type Ended, executable, makeScratch, root, run } from './built.ts'
 
 /** Bun alone has 107 MB. */
@@ -59,14 +60,13 @@ describe('dist/skein, copied alone into an empty directory', () => {
     console.log(`skein version: ${best} ms (isolated, with unshare and two mounts: ${isolatedMs.toFixed(0)} ms)`)
   })
 
-  test("names its packed parts, in versions that have Debian's security fixes", () => {
+  test('names its bundled programs and their versions', () => {
     const { status, out, err } = skeinAlone('version', '--parts', '--output', 'json')
     expect({ status, err }).toEqual({ status: 0, err: '' })
     const { parts } = JSON.parse(out) as { parts: { name: string; version: string; from: string }[] }
-    expect(parts.map(({ name }) => name).sort()).toEqual(packagePins.map(({ name }) => name).sort())
-    expect(missingFixes(parts)).toEqual([])
+    expect(parts.map(({ name }) => name).sort()).toEqual([...packagePins, ...goPins].map(({ name }) => name).sort())
     const runc = parts.find(({ name }) => name === 'runc')!
-    expect(isOlder(runc.version, '1.1.15+ds1-2+deb13u1')).toBe(false)
+    expect(isOlder(runc.version, '1.5.4')).toBe(false)
     expect(skeinAlone('version', '--parts').out.replaceAll(/ +/g, ' ')).toContain(`\nrunc ${runc.version}`)
   })
 
@@ -83,8 +83,8 @@ describe('dist/skein, copied alone into an empty directory', () => {
     for (const item of parts) {
       expect(findings.find((finding) => finding.item === item)).toMatchObject({ item, state: 'ok' })
     }
-    expect(findings.find(({ item }) => item === 'containerd')!.found).toContain('1.7.24')
-    expect(findings.find(({ item }) => item === 'runc')!.found).toContain('1.1.15')
+    expect(findings.find(({ item }) => item === 'containerd')!.found).toContain('2.3.')
+    expect(findings.find(({ item }) => item === 'runc')!.found).toContain('1.5.')
     for (const item of ['kernel', 'cgroups', 'overlayfs', 'nftables', 'tun', 'CAP_SYS_RESOURCE']) {
       const finding = findings.find((candidate) => candidate.item === item)!
       expect(finding.cost === '').toBe(finding.state === 'ok')
@@ -95,7 +95,7 @@ describe('dist/skein, copied alone into an empty directory', () => {
 
   test('the table for people names the cost of each lack', () => {
     const { out } = skeinAlone('check', '--data-dir', data)
-    expect(out).toMatch(new RegExp(`^payload +ok +\\d+ files, ${packagePins.length} Debian packages$`, 'm'))
+    expect(out).toMatch(new RegExp(`^payload +ok +\\d+ files, ${packagePins.length + goPins.length} packages$`, 'm'))
     for (const line of out.split('\n').filter((text) => /^\S+ +(lack|fail) /.test(text))) {
       expect(out).toMatch(new RegExp(`${line.replace(/[.*+?^$\x7b}()|[\]\\]/g, '\\$&')}\n +-> `))
     }

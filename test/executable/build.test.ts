@@ -1,6 +1,7 @@
 import { afterAll, describe, expect, test } from 'bun:test'
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { goPins } from '../../scripts/payload/go-programs.ts'
 import { fetchPackages, type PayloadFacts, packPayload } from '../../scripts/payload/pack.ts'
 import { packagePins, type Target } from '../../scripts/payload/packages.ts'
 import { dist, makeScratch, root, run } from './built.ts'
@@ -26,7 +27,9 @@ describe('the payload', () => {
       expect(found.version.startsWith(upstream)).toBe(true)
       expect(found.sha256).toMatch(/^[0-9a-f]{64}$/)
     }
-    expect(manifest.files.filter(({ path }) => /^licences\/[^/]+$/.test(path))).toHaveLength(packagePins.length)
+    expect(manifest.files.filter(({ path }) => /^licences\/[^/]+$/.test(path))).toHaveLength(
+      packagePins.length + goPins.length,
+    )
   }, 300_000)
 })
 

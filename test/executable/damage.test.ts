@@ -29,7 +29,7 @@ describe('what goes wrong with the unpacked payload', () => {
     writeFileSync(containerd, bytes)
     const { findings, err, payload } = check()
     expect(payload.state).toBe('ok')
-    expect(findings.find(({ item }) => item === 'containerd')!.found).toContain('1.7.24')
+    expect(findings.find(({ item }) => item === 'containerd')!.found).toContain('2.3.')
     expect(err).toContain('damaged and is replaced')
     expect(err).toContain('bin/containerd')
     expect(check().err).toBe('')
@@ -66,7 +66,7 @@ describe('what goes wrong with the unpacked payload', () => {
         /^cannot unpack the container runtime to \S+: the disk is full \(\d+ MB needed, \d+ MB free\)/,
       )
       expect(err).toBe('')
-      expect(mustRun([join(directory, 'payload/current/bin/containerd'), '--version'])).toContain('1.7.24')
+      expect(mustRun([join(directory, 'payload/current/bin/containerd'), '--version'])).toContain('2.3.')
       expect(mustRun(['ls', '-A', join(directory, 'payload')])).toBe('0123456789abcdef\ncurrent\n')
     } finally {
       mustRun(['umount', disk])

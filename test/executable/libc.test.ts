@@ -1,33 +1,18 @@
 import { afterAll, expect, test } from 'bun:test'
-import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { mkdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { unpackArchive } from '../../agent/payload/unpack.ts'
-import { glibcOrder, isElf, neededGlibc, neededVersions } from '../../scripts/payload/elf.ts'
-import { newestGlibc, withOlderGlibc } from '../../scripts/payload/older-glibc.ts'
+import { glibcOrder, neededGlibc, neededVersions } from '../../scripts/payload/elf.ts'
+import { withOlderGlibc } from '../../scripts/payload/older-glibc.ts'
 import { archivePath, fetchPackages } from '../../scripts/payload/pack.ts'
 import { debianNames, type Target } from '../../scripts/payload/packages.ts'
 import { dist, executable, makeScratch, mustRun } from './built.ts'
+import { elfFiles, tooNew } from './glibc-needs.ts'
 
 const scratch = makeScratch('libc')
 afterAll(() => scratch.remove())
 
-/** Programs and libraries below a folder, by their path in it. */
-function elfFiles(folder: string): Map<string, Buffer> {
-  const files = new Map<string, Buffer>()
-  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
-    const path = join(folder, name)
-    const bytes = statSync(path).isFile() ? readFileSync(path) : undefined
-    if (bytes && isElf(bytes)) files.set(name, bytes)
-  }
-  return files
-}
-
-function tooNew(files: Map<string, Buffer>): string[] {
-  return [...files].flatMap(([name, bytes]) => {
-    const needed = neededGlibc(bytes)
-    return needed && glibcOrder(needed) > glibcOrder(newestGlibc) ? [`${name} needs GLIBC_${needed}`] : []
-  })
-}
+const target = `linux-${process.arch}` as Target
 
 test('the symbol versions are read as readelf reads them', () => {
   const bytes = readFileSync('/proc/self/exe')
@@ -35,23 +20,28 @@ test('the symbol versions are read as readelf reads them', () => {
   expect(glibcOrder(neededGlibc(bytes)!)).toBeGreaterThanOrEqual(glibcOrder('2.17'))
 })
 
-test.each(Object.entries(debianNames))('%s: runc differs from Debian only in how it calls strtol', (target, names) => {
-  const folder = join(scratch.path, `runc-${target}`)
-  const runc = fetchPackages(target as Target, false).find(({ name }) => name === 'runc')!
-  mustRun(['dpkg-deb', '--extract', runc.file, folder])
-  const given = readFileSync(join(folder, 'usr/sbin/runc'))
+test('a library differs from Debian only in how it calls strtol and similar functions', () => {
+  const names = debianNames[target]
+  const folder = join(scratch.path, 'library')
+  mustRun([
+    'dpkg-deb',
+    '--extract',
+    fetchPackages(target, false).find(({ name }) => name === 'libnftables1')!.file,
+    folder,
+  ])
+  const given = readFileSync(join(folder, 'usr/lib', names.triplet, 'libnftables.so.1'))
   expect(neededGlibc(given)).toBe('2.38')
   const packed = withOlderGlibc(given, names.firstGlibc)
   expect(packed.length).toBe(given.length)
-  expect(packed.filter((byte, at) => byte !== given[at]).length).toBeLessThanOrEqual(12)
-  expect(neededGlibc(packed)).toBe('2.34')
+  expect(packed.filter((byte, at) => byte !== given[at]).length).toBeLessThanOrEqual(24)
+  expect(tooNew(new Map([['library', packed]]))).toEqual([])
   // One that needs what no older system has is not packed.
   const other = Buffer.from(given)
-  other.write('__isoc99', other.indexOf('__isoc23_strtol'))
-  expect(() => withOlderGlibc(other, names.firstGlibc)).toThrow('needs __isoc99_strtol of GLIBC_2.38')
+  other.write('__isoc99', other.indexOf('__isoc23_'))
+  expect(() => withOlderGlibc(other, names.firstGlibc)).toThrow(/needs __isoc99_\w+ of GLIBC_2.38/)
 })
 
-test.each(Object.keys(debianNames) as Target[])('%s: the payload needs no glibc newer than 2.34', async (target) => {
+test('the payload needs no glibc newer than 2.34', async () => {
   const folder = join(scratch.path, target)
   const path = archivePath(target, dist)
   mkdirSync(folder)
@@ -64,10 +54,9 @@ test.each(Object.keys(debianNames) as Target[])('%s: the payload needs no glibc 
   expect(neededGlibc(files.get('bin/pause')!)).toBeUndefined()
 })
 
-test.each(['x64', 'arm64'])('linux-%s: nor do the executable and its addons', (processor) => {
-  const name = process.arch === processor ? executable : `${executable}-linux-${processor}`
-  const files = elfFiles(join(dist, 'addons', `linux-${processor}`))
-  files.set('skein', readFileSync(name))
+test('nor do the executable and its addons', () => {
+  const files = elfFiles(join(dist, 'addons', target))
+  files.set('skein', readFileSync(executable))
   expect(files.size).toBe(4)
   expect(tooNew(files)).toEqual([])
 })

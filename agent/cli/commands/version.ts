@@ -28,7 +28,7 @@ interface Part {
   name: string
   /** The distribution's version string, for comparison with security advisories. */
   version: string
-  /** e.g. `Debian trixie`. */
+  /** e.g. `Debian trixie`, or the path of a Go module. */
   from: string
 }
 
@@ -41,7 +41,7 @@ async function readParts(): Promise<Part[]> {
   const payload = embeddedPayload()
   if (!payload) return []
   const { packages } = await readManifest(payload.locate())
-  return packages.map(({ name, version, suite }) => ({ name, version, from: `Debian ${suite}` }))
+  return packages.map(({ name, version, suite, module }) => ({ name, version, from: module ?? `Debian ${suite}` }))
 }
 
 async function printParts(parts: readonly Part[], context: CommandContext): Promise<void> {

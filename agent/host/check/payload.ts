@@ -84,7 +84,7 @@ export async function checkPayload(directory: string, payloadDirectory: string, 
   findings.push(
     await checkPart('payload', cost, async () => {
       payload = await openPayload({ directory: payloadDirectory, log })
-      return `${payload.manifest.files.length} files, ${payload.manifest.packages.length} Debian packages`
+      return `${payload.manifest.files.length} files, ${payload.manifest.packages.length} packages`
     }),
   )
   const opened = payload

@@ -17,9 +17,20 @@ export interface ContainerdPaths {
 
 const quote = (value: string) => JSON.stringify(value)
 
+const disabledPlugins = [
+  'io.containerd.snapshotter.v1.blockfile',
+  'io.containerd.snapshotter.v1.erofs',
+  'io.containerd.differ.v1.erofs',
+]
+
 /**
- * Generates containerd 1.7's config.toml. Pulled images are synced to disk, because a power failure would otherwise
- * leave images with empty files. `revision` is included so that another build of the runtime changes the text.
+ * Generates containerd's config.toml. `revision` is included so that another build of the runtime changes the text.
+ *
+ * - Pulled images are synced to disk, because a power failure would otherwise leave images with empty files.
+ * - Pulls bypass the transfer service, which cannot discard unpacked layers.
+ * - containerd would sample every container's CPU usage each second. With a period that never ends, it computes rates
+ *   between requests instead, and an idle node stays idle.
+ * - `slow_chown` keeps user namespaces working on file systems without ID-mapped mounts.
  */
 export function containerdConfiguration(
   paths: ContainerdPaths,
@@ -27,12 +38,12 @@ export function containerdConfiguration(
   pauseImage: string,
   revision: string,
 ): string {
-  return `version = 2
+  return `version = 3
 # ${revision}
 root = ${quote(paths.root)}
 state = ${quote(paths.state)}
 oom_score = ${facts.mayLowerOomScore ? -999 : 0}
-disabled_plugins = ["io.containerd.snapshotter.v1.aufs", "io.containerd.snapshotter.v1.btrfs", "io.containerd.snapshotter.v1.zfs", "io.containerd.snapshotter.v1.devmapper", "io.containerd.snapshotter.v1.blockfile", "io.containerd.nri.v1.nri", "io.containerd.tracing.processor.v1.otlp", "io.containerd.internal.v1.tracing"]
+disabled_plugins = ${JSON.stringify(disabledPlugins)}
 
 [grpc]
   address = ${quote(paths.socket)}
@@ -43,35 +54,47 @@ disabled_plugins = ["io.containerd.snapshotter.v1.aufs", "io.containerd.snapshot
 
 [plugins."io.containerd.internal.v1.opt"]
   path = ${quote(`${paths.root}/opt`)}
+[plugins."io.containerd.nri.v1.nri"]
+  disable = true
+[plugins."io.containerd.snapshotter.v1.overlayfs"]
+  slow_chown = true
 [plugins."io.containerd.grpc.v1.cri"]
-  sandbox_image = ${quote(pauseImage)}
-  restrict_oom_score_adj = ${!facts.mayLowerOomScore}
   disable_tcp_service = true
   stream_server_address = "127.0.0.1"
   stream_server_port = "0"
+
+[plugins."io.containerd.cri.v1.images"]
+  snapshotter = ${quote(facts.snapshotter)}
+  discard_unpacked_layers = true
+  image_pull_with_sync_fs = true
+  use_local_image_pull = true
+[plugins."io.containerd.cri.v1.images".pinned_images]
+  sandbox = ${quote(pauseImage)}
+[plugins."io.containerd.cri.v1.images".registry]
+  config_path = ${quote([paths.registries.imports, paths.registries.configuration].join(':'))}
+
+[plugins."io.containerd.cri.v1.runtime"]
+  restrict_oom_score_adj = ${!facts.mayLowerOomScore}
   enable_unprivileged_ports = true
   enable_unprivileged_icmp = true
   tolerate_missing_hugetlb_controller = true
   disable_hugetlb_controller = false
-  enable_cdi = true
   device_ownership_from_security_context = true
   drain_exec_sync_io_timeout = "10s"
-  image_pull_with_sync_fs = true
-  [plugins."io.containerd.grpc.v1.cri".cni]
-    bin_dir = ${quote(paths.cniPlugins)}
-    conf_dir = ${quote(paths.cniConfiguration)}
-    max_conf_num = 1
-  [plugins."io.containerd.grpc.v1.cri".registry]
-    config_path = ${quote([paths.registries.imports, paths.registries.configuration].join(':'))}
-  [plugins."io.containerd.grpc.v1.cri".containerd]
-    snapshotter = ${quote(facts.snapshotter)}
-    default_runtime_name = "runc"
-    discard_unpacked_layers = true
-    [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
-      runtime_type = "io.containerd.runc.v2"
-      [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
-        BinaryName = ${quote(paths.runc)}
-        Root = ${quote(paths.runcRoot)}
-        SystemdCgroup = ${facts.cgroupDriver === 'systemd'}
+  stats_collect_period = "876000h"
+  enable_criu = false
+[plugins."io.containerd.cri.v1.runtime".cni]
+  bin_dirs = [${quote(paths.cniPlugins)}]
+  conf_dir = ${quote(paths.cniConfiguration)}
+  max_conf_num = 1
+  use_internal_loopback = true
+[plugins."io.containerd.cri.v1.runtime".containerd]
+  default_runtime_name = "runc"
+[plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc]
+  runtime_type = "io.containerd.runc.v2"
+[plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc.options]
+  BinaryName = ${quote(paths.runc)}
+  Root = ${quote(paths.runcRoot)}
+  SystemdCgroup = ${facts.cgroupDriver === 'systemd'}
 `
 }

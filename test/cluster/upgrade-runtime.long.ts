@@ -1,0 +1,101 @@
+import { afterAll, beforeAll, expect, test } from 'bun:test'
+import { copyFile, mkdtemp, readFile, rename, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { Lab } from '../lab/lab.ts'
+import { buildRelease } from '../lab/other-release.ts'
+import { crashContainers, runningSince } from '../lab/runtime-view.ts'
+import { manifest, scriptPod } from '../lab/script-pod.ts'
+import type { Server } from '../lab/server.ts'
+import { until } from '../lab/until.ts'
+
+/** A commit with containerd 1.7. SKEIN_OLD_RELEASE names an executable of it that is already built. */
+const commit = 'be71086c7aca'
+const current = resolve(import.meta.dir, '../../dist/skein')
+let folder: string
+let old: string
+let lab: Lab
+let server: Server
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'skein-releases-'))
+  old = process.env.SKEIN_OLD_RELEASE ?? (await buildRelease(join(folder, 'old'), { commit }))
+  lab = await Lab.forTest('runtime')
+  server = await lab.server('one', { executable: old, images: ['busybox'], flags: ['--dht', 'none'] })
+  await server.up()
+  await start('kept', 'deleted')
+  // From now on, only containerd has the image.
+  await rm(join(server.dataDirectory, 'images'), { recursive: true })
+}, 1_200_000)
+
+afterAll(async () => {
+  await lab?.close()
+  await rm(folder, { recursive: true, force: true })
+}, 180_000)
+
+async function start(...names: string[]): Promise<void> {
+  const spec = { mounts: [], terminationGracePeriodSeconds: 1 }
+  const stdin = manifest(...names.map((name) => scriptPod(name, 'sleep 86400', spec)))
+  await server.kubectl(['apply', '-f', '-'], { stdin })
+  for (const name of names) await responds(name)
+}
+
+/** Checks exec and logs. */
+async function responds(name: string): Promise<void> {
+  const word = crypto.randomUUID()
+  await until(`${name} responds`, () =>
+    server
+      .kubectl(['exec', name, '--', 'sh', '-c', `echo ${word} >/proc/1/fd/1`])
+      .then(async () => (await server.kubectl(['logs', name])).includes(word))
+      .catch(() => false),
+  )
+}
+
+async function switchTo(executable: string, version: string): Promise<void> {
+  await copyFile(executable, `${server.executable}.new`)
+  await rename(`${server.executable}.new`, server.executable)
+  await server.up()
+  const nodes = () => server.kubectl(['get', 'nodes', '-o', 'wide'])
+  await until(`containerd ${version} runs`, async () => (await nodes()).includes(`containerd://${version}`))
+}
+
+test('the upgrade from containerd 1.7 keeps containers and images', async () => {
+  const before = await runningSince(server)
+  await server.end('SIGTERM')
+  await switchTo(current, '2.')
+  await responds('kept')
+  expect(await runningSince(server)).toEqual(before)
+  await server.kubectl(['delete', 'pod', 'deleted'])
+  await start('new')
+}, 300_000)
+
+test("a container restarts in a sandbox that has containerd 1.7's shim", async () => {
+  await crashContainers(server)
+  await server.kubectl([
+    'wait',
+    'pod/kept',
+    '--for=jsonpath={.status.containerStatuses[0].restartCount}=1',
+    '--timeout=90s',
+  ])
+  for (const name of ['kept', 'new']) await responds(name)
+}, 300_000)
+
+test('after a rollback with a reboot, all pods start from the same images', async () => {
+  const b = await runningSince(server) //X
+  await server.end('SIGTERM') //X
+  await switchTo(old, '1.7').catch(console.log) //X
+  await Bun.sleep(20000) //X
+  console.log(
+    b,
+    await runningSince(server),
+    await server.kubectl(['get', 'pods']),
+    (await readFile(join(server.dataDirectory, 'worker/containerd.log'), 'utf8'))
+      .split('\n')
+      .map((l) => l.slice(36, 300))
+      .join('\n'),
+    await Bun.$`ps -eo pid,ppid,args | grep -E 'sleep 86400|skein-runtime-' | cut -c1-170`.text(),
+  ) //X
+  await server.powerOff()
+  await switchTo(old, '1.7')
+  for (const name of ['kept', 'new']) await responds(name)
+}, 300_000)
