@@ -52,7 +52,7 @@ export function networkOptions({
     podCidr: addresses.podCidr,
     dnsAddress: addresses.dns,
     apiServiceAddress: addresses.apiService,
-    cniDirectory: cniDirectoryOf(directory),
+    cniDirectory: cniDirectoryOf(options, directory),
     stateDirectory: directory.network,
     host: {
       nodeIps: options.nodeIps,
@@ -81,7 +81,7 @@ export function workerOptions({
     nodeName: assignment.nodeName,
     dataDirectory: directory.worker,
     payload,
-    cniConfiguration: cniDirectoryOf(directory),
+    cniConfiguration: cniDirectoryOf(options, directory),
     podAddresses: join(directory.network, 'pod-addresses'),
     clusterDns: { address: addresses.dns, domain: assignment.clusterDomain },
     podCidr: addresses.podCidr,
@@ -94,8 +94,8 @@ export function workerOptions({
   }
 }
 
-function cniDirectoryOf(directory: DataDirectory): string {
-  return join(directory.network, 'cni')
+function cniDirectoryOf({ worker }: CoreOptions, directory: DataDirectory): string {
+  return worker.sharedCniDirectory ?? join(directory.network, 'cni')
 }
 
 /** An ID for the names of this node's kernel objects, so that two data directories on one machine do not collide. */

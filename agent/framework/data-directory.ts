@@ -35,7 +35,7 @@ export interface DataDirectory {
   volumes: string
   /** The images of `copied` and `mirrored` volumes, on the same disk as the local-path volumes. */
   volumeImages: string
-  /** containerd's registry configuration: the user's certificates and mirrors, and Skein's `_default`. */
+  /** containerd's registry configuration: the user's certificates and mirrors. */
   registries: string
   network: string
   /** The traffic of the last days, by purpose. */

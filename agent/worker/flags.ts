@@ -13,6 +13,7 @@ import {
 import { hardwareFlags } from './hardware/flags.ts'
 import { defaultHardThresholds, parseThreshold, type Threshold } from './model/eviction-thresholds.ts'
 import { sysctlNamespace } from './pod/admission/sysctls.ts'
+import { runtimeFlags } from './runtime/flags.ts'
 import type { ShutdownGrace } from './shutdown/graceful-shutdown.ts'
 
 const evictionFlags = flagGroup(
@@ -70,6 +71,7 @@ export const workerFlags = flagGroup({
       return isAbsolute(path) ? path : refuse(flag, text, 'unix:///path/to/socket')
     },
   }),
+  ...runtimeFlags,
   cgroupRoot: flag('--cgroup-root <path>', {
     help: "parent of the pods' cgroups, for running several nodes on one machine",
     default: '',

@@ -178,7 +178,8 @@ export class NodeWorker implements Worker {
 
   get warnings(): Warning[] {
     const { devices } = this.#given.parts.volumes
-    return [this.#staticPods, this.#shutdown, this.#images.integrity, this.#localPath, devices].flatMap(
+    const runtime = { warnings: this.#given.runtime.warnings?.(this.pods.map(({ pod }) => pod)) }
+    return [runtime, this.#staticPods, this.#shutdown, this.#images.integrity, this.#localPath, devices].flatMap(
       (part) => part?.warnings ?? [],
     )
   }
@@ -249,6 +250,7 @@ function imageCollector(
     pageOfNode,
     pods: () => podWorkers.all(),
     prefetched: () => prefetcher.wanted,
+    discardPartialPulls: () => parts.images.leases.discard(),
     isKept: (id) => parts.pullRecords.isImported(id),
     isImportedByDigest: (id) => parts.pullRecords.isImportedByDigest(id),
     mounts: hasLayers ? new ImageMounts(runtime.connection, 'overlayfs') : undefined,

@@ -4,6 +4,7 @@ import { OwnDirectory } from '../../mesh/removal/own-directory.ts'
 import { unmountBelow } from './host/mount.ts'
 import { hostLogDirectory, PodLogs } from './log/pod-logs.ts'
 import { cleanKubeletDirectory } from './plugin/kubelet-directory.ts'
+import { unlinkRuntimeSocket } from './runtime/add-ons.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
 import type { RuntimeConnection } from './runtime/connection.ts'
 import { runtimeMessage } from './runtime/connection.ts'
@@ -55,6 +56,7 @@ export async function removeWorker(options: RemoveWorkerOptions): Promise<void> 
   for (const uid of uids) await cgroups.remove(uid)
   await cgroups.removeRoot()
   await new PodLogs(join(dataDirectory, 'logs'), options.hostLogDirectory ?? hostLogDirectory, log).takeBack()
+  unlinkRuntimeSocket(stateDirectory)
   await removeState(stateDirectory)
 }
 

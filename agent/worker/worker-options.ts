@@ -14,6 +14,7 @@ import type { PullStatus } from './image/images.ts'
 import type { ListedImage } from './image/listing.ts'
 import type { Threshold } from './model/eviction-thresholds.ts'
 import type { ReplicatedUsers } from './replicated-users.ts'
+import type { RuntimeHandler } from './runtime/flags.ts'
 import type { ShutdownGrace } from './shutdown/graceful-shutdown.ts'
 import type { VolumeFolder } from './volume/local-path/folder-report.ts'
 import type { VolumeTrash } from './volume/local-path/trash.ts'
@@ -37,6 +38,11 @@ export interface WorkerOptions {
   runtimeEndpoint?: string
   /** Folder with the CNI configuration, written by agent/network before pods are started. */
   cniConfiguration: string
+  /** In addition to runc. Only for the embedded runtime. */
+  runtimeHandlers?: readonly RuntimeHandler[]
+  /** A CredentialProviderConfig file, and the directory with the programs that it names. */
+  credentialProviderConfig?: string
+  credentialProviderDirectory?: string
   /** Where the CNI plugins keep which pod has which address. */
   podAddresses?: string
   clusterDns: ClusterDns

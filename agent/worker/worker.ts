@@ -11,6 +11,7 @@ import { hardwareFlags } from './hardware/flags.ts'
 import { HardwareManager } from './hardware/hardware-manager.ts'
 import { ImageMounts } from './image/image-mounts.ts'
 import { Images } from './image/images.ts'
+import { NodeCredentials } from './image/node-credentials.ts'
 import { PullRecords } from './image/pull-records.ts'
 import { hostLogDirectory, PodLogs } from './log/pod-logs.ts'
 import { readMachine } from './node/machine.ts'
@@ -22,8 +23,10 @@ import { PluginRegistry } from './plugin/plugin-registry.ts'
 import { HostPorts } from './pod/admission/host-ports.ts'
 import type { WorkerContext } from './pod/context/worker-context.ts'
 import { Prober } from './probe/prober.ts'
+import { linkRuntimeSocket } from './runtime/add-ons.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
 import { runtimeMessage } from './runtime/connection.ts'
+import { defaultProviderDirectory } from './runtime/flags.ts'
 import type { VersionResponse } from './runtime/generated/cri/api_pb.ts'
 import { readHostCapabilities } from './runtime/host-capabilities.ts'
 import { type OpenRuntime, openRuntime, runtimeSocketOf } from './runtime/open-runtime.ts'
@@ -49,6 +52,7 @@ export async function startWorker(options: WorkerOptions): Promise<Worker> {
   const aborted = untilAborted(options.signal)
   let worker: NodeWorker | undefined
   try {
+    if (runtime.containerd && !options.cgroupRoot) linkRuntimeSocket(stateDirectory)
     const asked = runtime.connection.runtime.version({}, { timeoutMs: 15_000 })
     const offered = ensureLocalPathClass(options.client, options.log)
     const reclaimed = reclaimAfterCut(runtime, options)
@@ -130,7 +134,12 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     nodeName,
     images,
     plugins,
-    pullRecords: new PullRecords(join(dataDirectory, 'image-pulls.json'), connection, log),
+    pullRecords: new PullRecords(
+      join(dataDirectory, 'image-pulls.json'),
+      connection,
+      log,
+      nodeCredentials(options, kubelet),
+    ),
     cgroups: new PodCgroups(facts, options.cgroupRoot ?? '', runtimeSocketOf(options, stateDirectory), log, (pod) =>
       hardware.hasOwnCpus(pod),
     ),
@@ -179,7 +188,10 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     live: options.live,
     failures: options.failures,
     readiness: () => readiness(parts),
-    offer: (told) => ({ ...hardware.status(told), ...(parts.hasOwnRuntime && embeddedRuntimeFeatures(machine)) }),
+    offer: (told) => ({
+      ...hardware.status(told),
+      ...(parts.hasOwnRuntime && embeddedRuntimeFeatures(machine, options.runtimeHandlers)),
+    }),
     pressure: () => parts.pressure.conditions,
     images: () => listImages(images),
   })
@@ -193,6 +205,16 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     stateDirectory,
   })
   return worker
+}
+
+function nodeCredentials(options: WorkerOptions, kubelet: KubeletDirectory): NodeCredentials {
+  const { credentialProviderConfig: configFile, credentialProviderDirectory: binDirectory = defaultProviderDirectory } =
+    options
+  return new NodeCredentials(
+    join(kubelet.path, 'config.json'),
+    configFile ? { configFile, binDirectory } : undefined,
+    options.clock,
+  )
 }
 
 async function readiness({ connection: { runtime }, isShuttingDown }: WorkerContext): Promise<Readiness> {

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { TestedCluster } from './cluster.ts'
-import { build } from './programs.ts'
+import { addAlpineImage } from './images.ts'
+import { build, built } from './programs.ts'
 import { conformanceRuns, type TestChoice } from './run.ts'
 
 /** Over the names of the tests. */
@@ -14,6 +15,7 @@ let ran = 0
 
 beforeAll(async () => {
   await build()
+  await addAlpineImage(built.images)
   cluster = await TestedCluster.open('kubernetes', 3, layout)
 }, 4 * hours)
 afterAll(() => cluster?.close(), 600_000)

@@ -5,6 +5,7 @@ import { type ImageDescription, writeImageArchive } from '../fixtures/images/arc
 import { path } from '../fixtures/images/root.ts'
 import { TestRegistry } from '../fixtures/registry/registry.ts'
 import { ImageRoots, type ImageSources } from './image-roots.ts'
+import { downloadImage } from './upstream-image.ts'
 
 const tests = 'registry.k8s.io/e2e-test-images'
 export const agnhostImage = `${tests}/agnhost:2.66.1`
@@ -82,4 +83,28 @@ export async function fillRegistry(storage: string, sources: ImageSources): Prom
     await registry.remove()
     rmSync(scratch, { recursive: true, force: true })
   }
+}
+
+/**
+ * One test looks for "Alpine Linux" in the kitten image. This replaces the Debian-based stand-in with the real image,
+ * and returns false if the registry at `origin` cannot supply it.
+ */
+export async function addAlpineImage(
+  storage: string,
+  origin = process.env.SKEIN_TEST_IMAGE_REGISTRY ?? `https://${tests.split('/')[0]}`,
+): Promise<boolean> {
+  const marker = Bun.file(join(storage, 'has-alpine-image'))
+  if (await marker.exists()) return true
+  const image = await downloadImage(origin, `${tests}/kitten:1.8`).catch((error: Error) => {
+    console.log(`the Alpine-based test image is not available, so one ImageVolume test will fail: ${error.message}`)
+  })
+  if (!image) return false
+  const registry = await TestRegistry.start(5093, { storage })
+  try {
+    await registry.pushImages([image])
+  } finally {
+    await registry.remove()
+  }
+  await marker.write(image.manifest)
+  return true
 }

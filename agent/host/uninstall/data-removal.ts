@@ -101,8 +101,8 @@ async function removeFrom(
         .filter((name) => !(keepsImages && outlivesState.test(name)))
         .map((name) => join(worker, name))
       for (const part of parts) if (part !== storage && part !== registries) await remove(own, part)
-      await remove(own, join(registries, '_default'))
-      for (const folder of [directory.volumeImages, storage, registries, worker]) removeEmpty(folder)
+      for (const folder of [directory.volumeImages, storage, join(registries, '_default'), registries, worker])
+        removeEmpty(folder)
     }
   }
   const addons = join(directory.root, 'addons')

@@ -65,7 +65,6 @@ test("of a node's directory only what is the node's goes; volumes go when it is 
     'view/view.sqlite',
     'worker/logs/a/b',
     'worker/pods/u/f',
-    'worker/certs.d/_default/hosts.toml',
     'run/x',
     'addons/sodium-native-732185e119cd56ab.node',
   ]

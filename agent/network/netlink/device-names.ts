@@ -12,7 +12,7 @@ export const isSkeinDevice = (name: string): boolean =>
   [tunnelName(''), vxlanName('')].some((one) => name.startsWith(one))
 
 /** Devices of containers by their usual names. Nobody reaches the node there, so one that is not in here does no harm. */
-const containerDevices = /^(lo|cni|veth|docker|br-|virbr|flannel|cali|kube)/
+const containerDevices = /^(lo|cni|veth|bwp|docker|br-|virbr|flannel|cali|kube)/
 
 /** A device that comes and goes with pods, or is the mesh's own. */
 export function isPodLink(name: string): boolean {

@@ -1,4 +1,4 @@
-import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export interface CniConfigurationOptions {
@@ -31,7 +31,19 @@ export function cniConfiguration({ stateDirectory, podCidr, mtu }: Omit<CniConfi
           routes: [{ dst: anywhere }],
         },
       },
+      { type: 'bandwidth', capabilities: { bandwidth: true } },
     ],
+  }
+}
+
+/** The plugins that an administrator or an add-on, such as Istio, has appended to the file. */
+function chainedPlugins(path: string, own: readonly { type: string }[]): object[] {
+  try {
+    const { plugins } = JSON.parse(readFileSync(path, 'utf8')) as { plugins: { type: string }[] }
+    return plugins.filter(({ type }) => !own.some((plugin) => plugin.type === type))
+  } catch {
+    // The file is missing or damaged, and is written anew.
+    return []
   }
 }
 
@@ -40,7 +52,9 @@ export function writeCniConfiguration(options: CniConfigurationOptions): void {
   mkdirSync(options.directory, { recursive: true, mode: 0o700 })
   mkdirSync(options.stateDirectory, { recursive: true, mode: 0o700 })
   const path = join(options.directory, fileName)
-  writeFileSync(`${path}.tmp`, `${JSON.stringify(cniConfiguration(options), null, 2)}\n`, { mode: 0o600 })
+  const own = cniConfiguration(options)
+  const configuration = { ...own, plugins: [...own.plugins, ...chainedPlugins(path, own.plugins)] }
+  writeFileSync(`${path}.tmp`, `${JSON.stringify(configuration, null, 2)}\n`, { mode: 0o600, flush: true })
   renameSync(`${path}.tmp`, path)
 }
 

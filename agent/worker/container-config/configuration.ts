@@ -45,6 +45,7 @@ export function sandboxConfig(pod: Pod, settings: SandboxSettings): SandboxConfi
     logDirectory: settings.logDirectory,
     dnsConfig: settings.dns,
     labels: { ...labels, ...labelsOf(pod) },
+    annotations: bandwidthAnnotations(pod),
     portMappings: portMappings(pod),
     linux: {
       cgroupParent: settings.cgroupParent,
@@ -53,6 +54,12 @@ export function sandboxConfig(pod: Pod, settings: SandboxSettings): SandboxConfi
       ...sandboxResources(pod),
     },
   }
+}
+
+/** The runtime passes these to the CNI plugin `bandwidth`. Other annotations would only enlarge every sandbox listing. */
+function bandwidthAnnotations({ metadata }: Pod): Record<string, string> {
+  const names = ['kubernetes.io/ingress-bandwidth', 'kubernetes.io/egress-bandwidth']
+  return Object.fromEntries(Object.entries(metadata!.annotations ?? {}).filter(([name]) => names.includes(name)))
 }
 
 /** The total container resources and the overhead, which VM-based runtimes use to size the sandbox. */

@@ -14,11 +14,11 @@ export interface SecretCredentials {
   secret: Secret
 }
 
-interface DockerConfig {
+export interface DockerConfig {
   auths?: Record<string, DockerEntry>
 }
 
-interface DockerEntry {
+export interface DockerEntry {
   username?: string
   password?: string
   auth?: string
@@ -31,22 +31,30 @@ interface DockerEntry {
  * first. Upstream: credentialprovider.BasicDockerKeyring.
  */
 export function pullCredentials(image: string, secrets: readonly Secret[]): SecretCredentials[] {
-  const reference = parseReference(image)
-  if (!reference) return []
-  const place = `${reference.host}/${reference.repository}`
-  const found: (SecretCredentials & { specificity: number })[] = []
-  for (const secret of secrets) {
-    for (const [key, entry] of Object.entries(entriesOf(secret))) {
-      const pattern = normalize(key)
-      if (!matches(pattern, place)) continue
+  return secrets
+    .flatMap((secret) => matchingCredentials(image, entriesOf(secret)).map((found) => ({ ...found, secret })))
+    .sort((a, b) => b.specificity - a.specificity)
+}
+
+/** The entries of a Docker configuration that apply to an image, the most specific first. */
+export function matchingCredentials(
+  image: string,
+  entries: Record<string, DockerEntry>,
+): { credentials: Credentials; specificity: number }[] {
+  return Object.entries(entries)
+    .filter(([key]) => matchesImage(key, image))
+    .map(([key, entry]) => {
       const { identitytoken: identityToken, registrytoken: registryToken, auth } = entry
       const [username, ...rest] = auth ? Buffer.from(auth, 'base64').toString('utf8').split(':') : [entry.username]
       const password = auth ? rest.join(':') : entry.password
-      const credentials = { username, password, identityToken, registryToken }
-      found.push({ specificity: pattern.length, credentials, secret })
-    }
-  }
-  return found.sort((a, b) => b.specificity - a.specificity)
+      return { specificity: normalize(key).length, credentials: { username, password, identityToken, registryToken } }
+    })
+    .sort((a, b) => b.specificity - a.specificity)
+}
+
+export function matchesImage(pattern: string, image: string): boolean {
+  const reference = parseReference(image)
+  return reference !== undefined && matches(normalize(pattern), `${reference.host}/${reference.repository}`)
 }
 
 function entriesOf(secret: Secret): Record<string, DockerEntry> {

@@ -1,3 +1,4 @@
+import type { CallOptions } from '@connectrpc/connect'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
@@ -9,11 +10,12 @@ import type { ImageRegistry, ServedImage } from '../oci/registry.ts'
 import { containerdHeaders, type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
 import type { Image } from '../runtime/generated/cri/api_pb.ts'
 import type { Credentials } from './credentials.ts'
+import { PullLeases } from './pull-leases.ts'
 import { type PullProgress, readPullProgress } from './pull-progress.ts'
 
 const parallelPulls = 4
-/** A pull that is not done by then is ended; containerd itself gives up on a stalled one after 5 minutes. */
-const pullTimeoutMs = 60 * 60 * 1000
+/** After this long, a pull gives way to waiting pulls. containerd itself cancels one that stalls for 5 minutes. */
+const turnMs = 60 * 60 * 1000
 
 export interface PresentImage {
   /** What containers are made from. */
@@ -39,6 +41,7 @@ declare module '../../framework/status.ts' {
 
 /** The runtime's images: looked up, pulled, imported from archives. */
 export class Images {
+  readonly leases: PullLeases
   readonly #connection: RuntimeConnection
   /** Undefined with an external runtime. */
   readonly #registry: ImageRegistry | undefined
@@ -57,6 +60,7 @@ export class Images {
     log: Logger,
     runPull: RunTransfer = (pull) => pull(),
   ) {
+    this.leases = new PullLeases(connection)
     this.#runPull = runPull
     this.#connection = connection
     this.#registry = registry
@@ -82,7 +86,9 @@ export class Images {
     const done = this.#room
       // Meanwhile the runtime knows no other way to that host.
       .run(() =>
-        this.#runPull(() => (this.#imports.get(host) ?? Promise.resolve()).then(() => this.#ask(name, credentials))),
+        this.#runPull(() =>
+          (this.#imports.get(host) ?? Promise.resolve()).then(() => this.#download(name, credentials)),
+        ),
       )
       .finally(() => this.#pulls.delete(key))
     this.#pulls.set(key, { image: name, sinceMs: this.#clock.nowMs(), done })
@@ -104,10 +110,22 @@ export class Images {
     return readPullProgress(this.#connection, image).catch(() => undefined)
   }
 
-  async #ask(name: string, auth: Credentials | undefined): Promise<string> {
+  async #download(name: string, auth: Credentials | undefined): Promise<string> {
+    const turn = new AbortController()
+    const timer = setInterval(() => {
+      if (this.#pulls.size > parallelPulls) turn.abort(new Error('paused for other waiting pulls; it will resume'))
+    }, turnMs)
+    try {
+      return await this.leases.run(name, (headers) => this.#ask(name, auth, { headers, signal: turn.signal }))
+    } finally {
+      clearInterval(timer)
+    }
+  }
+
+  async #ask(name: string, auth: Credentials | undefined, options: CallOptions): Promise<string> {
     try {
       const request = { image: { image: name }, auth }
-      return (await this.#connection.images.pullImage(request, { timeoutMs: pullTimeoutMs })).imageRef
+      return (await this.#connection.images.pullImage(request, options)).imageRef
     } catch (error) {
       const message = runtimeMessage(error)
       await this.#forgetDamaged(message)
@@ -115,9 +133,11 @@ export class Images {
     }
   }
 
-  /** containerd 1.7 keeps bytes that have another digest than they should, and takes them for its own at the next pull. */
+  /** containerd keeps a download that has the wrong digest, and would resume it at the next pull. */
   async #forgetDamaged(message: string): Promise<void> {
-    const ref = /failed commit on ref "([^"]+)": unexpected commit digest/.exec(message)?.[1]
+    const ref = /failed commit on ref "([^"]+)": (?:commit failed: )?unexpected commit (?:digest|size)/.exec(
+      message,
+    )?.[1]
     if (ref === undefined) return
     // What cannot be forgotten fails again, and says so.
     await this.#connection.content.abort({ ref }, { headers: containerdHeaders, timeoutMs: 5000 }).catch(() => {})
@@ -153,7 +173,7 @@ export class Images {
     this.#imports.set(host, imported.promise)
     registry.serve(image)
     try {
-      await this.#ask(image.name, undefined)
+      await this.#ask(image.name, undefined, { timeoutMs: turnMs })
     } finally {
       registry.withdraw(image.name)
       this.#imports.delete(host)

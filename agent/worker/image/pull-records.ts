@@ -4,9 +4,10 @@ import { rename, writeFile } from 'node:fs/promises'
 import type { Secret } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { formatReference, parseReference } from '../oci/reference.ts'
-import type { RuntimeConnection } from '../runtime/connection.ts'
+import { type RuntimeConnection, runtimeMessage } from '../runtime/connection.ts'
 import { type Credentials, pullCredentials } from './credentials.ts'
 import type { Images } from './images.ts'
+import type { NodeCredentials } from './node-credentials.ts'
 import { type CredentialHash, mayUseImage, type PullState, repositoryOf, withPulled } from './pull-access.ts'
 
 /** Credentials for pulling an image, and the hash that is recorded if the pull succeeds. */
@@ -35,6 +36,7 @@ export class PullRecords {
   readonly #file: string
   readonly #connection: RuntimeConnection
   readonly #log: Logger
+  readonly #nodeCredentials: NodeCredentials | undefined
   readonly #salt: string
   #state: Remembered
   /** Pulls interrupted by an agent restart. Only a successful pull establishes who may use these images. */
@@ -42,7 +44,8 @@ export class PullRecords {
   readonly #running = new Map<string, number>()
   #saved: Promise<void> = Promise.resolve()
 
-  constructor(file: string, connection: RuntimeConnection, log: Logger) {
+  constructor(file: string, connection: RuntimeConnection, log: Logger, nodeCredentials?: NodeCredentials) {
+    this.#nodeCredentials = nodeCredentials
     this.#file = file
     this.#connection = connection
     this.#log = log
@@ -66,21 +69,26 @@ export class PullRecords {
     return known !== undefined && mayUseImage(this.#state, known, proofs) ? known.id : undefined
   }
 
-  /** Tries one offer after the other, so that it is known which of them the registry accepts. */
+  /**
+   * Tries the pod's credentials and then the node's, one at a time, so that it is known which the registry accepts. An
+   * image that the node's credentials pulled is available to all pods.
+   */
   async pullWithAny(image: string, offers: readonly PullCandidate[], images: Pick<Images, 'pull'>): Promise<string> {
-    let failure: unknown
-    for (const offer of offers.length > 0 ? offers : [undefined]) {
+    const { credentials = [], problems = [] } = (await this.#nodeCredentials?.find(image)) ?? {}
+    const all: Partial<PullCandidate>[] = [...offers, ...credentials.map((one) => ({ credentials: one }))]
+    const failures = new Set<string>()
+    for (const offer of all.length > 0 ? all : [undefined]) {
       try {
         return await this.pull(image, offer, () => images.pull(image, offer?.credentials))
       } catch (error) {
-        failure = error
+        failures.add(runtimeMessage(error))
       }
     }
-    throw failure
+    throw new Error([...[...failures].slice(0, 3), ...problems].join('; '))
   }
 
   /** Pulls the image and records the credentials that succeeded. */
-  async pull(image: string, offer: PullCandidate | undefined, pull: () => Promise<string>): Promise<string> {
+  async pull(image: string, offer: Partial<PullCandidate> | undefined, pull: () => Promise<string>): Promise<string> {
     const name = nameOf(image)
     this.#running.set(name, (this.#running.get(name) ?? 0) + 1)
     if (!this.#state.begun.includes(name)) await this.#set({ ...this.#state, begun: [...this.#state.begun, name] })

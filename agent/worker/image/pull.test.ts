@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { autonomyLabel, siteLabel } from '../../../api/object/site.ts'
 import { events, namespaces, nodes, pods, secrets } from '../../../api/schema/generated/resources.ts'
 import { makeImages } from '../../../test/fixtures/images/make.ts'
-import { fetchRegistry, pullSecret, TestRegistry } from '../../../test/fixtures/registry/registry.ts'
+import { credentials, fetchRegistry, pullSecret, TestRegistry } from '../../../test/fixtures/registry/registry.ts'
 import { testOnNode } from '../test/namespace.ts'
 import { inPhase, shell, statusOf } from '../test/pod.ts'
 
@@ -68,6 +68,14 @@ testOnNode(
         .filter(({ involvedObject }) => involvedObject.name === 'granted')
         .map(({ message }) => message)
       expect(messages.some((message) => message?.startsWith(`Successfully pulled image "${image}" in `))).toBe(true)
+    })
+
+    test("with the node's credentials, a pod needs no pull secret", async () => {
+      const file = Bun.file(`${node.directory}/worker/kubelet/config.json`)
+      await file.write(JSON.stringify({ auths: { '127.0.0.1:5087': credentials } }))
+      await run('node-wide', {}, false)
+      await node.podWhen('node-wide', inPhase('Succeeded'))
+      await file.delete()
     })
 
     test('an image that is not there, and a digest that is not its', async () => {

@@ -49,13 +49,13 @@ export function allocatableOf(facts: MachineInfo): Record<string, string> {
  * The features of the embedded runtime together with the worker. Linux 6.3 is the first that supports ID-mapped tmpfs
  * mounts.
  */
-export function embeddedRuntimeFeatures({ info }: MachineInfo): NodeStatus {
+export function embeddedRuntimeFeatures({ info }: MachineInfo, handlers: readonly { name: string }[] = []): NodeStatus {
   const [major = 0, minor = 0] = info.kernelVersion.split('.').map((part) => Number.parseInt(part, 10))
   const isAtLeast = (first: number, second: number) => (major - first || minor - second) >= 0
   const features = { recursiveReadOnlyMounts: isAtLeast(5, 12), userNamespaces: isAtLeast(6, 3) }
   return {
     features: { supplementalGroupsPolicy: true },
-    runtimeHandlers: ['', 'runc'].map((name) => ({ name, features })),
+    runtimeHandlers: [...['', 'runc'].map((name) => ({ name, features })), ...handlers.map(({ name }) => ({ name }))],
   }
 }
 

@@ -35,10 +35,10 @@ function ociArchive(): string {
 test('an OCI layout is served as a registry serves it, and nothing else is', async () => {
   const [image] = await readImageArchive(ociArchive())
   expect(image!.name).toBe('example.com/hello:1')
-  const registry = new ImageRegistry({ configuration: join(directory, 'certs.d'), imports: join(directory, 'imports') })
+  const registry = new ImageRegistry(join(directory, 'imports'))
   try {
     registry.serve(image!)
-    const hosts = await Bun.file(join(directory, 'certs.d/_default/hosts.toml')).text()
+    const hosts = await Bun.file(join(directory, 'imports/example.com/hosts.toml')).text()
     const base = /http:\/\/127\.0\.0\.1:\d+/.exec(hosts)![0]
     const get = (path: string) => fetch(`${base}/v2/${path}?ns=example.com`)
     const manifest = await get('hello/manifests/1')

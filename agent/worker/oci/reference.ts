@@ -20,7 +20,7 @@ export function parseReference(text: string): ImageReference | undefined {
   const slash = name.indexOf('/')
   const first = slash < 0 ? '' : name.slice(0, slash)
   const hasHost = first.includes('.') || first.includes(':') || first === 'localhost'
-  const host = hasHost ? first : 'docker.io'
+  const host = hasHost && first !== 'index.docker.io' ? first : 'docker.io'
   let repository = hasHost ? name.slice(slash + 1) : name
   if (host === 'docker.io' && !repository.includes('/')) repository = `library/${repository}`
   if (!repository.split('/').every((part) => /^[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*$/.test(part))) return undefined

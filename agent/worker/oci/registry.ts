@@ -16,31 +16,31 @@ export interface ServedImage {
 
 /** containerd's registry host configuration (certs.d): one directory per host. */
 export interface RegistryDirectories {
-  /** The administrator's settings, and `_default`. */
+  /** The administrator's settings. */
   configuration: string
-  /** Takes precedence over `configuration`. Filled only while importing images of a host that has its own settings. */
+  /** Takes precedence over `configuration`. Names the hosts whose images ImageRegistry currently serves. */
   imports: string
 }
 
 const hostOf = ({ name }: ServedImage): string => parseReference(name)!.host
 
 /**
- * A read-only OCI registry on loopback (the pull part of OCI distribution-spec 1.1). containerd tries it first, and
- * falls back to an image's real registry. The pause image and imported archives therefore arrive by ordinary pulls.
+ * A read-only OCI registry on loopback (the pull part of OCI distribution-spec 1.1). The pause image and imported
+ * archives arrive from it by ordinary pulls. containerd is sent here only for the hosts of those images, because this
+ * registry's "not found" would hide the errors of real registries.
  */
 export class ImageRegistry {
   readonly #images = new Map<string, ServedImage>()
   readonly #server: ReturnType<typeof Bun.serve>
-  readonly #directories: RegistryDirectories
+  readonly #imports: string
 
-  /** Registers itself in containerd's host configuration, which containerd reads on every pull. */
-  constructor(directories: RegistryDirectories) {
-    this.#directories = directories
+  /** @param imports see RegistryDirectories; containerd reads it on every pull */
+  constructor(imports: string) {
+    this.#imports = imports
     this.#server = Bun.serve({ hostname: '127.0.0.1', port: 0, fetch: (request) => this.#answer(new URL(request.url)) })
-    this.#announce(join(directories.configuration, '_default'))
-    mkdirSync(directories.imports, { recursive: true, mode: 0o700 })
+    mkdirSync(imports, { recursive: true, mode: 0o700 })
     // An agent killed during an import may have left entries behind.
-    for (const host of readdirSync(directories.imports)) this.#conceal(host)
+    for (const host of readdirSync(imports)) this.#conceal(host)
   }
 
   #announce(folder: string): void {
@@ -55,12 +55,7 @@ export class ImageRegistry {
 
   serve(image: ServedImage): void {
     this.#images.set(image.name, image)
-    const host = hostOf(image)
-    // A host's own settings replace `_default`, so they are overridden during the import.
-    const hasOwn = [host, host.replace(/:(\d+)$/, '_$1_')].some((name) =>
-      existsSync(join(this.#directories.configuration, name)),
-    )
-    if (hasOwn) this.#announce(join(this.#directories.imports, host))
+    this.#announce(join(this.#imports, hostOf(image)))
   }
 
   withdraw(name: string): void {
@@ -71,8 +66,7 @@ export class ImageRegistry {
   }
 
   #conceal(host: string): void {
-    const { imports } = this.#directories
-    new OwnDirectory(imports).removeSync(join(imports, host))
+    new OwnDirectory(this.#imports).removeSync(join(this.#imports, host))
   }
 
   async stop(): Promise<void> {

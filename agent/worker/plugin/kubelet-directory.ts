@@ -40,7 +40,12 @@ export class KubeletDirectory {
     return below === undefined ? path : join(this.path, below)
   }
 
-  /** The same for a pod that mounts it: what a driver mounts there has to show on the host. */
+  /** Whether the volumes of all pods are mounted below this host path. */
+  holdsVolumes(path: string): boolean {
+    return [this.path, join(this.path, 'pods')].includes(path)
+  }
+
+  /** Like `onHost`, for a pod that mounts the path: what a driver mounts there has to show on the host. */
   forPod(path: string): string {
     const onHost = this.onHost(path)
     if (`${normalize(onHost)}/`.startsWith(`${this.path}/`)) shareMounts(this.path)

@@ -4,6 +4,7 @@ import { timedRuntimeCall } from '../metrics/kubelet-metrics.ts'
 import { ImageService, RuntimeService } from './generated/cri/api_pb.ts'
 import { Containers } from './generated/github.com/containerd/containerd/api/services/containers/v1/containers_pb.ts'
 import { Content } from './generated/github.com/containerd/containerd/api/services/content/v1/content_pb.ts'
+import { Leases } from './generated/github.com/containerd/containerd/api/services/leases/v1/leases_pb.ts'
 import { Snapshots } from './generated/github.com/containerd/containerd/api/services/snapshots/v1/snapshots_pb.ts'
 import { Tasks } from './generated/github.com/containerd/containerd/api/services/tasks/v1/tasks_pb.ts'
 import { SocketSession } from './socket-session.ts'
@@ -17,6 +18,7 @@ export interface RuntimeConnection {
   readonly tasks: Client<typeof Tasks>
   readonly containers: Client<typeof Containers>
   readonly content: Client<typeof Content>
+  readonly leases: Client<typeof Leases>
   readonly snapshots: Client<typeof Snapshots>
   close(): void
 }
@@ -44,6 +46,7 @@ export function connectRuntime(socketPath: string): RuntimeConnection {
     tasks: createClient(Tasks, transport),
     containers: createClient(Containers, transport),
     content: createClient(Content, transport),
+    leases: createClient(Leases, transport),
     snapshots: createClient(Snapshots, transport),
     close: () => sessionManager.close(),
   }

@@ -1,4 +1,5 @@
 import type { RegistryDirectories } from '../oci/registry.ts'
+import type { RuntimeHandler } from './flags.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
 
 export interface ContainerdPaths {
@@ -13,6 +14,7 @@ export interface ContainerdPaths {
   cniConfiguration: string
   cniPlugins: string
   runc: string
+  handlers: readonly RuntimeHandler[]
 }
 
 const quote = (value: string) => JSON.stringify(value)
@@ -38,6 +40,7 @@ export function containerdConfiguration(
   pauseImage: string,
   revision: string,
 ): string {
+  const handlers = [{ name: 'runc', program: paths.runc }, ...paths.handlers]
   return `version = 3
 # ${revision}
 root = ${quote(paths.root)}
@@ -84,17 +87,27 @@ disabled_plugins = ${JSON.stringify(disabledPlugins)}
   stats_collect_period = "876000h"
   enable_criu = false
 [plugins."io.containerd.cri.v1.runtime".cni]
-  bin_dirs = [${quote(paths.cniPlugins)}]
+  bin_dirs = [${quote(paths.cniPlugins)}, "/opt/cni/bin"]
   conf_dir = ${quote(paths.cniConfiguration)}
   max_conf_num = 1
   use_internal_loopback = true
 [plugins."io.containerd.cri.v1.runtime".containerd]
   default_runtime_name = "runc"
-[plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc]
+${handlers.map((handler) => handlerSection(handler, paths.runcRoot, facts)).join('')}`
+}
+
+function handlerSection(
+  { name, program, shimType }: RuntimeHandler,
+  runcRoot: string,
+  facts: HostCapabilities,
+): string {
+  const table = `plugins."io.containerd.cri.v1.runtime".containerd.runtimes.${name}`
+  if (shimType) return `[${table}]\n  runtime_type = ${quote(shimType)}\n  runtime_path = ${quote(program)}\n`
+  return `[${table}]
   runtime_type = "io.containerd.runc.v2"
-[plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc.options]
-  BinaryName = ${quote(paths.runc)}
-  Root = ${quote(paths.runcRoot)}
+[${table}.options]
+  BinaryName = ${quote(program)}
+  Root = ${quote(name === 'runc' ? runcRoot : `${runcRoot}-${name}`)}
   SystemdCgroup = ${facts.cgroupDriver === 'systemd'}
 `
 }

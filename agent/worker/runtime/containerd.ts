@@ -22,7 +22,9 @@ import type { RegistryDirectories } from '../oci/registry.ts'
 import { removeBrokenCniResults } from './cni-results.ts'
 import { connectRuntime, type RuntimeConnection, runtimeMessage } from './connection.ts'
 import { containerdConfiguration } from './containerd-configuration.ts'
+import type { RuntimeHandler } from './flags.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
+import { pullEnvironment, pullSettingsHash } from './registry-settings.ts'
 import { runtimeCommandLine, runtimeProcesses } from './runtime-processes.ts'
 
 export interface ContainerdOptions {
@@ -33,6 +35,7 @@ export interface ContainerdOptions {
   stateDirectory: string
   cniConfiguration: string
   registries: RegistryDirectories
+  handlers?: readonly RuntimeHandler[]
   pauseImage: string
   facts: HostCapabilities
   clock: Clock
@@ -91,10 +94,11 @@ export class Containerd {
         cniConfiguration,
         cniPlugins: payload.path('cni'),
         runc: payload.path('bin/runc'),
+        handlers: options.handlers ?? [],
       },
       options.facts,
       options.pauseImage,
-      createHash('sha256').update(JSON.stringify(payload.manifest)).digest('hex'),
+      createHash('sha256').update(JSON.stringify(payload.manifest)).update(pullSettingsHash()).digest('hex'),
     )
     const fingerprint = createHash('sha256').update(text).digest('hex').slice(0, 16)
     this.#configFile = join(dataDirectory, `containerd-${fingerprint}.toml`)
@@ -304,11 +308,4 @@ export class Containerd {
   #boundLog(): void {
     if (statSync(this.#logFile).size > maxLogBytes) truncateSync(this.#logFile)
   }
-}
-
-/** What Go's HTTP client, which pulls images, reads of the environment: proxies, and where trusted CAs are. */
-function pullEnvironment(): Record<string, string> {
-  const names = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY', 'http_proxy', 'https_proxy', 'no_proxy']
-  const given = [...names, 'SSL_CERT_FILE', 'SSL_CERT_DIR'].map((name) => [name, process.env[name]] as const)
-  return Object.fromEntries(given.filter((entry): entry is [string, string] => entry[1] !== undefined))
 }

@@ -1,15 +1,20 @@
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { Code } from '@connectrpc/connect'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Warning } from '../../framework/warning.ts'
 import { type Payload, pauseArguments } from '../../payload/payload.ts'
 import { pauseImage, pauseImageName } from '../oci/pause-image.ts'
 import { ImageRegistry } from '../oci/registry.ts'
+import { cniWarnings } from './add-ons.ts'
 import { connectRuntime, isCode, type RuntimeConnection, runtimeMessage } from './connection.ts'
 import { Containerd } from './containerd.ts'
+import type { RuntimeHandler } from './flags.ts'
 import { CgroupDriver } from './generated/cri/api_pb.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
+import { prepareDefaultHosts, registryWarnings } from './registry-settings.ts'
 
 export interface RuntimeOptions {
   /** The runtime inside the executable; not needed with `runtimeEndpoint`. */
@@ -18,6 +23,7 @@ export interface RuntimeOptions {
   runtimeEndpoint?: string
   /** Folder with the CNI configuration. */
   cniConfiguration: string
+  runtimeHandlers?: readonly RuntimeHandler[]
   clock: Clock
   /** Ends the wait for the runtime's first answer. */
   signal?: AbortSignal
@@ -40,6 +46,8 @@ export interface OpenRuntime {
   snapshotter?: string
   /** Of the pause image that this build has. */
   pauseDigest?: string
+  /** About settings and add-ons that have no effect. */
+  warnings?(pods: readonly Pod[]): Warning[]
   close(terminate: boolean): Promise<void>
 }
 
@@ -69,7 +77,8 @@ export async function openRuntime(
   }
   if (!payload) throw new Error('this node has no container runtime: specify one with --container-runtime-endpoint')
   const registries = { configuration: join(dataDirectory, 'certs.d'), imports: join(stateDirectory, 'imports') }
-  const registry = new ImageRegistry(registries)
+  prepareDefaultHosts(registries.configuration, dataDirectory)
+  const registry = new ImageRegistry(registries.imports)
   const pause = pauseImage(payload.path('bin/pause'), pauseArguments)
   registry.serve(pause)
   const containerd = await Containerd.start({
@@ -82,6 +91,7 @@ export async function openRuntime(
     signal,
     log,
     cniConfiguration: options.cniConfiguration,
+    handlers: options.runtimeHandlers,
     pauseImage: pauseImageName,
   }).catch(async (error: unknown) => {
     await registry.stop()
@@ -94,6 +104,7 @@ export async function openRuntime(
     registry,
     pauseDigest: pause.manifest,
     snapshotter: facts.snapshotter,
+    warnings: (pods) => [...registryWarnings(registries.configuration), ...cniWarnings(pods, options.cniConfiguration)],
     async close(terminate) {
       await (terminate ? containerd.terminate() : containerd.stop())
       await registry.stop()

@@ -14,3 +14,28 @@ export const cgroupControllerMissing = defineWarning(
     remedy,
   }),
 )
+
+export const registrySettingsInvalid = defineWarning(
+  {
+    code: 'registry-settings-invalid',
+    severity: 'warning',
+    scope: 'node',
+    summary: "A registry's hosts.toml is not valid TOML, so its mirrors and certificates are ignored.",
+    remedy: 'Correct the file. No restart is needed.',
+  },
+  ({ file }: { file: string }) => ({ subject: file, text: `${file} is not valid TOML, so image pulls ignore it` }),
+)
+
+export const cniAddOnUnused = defineWarning(
+  {
+    code: 'cni-add-on-unused',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'A pod installs a CNI plugin in a directory that the node does not read.',
+    remedy: 'Set --cni-conf-dir to that directory and restart the agent, or remove the add-on.',
+  },
+  ({ pod, directory }: { pod: string; directory: string }) => ({
+    subject: pod,
+    text: `pod ${pod} mounts ${directory}, but this node never calls CNI plugins that are configured there`,
+  }),
+)

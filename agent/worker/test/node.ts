@@ -114,7 +114,7 @@ export class TestNode {
     this.#stageBeganMs = nowMs
   }
 
-  async startWorker(): Promise<void> {
+  async startWorker(more: Partial<WorkerOptions> = {}): Promise<void> {
     this.worker = await startWorker({
       ...testWorkerOptions(this.directory, this.payload, this.log),
       runtimeEndpoint: this.#options.runtimeEndpoint,
@@ -124,6 +124,7 @@ export class TestNode {
       clock: this.#clock,
       branch: this.#options.siteSwitch,
       client: (this.#options.siteSwitch ?? this.api).client(`system:node:${nodeName}`),
+      ...more,
     })
   }
 

@@ -4,6 +4,7 @@ import type { PodCertificates } from './certificate/pod-certificates.ts'
 import type { Csi } from './csi/csi.ts'
 import { csiRecordsFile, type DriverOptions } from './driver/driver-options.ts'
 import { unmountAllIn } from './filesystem/mount-point.ts'
+import { emptyDirFolder, KubeletLayout } from './kubelet-layout.ts'
 import { localDeviceFolder } from './local-device/local-device.ts'
 import { nfsFolder } from './nfs.ts'
 import { ReplicatedMounts } from './replicated/replicated-mounts.ts'
@@ -13,6 +14,7 @@ export class VolumeDrivers {
   /** Has a pod look at its volumes again. */
   wake: (uid: string) => void = () => {}
   readonly replicated: ReplicatedMounts
+  readonly layout: KubeletLayout
   readonly #options: DriverOptions
   #csi: Promise<Csi> | undefined
   #certificates: Promise<PodCertificates> | undefined
@@ -20,6 +22,7 @@ export class VolumeDrivers {
 
   constructor(options: DriverOptions) {
     this.#options = options
+    this.layout = new KubeletLayout(options.kubelet.path)
     this.replicated = new ReplicatedMounts(options)
   }
 
@@ -42,10 +45,11 @@ export class VolumeDrivers {
     const { directory, kubelet } = this.#options
     await this.#certificates?.then((certificates) => certificates.forget(uid))
     this.replicated.release(uid)
-    for (const folderOf of [nfsFolder, localDeviceFolder]) {
+    for (const folderOf of [nfsFolder, localDeviceFolder, emptyDirFolder]) {
       await unmountAllIn(folderOf(kubelet.path, uid), join(kubelet.path, 'pods'))
     }
     if (existsSync(join(directory, uid, csiRecordsFile))) await (await this.csi()).volumes.release(uid)
+    this.layout.removePod(uid)
   }
 
   async stop(): Promise<void> {

@@ -65,7 +65,11 @@ export async function containerMounts(pod: Pod, container: Container, settings: 
     const volume = volumes.get(name)
     if (!volume) throw new Error(`container ${container.name} mounts volume "${name}", which the pod does not have`)
     if (volume.isBlock) throw new Error(`volume ${name} has volumeMode Block, but is specified in volumeMounts`)
-    const propagation = propagationOf(container, volumeMount)
+    const followsHost = volume.followsHost && !volumeMount.recursiveReadOnly && pod.spec!.hostUsers !== false
+    const propagation = propagationOf(
+      container,
+      followsHost ? { mountPropagation: 'HostToContainer', ...volumeMount } : volumeMount,
+    )
     const below = subPathExpr ? expandStrict(subPathExpr, environment) : subPath
     const target = join(subPathsOf(directory, name, container.name), `${attempt}-${index}`)
     if (volume.isRemote && (below || volumeMount.recursiveReadOnly || pod.spec!.hostUsers === false))

@@ -95,6 +95,7 @@ export class PodVolumes {
       throw new VolumeContentError(`MountVolume.SetUp failed: ${error.message}`)
     })
     if (!isRefresh) await mkdir(this.directoryOf(uid), { recursive: true, mode: 0o750 })
+    if (!isRefresh) this.drivers.layout.addPod(uid)
     const prepared = (pod.spec!.volumes ?? []).map(async (volume): Promise<[string, VolumePath]> => {
       try {
         if (volume.image)
@@ -139,7 +140,7 @@ export class PodVolumes {
     if (volume.hostPath) {
       const path = this.#options.kubelet.forPod(volume.hostPath.path)
       prepareHostPath(path, volume.hostPath.type)
-      return { path, readOnly: false }
+      return { path, readOnly: false, ...(this.#options.kubelet.holdsVolumes(path) && { followsHost: true }) }
     }
     if (volume.persistentVolumeClaim ?? volume.ephemeral) return this.#claimPath(pod, volume)
     if (volume.csi?.driver === volumeDriver) throw new Error('this driver has no inline volumes: use a PVC')
@@ -147,6 +148,7 @@ export class PodVolumes {
     if (volume.nfs) return this.#mountNfs(pod, volume.name, volume.nfs)
     if (volume.emptyDir) {
       await createEmptyDir(directory, pod, volume.emptyDir.medium, volume.emptyDir.sizeLimit)
+      this.drivers.layout.addEmptyDir(pod.metadata!.uid!, volume.name, directory)
       return { path: directory, readOnly: false }
     }
     const files = await this.#files(pod, volume, fields, sources)
@@ -276,7 +278,10 @@ export class PodVolumes {
       const isDevice = found.isBlockDevice()
       const path = isDevice ? join(localDeviceFolder(this.#options.kubelet.path, pod.metadata!.uid!), name) : local.path
       if (isDevice) await this.devices.mount({ pod, volume, target: path, isWritten })
-      else prepareHostPath(path, 'Directory')
+      else {
+        prepareHostPath(path, 'Directory')
+        this.drivers.layout.addLocalVolume(pod.metadata!.uid!, name, path)
+      }
       if (!readOnly) await this.#giveToGroup(pod, name, path)
       return { path, readOnly }
     }

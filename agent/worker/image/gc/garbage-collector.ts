@@ -28,6 +28,7 @@ export interface ImageGcOptions extends Omit<IntegrityOptions, 'mounts' | 'signa
   isKept(id: string): boolean
   /** Whether an imported image is meant to have no tag. */
   isImportedByDigest?(id: string): boolean
+  discardPartialPulls?(): Promise<void>
   /** Absent if this node does not verify image files. */
   mounts?: ImageMounts
 }
@@ -87,6 +88,7 @@ export class ImageGarbageCollector {
     const staying = inUse.union(rollbackImages(known, inUse, wanted.map(repositoryOf))).union(new Set(named))
     const { blocks, bavail, bsize } = await statfs(dataDirectory)
     const disk = { capacityBytes: blocks * bsize, availableBytes: bavail * bsize }
+    if (isShort || disk.availableBytes < disk.capacityBytes / 20) await this.#options.discardPartialPulls?.()
     const superseded = new Set(known.filter(({ isSuperseded }) => isSuperseded).map(({ id }) => id))
     for (const id of imagesToRemove(known, staying, disk, clock.nowMs(), isShort)) {
       // It may have been imported again meanwhile.

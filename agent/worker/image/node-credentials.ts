@@ -1,0 +1,36 @@
+import { readFile } from 'node:fs/promises'
+import type { Clock } from '../../../mesh/clock/clock.ts'
+import type { CredentialProviders, ProviderPaths } from './credential-providers.ts'
+import { type Credentials, type DockerConfig, matchingCredentials } from './credentials.ts'
+
+export interface FoundCredentials {
+  credentials: Credentials[]
+  /** Why a source could not be used. Pods' events show these texts, so they never quote a source's content. */
+  problems: string[]
+}
+
+/** Registry credentials for all pods of the node: a Docker config.json, and the kubelet's credential providers. */
+export class NodeCredentials {
+  readonly #file: string
+  readonly #providers: Promise<CredentialProviders> | undefined
+
+  constructor(file: string, providers: ProviderPaths | undefined, clock: Clock) {
+    this.#file = file
+    this.#providers =
+      providers &&
+      import('./credential-providers.ts').then((loaded) => new loaded.CredentialProviders(providers, clock))
+  }
+
+  /** Reads the files on each call, so that changes need no restart. */
+  async find(image: string): Promise<FoundCredentials> {
+    const found = (await (await this.#providers)?.find(image)) ?? { credentials: [], problems: [] }
+    try {
+      const { auths = {} } = JSON.parse(await readFile(this.#file, 'utf8')) as DockerConfig
+      found.credentials.push(...matchingCredentials(image, auths).map(({ credentials }) => credentials))
+    } catch (error) {
+      const isAbsent = (error as NodeJS.ErrnoException).code === 'ENOENT'
+      if (!isAbsent) found.problems.push(`${this.#file} cannot be read as a Docker config.json`)
+    }
+    return found
+  }
+}
