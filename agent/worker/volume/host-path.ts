@@ -1,5 +1,8 @@
 import { closeSync, constants, fchmodSync, lstatSync, mkdirSync, openSync, type Stats, statSync } from 'node:fs'
 import { dirname } from 'node:path'
+import type { HostPathVolumeSource } from '../../../api/schema/generated/types/core-v1.ts'
+import type { KubeletDirectory } from '../plugin/kubelet-directory.ts'
+import type { VolumePath } from './driver/volume-path.ts'
 
 /** The file at a hostPath does not match the volume's type. */
 export class HostPathError extends Error {
@@ -38,4 +41,10 @@ function create(path: string, type: string): void {
   } else if (statSync(dirname(path), { throwIfNoEntry: false })) {
     closeSync(openSync(path, 'a', 0o644))
   }
+}
+
+export function hostPathVolume(source: HostPathVolumeSource, kubelet: KubeletDirectory): VolumePath {
+  const path = kubelet.forPod(source.path)
+  prepareHostPath(path, source.type)
+  return { path, readOnly: false, ...(kubelet.holdsVolumes(path) && { followsHost: true }) }
 }

@@ -24,7 +24,7 @@ import { createEmptyDir } from './empty-dir.ts'
 import { type VolumeFile, writeAtomically } from './filesystem/atomic-writer.ts'
 import { applyFsGroup } from './filesystem/fs-group.ts'
 import { openTmpfsDirectory } from './filesystem/tmpfs.ts'
-import { prepareHostPath } from './host-path.ts'
+import { hostPathVolume, prepareHostPath } from './host-path.ts'
 import { LocalDevices, localDeviceFolder } from './local-device/local-device.ts'
 import { missingFolderAdvice } from './local-path/warnings.ts'
 import { mountNfs, nfsFolder } from './nfs.ts'
@@ -137,11 +137,7 @@ export class PodVolumes {
 
   async #prepareVolume(pod: Pod, volume: Volume, fields: FieldContext, sources: VolumeSources): Promise<VolumePath> {
     const directory = this.directoryOfVolume(pod.metadata!.uid!, volume.name)
-    if (volume.hostPath) {
-      const path = this.#options.kubelet.forPod(volume.hostPath.path)
-      prepareHostPath(path, volume.hostPath.type)
-      return { path, readOnly: false, ...(this.#options.kubelet.holdsVolumes(path) && { followsHost: true }) }
-    }
+    if (volume.hostPath) return hostPathVolume(volume.hostPath, this.#options.kubelet)
     if (volume.persistentVolumeClaim ?? volume.ephemeral) return this.#claimPath(pod, volume)
     if (volume.csi?.driver === volumeDriver) throw new Error('this driver has no inline volumes: use a PVC')
     if (volume.csi) return (await this.drivers.csi()).volumes.mountInline(pod, volume.name, volume.csi)
