@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { copyFile, mkdtemp, readFile, rename, rm } from 'node:fs/promises'
+import { copyFile, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Lab } from '../lab/lab.ts'
@@ -80,21 +80,10 @@ test("a container restarts in a sandbox that has containerd 1.7's shim", async (
   for (const name of ['kept', 'new']) await responds(name)
 }, 300_000)
 
-test('after a rollback with a reboot, all pods start from the same images', async () => {
-  const b = await runningSince(server) //X
-  await server.end('SIGTERM') //X
-  await switchTo(old, '1.7').catch(console.log) //X
-  await Bun.sleep(20000) //X
-  console.log(
-    b,
-    await runningSince(server),
-    await server.kubectl(['get', 'pods']),
-    (await readFile(join(server.dataDirectory, 'worker/containerd.log'), 'utf8'))
-      .split('\n')
-      .map((l) => l.slice(36, 300))
-      .join('\n'),
-    await Bun.$`ps -eo pid,ppid,args | grep -E 'sleep 86400|skein-runtime-' | cut -c1-170`.text(),
-  ) //X
+test('after a rollback, and after the next reboot, all pods start from the same images', async () => {
+  await server.end('SIGTERM')
+  await switchTo(old, '1.7')
+  for (const name of ['kept', 'new']) await responds(name)
   await server.powerOff()
   await switchTo(old, '1.7')
   for (const name of ['kept', 'new']) await responds(name)
