@@ -138,7 +138,7 @@ testOnNode(
       expect(Number.parseInt(status!.allocatable!.memory!, 10)).toBeLessThan(Number(total))
       const uname = (flag: string) => Bun.spawnSync(['uname', flag]).stdout.toString().trim()
       expect(status!.nodeInfo).toMatchObject({ kernelVersion: uname('-r'), operatingSystem: 'linux' })
-      expect(status!.nodeInfo!.containerRuntimeVersion).toStartWith('containerd://1.7')
+      expect(status!.nodeInfo!.containerRuntimeVersion).toStartWith('containerd://2.')
       expect(status!.addresses).toContainEqual({ type: 'InternalIP', address: '10.44.0.7' })
       expect(status!.conditions!.find(({ type }) => type === 'Ready')?.status).toBe('True')
       expect(metadata!.labels).toMatchObject({ 'kubernetes.io/os': 'linux', 'kubernetes.io/hostname': 'worker-1' })
