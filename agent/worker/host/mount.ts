@@ -166,8 +166,25 @@ export function shareMounts(directory: string): void {
     .sort((one, other) => one.target.length - other.target.length)
     .at(-1)
   if (holder?.isShared) return
-  if (holder?.target !== directory) mount(directory, directory, '', mountFlags.bind | mountFlags.recursive)
+  if (holder?.target !== directory) bindOntoItself(directory)
   mount('', directory, '', mountFlags.shared | mountFlags.recursive)
+}
+
+/** The bind copies the mounts below the directory. The originals are detached, because no path reaches them afterwards. */
+function bindOntoItself(directory: string): void {
+  const originals = mountsBelow([directory])
+  const covered = openSync(directory, oPath)
+  try {
+    mount(directory, directory, '', mountFlags.bind | mountFlags.recursive)
+    for (const original of originals) {
+      if (originals.some((other) => original.startsWith(`${other}/`))) continue
+      const path = `/proc/self/fd/${covered}${original.slice(directory.length)}`
+      if (originals.some((other) => other.startsWith(`${original}/`))) keepToItself(path)
+      unmount(path)
+    }
+  } finally {
+    closeSync(covered)
+  }
 }
 
 export function createFifo(path: string): void {

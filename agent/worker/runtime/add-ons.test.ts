@@ -52,19 +52,21 @@ testOnNode('what add-ons and registries expect of a node', import.meta.path, { i
     expect(cniWarnings([pod], path)).toEqual([])
   })
 
-  test("an agent sees a later pod's emptyDir in the kubelet's directory, until that pod is gone", async () => {
+  test("an agent sees the emptyDirs of earlier and later pods in the kubelet's directory, until they are gone", async () => {
     const start = async (name: string, volume: object) => {
       const containers = [shell('sleep 600', { volumeMounts: [{ name: 'data', mountPath: '/data' }] })]
       await node.createPod(name, { ...sleeper, containers, volumes: [{ name: 'data', ...volume }] })
       return node.podWhen(name, inPhase('Running'))
     }
+    const earlier = await start('earlier', { emptyDir: {} })
     const agent = await start('agent', { hostPath: { path: '/var/lib/kubelet/pods' } })
-    const app = await start('app', { emptyDir: {} })
-    const uid = app.metadata!.uid!
-    await node.inside(app, 'echo kept >/data/file')
-    expect(await node.inside(agent, `cat /data/${uid}/volumes/kubernetes.io~empty-dir/data/file`)).toBe('kept')
-    await node.remove('app')
-    await until('its directory is removed', () => !existsSync(join(node.directory, 'worker/kubelet/pods', uid)))
+    for (const app of [earlier, await start('later', { emptyDir: {} })]) {
+      const uid = app.metadata!.uid!
+      await node.inside(app, 'echo kept >/data/file')
+      expect(await node.inside(agent, `cat /data/${uid}/volumes/kubernetes.io~empty-dir/data/file`)).toBe('kept')
+      await node.remove(app.metadata!.name!)
+      await until('its directory is removed', () => !existsSync(join(node.directory, 'worker/kubelet/pods', uid)))
+    }
   })
 
   test('the socket has a stable path', () => {

@@ -28,6 +28,7 @@ const disabledPlugins = [
 /**
  * Generates containerd's config.toml. `revision` is included so that another build of the runtime changes the text.
  *
+ * - `imports` defaults to /etc/containerd/conf.d, which belongs to the host's own containerd.
  * - Pulled images are synced to disk, because a power failure would otherwise leave images with empty files.
  * - Pulls bypass the transfer service, which cannot discard unpacked layers.
  * - containerd would sample every container's CPU usage each second. With a period that never ends, it computes rates
@@ -43,6 +44,7 @@ export function containerdConfiguration(
   const handlers = [{ name: 'runc', program: paths.runc }, ...paths.handlers]
   return `version = 3
 # ${revision}
+imports = []
 root = ${quote(paths.root)}
 state = ${quote(paths.state)}
 oom_score = ${facts.mayLowerOomScore ? -999 : 0}
