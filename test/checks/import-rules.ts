@@ -57,6 +57,7 @@ const cluster = ['api/client', 'api/schema', 'api/object', 'api/resource/metrics
 /** The top folders of agent/. Each may import only those before it. */
 const agentOrder = [
   'framework',
+  'release',
   'payload',
   'addon',
   'config',
