@@ -120,20 +120,25 @@ export async function killPrimary(cluster: MirrorCluster): Promise<string> {
 export async function pgbench(cluster: MirrorCluster, rounds = 3): Promise<string> {
   await cluster.server.kubectl(['delete', 'statefulset', 'db', '--cascade=foreground'], { timeoutMs: 600_000 })
   const machine = cluster.machines[(await cluster.untilCurrent('db')).primary]!
-  const rates = { folder: [] as number[], mirrored: [] as number[] }
+  const results = { folder: [] as string[], mirrored: [] as string[] }
+  const writtenBytes = async () => 512 * Number(await machine.output("sync; awk '{print $7}' /sys/block/vda/stat"))
   const asNobody = (name: string, script: string) =>
     machine.output(`cd /; PGUSER=postgres setpriv --reuid 65534 --regid 65534 --clear-groups sh -e <<'END'
 ${postgresShell(`/srv/${name}`, `/tmp/${name}`)}${script}
 END`)
   await machine.output(`set -e; mkdir -m 777 /{srv,tmp}/{folder,mirrored}; mount --bind ${dataOn} /srv/mirrored
 tar -xf /opt/postgres.tar -C /srv/folder`)
-  for (const name of Object.keys(rates)) await asNobody(name, 'serve; pgbench -iq -I dtGvp -s 2; psql -qc checkpoint')
+  for (const name of Object.keys(results)) await asNobody(name, 'serve; pgbench -iq -I dtGvp -s 2; psql -qc checkpoint')
   for (let round = 0; round < rounds; round++)
-    for (const [name, list] of Object.entries(rates))
-      list.push(Number(/tps = (\d+\.\d)/.exec(await asNobody(name, 'pgbench -n -c 8 -T 15'))![1]))
-  for (const name of Object.keys(rates)) await asNobody(name, 'pg_ctl stop -s -m immediate')
+    for (const [name, list] of Object.entries(results)) {
+      const before = await writtenBytes()
+      const report = await asNobody(name, 'pgbench -n -c 8 -T 15; psql -qc checkpoint')
+      const bytesEach = ((await writtenBytes()) - before) / Number(/actually processed: (\d+)/.exec(report)![1])
+      list.push(`${/tps = (\d+\.\d)/.exec(report)![1]} commits/s, ${(bytesEach / 1000).toFixed(1)} kB/commit`)
+    }
+  for (const name of Object.keys(results)) await asNobody(name, 'pg_ctl stop -s -m immediate')
   await machine.output('umount /srv/mirrored')
-  return `commits/s: ${JSON.stringify(rates)}`
+  return JSON.stringify(results)
 }
 
 const externalSelection = [
