@@ -9,20 +9,23 @@ import { detectFormat } from './webhook-formats.ts'
 const wrong = Array.from({ length: 900 }, (_, id) => ({ id: `${id}`, text: '<users/all> größer'.repeat(3), nodes: [] }))
 const flood = notificationOf('shop', { wrong, over: [] }, 0)
 
-async function sent(format: string, response = new Response()) {
-  const got = { url: '', body: '' }
+async function sent(format: string, response = new Response(), login = '') {
+  const got = { url: '', body: '', authorization: '' }
   await using server = Bun.serve({
     hostname: '127.0.0.1',
     port: 0,
     async fetch(request) {
-      Object.assign(got, { url: request.url, body: await request.text() })
+      Object.assign(got, {
+        url: request.url,
+        body: await request.text(),
+        authorization: request.headers.get('authorization'),
+      })
       return response
     },
   })
-  const outcome = await deliver(
-    parseReceiver('chat', { webhook: `${server.url}hush?chat_id=-7`, token: 'quiet', format }),
-    flood,
-  )
+  const url = `http://${login}${server.url.host}/hush?chat_id=-7&parse_mode=HTML&text=hi`
+  const target: Record<string, string> = format === 'heartbeat' ? { heartbeat: url } : { webhook: url, format }
+  const outcome = await deliver(parseReceiver('chat', login ? target : { ...target, token: 'quiet' }), flood)
   return { ...got, ...outcome }
 }
 
@@ -89,4 +92,37 @@ test('heartbeats need no calls between nodes, and stop while alerts cannot be de
   expect(await cluster.during(11)).toEqual([expect.stringContaining('Wrong: the Job shop/report has failed')])
   expect(cluster.heartbeats).toBeGreaterThan(3)
   expect(cluster.takeCalls().join()).not.toContain('notify-changed')
+})
+
+test('Telegram gets neither the text nor the markup mode of a URL copied from an example', async () => {
+  expect((await sent('telegram')).url).toEndWith('?chat_id=-7')
+})
+
+test.each([':secret', 'secret:', 'ann:50%secret'])('the login %s in a URL is sent, and never quoted', async (login) => {
+  const { authorization, problem } = await sent('json', new Response(login, { status: 401 }), `${login}@`)
+  expect(authorization).toBe(`Basic ${btoa(login)}`)
+  expect(problem).not.toContain('secret')
+})
+
+test('a heartbeat for a check that Healthchecks.io does not know has failed', async () => {
+  expect((await sent('heartbeat', new Response('OK (not found)'))).problem).toContain('has no check')
+  expect((await sent('heartbeat', new Response('OK'))).problem).toBeUndefined()
+})
+
+test('a failed heartbeat is retried within its interval', async () => {
+  await using cluster = await AlertingCluster.open(1, { receivers: ['heartbeat'] })
+  cluster.barred.add('heartbeat')
+  await cluster.during(12)
+  cluster.barred.clear()
+  await cluster.during(5)
+  expect(cluster.heartbeats).toBe(1)
+})
+
+test('after an outage, receivers are not alerted about each other because there is a heartbeat', async () => {
+  await using cluster = await AlertingCluster.open(1, { receivers: ['ops', 'chat', 'heartbeat'] })
+  cluster.barred.add('s1')
+  cluster.published = [jobFailed({ kind: 'Job', namespace: 'shop', name: 'report' })]
+  await cluster.during(20)
+  cluster.barred.clear()
+  expect((await cluster.during(12)).join()).not.toContain('no node can deliver')
 })

@@ -26,14 +26,16 @@ export function deliver({ way }: Receiver, message: Notification): Promise<Outco
 }
 
 async function callWebhook({ kind, format, url, token, caPem }: Webhook, message: Notification): Promise<Outcome> {
-  const { body, query = {} } = webhookRequest(format, url, message)
+  const { body, query = {}, dropped = [] } = webhookRequest(format, url, message)
   const target = new URL(url.origin + url.pathname + url.search)
   for (const [key, value] of Object.entries(query)) if (!url.searchParams.has(key)) target.searchParams.set(key, value)
+  for (const key of dropped) target.searchParams.delete(key)
   const [type, content] =
     typeof body === 'string' ? ['text/plain; charset=utf-8', body] : ['application/json', JSON.stringify(body)]
   try {
     const login =
-      url.username && `Basic ${Buffer.from(decodeURIComponent(`${url.username}:${url.password}`)).toString('base64')}`
+      (url.username || url.password) &&
+      `Basic ${Buffer.from(percentDecoded(`${url.username}:${url.password}`)).toString('base64')}`
     const authorization = token ? `Bearer ${token}` : login
     const response = await fetch(target, {
       ...(kind === 'webhook' && { method: 'POST', body: content }),
@@ -48,11 +50,19 @@ async function callWebhook({ kind, format, url, token, caPem }: Webhook, message
       signal: AbortSignal.timeout(connectMs),
       ...(caPem !== undefined && { tls: { ca: caPem } }),
     })
+    if (response.ok && kind === 'heartbeat') {
+      // Healthchecks.io responds with status 200 to a mistyped or deleted UUID.
+      const isUnknown = (await reasonOf(response, '')) === 'OK (not found)'
+      return isUnknown ? { problem: `${url.host} has no check with this URL`, isRefused: true } : {}
+    }
     if (response.ok) {
       await response.body?.cancel()
       return {}
     }
-    const reason = await reasonOf(response, [url.pathname, url.search, url.password, authorization].join(' '))
+    const reason = await reasonOf(
+      response,
+      [url.pathname, url.search, url.username, url.password, authorization].join(' '),
+    )
     return {
       problem: `${url.host} responded with status ${response.status}${reason && `: ${reason}`}`,
       isRefused: true,
@@ -64,13 +74,14 @@ async function callWebhook({ kind, format, url, token, caPem }: Webhook, message
   }
 }
 
-/** The start of an error response. Servers often repeat the request, so every word of `secrets` is removed. */
+/** The start of a response, unless it is a web page. Servers often repeat the request, so every word of `secrets` is removed. */
 async function reasonOf({ body, headers }: Response, secrets: string): Promise<string> {
   const reader = body?.getReader()
   // The status is reported even if the body breaks off.
   const first = await reader?.read().catch(() => undefined)
   await reader?.cancel().catch(() => {})
-  if (!first?.value || headers.get('content-type')?.includes('html')) return ''
+  if (!first?.value || (headers.get('content-type')?.includes('html') && Buffer.from(first.value).includes('<')))
+    return ''
   const word = /[\p{L}\p{N}]+/gu
   const hidden = `${secrets} ${percentDecoded(secrets)}`.match(word) ?? []
   const isSecret = (text: string) =>

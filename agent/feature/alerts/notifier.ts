@@ -12,7 +12,7 @@ import { deliver, type Outcome } from './delivery.ts'
 import { Ledger, type LedgerEntry } from './ledger.ts'
 import { CodeSupport } from './legacy-sentences.ts'
 import { type Notification, notificationOf } from './notification.ts'
-import { dueHeartbeat, type Outbox, sendersOf } from './outbox.ts'
+import { areAllFailing, dueHeartbeat, mayAttempt, type Outbox, sendersOf } from './outbox.ts'
 import { type Answer, ledgerCall, sendCall } from './peer-rpc.ts'
 import type { Receiver } from './receiver.ts'
 import { clusterWarnings, type Report, uncertainNodes } from './report.ts'
@@ -168,12 +168,11 @@ export class Notifier {
     const { peers, gone } = this.#options
     const lastedMs = knownSilences(peers.members().filter(({ key }) => gone().includes(key)))
     // If all receivers fail, the cluster is offline, and there is nobody to notify of that.
-    const undelivered = this.warnings.length === receivers.length ? [] : this.warnings
+    const undelivered = areAllFailing(receivers, this.#outboxes) ? [] : this.warnings
     for (const receiver of receivers) {
       const { name, afterMs, way } = receiver
       const outbox = this.#outboxes.get(name) ?? { debouncer: new Debouncer() }
       this.#outboxes.set(name, outbox)
-      const { failure } = outbox
       const ofOthers = undelivered.filter(({ subject }) => subject !== name)
       const active = [...alerts, ...ofOthers.map((warning) => alertOf(warning, undefined, rules))]
       const amended = this.openFor(name).flatMap((entry) => withCodes(entry, active) ?? [])
@@ -184,8 +183,7 @@ export class Notifier {
           ? dueHeartbeat(receiver, receivers, this.#outboxes, nowMs)
           : outbox.debouncer.due({ active, open: this.openFor(name), uncertain, lastedMs, nowMs }, afterMs)
       if (changes === undefined) outbox.failure = undefined
-      else if (failure === undefined || nowMs >= failure.atMs + failure.pauseMs)
-        outbox.sending ??= this.#post(name, changes, outbox)
+      else if (mayAttempt(receiver, outbox, nowMs)) outbox.sending ??= this.#post(name, changes, outbox)
     }
   }
 

@@ -26,6 +26,17 @@ export function sendersOf(peers: Peers, first: string | undefined, failures = 0)
   return [...all.slice(0, 1), ...inTurn.slice(0, othersPerRetry)]
 }
 
+/** Whether alerts reach nobody. Heartbeats carry no alerts, so they do not count. */
+export function areAllFailing(all: readonly Receiver[], outboxes: ReadonlyMap<string, Outbox>): boolean {
+  const alerted = all.filter(({ way }) => way.kind !== 'heartbeat')
+  return alerted.length > 0 && alerted.every(({ name }) => outboxes.get(name)?.failure)
+}
+
+/** Whether the back-off has ended. A heartbeat waits no longer than its interval, or the cluster would seem down for longer. */
+export function mayAttempt({ way, afterMs }: Receiver, { failure }: Outbox, nowMs: number): boolean {
+  return !failure || nowMs >= failure.atMs + Math.min(failure.pauseMs, way.kind === 'heartbeat' ? afterMs : Infinity)
+}
+
 /** An empty message if the heartbeat is due. It stops while no receiver gets alerts, so that the switch reports that too. */
 export function dueHeartbeat(
   { name, afterMs }: Receiver,
@@ -33,7 +44,6 @@ export function dueHeartbeat(
   outboxes: ReadonlyMap<string, Outbox>,
   nowMs: number,
 ): AlertChanges | undefined {
-  const alerted = all.filter(({ way }) => way.kind !== 'heartbeat')
-  if (alerted.length > 0 && alerted.every((one) => outboxes.get(one.name)?.failure)) return undefined
+  if (areAllFailing(all, outboxes)) return undefined
   return nowMs >= (outboxes.get(name)?.sentMs ?? -Infinity) + afterMs ? { wrong: [], over: [] } : undefined
 }

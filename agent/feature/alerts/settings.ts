@@ -74,7 +74,8 @@ export const receiverSchema = new SettingsSchema({
 function checkCombination(data: SettingsData, reject: (key: string, message: string) => void): void {
   const has = (key: string) => data[key] !== undefined
   if (!has('heartbeat') && has('webhook') === has('mail')) {
-    for (const key of has('mail') ? ['webhook', 'mail'] : ['webhook']) reject(key, 'expected either webhook or mail')
+    for (const key of has('mail') ? ['webhook', 'mail'] : ['webhook'])
+      reject(key, 'expected either webhook or mail, or a heartbeat')
     return
   }
   const kind = (['heartbeat', 'mail', 'webhook'] as const).find(has)!

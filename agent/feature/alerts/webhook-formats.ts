@@ -9,6 +9,8 @@ export interface WebhookRequest {
   body: string | object
   /** Added to the URL unless it has them. */
   query?: Record<string, string>
+  /** Parameters that are removed from the URL. */
+  dropped?: string[]
 }
 
 /** URLs that can process Skein's own JSON keep it: Slack workflows, Discord's `/slack` endpoint and ntfy templates. */
@@ -45,9 +47,12 @@ export function webhookRequest(format: WebhookFormat, url: URL, message: Notific
       return {
         body: {
           ...Object.fromEntries(url.searchParams),
+          parse_mode: undefined,
           text: fitted(text.replaceAll('@', '@\u200b'), 4096),
           link_preview_options: { is_disabled: true },
         },
+        // Example URLs have these. Telegram refuses a whole message if its text is not valid markup.
+        dropped: ['text', 'parse_mode'],
       }
     case 'google-chat':
       return { body: { text: fitted(text.replaceAll('<', '‹').replaceAll('>', '›'), 4000) } }

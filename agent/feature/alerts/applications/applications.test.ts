@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'bun:test'
 import { closeMemoryApi, openMemoryApi } from '../../../../api/local/test/memory-api.ts'
-import { deployments, namespaces, secrets } from '../../../../api/schema/generated/resources.ts'
+import { cronjobs, deployments, jobs, namespaces, pods, secrets } from '../../../../api/schema/generated/resources.ts'
 import type { ContainerState, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import { createCa } from '../../../../mesh/identity/certificate.ts'
 import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
@@ -14,7 +14,7 @@ const api = await openMemoryApi()
 const { client } = api
 afterAll(() => closeMemoryApi(api))
 
-const none: Applications = { pods: [], unavailable: [], jobs: [], secrets: [], get: () => undefined }
+const none: Applications = { pods: [], unavailable: [], jobs: [], cronJobs: [], secrets: [], get: () => undefined }
 const ownedBy = (kind: string, name: string) => [{ apiVersion: '', uid: '', kind, name, controller: true }]
 const failedJob = (namespace: string, name: string) => ({
   kind: 'Job' as const,
@@ -110,11 +110,51 @@ test('warnings are published, survive an election, and end when the namespace op
   published.informer.stop()
 }, 60_000)
 
+test('a CronJob that deletes its failed Jobs is reported until it succeeds, also after an election', async () => {
+  const [crons, runs] = [client.resource(cronjobs, 'default'), client.resource(jobs, 'default')]
+  const spec = {
+    ttlSecondsAfterFinished: 0,
+    template: { spec: { restartPolicy: 'Never' as const, containers: [{ name: 'app', image: 'app' }] } },
+  }
+  const { metadata } = await crons.create({
+    metadata: { name: 'nightly' },
+    spec: { schedule: '@daily', jobTemplate: { spec } },
+  })
+  const startTime = '2030-01-01T00:00:00Z'
+  await crons.patch('nightly', { status: { lastScheduleTime: startTime } }, { type: 'merge' }, 'status')
+  const ownerReferences = [{ ...ownedBy('CronJob', 'nightly')[0]!, apiVersion: 'batch/v1', uid: metadata!.uid! }]
+  await runs.create({ metadata: { name: 'run', ownerReferences }, spec })
+  const conditions = ['FailureTarget', 'Failed'].map((type) => ({
+    type,
+    status: 'True',
+    lastTransitionTime: startTime,
+  }))
+  await runs.patch('run', { status: { startTime, conditions } }, { type: 'merge' }, 'status')
+  const published = new PublishedWarnings(client, log)
+  const lead = async (term: number) => {
+    const task = monitorApplications({ client, term, nowMs: Date.now, log, batchMs: 5 })
+    await until('the warning', () => published.list(term)[0]?.subject === 'default/cronjob/nightly', 20_000)
+    return task
+  }
+  const first = await lead(3)
+  await runs.delete('run', { propagationPolicy: 'Background' })
+  await first.stop()
+  const second = await lead(4)
+  await crons.patch('nightly', { status: { lastSuccessfulTime: '2030-01-02T00:00:00Z' } }, { type: 'merge' }, 'status')
+  await until('it clears', () => published.list().length === 0)
+  await second.stop()
+  published.informer.stop()
+}, 60_000)
+
 test('a nearly full PVC is reported until it has clearly recovered', async () => {
   const stats = { capacity_bytes: 100, available_bytes: 0 }
   const labels = { namespace: 'default', persistentvolumeclaim: 'data' }
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
+  await client
+    .resource(pods, 'default')
+    .create({ metadata: { name: 'db' }, spec: { nodeName: 's1', volumes, containers: [{ name: 'db', image: 'db' }] } })
   const measure = async () =>
-    Object.entries(stats).map(([name, value]) => ({
+    Object.entries(Number.isNaN(stats.available_bytes) ? {} : stats).map(([name, value]) => ({
       name: `kubelet_volume_stats_${name}`,
       help: '',
       type: 'gauge' as const,
@@ -123,11 +163,12 @@ test('a nearly full PVC is reported until it has clearly recovered', async () =>
     }))
   const monitor = new VolumeMonitor({ client, nodeName: 's1', measure, log })
   const counts: number[] = []
-  for (const free of [11, 9, 11, 13]) {
+  // NaN is a file system that does not respond.
+  for (const free of [11, 9, NaN, 11, 13]) {
     stats.available_bytes = free
     await monitor.check()
     counts.push(monitor.warnings.length)
   }
   await monitor.stop()
-  expect(counts).toEqual([0, 1, 1, 0])
+  expect(counts).toEqual([0, 1, 1, 1, 0])
 })

@@ -16,6 +16,7 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { LeaderTask } from '../../../framework/runnable.ts'
+import { CronFailures, deletesFailedJobs } from './cron-failures.ts'
 import { PublishedWarnings } from './published.ts'
 import { type Applications, evaluate, hasFailed, hasNoReadyPod, restartedContainers, type Workload } from './rules.ts'
 
@@ -42,19 +43,21 @@ export function monitorApplications({ client, term, nowMs, log, batchMs = 10_000
   const follow = <T extends KubernetesObject>(
     ref: ResourceRef<T>,
     isSuspect: (object: T) => boolean,
-    fieldSelector?: string,
+    { fieldSelector, seen }: { fieldSelector?: string; seen?(object: T): void } = {},
   ) => {
     const informer = createInformer(client, ref, { fieldSelector, isFrugal: true, log })
     informer.addIndex('suspect', (object) => (isSuspect(object) ? ['true'] : []))
     informer.addHandler(onChange)
+    if (seen) informer.addHandler({ added: seen, updated: (_, object) => seen(object) })
     byKind.set(ref.kind, informer)
     return () => informer.byIndex('suspect', 'true')
   }
   const restarted = follow(pods, (pod) => restartedContainers(pod).length > 0)
   const down = [deployments, statefulsets, daemonsets].map((ref) => follow(ref as ResourceRef<Workload>, hasNoReadyPod))
-  const failed = follow(jobs, hasFailed)
-  const certificates = follow(secrets, () => true, 'type=kubernetes.io/tls')
-  follow(cronjobs, () => false)
+  const cronFailures = new CronFailures()
+  const failed = follow(jobs, hasFailed, { seen: (job) => cronFailures.note(job) })
+  const certificates = follow(secrets, () => true, { fieldSelector: 'type=kubernetes.io/tls' })
+  const selfCleaning = follow(cronjobs, deletesFailedJobs)
   follow(namespaces, () => false)
   published.informer.addHandler(onChange)
   const informers = [published.informer, ...byKind.values()]
@@ -70,6 +73,7 @@ export function monitorApplications({ client, term, nowMs, log, batchMs = 10_000
       pods: restarted(),
       unavailable,
       jobs: failed(),
+      cronJobs: cronFailures.failing(selfCleaning(), published.list()),
       secrets: certificates(),
       get: (kind, key) => byKind.get(kind)?.get(key),
     }

@@ -26,6 +26,8 @@ export interface Applications {
   /** Those without a ready pod, and since when that is known. */
   unavailable: { workload: Workload; sinceMs: number }[]
   jobs: Job[]
+  /** Those that have failed, although the Job may be gone. */
+  cronJobs: CronJob[]
   secrets: Secret[]
   get(kind: string, key: string): KubernetesObject | undefined
 }
@@ -60,6 +62,11 @@ export function hasFailed({ status }: Job): boolean {
   return status?.conditions?.some(({ type, status }) => type === 'Failed' && status === 'True') ?? false
 }
 
+/** A timestamp, or ''. */
+export function failedAt({ status }: Job): string {
+  return status?.conditions?.find(({ type }) => type === 'Failed')?.lastTransitionTime ?? ''
+}
+
 /** `nextMs` is when the result may change although no object does. It is infinite if there is no such time. */
 export function evaluate(
   all: Applications,
@@ -83,6 +90,7 @@ export function evaluate(
     ...outages,
     ...crashes,
     ...all.jobs.flatMap((job) => failureOf(job, all)),
+    ...all.cronJobs.map((cronJob): Problem => ({ warning: jobFailed(named(cronJob)), objects: [cronJob] })),
     ...all.secrets.flatMap(expiryOf),
   ].filter(({ objects }) => !isMuted(...objects, all.get('Namespace', named(objects[0]!).namespace)))
   // Sorted, so that the same pod stands for its workload each time.
@@ -96,7 +104,7 @@ export function evaluate(
   return { warnings, nextMs: times.reduce((a, b) => Math.min(a, b), Infinity) }
 }
 
-function named({ kind = '', metadata: { namespace = '', name = '' } = {} }: KubernetesObject): Named {
+export function named({ kind = '', metadata: { namespace = '', name = '' } = {} }: KubernetesObject): Named {
   return { kind, namespace, name }
 }
 
@@ -124,8 +132,7 @@ function crashesOf(pod: Pod, all: Applications, isListed: (warning: Warning) => 
 function failureOf(job: Job, all: Applications): Problem[] {
   const objects = withOwners(job, all)
   const succeeded = (objects[1] as CronJob | undefined)?.status?.lastSuccessfulTime ?? ''
-  const failed = job.status?.conditions?.find(({ type }) => type === 'Failed')?.lastTransitionTime ?? ''
-  return succeeded > failed ? [] : [{ warning: jobFailed(named(objects.at(-1)!)), objects }]
+  return succeeded > failedAt(job) ? [] : [{ warning: jobFailed(named(objects.at(-1)!)), objects }]
 }
 
 function expiryOf(secret: Secret): Problem[] {

@@ -30,7 +30,18 @@ interface VolumeMonitorOptions {
 const settleMs = 30_000
 const intervalMs = 5 * 60_000
 const maxListed = 10
-const hasClaims = ({ spec }: Pod) => spec?.volumes?.some((one) => one.persistentVolumeClaim || one.ephemeral)
+/** After a restart, volumes are measured as soon as they are mounted again, so that their alerts stay open. */
+const [startChecks, startIntervalMs] = [15, 2000]
+
+/** Each as `namespace/name`. */
+function claimsOf({ metadata: { namespace, name } = {}, spec }: Pod): string[] {
+  return (spec?.volumes ?? [])
+    .flatMap((one) => (one.ephemeral ? `${name}-${one.name}` : (one.persistentVolumeClaim?.claimName ?? [])))
+    .map((claim) => `${namespace}/${claim}`)
+}
+
+const hasClaims = (pod: Pod) => claimsOf(pod).length > 0
+const hasEnded = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed'
 
 /** Measures the PVCs that are mounted on this node. It has no timer while there are none. */
 export class VolumeMonitor {
@@ -38,25 +49,29 @@ export class VolumeMonitor {
   readonly #options: VolumeMonitorOptions
   readonly #pods: Informer<Pod>
   readonly #queue: WorkQueue
+  #checks = 0
 
   constructor(options: VolumeMonitorOptions) {
     const { client, nodeName, log } = options
     this.#options = options
     this.#queue = createWorkQueue({ work: () => this.check(), log, baseDelayMs: settleMs, maxDelayMs: intervalMs })
     this.#pods = createInformer(client, pods, { fieldSelector: `spec.nodeName=${nodeName}`, isFrugal: true, log })
-    const wake = (pod: Pod) => hasClaims(pod) && this.#queue.addAfter('', settleMs)
+    const wake = (pod: Pod) =>
+      hasClaims(pod) && this.#queue.addAfter('', this.#checks === 0 ? startIntervalMs : settleMs)
     this.#pods.addHandler({ added: wake, updated: wake, deleted: wake })
   }
 
   async check(): Promise<void> {
     await this.#pods.synced()
-    const users = this.#pods.list().filter(hasClaims)
+    const users = this.#pods.list().filter((pod) => hasClaims(pod) && !hasEnded(pod))
     const samples = (await this.#options.measure(users)).filter(({ labels }) => labels?.persistentvolumeclaim)
     const found: Warning[] = []
+    const unmeasured = new Set(users.flatMap(claimsOf))
     for (const [pvc, stats] of Map.groupBy(
       samples,
       ({ labels }) => `${labels!.namespace}/${labels!.persistentvolumeclaim}`,
     )) {
+      unmeasured.delete(pvc)
       const stat = (suffix: string) => stats.find(({ name }) => name.endsWith(`_stats_${suffix}`))?.value ?? 0
       // The gap keeps a volume at the threshold from opening and resolving its alert repeatedly.
       const minFree = this.warnings.some(({ subject }) => subject === pvc) ? 0.12 : 0.1
@@ -65,8 +80,12 @@ export class VolumeMonitor {
       if ((lacksSpace || lacksInodes) && (await this.#isReported(pvc)))
         found.push(pvcNearlyFull(pvc, lacksSpace ? 'space' : 'inodes'))
     }
+    // A measurement is skipped while a disk is slow or a scrape is running. That is no recovery.
+    for (const warning of this.warnings)
+      if (unmeasured.has(warning.subject) && (await this.#isReported(warning.subject))) found.push(warning)
+    const isStarting = ++this.#checks < startChecks && unmeasured.size > 0
     this.warnings = limited(found, this.warnings, maxListed)
-    if (users.length > 0) this.#queue.addAfter('', intervalMs)
+    if (users.length > 0) this.#queue.addAfter('', isStarting ? startIntervalMs : intervalMs)
   }
 
   async stop(): Promise<void> {
