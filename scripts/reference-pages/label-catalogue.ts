@@ -37,6 +37,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/api-port', 'Node', 'The [port](ports.md) behind the Service `kubernetes` on this node.'],
     ['skein.local/backup-destinations', 'Node', 'The backup destinations of the node, one on each line.'],
     ['skein.local/backup-holder', 'PersistentVolume', 'The public key of the node that last backed up or restored the volume.'],
+    ['skein.local/certificate-issuer', 'Secret', 'The name of the issuer that provided the certificate.'],
     ['skein.local/certificate-sha256', 'Secret', 'The digest of the issued certificate. Skein uses it to detect that someone else replaced the certificate.'],
     ['skein.local/certificate-signer', 'Secret', '`skein` for the private CA, or the directory URL of the ACME server.'],
     ['skein.local/certificate-terms', 'Secret', 'The settings with which the certificate was issued.'],

@@ -54,7 +54,10 @@ export const settingDescriptions: Record<string, { about?: string; keys?: Record
       'One ACME issuer for [TLS certificates](../tasks/certificates.md). `skein certificate add-issuer` writes this object.',
     keys: {
       server: 'The `https://` URL of the ACME directory.',
-      'account.key': 'The account key: an unencrypted ECDSA P-256 private key in PEM format.',
+      'account.key':
+        'The account key: an unencrypted ECDSA P-256 private key in PEM format. This key or the next is required.',
+      'restricted-account.key':
+        'Replaces `account.key` if `namespaces` is set, so that earlier releases cannot use the issuer.',
       'ca.crt': "The CA for the ACME server's own TLS certificate, if that CA is not publicly trusted.",
       domains: 'The domains that use this issuer. If empty, the issuer is used for every public name.',
       namespaces: 'The namespaces that may use this issuer, or `*`. Required with `dns`, as is `domains`.',

@@ -50,7 +50,15 @@ export class Administration {
         const held = storedCertificateIn(object)
         const secret = `${object.metadata!.namespace}/${object.metadata!.name}`
         return held
-          ? [{ secret, names: held.names, signer: held.signer, ends: new Date(held.endMs).toISOString() }]
+          ? [
+              {
+                secret,
+                names: held.names,
+                signer: held.signer,
+                issuer: held.issuer,
+                ends: new Date(held.endMs).toISOString(),
+              },
+            ]
           : []
       }),
     }

@@ -190,7 +190,14 @@ async function issuerOf(
     !(dns && dnsKeyFile && domains && namespaces)
   )
     throw new CommandError('DNS-01 requires --dns, --dns-key-file, --domains and --namespaces', usageStatus)
-  const read = async (file: string) => (await readFile(file, 'utf8')).trim()
+  if (namespaces?.trim() === '')
+    throw new CommandError("--namespaces is empty: list namespaces, or give '*'", usageStatus)
+  // The error leaves out the path, which may be a key that was given by mistake.
+  const read = (flag: string, file: string) =>
+    readFile(file, 'utf8').then(
+      (text) => text.trim(),
+      ({ code }) => Promise.reject(new CommandError(`the file of ${flag} cannot be read (${code})`)),
+    )
   return {
     name,
     email,
@@ -202,20 +209,23 @@ async function issuerOf(
       ? {
           provider: dns,
           server: dnsServer,
-          key: await read(dnsKeyFile!),
-          checkServers: dnsCheckServers?.split(',') ?? [],
+          key: await read('--dns-key-file', dnsKeyFile!),
+          checkServers: dnsCheckServers?.match(/[^\s,]+/g) ?? [],
         }
       : undefined,
-    caPem: caFile === undefined ? undefined : await read(caFile),
-    binding: eabId && eabKeyFile ? { id: eabId, key: await read(eabKeyFile) } : undefined,
+    caPem: caFile === undefined ? undefined : await read('--ca-file', caFile),
+    binding: eabId && eabKeyFile ? { id: eabId, key: await read('--eab-key-file', eabKeyFile) } : undefined,
   }
 }
 
 function listingText({ issuers, certificates }: CertificateListing): string {
-  const signerOf = (signer: string) => issuers.find(({ server }) => server === signer)?.name ?? signer
+  const signerOf = (signer: string, issuer?: string) => {
+    const names = issuers.filter(({ server }) => server === signer).map(({ name }) => name)
+    return names.find((name) => name === issuer) ?? names[0] ?? signer
+  }
   // Tenants write these Secrets, and a terminal obeys control characters.
-  const rows = certificates.map(({ secret, names, signer, ends }) =>
-    [secret, signerOf(signer), ends.slice(0, 10), names.join(', ')].map((cell) => cell.replace(/[^ -~]/g, '?')),
+  const rows = certificates.map(({ secret, names, signer, issuer, ends }) =>
+    [secret, signerOf(signer, issuer), ends.slice(0, 10), names.join(', ')].map((cell) => cell.replace(/[^ -~]/g, '?')),
   )
   return [
     rows.length === 0 ? 'no certificate was issued yet' : tableText(['SECRET', 'ISSUER', 'EXPIRES', 'NAMES'], rows),

@@ -174,7 +174,9 @@ export class CertificateController {
   async #order(key: string, wish: DesiredCertificate, issuer: Issuer, current?: Secret): Promise<number> {
     const { clock } = this.#options
     const write = async (issued: Issued, dryRun: boolean) => {
-      const held = storedCertificateIn(await this.#write(wish, issuer.server, issued, dryRun))
+      const held = storedCertificateIn(
+        await this.#write(wish, issuer.server, { ...issued, issuer: issuer.name }, dryRun),
+      )
       // Otherwise it would be ordered again in an endless loop.
       if (!dryRun && (held === undefined || !isAsDesired(held, wish, clock.nowMs())))
         throw new OrderFailed(

@@ -30,7 +30,10 @@ function freePort(): number {
 const [dnsPort, acmePort] = [freePort(), freePort()]
 const [dnsServer, server] = [`127.0.0.1:${dnsPort}`, `https://127.0.0.1:${acmePort}/dir`]
 const key = Bun.spawnSync(['/usr/sbin/tsig-keygen', 'Skein']).stdout.toString()
-write('zone', '$TTL 60\n@ SOA ns admin 1 60 60 60 60\n@ NS ns\nns A 127.0.0.1\nshop CNAME @\n')
+write(
+  'zone',
+  '$TTL 60\n@ SOA ns admin 1 60 60 60 60\n@ NS ns\nns A 127.0.0.1\nshop CNAME @\n_acme-challenge.moved.shop CNAME @\n',
+)
 const named = `${key} controls {};
 options { directory "${directory}"; pid-file none; session-keyfile none; recursion no; dnssec-validation no; notify no;
   listen-on port ${dnsPort} { 127.0.0.1; }; listen-on-v6 { none; }; };
@@ -129,6 +132,7 @@ test('adding an issuer checks the key, the zone and the update policy', async ()
   await expect(add('example.net', key)).rejects.toThrow('has no zone')
   await expect(add('example.org', key)).rejects.toThrow('update policy')
   await expect(add('shop.example.org', key, [])).rejects.toThrow('must list its namespaces')
+  await expect(add('moved.shop.example.org', key)).rejects.toThrow('is a CNAME')
   await add('shop.example.org', key)
 }, 120_000)
 
@@ -154,6 +158,7 @@ test('a wildcard order, its key and its back-off survive a 503 and elections', a
   const [secret] = await ofType('kubernetes.io/tls')
   expect(storedCertificateIn(secret!)!.names.sort()).toEqual(names)
   expect(atob(secret!.data!['tls.key']!)).toBe(pending!.keyPem)
+  expect((await new Administration(options).list()).certificates).toMatchObject([{ issuer: 'default' }])
   expect([orders.length, await ofType(attemptSecretType)]).toEqual([1, []])
   await expect(resolver.resolveTxt('_acme-challenge.shop.example.org')).rejects.toThrow('ENOTFOUND')
 }, 120_000)

@@ -6,6 +6,7 @@ import { termsOf } from './annotations.ts'
 import { desiredCertificatesOf, gatewaySite, ingressSite, type Site } from './desired-certificates.ts'
 import { nextStep } from './plan.ts'
 import { termsText } from './secret.ts'
+import { issuerOf, issuerSecretOf } from './settings.ts'
 
 const dayMs = 24 * 3600_000
 const server = 'https://acme.test/directory'
@@ -109,4 +110,25 @@ test.each([
   const issuer = { ...issuers[0]!, domains: ['shop.example.com'], namespaces: namespaces && [...namespaces], dns }
   const wish = { namespace: 'shop', secretName: 'tls', names: [name], terms: termsOf({}), objects: [] }
   expect(nextStep(wish, undefined, { issuers: [issuer], policy, nowMs: 0 })).toMatchObject({ kind })
+})
+
+test('an issuer for some namespaces hides its key from releases that would ignore the restriction', () => {
+  const { metadata, stringData = {} } = issuerSecretOf({ ...issuers[0]!, accountKey: 'key', namespaces: ['shop'] })
+  expect(stringData['account.key']).toBeUndefined()
+  const data = Object.fromEntries(Object.entries(stringData).map(([key, value]) => [key, btoa(value)]))
+  expect(issuerOf({ metadata, data }).accountKey).toBe('key')
+})
+
+test('a refusal names an issuer that the namespace could use', () => {
+  const named = [{ ...issuers[0]!, name: 'dns', namespaces: ['shop'] }]
+  const stepIn = (namespace: string) =>
+    JSON.stringify(
+      nextStep({ namespace, secretName: 'tls', names: ['a.example.com'], terms: termsOf({}), objects: [] }, undefined, {
+        issuers: named,
+        policy,
+        nowMs: 0,
+      }),
+    )
+  expect(stepIn('shop')).toContain('cluster-issuer=dns')
+  expect(stepIn('other')).not.toContain('dns')
 })

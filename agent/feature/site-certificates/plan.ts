@@ -59,11 +59,9 @@ export function nextStep(
   if (terms.issuer === ownIssuer) return byOwn()
 
   const issuer = issuers.find(({ name }) => name === terms.issuer) ?? issuers.find(({ name }) => name === defaultIssuer)
-  const notAcme =
-    issuer === undefined
-      ? 'no ACME issuer is set up for it'
-      : (namespaceRefusal(issuer, wish.namespace) ??
-        first((name) => acmeRefusal(name, issuer.domains, issuer.dns !== undefined)))
+  const refusalBy = (one: Issuer) =>
+    namespaceRefusal(one, wish.namespace) ?? first((name) => acmeRefusal(name, one.domains, one.dns !== undefined))
+  const notAcme = issuer === undefined ? 'no ACME issuer is set up for it' : refusalBy(issuer)
   // A publicly trusted certificate is never replaced by a private one while it is still valid for any of the names.
   const isWorthKeeping =
     held !== undefined &&
@@ -71,9 +69,13 @@ export function nextStep(
     nowMs < held.endMs &&
     names.some((name) => held.names.includes(name))
   if (issuer === undefined || notAcme !== undefined) {
+    const other = issuers.find((one) => refusalBy(one) === undefined)
+    const why = other
+      ? `${notAcme} (the annotation cert-manager.io/cluster-issuer=${other.name} selects a suitable issuer)`
+      : notAcme
     return isWorthKeeping
-      ? { kind: 'refuse', why: `${notAcme}, so the current certificate is kept until it expires` }
-      : byOwn(notAcme)
+      ? { kind: 'refuse', why: `${why}, so the current certificate is kept until it expires` }
+      : byOwn(why)
   }
   if (isFrom(issuer.server)) return rest(issuer)
   const needsStandIn = !isWorthKeeping && notOwn === undefined && !isFrom(ownIssuer)

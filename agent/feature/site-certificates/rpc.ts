@@ -12,7 +12,7 @@ export interface Trust {
 
 export interface CertificateListing {
   issuers: (Pick<Issuer, 'name' | 'server' | 'domains' | 'namespaces'> & { dns?: string })[]
-  certificates: { secret: string; names: string[]; signer: string; ends: string }[]
+  certificates: { secret: string; names: string[]; signer: string; issuer?: string; ends: string }[]
 }
 
 export type NewIssuer = Omit<Issuer, 'accountKey'> & Registration

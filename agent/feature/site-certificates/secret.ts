@@ -6,6 +6,8 @@ import type { DesiredCertificate } from './desired-certificates.ts'
 export const issuedLabel = 'skein.local/certificate'
 /** Who signed: `skein`, or the directory of an ACME server. */
 const signerAnnotation = 'skein.local/certificate-signer'
+/** The issuer's name, because several issuers can use one server. */
+const issuerAnnotation = 'skein.local/certificate-issuer'
 /** The terms that it was made by. */
 const termsAnnotation = 'skein.local/certificate-terms'
 /**
@@ -14,16 +16,18 @@ const termsAnnotation = 'skein.local/certificate-terms'
  */
 const digestAnnotation = 'skein.local/certificate-sha256'
 
-/** All PEM. */
+/** All PEM, except the issuer's name. */
 export interface Issued {
   chain: string
   key: string
   authority?: string
+  issuer?: string
 }
 
 /** What a Secret of ours holds. */
 export interface StoredCertificate {
   signer: string
+  issuer?: string
   terms: string
   names: string[]
   beginMs: number
@@ -47,6 +51,7 @@ export function storedCertificateIn({
     const { subjectAltName = '', validFrom, validTo } = new X509Certificate(Buffer.from(data['tls.crt']!, 'base64'))
     return {
       signer: annotations[signerAnnotation] ?? '',
+      issuer: annotations[issuerAnnotation],
       terms: annotations[termsAnnotation] ?? '',
       names: subjectAltName.split(', ').map((name) => name.replace('DNS:', '')),
       beginMs: Date.parse(validFrom),
@@ -62,7 +67,7 @@ export function storedCertificateIn({
 export function secretOf(
   wish: DesiredCertificate,
   signer: string,
-  { chain, key, authority }: Issued,
+  { chain, key, authority, issuer = signer }: Issued,
   before: Secret = {},
 ): Secret {
   const { 'ca.crt': _, ...others } = before.data ?? {}
@@ -74,6 +79,7 @@ export function secretOf(
   }
   const annotations = {
     [signerAnnotation]: signer,
+    [issuerAnnotation]: issuer,
     [termsAnnotation]: termsText(wish),
     [digestAnnotation]: digestOf(data['tls.crt']),
   }

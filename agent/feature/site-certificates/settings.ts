@@ -52,6 +52,13 @@ const authoritySchema = new SettingsSchema({ keys: { domains } })
 const expectedServer = 'the https:// URL of an ACME directory'
 const expectedKey = 'an unencrypted ECDSA P-256 private key as PEM'
 
+const accountKey: SettingKey<string> = {
+  parse(text, reject) {
+    if (!isAccountKey(text)) reject(`expected ${expectedKey}`)
+    return text
+  },
+}
+
 /** An invalid value is returned as it is, so that the order which uses it fails with its own error. */
 export const issuerSchema = new SettingsSchema({
   isSecret: true,
@@ -63,13 +70,9 @@ export const issuerSchema = new SettingsSchema({
         return text
       },
     },
-    'account.key': {
-      required: expectedKey,
-      parse(text, reject) {
-        if (!isAccountKey(text)) reject(`expected ${expectedKey}`)
-        return text
-      },
-    },
+    'account.key': accountKey,
+    // Earlier releases ignore `namespaces`. They do not find this key, so their leader cannot order for other namespaces.
+    'restricted-account.key': accountKey,
     'ca.crt': {
       parse(text, reject) {
         if (text !== '' && !text.includes('-----BEGIN CERTIFICATE-----')) reject('expected certificates as PEM')
@@ -90,7 +93,11 @@ export const issuerSchema = new SettingsSchema({
     'dns-key': dnsKey,
     'dns-check-servers': dnsKey,
   },
-  checkCombination: checkDns,
+  checkCombination(data, reject) {
+    if ((data['account.key'] ?? data['restricted-account.key']) === undefined)
+      reject('account.key', `account.key is missing: expected ${expectedKey}`)
+    checkDns(data, reject)
+  },
 })
 
 function dnsSettingsIn(data: SettingsData): DnsSettings | undefined {
@@ -133,7 +140,7 @@ export function issuerOf({ metadata, data }: Secret): Issuer {
   return {
     name: metadata!.name!.replace(issuerSecrets.prefix, ''),
     server: values.server ?? '',
-    accountKey: values['account.key'] ?? '',
+    accountKey: values['restricted-account.key'] ?? values['account.key'] ?? '',
     caPem: values['ca.crt'],
     domains: values.domains ?? [],
     namespaces: values.namespaces,
@@ -147,7 +154,7 @@ export function issuerSecretOf({ name, server, accountKey, caPem = '', domains, 
     type: issuerSecrets.type,
     stringData: {
       server,
-      'account.key': accountKey,
+      [namespaces ? 'restricted-account.key' : 'account.key']: accountKey,
       'ca.crt': caPem,
       domains: domains.join(' '),
       ...(namespaces && { namespaces: namespaces.join(' ') }),

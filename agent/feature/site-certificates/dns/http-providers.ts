@@ -1,8 +1,11 @@
 /** DNS providers with a JSON API. Tenants see these errors in events, so they never quote a response's text. */
+import { plainName } from '../../../network/address/host-name.ts'
 import { type AddRecord, challengeName, type DnsSettings, enclosingZones, requestTimeoutMs } from './provider.ts'
 
 const accountFields = ['username', 'password', 'subdomain', 'fulldomain'] as const
 type AcmeDnsAccount = Record<(typeof accountFields)[number], string>
+
+class Forbidden extends Error {}
 
 const isToken = (value: unknown) => typeof value === 'string' && /^[!-~]+$/.test(value)
 
@@ -13,8 +16,14 @@ export function cloudflare({ server = 'https://api.cloudflare.com/client/v4', ke
     (await request<{ result: T }>(method, path, { authorization: `Bearer ${key}` }, body)).result
   return async (domain, value) => {
     const name = challengeName(domain)
+    let refusal: Forbidden | undefined
     for (const candidate of enclosingZones(domain).slice(0, -1)) {
-      const [zone] = await call<{ id: string }[]>('GET', `/zones?name=${candidate}`)
+      const [zone] = await call<{ id: string }[]>('GET', `/zones?name=${candidate}`).catch((error) => {
+        // A token that is limited to one zone can be refused for other names.
+        if (!(error instanceof Forbidden)) throw error
+        refusal = error
+        return []
+      })
       if (zone === undefined) continue
       const path = `/zones/${zone.id}/dns_records`
       // An interrupted order leaves its record, and Cloudflare refuses duplicates.
@@ -24,7 +33,10 @@ export function cloudflare({ server = 'https://api.cloudflare.com/client/v4', ke
         (await call<{ id: string }>('POST', path, { type: 'TXT', name, content: `"${value}"`, ttl: 60 }))
       return { name, remove: () => call<void>('DELETE', `${path}/${id}`) }
     }
-    throw new Error(`Cloudflare lists no zone for ${domain}: give the token the permissions Zone Read and DNS Edit`)
+    throw (
+      refusal ??
+      new Error(`Cloudflare lists no zone for ${domain}: give the token the permissions Zone Read and DNS Edit`)
+    )
   }
 }
 
@@ -48,7 +60,10 @@ function parseAccounts(json: string): Map<string, AcmeDnsAccount> {
   try {
     const entries = Object.entries<AcmeDnsAccount>(JSON.parse(json))
     if (entries.length > 0 && entries.every(([, account]) => accountFields.every((name) => isToken(account[name]))))
-      return new Map(entries)
+      return new Map([
+        ...entries.map(([name, account]) => [plainName(name).replace(/^\*\./, ''), account] as const),
+        ...entries,
+      ])
   } catch {
     // The parser's message could quote a password.
   }
@@ -58,7 +73,7 @@ function parseAccounts(json: string): Map<string, AcmeDnsAccount> {
 function apiAt(server: string) {
   const { protocol, host } = URL.parse(server) ?? {}
   if (protocol !== 'https:' && protocol !== 'http:')
-    throw new Error("expected the URL of the provider's API as the DNS server")
+    throw new Error("expected the URL of the provider's API as the DNS server (--dns-server)")
   return async <T>(method: string, path: string, headers: Record<string, string>, body?: object): Promise<T> => {
     const response = await fetch(server.replace(/\/$/, '') + path, {
       method,
@@ -73,7 +88,8 @@ function apiAt(server: string) {
     const answer = (await response.json().catch(() => undefined)) as (T & { errors?: { code: number }[] }) | undefined
     if (response.ok && answer) return answer
     const code = Number(answer?.errors?.[0]?.code)
-    throw new Error(
+    const Failure = response.status === 403 ? Forbidden : Error
+    throw new Failure(
       `${host} responded with status ${response.status}${code ? ` (error ${code})` : ''}: check the issuer's DNS server and key`,
     )
   }

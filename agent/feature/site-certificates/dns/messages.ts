@@ -7,7 +7,7 @@ export interface TsigKey {
   secret: Buffer
 }
 
-const types = { soa: 6, txt: 16, tsig: 250 }
+const types = { cname: 5, soa: 6, txt: 16, tsig: 250 }
 const classes = { internet: 1, none: 254, any: 255 }
 const updateFlags = 5 << 11
 const ttlSeconds = 60
@@ -15,7 +15,9 @@ const fudgeSeconds = 300
 
 /** Reads the output of BIND's `tsig-keygen`, or `ALGORITHM:NAME:SECRET`. The error does not quote the text. */
 export function parseTsigKey(text: string): TsigKey {
-  const words = text.split(/[\s"{};]/).filter(Boolean)
+  const words = withoutComments(text)
+    .split(/[\s"{};]/)
+    .filter(Boolean)
   const [algorithm = '', name = '', secret = ''] =
     words.length === 1
       ? words[0]!.split(':')
@@ -28,6 +30,13 @@ export function parseTsigKey(text: string): TsigKey {
   )
     throw new Error('expected a TSIG key as tsig-keygen writes it, or hmac-sha256:NAME:SECRET')
   return { name: labels.join('.'), algorithm: algorithm.toLowerCase(), secret: Buffer.from(secret, 'base64') }
+}
+
+/** BIND has three kinds of comment. A secret can contain `//`, but not after white space. */
+function withoutComments(text: string): string {
+  const lines = text.split('\n').map((line) => ` ${line}`.split(/#|[\s;{]\/\//)[0])
+  const [first, ...rest] = lines.join(' ').split('/*')
+  return [first, ...rest.map((part) => part.split('*/')[1] ?? '')].join(' ')
 }
 
 /** Big-endian 16-bit numbers. */
@@ -70,11 +79,11 @@ export function signed(message: Buffer, { name, algorithm, secret }: TsigKey, no
 
 export const responseCode = (response: Buffer): number => response[3]! & 0xf
 
-/** Whether the response to `soaQuery` begins with an authoritative SOA record, and not with a CNAME. */
-export function isZoneApex(response: Buffer, zone: string): boolean {
+/** Whether the response to `soaQuery` begins with an authoritative record of this type. */
+export function beginsWith(type: 'soa' | 'cname', response: Buffer, zone: string): boolean {
   if ((response[2]! & 0x04) === 0 || response.readUInt16BE(6) === 0) return false
   let at = 12 + question(zone).length
   while (response[at] && response[at]! < 0xc0) at += response[at]! + 1
   at += response[at] ? 2 : 1
-  return response.subarray(at, at + 2).equals(shorts(types.soa))
+  return response.subarray(at, at + 2).equals(shorts(types[type]))
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'bun:test'
+import { parseTsigKey } from './messages.ts'
 import { openProvider } from './open.ts'
 
 function serveApi(respond: (line: string) => unknown) {
@@ -12,7 +13,8 @@ function serveApi(respond: (line: string) => unknown) {
         return Response.json({ errors: [{ code: 9109, message: 'hush' }] }, { status: 403 })
       const line = `${method} ${url.slice(new URL(url).origin.length)} ${await request.text()}`.trim()
       if (method !== 'GET') writes.push(line)
-      return Response.json({ result: respond(line) })
+      const result = respond(line)
+      return result instanceof Response ? result : Response.json({ result })
     },
   })
   const open = (provider: string, key: string) =>
@@ -39,7 +41,7 @@ test('acme-dns: updates the account of the closest domain', async () => {
   await using api = serveApi(() => ({}))
   const add = api.open(
     'acme-dns',
-    JSON.stringify({ 'example.org': { username: 'u', password: 'hush', subdomain: 's', fulldomain: 's.auth.test' } }),
+    JSON.stringify({ '*.Example.org': { username: 'u', password: 'hush', subdomain: 's', fulldomain: 's.auth.test' } }),
   )
   expect((await add('a.example.org', 'v')).name).toBe('s.auth.test')
   expect(api.writes).toEqual(['POST /update {"subdomain":"s","txt":"v"}'])
@@ -53,3 +55,29 @@ test.each(['rfc2136', 'acme-dns', 'cloudflare', 'other'])(
     expect(() => openProvider({ provider, server, key: 'hush hush', checkServers: [] })).toThrow(/^expected (?!.*hush)/)
   },
 )
+
+test('Cloudflare: a token for one zone may be refused when it asks for a subdomain', async () => {
+  await using api = serveApi((line) => {
+    if (line.endsWith('?name=a.example.org')) return Response.json({}, { status: 403 })
+    return line.startsWith('GET') ? [{ id: 'z', content: '' }] : { id: 'new' }
+  })
+  await api.open('cloudflare', 'hush')('a.example.org', 'v')
+  expect(api.writes).toHaveLength(1)
+})
+
+const keyFile = 'key "skein" {\r\n\talgorithm hmac-sha256;\r\n\tsecret "//8=";\r\n};\r\n'
+
+test.each([
+  `# the key for ACME\n${keyFile}`,
+  `// keep this secret\n/* an old\nkey */ ${keyFile}`,
+  '# ours\nhmac-sha256:skein://8=',
+])('a TSIG key file can have comments: %j', (text) => {
+  expect(parseTsigKey(text)).toEqual({ name: 'skein', algorithm: 'hmac-sha256', secret: Buffer.of(255, 255) })
+})
+
+test('servers can be IPv6 addresses, and check servers must be addresses', () => {
+  const open = (check: string) => () =>
+    openProvider({ provider: 'rfc2136', server: '::1', key: keyFile, checkServers: [check] })
+  for (const check of ['::1', '[::1]:53', '127.0.0.1:5353']) expect(open(check)).not.toThrow()
+  for (const check of ['127.0.0.1/8', '127.0.0.1:0']) expect(open(check)).toThrow('IP[:PORT]')
+})

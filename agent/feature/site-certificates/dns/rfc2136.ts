@@ -1,14 +1,15 @@
 import { randomInt } from 'node:crypto'
-import { connect } from 'node:net'
-import { isZoneApex, parseTsigKey, responseCode, shorts, signed, soaQuery, txtUpdate } from './messages.ts'
+import { connect, isIPv6 } from 'node:net'
+import { beginsWith, parseTsigKey, responseCode, shorts, signed, soaQuery, txtUpdate } from './messages.ts'
 import { type AddRecord, challengeName, type DnsSettings, enclosingZones, requestTimeoutMs } from './provider.ts'
 
 const notAuthorized = 9
 
 /** Dynamic updates over TCP. Responses are not authenticated, because the CA verifies the record itself. */
 export function rfc2136({ server = '', key }: DnsSettings): AddRecord {
-  const url = URL.parse(`dns://${server}`)
-  if (!url?.hostname || url.pathname || url.username) throw new Error('expected the DNS server as HOST[:PORT]')
+  const url = URL.parse(`dns://${isIPv6(server) ? `[${server}]` : server}`)
+  if (!url?.hostname || url.pathname || url.username)
+    throw new Error('expected the DNS server (--dns-server) as HOST[:PORT]')
   const tsig = parseTsigKey(key)
   const ask = async (message: Buffer) => {
     const response = await exchange(url, signed(message, tsig, Date.now()))
@@ -19,7 +20,13 @@ export function rfc2136({ server = '', key }: DnsSettings): AddRecord {
   return async (domain, value) => {
     const name = challengeName(domain)
     for (const zone of enclosingZones(name)) {
-      if (!isZoneApex(await ask(soaQuery(randomInt(65536), zone)), zone)) continue
+      const response = await ask(soaQuery(randomInt(65536), zone))
+      // The server would ignore the update and report success (RFC 2136, section 3.4.2.2).
+      if (zone === name && beginsWith('cname', response, zone))
+        throw new Error(
+          `${name} is a CNAME, so it cannot have a TXT record: delete it, or delegate it with an NS record`,
+        )
+      if (!beginsWith('soa', response, zone)) continue
       const update = async (action: 'add' | 'remove') => {
         const code = responseCode(await ask(txtUpdate(randomInt(65536), action, zone, name, value)))
         if (code !== 0)
