@@ -23,7 +23,8 @@ export class HostNames {
     if (this.hosts.size === 0 || query.class !== classIn) return { kind: 'elsewhere' }
     const name = query.labels.join('.')
     const target = this.hosts.get(name) ?? this.hosts.get(['*', ...query.labels.slice(1)].join('.'))
-    if (target === undefined) return { kind: 'elsewhere' }
+    // A wildcard can be an alias of a name that it covers.
+    if (target === undefined || target === name) return { kind: 'elsewhere' }
     // Mail and verification records of the same name still come from its real zone.
     if (query.type !== types.A && query.type !== types.AAAA) return { kind: 'elsewhere' }
     if (typeof target !== 'string') return { kind: 'reply', reply: addressReply(query, target) }

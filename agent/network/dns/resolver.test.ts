@@ -48,19 +48,19 @@ view.set('default/out', service('out', { type: 'ExternalName', externalName: 'ww
 view.set('default/inner', service('inner', { type: 'ExternalName', externalName: 'web.default.svc.cluster.local' }), [])
 view.set('default/loop', service('loop', { type: 'ExternalName', externalName: 'loop.default.svc.cluster.local' }), [])
 
-/** Other servers know one name. */
+/** Other servers know two names. */
 const forwarding: Forwarding = {
   takeProbe: () => false,
   async forward(query) {
     const name = query.labels.join('.')
     if (name === 'silent.example.com') return undefined
-    const known = name === 'www.example.com' && query.type === 1
+    const data = { 'www.example.com': '93.184.216.34', self: '127.0.1.1' }[name]
     return encode({
       type: 'response',
       id: query.id,
       rcode: 'NOERROR',
       questions: [{ name, type: 'A' }],
-      answers: known ? [{ name, type: 'A', ttl: 60, data: '93.184.216.34' }] : [],
+      answers: data && query.type === 1 ? [{ name, type: 'A', ttl: 60, data }] : [],
     })
   },
 }
@@ -300,6 +300,22 @@ describe('names outside the cluster domain', () => {
     // What a pod asks for example.org if shop.test is in its search list.
     expect(await dataOf('example.org.shop.test')).toEqual([])
   })
+
+  test('a wildcard can be an alias of a name that it covers', async () => {
+    hostNames.hosts = new Map([['*.example.com', 'www.example.com']])
+    expect(await dataOf('till.example.com')).toEqual(['www.example.com', '93.184.216.34'])
+  })
+
+  test.each(['self', 'empty'])(
+    'the node %s resolves, also by alias, despite a useless external answer',
+    async (name) => {
+      hostNames.setNodes([
+        { metadata: { name }, status: { addresses: [{ type: 'InternalIP', address: '10.44.0.2' }] } },
+      ])
+      hostNames.hosts = new Map([['nas.test', name]])
+      expect([await dataOf(name), await dataOf('nas.test')]).toEqual([['10.44.0.2'], [name, '10.44.0.2']])
+    },
+  )
 
   test("a node's name resolves unless another server knows it", async () => {
     const status = { addresses: [{ type: 'InternalIP', address: '10.44.0.2' }] }

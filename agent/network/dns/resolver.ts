@@ -84,11 +84,16 @@ export class Resolver {
     if (this.#forwarding.takeProbe(query.labels)) return undefined
     if (query.type === types.AXFR) return this.#encode(query, { rcode: rcodes.REFUSED }, isTcp)
     const bytes = await this.#forwarding.forward(query, isTcp)
-    // The site's own DNS comes first: it knows the node's address on the local network.
-    const node = bytes && (bytes[3]! & 15) === rcodes.NOERROR ? undefined : this.hostNames.nodeReply(query)
+    const node = this.#nodeReply(query, bytes)
     if (node) return this.#encode(query, node, isTcp)
     if (bytes === undefined) return this.#encode(query, { rcode: rcodes.SERVFAIL }, isTcp)
     return this.#counted(isTcp || bytes.length <= limitOf(query, isTcp) ? bytes : truncate(bytes, query))
+  }
+
+  /** The site's own DNS comes first: it knows the node's address on the local network. */
+  #nodeReply(query: Query, forwarded: Uint8Array | undefined): Reply | undefined {
+    const reply = this.hostNames.nodeReply(query)
+    return reply && forwarded && isUsefulToPods(forwarded, query) ? undefined : reply
   }
 
   /** The records behind an alias. What cannot be resolved is left to the client, which sees the alias. */
@@ -103,7 +108,7 @@ export class Resolver {
       const answer = this.#answer(next)
       if (answer.kind === 'elsewhere') {
         const bytes = await this.#forwarding.forward(next, isTcp)
-        return bytes === undefined ? records : [...records, ...recordsOf(bytes)]
+        return [...records, ...(this.#nodeReply(next, bytes)?.answers ?? (bytes ? recordsOf(bytes) : []))]
       }
       records.push(...(answer.reply.answers ?? []))
       if (answer.kind === 'reply') return records
@@ -132,6 +137,12 @@ function truncate(bytes: Uint8Array, query: Query): Uint8Array {
   cut[2] = cut[2]! | 2
   cut.fill(0, 6, headerBytes)
   return cut
+}
+
+/** A resolver on the host can serve /etc/hosts, where Debian and Ubuntu give the host's own name the address 127.0.1.1. */
+function isUsefulToPods(bytes: Uint8Array, { type }: Query): boolean {
+  if ((bytes[3]! & 15) !== rcodes.NOERROR) return false
+  return type !== types.A || recordsOf(bytes).some((record) => record.type === 'A' && record.address[0] !== 127)
 }
 
 /** Addresses and aliases of another server's answer, in order. */
