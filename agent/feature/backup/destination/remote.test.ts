@@ -8,7 +8,7 @@ import { bucketAt } from './s3.ts'
 import { accessOf } from './s3-signature.ts'
 import { sftpAt } from './sftp.ts'
 
-const login = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'hush' }
+const login = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'hush', AWS_SESSION_TOKEN: 'quiet' }
 
 /** Refuses uploads without a checksum, as a bucket with Object Lock does. */
 function serveBucket(respond: (line: string) => Response) {
@@ -58,6 +58,17 @@ test.each([false, true])(
     expect(bucket.requests.slice(2)).toEqual((isLocked ? [1] : [1, 2]).map((id) => `DELETE?versionId=${id}`))
   },
 )
+
+test('a listing that cannot be continued is an error, and not a shorter list', async () => {
+  await using bucket = serveBucket(() => new Response('<ListBucketResult><IsTruncated>true</IsTruncated>'))
+  await expect(bucket.list()).rejects.toThrow('ListObjectsV2')
+})
+
+test("an error names the bucket's region, and no session token", async () => {
+  const headers = { 'x-amz-bucket-region': 'eu-west-1' }
+  await using bucket = serveBucket(() => new Response('<Message>got quiet</Message>', { status: 301, headers }))
+  await expect(bucket.list()).rejects.toThrow('got * (status 301); the bucket is in the region eu-west-1')
+})
 
 test('credentials can have comments, and choose virtual-hosted addressing', () => {
   const parsed = parseCredentials(

@@ -75,6 +75,11 @@ async function sendOnce(access: S3Access, request: S3Request): Promise<S3Respons
   // The completion of a multipart upload can fail after the status 200 was sent.
   if (ok && !(method === 'POST' && body.includes('<Error'))) return { headers: response.headers, body }
   const code = textOf(body, 'Code') || `status ${status}`
-  const message = `${textOf(body, 'Message').slice(0, 300) || 'the server refused the request'} (${code})`
+  // A server may quote the request's headers.
+  const said = textOf(body, 'Message')
+  const reason = access.sessionToken ? said.replaceAll(access.sessionToken, '*') : said
+  const region = response.headers.get('x-amz-bucket-region') || access.region
+  const hint = region === access.region ? '' : `; the bucket is in the region ${region.slice(0, 40)}: check AWS_REGION`
+  const message = `${reason.slice(0, 300) || 'the server refused the request'} (${code})${hint}`
   throw new S3Error(message, status, ok || status >= 500 || status === 429 || code === 'RequestTimeout')
 }

@@ -60,7 +60,11 @@ async function listBelow(access: S3Access, prefix: string): Promise<{ files: Sto
     for (const one of elements(body, 'Contents'))
       files.push({ name: textOf(one, 'Key').slice(prefix.length), sizeBytes: Number(textOf(one, 'Size')) })
     for (const one of elements(body, 'CommonPrefixes')) folders.push(textOf(one, 'Prefix').slice(prefix.length, -1))
-    token = textOf(body, 'IsTruncated') === 'true' ? textOf(body, 'NextContinuationToken') : ''
+    const isTruncated = textOf(body, 'IsTruncated') === 'true'
+    const next = isTruncated ? textOf(body, 'NextContinuationToken') : ''
+    if (isTruncated && (next === '' || next === token))
+      throw new Error('the server sent only a part of the listing: use a server that supports ListObjectsV2')
+    token = next
   } while (token)
   return { files, folders }
 }
