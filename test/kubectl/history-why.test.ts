@@ -39,3 +39,25 @@ test("why finds a workload's causes in its pods, their node and their ConfigMaps
   expect(why).not.toMatch(/extras|db-1/)
   expect(await t.refusal('why', 'sts/db')).toContain('add -n shop')
 })
+
+test('why names failing probes, and a container that keeps exiting with status 0', async () => {
+  const resource = t.api.client('ann').resource(pods, 'default')
+  const probe = { tcpSocket: { port: 81 } }
+  const containers = ['web', 'slow', 'once'].map((name) => ({
+    name,
+    image: 'app',
+    readinessProbe: probe,
+    startupProbe: probe,
+  }))
+  await resource.create({ metadata: { name: 'app' }, spec: { containers } })
+  const containerStatuses = [
+    { name: 'web', started: true, state: { running: {} } },
+    { name: 'slow', started: false, state: { running: {} } },
+    { name: 'once', state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: { terminated: { exitCode: 0 } } },
+  ].map((one) => ({ ...one, image: 'app', imageID: '', ready: false, restartCount: 3 }))
+  await resource.patch('app', { status: { containerStatuses } }, { type: 'merge' }, 'status')
+  const why = await t.told('why', 'pod/app', '-n', 'default')
+  expect(why).toContain('Container web is running but not ready: the readiness probe is')
+  expect(why).toContain('Container slow is running but not ready: the startup probe is')
+  expect(why).toContain('Container once keeps exiting with status 0')
+})
