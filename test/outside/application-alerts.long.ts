@@ -3,6 +3,8 @@ import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmdirSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pageLink, Visit } from '../dashboard/visit.ts'
+import { openBrowser } from '../lab/browser.ts'
 import { output } from '../lab/command.ts'
 import { Lab } from '../lab/lab.ts'
 import { until } from '../lab/until.ts'
@@ -56,6 +58,11 @@ test('a crash loop, a failed Job and a full volume are alerted, and leave the ex
   await arrives('the PVC default/web is running out of space')
   await arrives('the Deployment default/web is in a crash loop')
   expect(await server.ask('status', '--strict')).toContain('workload-crash-loop')
+  await using browser = await openBrowser(server.host)
+  const visit = await Visit.open(browser, await pageLink(server))
+  await visit.sees('pvc-nearly-full')
+  await visit.sees(/^Job default\/web has failed/)
+  expect(await visit.page.getByText('Job default/web has failed').count()).toBe(1)
   await server.kubectl(['annotate', 'deployment', 'web', 'skein.local/alerts=false'])
   await arrives('Over: the Deployment default/web')
 }, 600_000)

@@ -15,7 +15,7 @@ import { Icon } from '../widget/icon.tsx'
 import { Meter } from '../widget/indicators.tsx'
 import { Card, Failure, Heading } from '../widget/layout.tsx'
 import { NodeTable } from './node-table.tsx'
-import { nodeProblems, type Problem, warningProblem, workloadProblems } from './problems.ts'
+import { nodeProblems, type Problem, warningProblems, workloadProblems } from './problems.ts'
 
 const words = texts.overview
 const problemsAtFirst = 6
@@ -84,7 +84,7 @@ export function Overview() {
   const members = mesh.view?.nodes ?? []
   const ofWorkloads = useMemo(() => (isLoading ? [] : workloadProblems(workloads, podList.rows)), [workloads])
   const problems = [
-    ...(mesh.view?.warnings ?? []).map(warningProblem),
+    ...warningProblems(mesh.view?.warnings ?? [], ofWorkloads),
     ...nodeProblems(members, nodeList.rows),
     ...ofWorkloads,
   ]

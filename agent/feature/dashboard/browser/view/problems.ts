@@ -15,19 +15,19 @@ export interface Problem {
   link: string
   /** For a health warning: its code, its severity and the nodes that report it. */
   details?: string
+  /** For a workload: `namespace/kind/name`, as in the subject of a warning about it. */
+  subject?: string
 }
 
 const words = texts.problems
 
-export function warningProblem({
-  text,
-  nodes,
-  severity,
-  acknowledged,
-  code,
-  subject,
-  remedy = '',
-}: MeshWarning): Problem {
+/** Leaves out warnings about listed workloads, whose own entries link to their pods. */
+export function warningProblems(warnings: MeshWarning[], ofWorkloads: Problem[]): Problem[] {
+  const listed = new Set(ofWorkloads.map(({ subject }) => subject))
+  return warnings.filter(({ subject }) => !subject || !listed.has(subject)).map(warningProblem)
+}
+
+function warningProblem({ text, nodes, severity, acknowledged, code, subject, remedy = '' }: MeshWarning): Problem {
   const details = [
     code && [code, subject].join(' ').trim(),
     code && words.severities[severity],
@@ -84,6 +84,7 @@ export function workloadProblems(workloads: Workload[], pods: Row[]): Problem[] 
     const name = `${kind.kind} ${object.metadata.namespace}/${object.metadata.name}`
     const short = ready < wanted ? words.short(name, ready, wanted) : words.hindered(name)
     found.push({
+      subject: `${object.metadata.namespace}/${kind.kind.toLowerCase()}/${object.metadata.name}`,
       tone: ready === 0 ? 'bad' : 'warn',
       what: state === 'failed' ? words.failed(name) : short,
       ...(ailing ? adviceOn(ailing) : { advice: words.seePods, link: linkToObject(kind.id, object.metadata) }),
