@@ -73,6 +73,8 @@ function aptOptions(state: string, sourceList: string, { architecture, allowExpi
     'Dir::State::lists': join(state, 'lists'),
     'Dir::State::status': '/dev/null',
     'Dir::Cache': join(state, 'cache'),
+    // Container images turn this cache off, and apt then parses the indexes again for each command.
+    'Dir::Cache::pkgcache': 'pkgcache.bin',
     'APT::Sandbox::User': 'root',
     'APT::Architectures::': architecture,
     ...(allowExpired ? { 'Acquire::Check-Valid-Until': 'false' } : {}),
@@ -84,39 +86,61 @@ function aptOptions(state: string, sourceList: string, { architecture, allowExpi
   return Object.entries(options).flatMap(([name, value]) => ['-o', `${name}=${value}`])
 }
 
+/** Downloads a release's indexes into `state`, and returns apt's options for using them. */
+function downloadIndexes(state: string, wanted: SuiteOptions, mirrors: Mirrors): string[] {
+  const { suite } = wanted
+  const sourceList = join(state, 'sources.list')
+  const main = `deb [signed-by=${keyring}] ${mirrors.main} ${suite} main\n`
+  const security = `deb [signed-by=${keyring}] ${mirrors.security} ${suite}-security main\n`
+  const update = (list: string, options = aptOptions(state, sourceList, wanted)) => {
+    writeFileSync(sourceList, list)
+    run(['apt-get', ...options, '--error-on=any', 'update'])
+    return options
+  }
+  if (suite === 'sid') return update(main)
+  const isBackports = suite.endsWith('-backports')
+  const list = isBackports ? main : main + security
+  try {
+    return update(list)
+  } catch (error) {
+    const { message } = error as Error
+    if (/is expired/.test(message)) {
+      // Fixes of last month are better than none.
+      const source = isBackports ? `${suite} at ${mirrors.main}` : `${suite}-security at ${mirrors.security}`
+      console.error(`${source} has expired: newer fixes may be missing`)
+      return update(list, aptOptions(state, sourceList, { ...wanted, allowExpired: true }))
+    }
+    if (isBackports) throw error
+    const options = update(main)
+    console.error(`continuing without ${suite}-security, which cannot be used: ${message}`)
+    return options
+  }
+}
+
+let shared: { directory: string; options: Map<string, string[]> } | undefined
+
+/** During `work`, each release's indexes are downloaded only once. */
+export function withSharedIndexes<T>(work: () => T): T {
+  if (shared) return work()
+  const directory = mkdtempSync(join(tmpdir(), 'skein-apt-'))
+  shared = { directory, options: new Map() }
+  try {
+    return work()
+  } finally {
+    shared = undefined
+    rmSync(directory, { recursive: true, force: true })
+  }
+}
+
 /**
  * Calls `use` with apt's options for a release: its packages and their security updates, verified by Debian's
- * signatures. Without security updates, and with a word of it, where the mirror has none.
+ * signatures. If the mirror has no security updates, it prints a warning and continues.
  */
 export function withSuite<T>(wanted: SuiteOptions, mirrors: Mirrors, use: (aptOptions: string[]) => T): T {
-  const { suite } = wanted
-  const state = mkdtempSync(join(tmpdir(), 'skein-apt-'))
-  try {
-    const sourceList = join(state, 'sources.list')
-    const main = `deb [signed-by=${keyring}] ${mirrors.main} ${suite} main\n`
-    const security = `deb [signed-by=${keyring}] ${mirrors.security} ${suite}-security main\n`
-    const update = (list: string, options = aptOptions(state, sourceList, wanted)) => {
-      writeFileSync(sourceList, list)
-      run(['apt-get', ...options, '--error-on=any', 'update'])
-      return options
-    }
-    if (suite === 'sid' || suite.endsWith('-backports')) return use(update(main))
-    let options: string[]
-    try {
-      options = update(main + security)
-    } catch (error) {
-      const { message } = error as Error
-      if (/is expired/.test(message)) {
-        // Fixes of last month are better than none.
-        console.error(`${suite}-security at ${mirrors.security} has expired: newer fixes may be missing`)
-        options = update(main + security, aptOptions(state, sourceList, { ...wanted, allowExpired: true }))
-      } else {
-        options = update(main)
-        console.error(`continuing without ${suite}-security, which cannot be used: ${message}`)
-      }
-    }
-    return use(options)
-  } finally {
-    rmSync(state, { recursive: true, force: true })
-  }
+  return withSharedIndexes(() => {
+    const { directory, options } = shared!
+    const key = JSON.stringify([wanted, mirrors])
+    if (!options.has(key)) options.set(key, downloadIndexes(mkdtempSync(join(directory, 'suite-')), wanted, mirrors))
+    return use(options.get(key)!)
+  })
 }

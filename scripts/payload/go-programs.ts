@@ -13,6 +13,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
+import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { cacheDirectory, type FetchedPackage, fetchDebianPackages, sha256 } from '../debian/fetch.ts'
 import { run } from '../debian/suite.ts'
@@ -114,6 +115,8 @@ function licencesOf(modules: readonly string[]): string {
 function compile(pin: GoPin, target: Target, tools: string, output: string): void {
   const goRoot = join(tools, `usr/lib/go-${goRelease}`)
   const environment = {
+    // Go has no caches without it, and some build servers do not set it.
+    HOME: homedir(),
     GOROOT: goRoot,
     GOTOOLCHAIN: 'local',
     GOWORK: 'off',
@@ -123,13 +126,17 @@ function compile(pin: GoPin, target: Target, tools: string, output: string): voi
     GOGC: '400',
     ...(pin.usesC ? cEnvironment(target, tools) : { CGO_ENABLED: '0' }),
   }
-  const go = (...args: string[]) => run([join(goRoot, 'bin/go'), ...args], folderOf(pin), environment)
+  const go = (args: string[], more = {}) =>
+    run([join(goRoot, 'bin/go'), ...args], folderOf(pin), { ...environment, ...more })
   const version = pin.versionVariable ? ` -X ${pin.module}/${pin.versionVariable}=${pinnedVersion(pin)}` : ''
   const modules = [`go ${tools}/usr/share/doc/golang-${goRelease}-src`]
   for (const { name, path, tags } of pin.programs) {
     const program = [...buildFlags, `-tags=${tags.join(',')}`, pin.module + path]
-    go('build', `-ldflags=-s -w -buildid=${version}`, '-o', join(output, name), ...program)
-    const listed = go('list', '-deps', '-f', '{{with .Module}}{{.Path}} {{.Dir}}{{end}}', ...program)
+    // This also downloads the modules, GOMAXPROCS at a time.
+    const listed = go(['list', '-deps', '-f', '{{with .Module}}{{.Path}} {{.Dir}}{{end}}', ...program], {
+      GOMAXPROCS: '8',
+    })
+    go(['build', `-ldflags=-s -w -buildid=${version}`, '-o', join(output, name), ...program])
     modules.push(...listed.trim().split('\n'))
   }
   writeFileSync(join(output, 'licence'), licencesOf(modules))
@@ -166,3 +173,5 @@ export function buildGoPrograms(target: Target, update: boolean): FetchedPackage
     rmSync(scratch, { recursive: true, force: true })
   }
 }
+
+if (import.meta.main) buildGoPrograms(host, false)

@@ -10,6 +10,7 @@ import { proxyArchive } from '../../agent/payload/proxy-program.ts'
 import { resticArchive } from '../../agent/payload/restic-program.ts'
 import { writeTar } from '../../agent/payload/tar.ts'
 import { type FetchedPackage, fetchDebianPackages, sha256 } from '../debian/fetch.ts'
+import { withSharedIndexes } from '../debian/suite.ts'
 import { buildGoPrograms, type GoPin, goPins } from './go-programs.ts'
 import { withOlderGlibc } from './older-glibc.ts'
 import {
@@ -101,8 +102,13 @@ function payloadFiles(packages: FetchedPackage[], target: Target): PackedFile[] 
 
 /** The payload's packages for a target, from the cache or Debian; `update` asks for Debian's newest revisions. */
 export function fetchPackages(target: Target, update: boolean): FetchedPackage[] {
+  return withSharedIndexes(() => [...fetchDebianParts(target, update), ...buildGoPrograms(target, update)])
+}
+
+/** The packages that need no compiling. */
+export function fetchDebianParts(target: Target, update: boolean): FetchedPackage[] {
   const { architecture } = debianNames[target]
-  const debian = Object.entries({
+  return Object.entries({
     runtime: runtimePins,
     proxy: proxyPins,
     btrfs: btrfsPins,
@@ -112,7 +118,6 @@ export function fetchPackages(target: Target, update: boolean): FetchedPackage[]
     const wishes = pins.map(({ name, suite, upstream }) => ({ name, suite, upstream }))
     return fetchDebianPackages({ cache, architecture, wishes, update })
   })
-  return [...debian, ...buildGoPrograms(target, update)]
 }
 
 export interface PackedPayload {
