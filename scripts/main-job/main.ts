@@ -2,7 +2,7 @@
 
 import { parseArgs } from 'node:util'
 import { Lab } from '../../test/lab/lab.ts'
-import { MainJob, mainJob } from '../../test/lab/main-job.ts'
+import { MainJob, mainJob, mainJobOutage } from '../../test/lab/main-job.ts'
 import { playAutonomyScene } from '../../test/lab/sites/autonomy-scene.ts'
 import { Shop } from '../../test/lab/sites/shop.ts'
 
@@ -29,12 +29,15 @@ async function show(): Promise<void> {
     `${seconds()}  create a rendezvous host, server 1 with a public address, servers 2 and 3 each behind a NAT`,
   )
   await job.openHosts()
+  let starting: Promise<Shop> | undefined
   for (const step of mainJob) {
+    // This step mostly waits, and so does the start of the second cluster.
+    if (step === mainJobOutage[1]) starting = startShop()
     console.log(`${seconds()}  ${step.title}`)
     printOutput(await step.run(job))
   }
   await job.close()
-  await showAutonomy(seconds)
+  await showAutonomy(starting!, seconds)
   console.log(`${seconds()}  done; the first cluster keeps running. To list the pods on each server:\n`)
   for (const server of job.servers) {
     const inside = `nsenter --net=/run/netns/${server.host.name}`
@@ -43,12 +46,24 @@ async function show(): Promise<void> {
   console.log('\nTo stop and remove the cluster: scripts/quickstart --stop')
 }
 
-/** Runs in a second cluster, which is removed afterwards. */
-async function showAutonomy(seconds: () => string): Promise<void> {
-  console.log(`${seconds()}  create a second cluster: head office and a shop, each with two servers behind a NAT`)
+async function startShop(): Promise<Shop> {
   const shop = await Shop.open(await Lab.open(shopName))
   try {
     await shop.start()
+    return shop
+  } catch (error) {
+    await shop.close()
+    throw error
+  }
+}
+
+/** Runs in a second cluster, which is removed afterwards. */
+async function showAutonomy(starting: Promise<Shop>, seconds: () => string): Promise<void> {
+  console.log(
+    `${seconds()}  a second cluster has started meanwhile: head office and a shop, each with two servers behind a NAT`,
+  )
+  const shop = await starting
+  try {
     await playAutonomyScene(shop, {
       report(step, output) {
         console.log(`${seconds()}  ${step}`)
