@@ -3,8 +3,7 @@ import { join } from 'node:path'
 import { parse } from 'yaml'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import { parseReference } from '../oci/reference.ts'
-import { type DockerEntry, matchesImage, matchingCredentials } from './credentials.ts'
-import type { FoundCredentials } from './node-credentials.ts'
+import { type DockerEntry, type FoundCredentials, matchesImage, matchingCredentials } from './credentials.ts'
 
 export interface ProviderPaths {
   /** A CredentialProviderConfig, as YAML or JSON. */

@@ -14,6 +14,12 @@ export interface SecretCredentials {
   secret: Secret
 }
 
+export interface FoundCredentials {
+  credentials: Credentials[]
+  /** Why a source could not be used. Pods' events show these texts, so they never quote a source's content. */
+  problems: string[]
+}
+
 export interface DockerConfig {
   auths?: Record<string, DockerEntry>
 }

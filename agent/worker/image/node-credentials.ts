@@ -1,13 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import type { CredentialProviders, ProviderPaths } from './credential-providers.ts'
-import { type Credentials, type DockerConfig, matchingCredentials } from './credentials.ts'
-
-export interface FoundCredentials {
-  credentials: Credentials[]
-  /** Why a source could not be used. Pods' events show these texts, so they never quote a source's content. */
-  problems: string[]
-}
+import { type DockerConfig, type FoundCredentials, matchingCredentials } from './credentials.ts'
 
 /** Registry credentials for all pods of the node: a Docker config.json, and the kubelet's credential providers. */
 export class NodeCredentials {
