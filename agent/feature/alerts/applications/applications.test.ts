@@ -66,6 +66,14 @@ test('a flood displaces neither other namespaces nor open alerts', () => {
   expect([subjects.length, ...subjects.slice(0, 2)]).toEqual([7, 'a/job/999', 'z/job/one'])
 })
 
+test('old failed Jobs do not hide an outage', () => {
+  const jobs = Array.from({ length: 20 }, (_, at) => failedJob(`team-${at % 4}`, `${at}`))
+  const open = evaluate({ ...none, jobs }, [], 0).warnings
+  const workload = { kind: 'Deployment', metadata: { namespace: 'team-0', name: 'web' } }
+  const { warnings } = evaluate({ ...none, jobs, unavailable: [{ workload, sinceMs: 0 }] }, open, 400_000)
+  expect(warnings).toMatchObject([...open, { code: 'workload-unavailable' }])
+})
+
 test('warnings are published, survive an election, and end when the namespace opts out', async () => {
   for (const name of ['kube-system', 'shop']) await client.resource(namespaces).create({ metadata: { name } })
   const labels = { app: 'web' }

@@ -45,7 +45,7 @@ const unavailableMs = 5 * 60_000
 /** The kubelet resets a container's back-off after the same time. */
 const recoveredMs = 10 * 60_000
 const expiryNoticeMs = 14 * 24 * 3600_000
-export const maxListed = 25
+const maxListed = 20
 
 export function restartedContainers({ status }: Pod): ContainerStatus[] {
   if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return []
@@ -98,7 +98,11 @@ export function evaluate(
     .filter(isActive)
     .map(({ warning }) => warning)
     .sort((a, b) => (a.line < b.line ? -1 : 1))
-  const warnings = limited(found, listed, maxListed)
+  // Failed Jobs and old Secrets accumulate, and must not use up the places of workloads that are down.
+  const isOutage = ({ code }: Warning) => code === crashLoop.kind.code || code === workloadUnavailable.kind.code
+  const warnings = [found.filter((one) => !isOutage(one)), found.filter(isOutage)].flatMap((group) =>
+    limited(group, listed, maxListed),
+  )
   if (new Set(found.map(warningKey)).size > warnings.length) warnings.push(moreApplicationProblems())
   const times = problems.flatMap(({ fromMs = 0, untilMs = 0 }) => [fromMs, untilMs]).filter((atMs) => atMs > nowMs)
   return { warnings, nextMs: times.reduce((a, b) => Math.min(a, b), Infinity) }
