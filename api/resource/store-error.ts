@@ -2,13 +2,17 @@ import { StoreError } from '../../mesh/store/store.ts'
 import { ApiError } from '../object/api-error.ts'
 import { expired, tooManyRequests, unavailable } from '../object/status.ts'
 
+/** Clients search for the prefix. The store's own sentence may name the quorum too, because commands print it alone. */
+const noQuorumText = (reason: string): string =>
+  `no quorum is reachable: ${reason.replace(/^no quorum /, 'too few voters ')}`
+
 /** The store's coded errors as Kubernetes reasons, one to one. PreconditionFailed never gets here: it is retried. */
 function fromStoreError(error: StoreError, quorumAdvice?: string): ApiError {
   const advice = quorumAdvice ? `; ${quorumAdvice}` : ''
   switch (error.code) {
     case 'NoQuorum':
       // Without Retry-After: it may last, and client-go would ask again and again in place of telling its user.
-      return new ApiError(503, 'ServiceUnavailable', `no quorum is reachable: ${error.message}${advice}`)
+      return new ApiError(503, 'ServiceUnavailable', noQuorumText(error.message) + advice)
     case 'Unknown':
       // Without Retry-After: client-go would send the request again by itself, a POST too (client-go/rest/with_retry.go),
       // and its user be told that what was created exists already.
