@@ -2,7 +2,9 @@ import { afterAll, expect, test } from 'bun:test'
 import { closeSync, fchmodSync, fstatSync, mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { timeOf } from '../feature/audit/command.ts'
 import { listSnapshotsCall, takeSnapshotCall } from '../feature/backup/rpc.ts'
+import { parseAsOf } from '../feature/backup/volume/command/subcommands.ts'
 import { type AdminHandler, AdminRegistry, handle } from '../framework/admin-rpc.ts'
 import { serveAdmin } from '../framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../framework/data-directory.ts'
@@ -62,4 +64,16 @@ test.each([
   hideFromOthers(file)
   expect(fstatSync(file).mode & 0o777).toBe(after)
   closeSync(file)
+})
+
+test('--since and --as-of accept the same times', () => {
+  for (const text of ['yesterday 14:00', '2026-01-31 08:00', 'Jan 31, 2026, 8:00:05 PM', '2026-01-31T08:00:00+09:00'])
+    expect(parseAsOf(text)).toBe(Date.parse(timeOf(text)) + 999)
+  for (const text of ['2h', '-2h', '2h ago'])
+    for (const timeMs of [parseAsOf(text), Date.parse(timeOf(text))])
+      expect(Math.round((Date.now() - timeMs) / 3_600_000)).toBe(2)
+  expect(timeOf('2026-01-31')).toBe('2026-01-31T00:00:00.000Z')
+  expect(parseAsOf('2026-01-31')).toBe(Date.parse('2026-01-31T23:59:59.999Z'))
+  for (const text of ['soon', '2026-02-30']) expect(() => parseAsOf(text)).toThrow('--as-of: expected')
+  for (const text of ['soon', '99999999999d']) expect(() => timeOf(text)).toThrow('expected a duration')
 })

@@ -1,6 +1,6 @@
 import { declareDataDirectory, nodeLines, type RunningNodeFlags } from '../../framework/command/running-node.ts'
+import { isBareDate, parseTime } from '../../framework/command/time.ts'
 import { CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
-import { durationMs } from '../../framework/duration.ts'
 import type { SeenEvent } from './event-query.ts'
 import { auditEventsCall } from './rpc.ts'
 
@@ -11,6 +11,8 @@ interface AuditFlags extends RunningNodeFlags {
   namespace?: string
 }
 
+const sinceForms = 'a duration such as 2h, or a time such as 2026-01-31T08:00:00Z or "yesterday 14:00"'
+
 export const command: CommandModule<AuditFlags> = {
   description: "The events of all nodes are merged, oldest first. The exit status is 1 if a node's events are missing.",
   examples: {
@@ -19,7 +21,7 @@ export const command: CommandModule<AuditFlags> = {
   },
   declare(command) {
     command
-      .option('--since <time>', 'only later events: a duration such as 2h, or a time such as 2026-01-31T08:00:00Z')
+      .option('--since <time>', `only later events: ${sinceForms}`)
       .option('--follow', 'keep printing new events until interrupted')
       .option('--user <name>', 'only requests by this user, including those that impersonate the user')
       .option('--namespace <name>', 'only requests in this namespace')
@@ -45,16 +47,11 @@ export const command: CommandModule<AuditFlags> = {
   },
 }
 
-function timeOf(text: string): string {
-  const agoMs = durationMs(text)
-  const timeMs = agoMs === undefined ? Date.parse(text) : Date.now() - agoMs
-  if (Number.isNaN(timeMs)) {
-    throw new CommandError(
-      `--since ${text}: expected a duration such as 2h, or a time such as 2026-01-31T08:00:00Z`,
-      usageStatus,
-    )
-  }
-  return new Date(timeMs).toISOString()
+/** For compatibility, a bare date is in UTC, and every form that JavaScript parses is accepted. */
+export function timeOf(text: string): string {
+  const time = new Date((isBareDate(text) ? undefined : parseTime(text, new Date())) ?? text)
+  if (Number.isNaN(time.getTime())) throw new CommandError(`--since ${text}: expected ${sinceForms}`, usageStatus)
+  return time.toISOString()
 }
 
 interface ShownEvent extends SeenEvent {

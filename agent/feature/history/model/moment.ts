@@ -1,50 +1,12 @@
-import { durationMs } from '../../../framework/duration.ts'
+import { parseTime, timeForms } from '../../../framework/command/time.ts'
 import type { Moment } from '../shared/kinds.ts'
 
-export const momentForms =
-  'a revision, a duration such as -2h, or a time such as "yesterday 14:00" or "2026-01-31 08:00"'
+export const momentForms = `a revision, ${timeForms}`
 
 /** A time without a zone is in this machine's time zone. Returns undefined for invalid text. */
 export function momentOf(text: string, now: Date): Moment | undefined {
   const words = text.trim().toLowerCase()
   if (/^\d+$/.test(words)) return Number.isSafeInteger(Number(words)) ? { revision: Number(words) } : undefined
-  if (words === 'now') return { timeMs: now.getTime() }
-  const agoMs = durationMs(words.replace(/^-| ago$/, ''))
-  if (agoMs !== undefined) return { timeMs: now.getTime() - agoMs }
-  const timeMs = dayTimeMs(words, now) ?? dateMs(text.trim()) ?? writtenDateMs(words)
-  return timeMs === undefined || Number.isNaN(timeMs) ? undefined : { timeMs }
-}
-
-const weekdays = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday']
-
-/** Parses `14:00`, `yesterday`, `yesterday 14:00` or `tuesday 14:00`. A weekday is the last one before today. */
-function dayTimeMs(words: string, now: Date): number | undefined {
-  const match = /^(?:([a-z]+)\b ?)?(?:(\d{1,2}):(\d{2})(?::([0-5]\d))?)?$/.exec(words)
-  if (match === null || words === '') return undefined
-  const [, day = 'today', hours = '0', minutes = '0', seconds = '0'] = match
-  if (Number(hours) > 23 || Number(minutes) > 59) return undefined
-  const weekday = weekdays.indexOf(day)
-  const daysAgo = weekday < 0 ? ['today', 'yesterday'].indexOf(day) : ((now.getDay() - weekday + 6) % 7) + 1
-  if (daysAgo < 0) return undefined
-  const date = now.getDate() - daysAgo
-  return new Date(now.getFullYear(), now.getMonth(), date, Number(hours), Number(minutes), Number(seconds)).getTime()
-}
-
-/** A date without a time means local midnight. `Date.parse` alone would take it as UTC. */
-function dateMs(text: string): number | undefined {
-  const match = /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2}.*))?$/i.exec(text)
-  return match === null ? undefined : Date.parse(`${match[1]}T${match[2]?.replace(' ', '') ?? '00:00'}`)
-}
-
-const months = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ')
-
-/** The dashboard's English forms, such as `Jan 31, 2026, 8:00:05 PM` and `Saturday, 31 January 2026 20:00:05`. */
-function writtenDateMs(text: string): number | undefined {
-  const words = text.split(/[\s,]+/).filter((word) => !weekdays.includes(word))
-  const [first = '', second = '', year = '', ...time] = words
-  const [day, monthName] = /^\d/.test(first) ? [first, second] : [second, first]
-  const month = months.indexOf(monthName.slice(0, 3))
-  const isDate = month >= 0 && /^\d{4}$/.test(year) && new Date(Number(year), month, Number(day)).getMonth() === month
-  if (!isDate || !/^(?:\d{1,2}:\d\d(?::\d\d)?(?: [ap]m)?)?$/.test(time.join(' '))) return undefined
-  return Date.parse(`${day} ${months[month]} ${year} ${time.join(' ') || '00:00'}`)
+  const timeMs = parseTime(text, now)
+  return timeMs === undefined ? undefined : { timeMs }
 }

@@ -1,4 +1,5 @@
 import { askNode, nodeItems, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
+import { isBareDate, parseTime, timeForms } from '../../../../framework/command/time.ts'
 import { type CommandContext, CommandError, type CommandGroup, type Subcommand } from '../../../../framework/command.ts'
 import { isRepositoryPath } from '../model/backup.ts'
 import { backUpCall, forgetCall, listBackupsCall, type Outcome, restoreCall, type Update } from '../model/rpc.ts'
@@ -63,7 +64,10 @@ const restore: Subcommand<RestoreFlags> = {
     command
       .argument('[pvc]', claimHelp)
       .option('--to <name>', 'name of a new PVC in the same namespace')
-      .option('--as-of <time>', 'use the newest backup up to this RFC 3339 time, or to the end of this date in UTC')
+      .option(
+        '--as-of <time>',
+        'use the newest backup up to this time, such as "yesterday 14:00" or 2h, or to the end of this date in UTC',
+      )
       .option('--id <id>', 'use this backup, even if it is inconsistent')
       .option('--class <name>', 'StorageClass of the new PVC (default: that of the backup)')
       .option('--size <quantity>', 'size of the new PVC (default: that of the original)')
@@ -144,11 +148,9 @@ function checked<Claim extends string | undefined>(claim: Claim): Claim {
 
 /** The last millisecond of a date or a second, so that a time copied from the list selects that backup. */
 export function parseAsOf(text: string): number {
-  const [, date = '', time = 'T23:59:59', fraction = '.999', zone = 'Z'] =
-    /^(\d{4}-\d\d-\d\d)(?:(T\d\d:\d\d:\d\d)(\.\d{1,9})?(Z|[+-]\d\d:\d\d))?$/.exec(text) ?? []
-  const ms = Date.parse(date + time + fraction + zone)
-  if (!Number.isNaN(ms) && new Date(date).toJSON()?.startsWith(date)) return ms
-  throw new CommandError('--as-of: expected a date such as 2030-01-31, or a time such as 2030-01-31T18:00:00Z')
+  const timeMs = parseTime(isBareDate(text) ? `${text}T23:59:59Z` : text, new Date())
+  if (timeMs === undefined) throw new CommandError(`--as-of: expected a date such as 2030-01-31, ${timeForms}`)
+  return text.includes('.') ? timeMs : Math.floor(timeMs / 1000) * 1000 + 999
 }
 
 /** Prints each outcome as it arrives, and the progress every few seconds. */
