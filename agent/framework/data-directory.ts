@@ -9,6 +9,8 @@ export interface DataDirectory {
   assignment: string
   /** A join token for the first start, left by `skein install`. */
   joinToken: string
+  /** Why the last join was refused. */
+  joinRefusal: string
   /** Members and where they were last reached. */
   peers: string
   /** The record of which alerts were sent to which receivers. */
@@ -67,6 +69,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     keyring: below('identity', 'keyring.json'),
     assignment: below('identity', 'place.json'),
     joinToken: below('identity', 'join-token'),
+    joinRefusal: below('identity', 'join-refusal'),
     peers: below('identity', 'peers.json'),
     notified: below('identity', 'notified.json'),
     servingCertificate: below('identity', 'serving.json'),

@@ -22,7 +22,7 @@ export interface JoinToken {
 }
 
 /** A text that is no token; the message says what is wrong and what to do. */
-class TokenError extends Error {
+export class TokenError extends Error {
   override readonly name = 'TokenError'
 }
 

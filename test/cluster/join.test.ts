@@ -176,6 +176,9 @@ async function refusal(server: Server, name: string, token: string, data = serve
   expect({ exitCode, line }).toMatchObject({ exitCode: 1 })
   const directory = dataDirectoryAt(data)
   expect([directory.keyring, directory.assignment].filter(existsSync)).toEqual([])
+  const status = await server.skein(['status', '--data-dir', data])
+  const [, reason = 'none'] = status.stderr.trim().split('the last attempt to join failed: ')
+  expect(line).toContain(reason)
   return line
 }
 

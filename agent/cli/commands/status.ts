@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { startAdvice } from '../../framework/admin-socket/client.ts'
+import { noNodeText } from '../../framework/command/no-node.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../framework/command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../../framework/data-directory.ts'
 import { type NodeStatus, readStatus } from '../../framework/status.ts'
@@ -51,12 +51,12 @@ export const command: CommandModule<StatusFlags> = {
     const show = (status: NodeStatus) => (context.output === 'json' ? jsonText(status, flags) : statusText(status))
     const status = await readStatus(statusSocket)
     if (!flags.watch) {
-      if (status === undefined) throw new CommandError(`no node is running on ${root}: ${startAdvice}`)
+      if (status === undefined) throw new CommandError(noNodeText(root))
       context.print(show(status))
       return status.ready && (!flags.strict || isHealthy(status)) ? 0 : 1
     }
     for (let shown = '', current = status; ; current = await readStatus(statusSocket)) {
-      const text = current === undefined ? `no node is running on ${root}` : show(current)
+      const text = current === undefined ? noNodeText(root) : show(current)
       if (text !== shown) context.print(text)
       shown = text
       await Bun.sleep(watchPauseMs)

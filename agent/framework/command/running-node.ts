@@ -7,9 +7,10 @@ import {
   type JsonCall,
   type RequestArgument,
 } from '../admin-rpc.ts'
-import { askAdmin, linesOf, NoNodeRuns, startAdvice, streamAdmin, streamAdminItems } from '../admin-socket/client.ts'
+import { askAdmin, linesOf, NoNodeRuns, streamAdmin, streamAdminItems } from '../admin-socket/client.ts'
 import { CommandError } from '../command.ts'
 import { dataDirectoryAt, defaultDataDirectory } from '../data-directory.ts'
+import { noNodeText } from './no-node.ts'
 
 export interface RunningNodeFlags {
   dataDir: string
@@ -65,6 +66,6 @@ async function* streamOfNode<Item>(
 }
 
 function commandErrorOf(error: unknown, root: string): unknown {
-  if (error instanceof NoNodeRuns) return new CommandError(`no node is running on ${root}: ${startAdvice}`)
+  if (error instanceof NoNodeRuns) return new CommandError(noNodeText(root))
   return error instanceof AdminRefusal ? new CommandError(error.message) : error
 }

@@ -1,0 +1,17 @@
+import { readFileSync } from 'node:fs'
+import { startAdvice } from '../admin-socket/client.ts'
+import { dataDirectoryAt } from '../data-directory.ts'
+
+/** A node exits when its join is refused, and leaves the reason in its data directory. */
+export function lastJoinRefusal(root: string): string | undefined {
+  try {
+    return `the last attempt to join failed: ${readFileSync(dataDirectoryAt(root).joinRefusal, 'utf8')}`
+  } catch {
+    // There was no refusal, or this user may not read it.
+    return undefined
+  }
+}
+
+export function noNodeText(root: string): string {
+  return `no node is running on ${root}: ${lastJoinRefusal(root) ?? startAdvice}`
+}
