@@ -18,7 +18,7 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 import { ChecksumExchange } from '../../mesh/store/replicated/checksum-exchange.ts'
 import { LocalState } from '../../mesh/store/replicated/local-state.ts'
 import { watchAddresses } from '../../mesh/swarm/address-watch.ts'
-import { chooseDht } from '../../mesh/swarm/dht-choice.ts'
+import { DhtSelector } from '../../mesh/swarm/dht-selector.ts'
 import { hostOf, isGlobal, parseEndpoint } from '../../mesh/swarm/endpoint.ts'
 import { Ipv6Transport } from '../../mesh/swarm/ipv6-transport.ts'
 import { joinTopic } from '../../mesh/swarm/join-dialler.ts'
@@ -68,9 +68,9 @@ export class Mesh {
   readonly #multicast: Multicast
   readonly #unwatch: () => void
   readonly #watchers = new Set<() => void>()
-  readonly #isPublic: boolean
-  readonly #usesPublicDht: boolean
-  readonly #site: string | undefined
+  readonly #dht: DhtSelector
+  readonly #sources: MeshSources
+  #lastRendezvous: string[]
   /** The last one known, because the kernel forgets a router that does not respond. */
   #router: string | undefined
   #peers: Peers = new Map()
@@ -83,9 +83,9 @@ export class Mesh {
     this.links = links
     this.swarm = swarm
     this.remembered = remembered
-    this.#isPublic = opened.isPublic
-    this.#usesPublicDht = opened.usesPublicDht
-    this.#site = sources.options.site
+    this.#dht = opened.dht
+    this.#sources = sources
+    this.#lastRendezvous = remembered.rendezvous.slice(0, 1)
     this.tunnels = openTunnels(links, log.child('mesh'))
     this.state = new LocalState(directory.view, log.child('store'))
     this.checksums = new ChecksumExchange({
@@ -154,14 +154,16 @@ export class Mesh {
   get finding(): MemberDiscovery {
     const { publicAddress, rendezvous } = this.swarm
     this.#router = readRouterId() ?? this.#router
+    if (rendezvous.length > 0) this.#lastRendezvous = rendezvous
     return {
       rendezvous: [...rendezvous].sort(),
+      lostRendezvous: rendezvous.length === 0 ? this.#lastRendezvous : undefined,
       publicAddress,
-      listens: publicAddress !== undefined || this.#isPublic,
+      listens: publicAddress !== undefined || this.#dht.isPublic,
       neighbours: [...this.#multicast.peers.keys()].sort(),
-      usesPublicDht: this.#usesPublicDht,
+      usesPublicDht: this.#dht.choice.dht === 'public',
       isQuiet: true,
-      site: this.#site,
+      site: this.#sources.options.site,
       router: this.#router,
     }
   }
@@ -176,11 +178,13 @@ export class Mesh {
   setPeers(peers: Peers): void {
     this.#peers = peers
     this.#apply()
+    this.#reviewDht()
   }
 
   async stop(): Promise<void> {
     this.#isClosed = true
     this.#unwatch()
+    this.#dht.stop()
     this.#multicast.close()
     await this.consensus.close()
     await this.links.close()
@@ -203,7 +207,25 @@ export class Mesh {
     this.#changed()
   }
 
+  #reviewDht(): void {
+    if (this.#isClosed) return
+    const { remembered, swarm, isInside } = this
+    const { options, log } = this.#sources
+    // A store that has not caught up yet knows no peers.
+    const peers = this.#peers.size > 0 ? this.#peers : remembered.peers
+    const known = [...options.mesh.rendezvous, ...remembered.rendezvous, ...publicEndpoints(peers, isInside)]
+    known.push(...this.#lastRendezvous)
+    this.#dht.update({ hostAddresses: hostAddresses(isInside), known, answering: swarm.rendezvous }, () => {
+      // Otherwise the next start would take this node's former address for a rendezvous.
+      remembered.rendezvous = remembered.rendezvous.filter((endpoint) => !this.#dht.isOwn(endpoint))
+      log.child('mesh').info(this.#dht.choice.line)
+      swarm.useDht(this.#dht.choice.dht)
+      this.#changed()
+    })
+  }
+
   #changed(): void {
+    this.#reviewDht()
     for (const changed of this.#watchers) changed()
   }
 }
@@ -213,8 +235,7 @@ interface Opened {
   swarm: SwarmTransport
   webSocket: WebSocketTransport
   isInside: IsOverlayAddress
-  isPublic: boolean
-  usesPublicDht: boolean
+  dht: DhtSelector
 }
 
 interface Guests {
@@ -237,13 +258,11 @@ async function openTransports(sources: MeshSources, remembered: KnownPeers, gues
     guests: { keyPair: clusterKey, ...guests },
   })
   const bootstrap = [...new Set([...rendezvous, ...remembered.rendezvous])]
-  const isPublic = advertise.length > 0 || hostAddresses(isInside).some(isGlobal)
-  const { dht, line } = chooseDht({
-    asked,
-    isPublic,
-    meetingPoints: [...bootstrap, ...publicEndpoints(remembered, isInside)],
-  })
-  log.info(line)
+  const dht = new DhtSelector(
+    { asked, isAdvertised: advertise.length > 0 },
+    { hostAddresses: hostAddresses(isInside), known: [...bootstrap, ...publicEndpoints(remembered.peers, isInside)] },
+  )
+  log.info(dht.choice.line)
   const swarm = new SwarmTransport({
     keyPair: keys,
     topics: [joinTopic(clusterKey.publicKey.toString('hex'))],
@@ -251,7 +270,7 @@ async function openTransports(sources: MeshSources, remembered: KnownPeers, gues
     port: listen.port,
     publicHost: publicHost(options.mesh),
     bootstrap,
-    dht,
+    dht: dht.choice.dht,
     guests,
     isInside,
     log,
@@ -268,7 +287,7 @@ async function openTransports(sources: MeshSources, remembered: KnownPeers, gues
     random: Math.random,
   })
   relay.serveOn(links)
-  return { links, swarm, webSocket, isInside, isPublic, usesPublicDht: dht === 'public' }
+  return { links, swarm, webSocket, isInside, dht }
 }
 
 /** The advertised public host with the listening port. Peers learn a DHT node's port from its packets. */
@@ -277,7 +296,7 @@ function publicHost({ advertise, listen }: MeshOptions): string | undefined {
     ?.host
 }
 
-function publicEndpoints({ peers }: KnownPeers, isInside: IsOverlayAddress): string[] {
+function publicEndpoints(peers: Peers, isInside: IsOverlayAddress): string[] {
   const endpoints = [...peers.values()].flatMap((told) => underlayOnly(told, isInside).udp)
   return endpoints.filter((endpoint) => isGlobal(hostOf(endpoint)))
 }

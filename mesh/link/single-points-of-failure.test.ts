@@ -58,3 +58,14 @@ test('a rendezvous that is no member is told apart from members', () => {
   const [point] = singlePointsOfFailure([node('a: R'), node('b: R')])
   expect(point).toEqual({ name: 'R', isMember: false, groups: [['a'], ['b']] })
 })
+
+test('the warning does not clear when the only rendezvous fails', () => {
+  const nodes = ['a', 'b'].map((name) => ({ ...node(name), lostRendezvous: ['R'] }))
+  expect(singlePointsOfFailure(nodes)).toEqual(singlePointsOfFailure(['a: R', 'b: R'].map(node)))
+})
+
+test('a second public member does not count while it is gone', () => {
+  const nodes = ['a: P', 'b: P', 'p: ; public=P; listens', 'q: ; public=Q; listens'].map(node)
+  expect(singlePointsOfFailure(nodes)).toEqual([])
+  expect(singlePointsOfFailure(nodes, ['q']).map(({ name }) => name)).toEqual(['p'])
+})

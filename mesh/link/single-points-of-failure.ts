@@ -7,6 +7,8 @@ export interface DiscoveryInfo {
   key: PeerKey
   /** `host:port` of each rendezvous that currently responds to the node, including public members. */
   rendezvous: readonly string[]
+  /** While no rendezvous responds: those that responded last. */
+  lostRendezvous?: readonly string[]
   /** The node's own address if it is a public member, and therefore a rendezvous. */
   publicAddress?: string
   /** The others dial it by WebSocket. */
@@ -49,8 +51,18 @@ export function describeSinglePointOfFailure({ name, groups }: SinglePoint): str
  * for example after a simultaneous restart or an address change. Two nodes can discover each other if one is public or
  * listens for WebSockets, if they share a rendezvous, the public DHT or a local network, or through a third node that
  * is linked with both.
+ *
+ * A single point is still reported once it has failed, and a member that is `gone` is no alternative to it.
  */
-export function singlePointsOfFailure(nodes: readonly DiscoveryInfo[]): SinglePoint[] {
+export function singlePointsOfFailure(nodes: readonly DiscoveryInfo[], gone: readonly PeerKey[] = []): SinglePoint[] {
+  const views = [nodes]
+  if (nodes.some(({ lostRendezvous }) => lostRendezvous?.length))
+    views.push(nodes.map((node) => ({ ...node, rendezvous: node.lostRendezvous ?? node.rendezvous })))
+  if (gone.length > 0) views.push(nodes.filter(({ key }) => !gone.includes(key)))
+  return [...Map.groupBy(views.flatMap(pointsOf), ({ name }) => name).values()].map(([first]) => first!)
+}
+
+function pointsOf(nodes: readonly DiscoveryInfo[]): SinglePoint[] {
   const whole = groupsWithout(nodes, undefined)
   const points: SinglePoint[] = []
   for (const place of placesOf(nodes)) {

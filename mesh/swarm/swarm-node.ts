@@ -9,7 +9,7 @@ import { type OpenNode, openNode } from './open-node.ts'
 import { probe } from './reachability.ts'
 import { RelayDirectory } from './relay-directory.ts'
 import { routeSource } from './route-source.ts'
-import type { SwarmOptions } from './swarm-options.ts'
+import type { Dht, SwarmOptions } from './swarm-options.ts'
 
 const reopenPauseMs = 2000
 /** Connections close and dials fail in bursts, which should cause one check. */
@@ -42,6 +42,7 @@ interface SwarmNodeOwner {
 export class SwarmNode {
   /** In use; 0 before `start`. */
   port = 0
+  dht: Dht
   readonly #options: SwarmOptions
   readonly #owner: SwarmNodeOwner
   /** From which address the kernel sent to these hosts when they came into use. */
@@ -58,6 +59,7 @@ export class SwarmNode {
   constructor(options: SwarmOptions, owner: SwarmNodeOwner) {
     this.#options = options
     this.#owner = owner
+    this.dht = options.dht
   }
 
   /** Resolves once the port is had; what others see of this node is found out meanwhile. */
@@ -80,6 +82,11 @@ export class SwarmNode {
 
   get current(): Opened | undefined {
     return this.#current
+  }
+
+  useDht(dht: Dht): void {
+    this.dht = dht
+    this.#reopen('the DHT changed')
   }
 
   peersChanged(): void {
@@ -118,7 +125,8 @@ export class SwarmNode {
   }
 
   async #open(port: number, whenBound?: () => void): Promise<Opened> {
-    const { keyPair, host = '0.0.0.0', isBrief, isInside, log, bootstrap, dht } = this.#options
+    const { keyPair, host = '0.0.0.0', isBrief, isInside, log, bootstrap } = this.#options
+    const { dht } = this
     const told = this.#isRefuted ? undefined : this.#options.publicHost
     const publicHost = told ?? this.#foundHost
     const known = [...bootstrap, ...(typeof dht === 'object' ? [dht.host] : []), ...this.#publicPeers()]

@@ -8,7 +8,7 @@ import { dialDirectly, dialPeer } from './dial.ts'
 import { formatEndpoint, hostOf, resolveEndpoints } from './endpoint.ts'
 import type { OpenNode } from './open-node.ts'
 import { isOwnSocket, SwarmNode } from './swarm-node.ts'
-import type { SwarmOptions } from './swarm-options.ts'
+import type { Dht, SwarmOptions } from './swarm-options.ts'
 import { dialTopic } from './topics.ts'
 import { PunchBackoff, upgrade } from './upgrade.ts'
 
@@ -94,7 +94,8 @@ export class SwarmTransport implements LinkTransport {
   }
 
   dial(peer: PeerKey, addresses: PeerAddresses, signal: AbortSignal): Promise<Connection> | undefined {
-    const { bootstrap, dht } = this.#options
+    const { bootstrap } = this.#options
+    const { dht } = this.#node
     const hasWay = addresses.udp.length > 0 || bootstrap.length > 0 || dht !== 'none' || this.rendezvous.length > 0
     if (!hasWay) return undefined
     return this.#dial(peer, addresses.udp, signal)
@@ -107,6 +108,11 @@ export class SwarmTransport implements LinkTransport {
     if (relays.answering.length === 0) await relays.probe()
     const signal = AbortSignal.any([outer, AbortSignal.timeout(dialTimeoutMs)])
     return dialTopic({ node, relays, keyPair: this.#options.keyPair, topic }, signal)
+  }
+
+  /** Closes all connections. Their links resume. */
+  useDht(dht: Dht): void {
+    this.#node.useDht(dht)
   }
 
   networkChanged(): void {

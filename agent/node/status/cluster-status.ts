@@ -7,7 +7,7 @@ import type { QuorumStatus } from '../../framework/status.ts'
 import type { Warning } from '../../framework/warning.ts'
 import { clockSkew, memberRefused, noLeader, quorumLost, singlePointOfFailure, votersUnreachable } from './warnings.ts'
 
-type Members = Pick<Membership, 'member' | 'members' | 'finding'>
+type Members = Pick<Membership, 'member' | 'members' | 'finding'> & Partial<Pick<Membership, 'gone'>>
 
 /** The leader, voters and learners, by name. Pure. */
 export function quorumStatus(
@@ -52,7 +52,7 @@ export function clusterWarningsOf(
     ...(ofQuorum ? [ofQuorum] : []),
     ...(skewMs !== undefined && Math.abs(skewMs) > skewWarningMs ? [clockSkew(skewMs)] : []),
     ...refused.map(({ id, reason }) => memberRefused(nameOf(members, id), reason)),
-    ...singlePointsOfFailure(findable).map((point) =>
+    ...singlePointsOfFailure(findable, members.gone).map((point) =>
       singlePointOfFailure(point.name, describeSinglePointOfFailure(point)),
     ),
   ]

@@ -78,7 +78,11 @@ export const singlePointOfFailure = defineWarning(
     summary: 'Some nodes can find each other only through one node or rendezvous.',
     remedy: 'Give the nodes a second rendezvous with --rendezvous.',
   },
-  (name: string, description: string) => ({ subject: name, text: description }),
+  (name: string, description: string) => ({
+    subject: name,
+    text: description,
+    remedy: 'add another rendezvous or public node',
+  }),
 )
 
 export const nodeIsolated = defineWarning(

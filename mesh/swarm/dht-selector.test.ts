@@ -1,0 +1,41 @@
+import { afterEach, beforeEach, expect, jest, test } from 'bun:test'
+import { DhtSelector, type Surroundings } from './dht-selector.ts'
+import type { Dht } from './swarm-options.ts'
+
+beforeEach(() => void jest.useFakeTimers())
+afterEach(() => void jest.useRealTimers())
+
+const behindNat: Surroundings = { hostAddresses: ['192.168.1.2'], known: [], answering: [] }
+const open = { hostAddresses: ['51.10.0.1'], known: ['51.10.0.1:6444'], answering: ['51.10.0.1:6444'] }
+const lost = { ...open, hostAddresses: behindNat.hostAddresses }
+const offline = { ...open, hostAddresses: [] }
+const unanswered = { ...behindNat, known: ['51.10.0.2:6444'] }
+const answered = { ...unanswered, answering: unanswered.known }
+
+/** Each step lasts 40 s. */
+function choices([first, ...steps]: Surroundings[], asked?: Dht): Dht[] {
+  const selector = new DhtSelector({ asked, isAdvertised: false }, first!)
+  const chosen = [selector.choice.dht]
+  for (const step of steps) {
+    selector.update(step, () => chosen.push(selector.choice.dht))
+    jest.advanceTimersByTime(40_000)
+  }
+  selector.stop()
+  return chosen
+}
+
+test.each<[string, Surroundings[], Dht[]]>([
+  ['a public address arrives late', [behindNat, open, open], ['public', 'none']],
+  ['the public address is lost', [open, lost, lost, lost, lost], ['none', 'public']],
+  ['the public address is away briefly', [open, lost, open, lost, open], ['none']],
+  ['the cable is unplugged', [open, offline, offline], ['none']],
+  ['a public member joins and fails', [behindNat, answered, answered, unanswered, unanswered], ['public', 'none']],
+  ['a member behind a firewall joins', [behindNat, unanswered, unanswered], ['public']],
+])('%s', (_what, steps, expected) => {
+  expect(choices(steps)).toEqual(expected)
+})
+
+test('a configured DHT never changes', () => {
+  for (const asked of ['none', 'public', { host: 'dht.test:1' }] as const)
+    expect(choices([open, lost, lost, open, open], asked)).toEqual([asked])
+})
