@@ -1,4 +1,4 @@
-import { eachOrCommas, flagGroup, listFlag, refuse } from '../framework/flags.ts'
+import { eachOrCommas, flag, flagGroup, listFlag, refuse } from '../framework/flags.ts'
 import { formatAddress, parseAddress } from './address/address.ts'
 import { isAssignable } from './address/private.ts'
 
@@ -13,5 +13,10 @@ export const networkFlags = flagGroup({
         ? formatAddress(address)
         : refuse(flag, text, 'an address of this server such as 192.168.1.20, without a port')
     }),
+  }),
+  hostIp: flag('--host-ip <which>', {
+    help: "the Node's first address and its pods' hostIP: overlay, or lan if all nodes share one network",
+    default: 'overlay',
+    parse: (text, flag) => (text === 'overlay' || text === 'lan' ? text : refuse(flag, text, 'overlay or lan')),
   }),
 })

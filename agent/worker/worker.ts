@@ -101,6 +101,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     dataDirectory,
     nodeName,
     nodeAddress: options.nodeAddress,
+    lanAddress: options.lanAddress,
     externalAddresses: options.externalAddresses ?? (() => []),
     tellsPrivateApart: options.tellsPrivateApart ?? (() => true),
     runtimeVersion: `${version.runtimeName}://${version.runtimeVersion.replace(/~.*/, '')}`,
@@ -163,7 +164,9 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     }),
     events,
     prober: new Prober(connection),
-    hostIPs: [options.nodeAddress],
+    get hostIPs() {
+      return [options.lanAddress?.() ?? options.nodeAddress]
+    },
     dns: options.clusterDns,
     hostDns: () => parseResolvConf(readHostResolvConf()),
     logs: new PodLogs(join(dataDirectory, 'logs'), options.hostLogDirectory ?? hostLogDirectory, log),

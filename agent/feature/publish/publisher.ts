@@ -132,8 +132,10 @@ export class Publisher {
     )
     for (const node of this.#options.access.nodes().toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))) {
       const place = node.metadata?.annotations?.[entranceAnnotation]
-      const outer = node.status?.addresses?.find(
-        ({ type, address }) => type === 'ExternalIP' && isIpv4(address),
+      const { ExternalIP = [], InternalIP = [] } = Object.groupBy(node.status?.addresses ?? [], ({ type }) => type)
+      // With --host-ip lan, a private address has both types.
+      const outer = ExternalIP.find(
+        ({ address }) => isIpv4(address) && !InternalIP.some((one) => one.address === address),
       )?.address
       if (place) entrances.set(place, outer ?? `node ${nameOf(node)}`)
     }

@@ -49,7 +49,10 @@ export function peerOf(node: Node): Peer | undefined {
   const [nodeAddress, ...inner] = ofType('InternalIP')
   const cidrs = node.spec?.podCIDRs ?? (node.spec?.podCIDR ? [node.spec.podCIDR] : [])
   if (nodeAddress === undefined || cidrs.length === 0) return undefined
-  const outerAddresses = [...inner, ...ofType('ExternalIP')]
+  const outerAddresses = [
+    ...inner,
+    ...ofType('ExternalIP').filter((one) => !inner.some((other) => isEqual(one, other))),
+  ]
   return { name: node.metadata!.name!, nodeAddress, podCidrs: cidrs.map(parseCidr), outerAddresses }
 }
 

@@ -4,7 +4,7 @@ import { addressOf, contains, parseCidr } from '../address/address.ts'
 import { isPodLink } from '../netlink/device-names.ts'
 import { readListeners, readTable } from './listeners.ts'
 import { type HostPortClaim, isIpv4, type Listener, type NodeReport } from './node-report.ts'
-import { defaultDevices, detectAddresses } from './offered-addresses.ts'
+import { type DeviceAddress, defaultDevices, detectAddresses } from './offered-addresses.ts'
 
 export interface HostSettings {
   /** From `--node-ip`. */
@@ -36,6 +36,19 @@ const hostPortHoldMs = 120_000
 
 const listenerKey = ({ protocol, port, address = '' }: Listener): string => `${protocol} ${port} ${address}`
 const hostPortKey = (claim: HostPortClaim): string => `${listenerKey(claim)} ${claim.namespace}`
+
+const deviceAddresses = (): DeviceAddress[] =>
+  Object.entries(hostInterfaces()).flatMap(([device, list = []]) => list.map(({ address }) => ({ device, address })))
+
+/** The first IPv4 address of `--node-ip` that the server has, otherwise that of its default route. */
+export function lanAddress(
+  isOverlay: (address: string) => boolean,
+  nodeIps: readonly string[] = [],
+): string | undefined {
+  const outer = deviceAddresses().filter(({ address }) => isIpv4(address) && !isOverlay(address))
+  const pinned = nodeIps.find((wanted) => outer.some(({ address }) => address === wanted))
+  return pinned ?? detectAddresses(outer, defaultDevices(readTable('route'))).at(-1)
+}
 
 export class HostFacts {
   /** Addresses of `--node-ip` that the server does not have at the moment. */
@@ -96,9 +109,7 @@ export class HostFacts {
 
   #addresses(): Pick<NodeReport, 'addresses' | 'unlisted'> {
     const { nodeIps = [], nodeAddress, ranges } = this.#options
-    const all = Object.entries(hostInterfaces()).flatMap(([device, list = []]) =>
-      list.map(({ address }) => ({ device, address })),
-    )
+    const all = deviceAddresses()
     this.missingAddresses = nodeIps.filter((address) => !all.some((one) => one.address === address))
     const inner = ranges.map(parseCidr)
     const outer = all.filter(({ address }) => !inner.some((range) => contains(range, addressOf(address))))

@@ -47,8 +47,9 @@ export function servicePermit(owners: PortOwners, service: Service, nodeName: st
   const host = owners.reservations.hosts.find(({ name }) => name === nodeName)
   const offered = host?.report.addresses.find((address) => served.includes(address))
   if (!host || !offered || host.report.isPinned || !owners.isAtAllNodes(service)) return permit
-  // The first address of a Node is that of the mesh.
-  const others = (host.node.status?.addresses ?? []).slice(1).map(({ address }) => address)
+  const all = host.node.status?.addresses ?? []
+  const overlay = all.find(({ type }) => type === 'InternalIP')
+  const others = [...new Set(all.filter((one) => one !== overlay).map(({ address }) => address))]
   const further = others.filter((one) => isIpv4(one) && !served.includes(one) && !externalIPs.includes(one))
   permit.moreAddresses.push(...further)
   for (const address of further)

@@ -3,10 +3,12 @@ import { timeSetLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import { type ComponentSources, workerOptions } from '../../cluster/component-options.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
+import { MeshAddresses } from '../../cluster/mesh-addresses.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
 import type { TrafficAttribution } from '../../framework/traffic-attribution.ts'
+import { lanAddress } from '../../network/ownership/host-facts.ts'
 import type { ReplicatedUsers } from '../../worker/replicated-users.ts'
 import { controllerWarnings, readCgroupControllerInfo } from '../../worker/runtime/cgroup-controllers.ts'
 import type { VolumeUsers } from '../../worker/volume-users.ts'
@@ -36,9 +38,12 @@ export async function start(
   const { nodeName } = node.assignment
   const client = node.siteSwitch.client(`system:node:${nodeName}`)
   const { consensus } = node.mesh
+  const { hostIp, nodeIps } = node.options
+  const { has: isOverlay } = new MeshAddresses(node.assignment)
   const worker = await startWorker({
     ...workerOptions({ ...node, clock: consensus.clock }),
     client,
+    lanAddress: hostIp === 'lan' ? () => lanAddress(isOverlay, nodeIps) : undefined,
     branch: node.siteSwitch,
     clockSkewMs: () => consensus.status.skewMs,
     // A node with a stopped store cannot mark itself as not ready. It stops its heartbeat, so the leader does.

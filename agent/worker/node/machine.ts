@@ -13,6 +13,7 @@ export interface MachineOptions {
   dataDirectory: string
   nodeName: string
   nodeAddress: string
+  lanAddress?: () => string | undefined
   /** As they are now: they may change while the node runs. */
   externalAddresses: () => readonly string[]
   /** False while nodes of release 0.1 may take part: they look for private addresses among the external ones. */
@@ -33,10 +34,15 @@ export function readMachine(options: MachineOptions): MachineInfo {
     get addresses() {
       const own = publicFirst(options.externalAddresses())
       const isInternal = (address: string) => options.tellsPrivateApart() && isOnlyOurs(address)
+      const lan = options.lanAddress?.()
       return [
+        // The first InternalIP must stay the overlay address: other nodes route by it, and scrapers connect to it.
+        ...(lan ? [{ type: 'ExternalIP', address: lan }] : []),
         { type: 'InternalIP', address: options.nodeAddress },
         ...own.filter(isInternal).map((address) => ({ type: 'InternalIP', address })),
-        ...own.filter((address) => !isInternal(address)).map((address) => ({ type: 'ExternalIP', address })),
+        ...own
+          .filter((address) => !isInternal(address) && address !== lan)
+          .map((address) => ({ type: 'ExternalIP', address })),
         { type: 'Hostname', address: hostname() },
       ]
     },
