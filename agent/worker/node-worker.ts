@@ -32,8 +32,8 @@ import { StatsEndpoints } from './stats/endpoints.ts'
 import { killOrphanedExecs } from './stream/exec.ts'
 import { localPodStreams } from './stream/pod-streams.ts'
 import type { VolumeFolder } from './volume/local-path/folder-report.ts'
-import { LocalPathProvisioner } from './volume/local-path/provisioner.ts'
-import { VolumeTrash } from './volume/local-path/trash.ts'
+import { LocalVolumes } from './volume/local-path/local-volumes.ts'
+import type { NodeTrash } from './volume/local-path/node-trash.ts'
 import { SourceWatch, usesObject, type VolumeSourceHandler } from './volume/projected/source-watch.ts'
 import { type VolumeUsers, volumeUsers } from './volume-users.ts'
 import type { Worker, WorkerOptions, WorkerStatus } from './worker-options.ts'
@@ -60,7 +60,7 @@ export interface NodeWorkerDependencies {
 
 /** The running worker, created once the container runtime responds. */
 export class NodeWorker implements Worker {
-  readonly trash: VolumeTrash
+  readonly trash: NodeTrash
   readonly podStreams: PodStreams
   readonly prefetcher: ImagePrefetcher
   readonly volumeUsers: VolumeUsers
@@ -69,7 +69,7 @@ export class NodeWorker implements Worker {
   readonly #podWorkers: PodWorkers
   readonly #images: ImageGarbageCollector
   readonly #imports: ImageImports
-  readonly #localPath: LocalPathProvisioner
+  readonly #localPath: LocalVolumes
   readonly #companions: Companion[]
   readonly #staticPods: StaticPods | undefined
   #shutdown: GracefulShutdown | undefined
@@ -86,9 +86,8 @@ export class NodeWorker implements Worker {
     this.prefetcher = neighbourImages(parts, options, () => given.registration.refresh())
     this.#images = imageCollector(given, this.#podWorkers, this.prefetcher)
     this.#imports = new ImageImports(parts, options.imageDirectory, join(dataDirectory, 'image-archives.json'))
-    const storage = join(resolve(dataDirectory), 'storage')
-    this.trash = new VolumeTrash(storage, parts)
-    this.#localPath = new LocalPathProvisioner(options.client, options.nodeName, storage, options.log, this.trash)
+    this.#localPath = new LocalVolumes(options.client, resolve(dataDirectory), parts)
+    this.trash = this.#localPath.trash
     this.#companions = [
       pages,
       this.#localPath,
@@ -261,7 +260,7 @@ function companions(
   { options, parts, runtime, stateDirectory }: NodeWorkerDependencies,
   podWorkers: PodWorkers,
   images: ImageGarbageCollector,
-  trash: VolumeTrash,
+  trash: NodeTrash,
 ): Companion[] {
   const { client, dataDirectory, log } = options
   const { connection } = runtime

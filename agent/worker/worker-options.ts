@@ -17,7 +17,7 @@ import type { ReplicatedUsers } from './replicated-users.ts'
 import type { RuntimeHandler } from './runtime/flags.ts'
 import type { ShutdownGrace } from './shutdown/graceful-shutdown.ts'
 import type { VolumeFolder } from './volume/local-path/folder-report.ts'
-import type { VolumeTrash } from './volume/local-path/trash.ts'
+import type { NodeTrash } from './volume/local-path/node-trash.ts'
 import type { VolumeUsers } from './volume-users.ts'
 
 export interface WorkerOptions {
@@ -50,6 +50,8 @@ export interface WorkerOptions {
   podCidr: string
   /** The node's InternalIP, which pods see as status.hostIP. */
   nodeAddress: string
+  /** If it returns an address, that is status.hostIP instead, and the Node's first address. */
+  lanAddress?: () => string | undefined
   externalAddresses?: () => readonly string[]
   /** See MachineOptions. Absent: there is no other release. */
   tellsPrivateApart?: () => boolean
@@ -102,7 +104,7 @@ export interface Worker {
   readonly replicatedUsers: ReplicatedUsers
   /** Of the class local-path. */
   volumeFolders(): VolumeFolder[]
-  readonly trash: VolumeTrash
+  readonly trash: NodeTrash
   /** What `skein status` says of it. */
   status(): WorkerStatus
   /** Of static pods, graceful shutdown, images and volumes. */

@@ -1,3 +1,4 @@
+import { provisionsFolders } from '../object/local-path.ts'
 import type { ApiObject, ObjectMeta } from '../object/object.ts'
 import type { AdmissionRequest } from '../resource/admission.ts'
 import type { ClusterView } from '../resource/definition.ts'
@@ -47,7 +48,7 @@ const windows = 'Skein nodes run Linux (ignored)'
 const ofFolders = (why: string) => (owner: FoundField['owner'], view: ClusterView) => {
   const { storageClassName } = owner as unknown as PersistentVolumeClaimSpec
   const storageClass = storageClassName ? view.get(storageclasses, '', storageClassName)?.object : undefined
-  return storageClass?.provisioner === 'skein/local-path' ? `${why} (ignored)` : undefined
+  return provisionsFolders(storageClass?.provisioner) ? `${why} (ignored)` : undefined
 }
 
 const beginsEmpty = ofFolders('volumes of this class begin empty, without dataSource or dataSourceRef')
@@ -57,7 +58,7 @@ const ofSource = (owner: FoundField['owner'], view: ClusterView) =>
   owner.dataSource ? undefined : beginsEmpty(owner, view)
 
 const ofOwnClass = (why: string) => (owner: FoundField['owner']) =>
-  owner.provisioner === 'skein/local-path' ? `${why} (ignored)` : undefined
+  provisionsFolders(owner.provisioner) ? `${why} (ignored)` : undefined
 
 /** In earlier versions of Kubernetes they said what `trafficDistribution` says now. */
 function ofHints({ metadata }: Service): string | undefined {
@@ -133,7 +134,10 @@ const ignored: Record<string, Record<string, Instead>> = {
   },
   'storage-v1.StorageClass': {
     mountOptions: ofOwnClass('local directories are not remounted'),
-    parameters: ofOwnClass('not supported for local directories'),
+    parameters: (owner) =>
+      Object.keys(owner.parameters ?? {}).some((key) => key !== 'nodePath')
+        ? ofOwnClass("Skein's provisioner supports no parameter other than nodePath")(owner)
+        : undefined,
   },
 }
 

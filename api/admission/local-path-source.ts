@@ -1,3 +1,4 @@
+import { provisionsFolders } from '../object/local-path.ts'
 import type { ApiObject } from '../object/object.ts'
 import { forbidden } from '../object/status.ts'
 import { volumeDriver } from '../object/volume-kind.ts'
@@ -30,7 +31,7 @@ export const localPathSource: AdmissionPlugin = {
     if (operation !== 'CREATE' || definition.group !== '' || definition.resource !== 'persistentvolumeclaims') return
     const { dataSource, storageClassName = '', volumeName } = (object as PersistentVolumeClaim).spec ?? {}
     if (!dataSource || volumeName) return
-    if (view.get(storageclasses, '', storageClassName)?.object.provisioner !== 'skein/local-path') return
+    if (!provisionsFolders(view.get(storageclasses, '', storageClassName)?.object.provisioner)) return
     if (driverOf(view, namespace, dataSource) !== volumeDriver) return
     const why = `the class ${storageClassName} cannot copy a data source: set storageClassName to copied or mirrored`
     throw forbidden(definition, name, why)

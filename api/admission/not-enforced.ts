@@ -1,3 +1,4 @@
+import { provisionsFolders } from '../object/local-path.ts'
 import type { ApiObject } from '../object/object.ts'
 import { qualifiedResource } from '../object/status.ts'
 import { volumeDriver } from '../object/volume-kind.ts'
@@ -8,12 +9,14 @@ import { ignoredFields } from './ignored-fields.ts'
 import { warnOfIngress } from './ingress-warnings.ts'
 
 /** Provisioners that need nobody beside Skein: its own classes, and volumes that somebody makes by hand. */
-const knownProvisioners: unknown[] = ['skein/local-path', volumeDriver, 'kubernetes.io/no-provisioner']
+const knownProvisioners: unknown[] = [volumeDriver, 'kubernetes.io/no-provisioner']
 
 /** Kinds that work but for some of what they can say: what to tell of this object. */
 const partly: Record<string, ((object: ApiObject, view: ClusterView) => string | undefined) | undefined> = {
   'storageclasses.storage.k8s.io': ({ provisioner }, view) =>
-    knownProvisioners.includes(provisioner) || view.get(csidrivers, '', String(provisioner))
+    provisionsFolders(provisioner) ||
+    knownProvisioners.includes(provisioner) ||
+    view.get(csidrivers, '', String(provisioner))
       ? undefined
       : `Skein does not include the provisioner ${provisioner}: PVCs of this class stay pending until it runs in the cluster`,
 }

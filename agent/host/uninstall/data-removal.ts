@@ -23,9 +23,10 @@ export function hasNode(directory: DataDirectory): boolean {
 const resetName = 'state-removed'
 const keptKeyringName = /^keyring-[0-9a-f]{8}\.json$/
 /**
- * What `removeState` keeps in the worker's folder: containerd's store, image records, and the devices not to format.
+ * What `removeState` keeps in the worker's folder: containerd's store, image records, the devices not to format,
+ * and the list of volume directories.
  */
-const outlivesState = /^(containerd$|image|local-devices$)/
+const outlivesState = /^(containerd$|image|local-devices$|node-paths$)/
 
 export function wasReset({ root }: DataDirectory): boolean {
   return existsSync(join(root, resetName))

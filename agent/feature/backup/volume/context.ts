@@ -6,6 +6,7 @@ import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Peers } from '../../../framework/peer-rpc.ts'
 import type { RunTransfer } from '../../../framework/traffic-attribution.ts'
 import type { Payload } from '../../../payload/payload.ts'
+import { isMarked } from '../../../worker/volume/local-path/node-path.ts'
 import type { ReplicatedData } from '../../volumes/index.ts'
 import type { SnapshotFeed } from '../scheduled/feed.ts'
 import type { LocalVolume } from '../shared/volume.ts'
@@ -31,10 +32,11 @@ export interface BackupContext extends Omit<CaptureOptions, 'restic'> {
   log: Logger
 }
 
-/** Whether the volume's folder belongs in this node's storage folder. No other path is ever read or written. */
+/** Whether the volume's folder belongs in this node's storage folder or in a `nodePath`. No other path is ever read or written. */
 export function isHere({ nodeName, storage }: BackupContext, { node, name, path, replicated }: LocalVolume): boolean {
   if (replicated) return node === nodeName
   if (node !== nodeName || basename(path) !== name) return false
+  if (isMarked(dirname(path))) return true
   try {
     return dirname(path) === storage || realpathSync(dirname(path)) === realpathSync(storage)
   } catch {

@@ -1,18 +1,20 @@
 import { existsSync } from 'node:fs'
 import { mkdir, rename, statfs } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
+import { provisionsFolders } from '../../../../api/object/local-path.ts'
 import { volumeDriver } from '../../../../api/object/volume-kind.ts'
 import {
   persistentvolumeclaims,
   persistentvolumes,
   storageclasses,
 } from '../../../../api/schema/generated/resources.ts'
+import type { StorageClass } from '../../../../api/schema/generated/types/storage-v1.ts'
 import { parseQuantity, quantityValue } from '../../../../api/schema/quantity.ts'
 import { RateLimit } from '../../../../mesh/concurrency/rate-limit.ts'
 import { syncDirectory } from '../../../../mesh/identity/private-file.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import { manifestFor } from '../../../worker/volume/local-path/folder-manifest.ts'
-import { localPathProvisioner } from '../../../worker/volume/local-path/provisioner.ts'
+import { storageOf } from '../../../worker/volume/local-path/node-path.ts'
 import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.ts'
 import type { RestoreBackup } from '../../volumes/index.ts'
 import { holderAnnotation, type LocalVolume } from '../shared/volume.ts'
@@ -73,12 +75,13 @@ export class Restores {
         return [this.#outcome(`${namespace}/${to}`, backup)]
       }
       const name = `pvc-${crypto.randomUUID()}`
-      const path = join(storage, name)
+      const nodePath = (await this.#classNamed(storageClassName))?.parameters?.nodePath
+      const path = join(storageOf(nodePath && join(nodePath, name), storage), name)
       const [volume, newClaim] = manifestFor({ name, path }, wanted, nodeName)
       await claims.create(newClaim, { dryRun: true })
       await this.#download(backup, path, progress, signal)
       await claims.create(newClaim).catch(async (error) => {
-        await new OwnDirectory(storage).remove(path)
+        await new OwnDirectory(dirname(path)).remove(path)
         throw error
       })
       await client.resource(persistentvolumes).create(volume)
@@ -87,9 +90,9 @@ export class Restores {
   }
 
   /** Gives a lost volume its data back, under the same PVC. Never replaces a folder. */
-  inPlace({ claim, name }: LocalVolume, choice: Choice, signal: AbortSignal): Promise<Outcome[]> {
+  inPlace({ claim, name, path: formerPath }: LocalVolume, choice: Choice, signal: AbortSignal): Promise<Outcome[]> {
     const { client, stores, storage, nodeName, peers, users, volumes, replicatedData } = this.#context
-    const path = join(storage, name)
+    const path = join(storageOf(formerPath, storage), name)
     const stillLost = () => {
       const volume = volumes().find((other) => other.name === name && other.claim === claim)
       if (!volume || !this.isLost(volume)) {
@@ -139,14 +142,18 @@ export class Restores {
     })
   }
 
+  async #classNamed(name: string | undefined): Promise<StorageClass | undefined> {
+    return name ? this.#context.client.resource(storageclasses).get(name).catch(ignoreNotFound) : undefined
+  }
+
   /** Whether the new PVC is copied or mirrored. Throws if the class or size that was asked for cannot work. */
   async #needsImage({ spec, sizeBytes }: Found, { storageClass, size }: Choice): Promise<boolean> {
     if (size !== undefined && !(parseQuantity(size) && quantityValue(size) > 0))
       throw new Error('--size: expected a quantity such as 10Gi')
     const name = storageClass ?? spec.storageClassName
-    const found = name ? await this.#context.client.resource(storageclasses).get(name).catch(ignoreNotFound) : undefined
+    const found = await this.#classNamed(name)
     if (found?.provisioner !== volumeDriver) {
-      if (storageClass === undefined || found?.provisioner === localPathProvisioner) return false
+      if (storageClass === undefined || provisionsFolders(found?.provisioner)) return false
       throw new Error('--class: expected local-path, copied, mirrored, or another StorageClass of their provisioners')
     }
     // The size of a backup counts holes, so a size that was given, or that held the data before, is tried.
@@ -164,7 +171,8 @@ export class Restores {
     signal: AbortSignal,
     beforeRename?: () => Promise<void>,
   ): Promise<void> {
-    const { storage, restic } = this.#context
+    const { restic } = this.#context
+    const storage = dirname(path)
     const staging = join(storage, '.restore')
     const clear = () => new OwnDirectory(storage).remove(staging)
     await clear()

@@ -3,6 +3,7 @@
  * which no client can choose. Nothing on a PVC makes a node take a volume out of its trash.
  */
 
+import { provisionsFolders } from '../../../../api/object/local-path.ts'
 import type { ApiObject } from '../../../../api/object/object.ts'
 import { type ReplicatedVolume, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import {
@@ -42,7 +43,7 @@ export async function lookInTrash(plan: Plan, claim: ApiObject): Promise<TrashLo
     return { volume, location: { node: replicated.status.primary, id: volume, isReplicated: true } }
   }
   const mayBeLocal =
-    volume.startsWith('pvc-') && (annotations[provisionerAnnotation] ?? localPathProvisioner) === localPathProvisioner
+    volume.startsWith('pvc-') && provisionsFolders(annotations[provisionerAnnotation] ?? localPathProvisioner)
   if (!clusterVolumes || !mayBeLocal || living(present)) return undefined
 
   const asked = listings.get(plan) ?? new Map<string, Promise<VolumeListing>>()

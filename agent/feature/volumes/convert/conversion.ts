@@ -9,6 +9,7 @@ import { syncDirectory } from '../../../../mesh/identity/private-file.ts'
 import { openTreeWithoutLinks } from '../../../worker/host/mount.ts'
 import { diskUsage } from '../../../worker/volume/filesystem/disk-usage.ts'
 import { fenceOf } from '../../../worker/volume/local-path/conversion.ts'
+import { storageOf } from '../../../worker/volume/local-path/node-path.ts'
 import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.ts'
 import type { HeldVolume, HolderContext } from '../holder/plugin.ts'
 import type { Fills, ReportProgress } from '../source/fill/fills.ts'
@@ -24,15 +25,17 @@ const settleMs = 10_000
  * before the last pass until the folder is in the trash, so an image with `data` always has everything.
  */
 export class Conversion {
-  readonly #folder: string
-
   constructor(
     private readonly context: HolderContext,
     private readonly held: HeldVolume,
     private readonly client: Client,
     private readonly fills: Fills,
-  ) {
-    this.#folder = join(context.node.directory.volumes, held.name)
+  ) {}
+
+  get #folder(): string {
+    const { source } = this.held.volume.spec
+    const path = source?.kind === 'folder' ? source.path : undefined
+    return join(storageOf(path, this.context.node.directory.volumes), this.held.name)
   }
 
   /** A failure cancels the conversion, because each further attempt would stop the pods again. */

@@ -9,6 +9,7 @@ import { controllerOf, nameOf } from '../../../control/object/meta.ts'
 import { classOf, provisionedByAnnotation, requestedSize } from '../../../control/object/volume-match.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { diskUsage } from '../../../worker/volume/filesystem/disk-usage.ts'
+import { storageOf } from '../../../worker/volume/local-path/node-path.ts'
 import { localPathProvisioner } from '../../../worker/volume/local-path/provisioner.ts'
 import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.ts'
 import { volumeFor } from '../control/objects.ts'
@@ -77,7 +78,7 @@ async function begin(context: SourceContext, { claim, bound }: BoundClaim, reque
   const { client, nodeName, storage, fills } = context
   const name = nameOf(bound)
   const storageClass = await replicatedClass(context, request.storageClass)
-  const path = join(storage, name)
+  const path = join(storageOf(bound.spec!.local!.path, storage), name)
   const [folder, named] = await Promise.all([path, bound.spec!.local!.path].map((one) => realpath(one).catch(() => '')))
   if (!folder || folder !== named)
     throw new Error(`the folder ${path} is missing on ${nodeName}: see skein volumes list`)

@@ -1,5 +1,6 @@
 /** What people are told about the `local-path` folders of a node. Pure. */
 
+import { dirname } from 'node:path'
 import type { Warning } from '../../../framework/warning.ts'
 import type { FolderOwner } from './folder-owner.ts'
 import { volumeFoldersMissing, volumeFoldersOrphaned } from './warnings.ts'
@@ -17,11 +18,13 @@ export interface VolumeFolder {
 
 const mostNamed = 5
 
-export function folderWarnings(folders: readonly VolumeFolder[], directory: string): Warning[] {
+export function folderWarnings(folders: readonly VolumeFolder[]): Warning[] {
   const warn = (wanted: VolumeFolder['state'], raise: (directory: string, list: string) => Warning) => {
-    const names = folders
-      .filter(({ state }) => state === wanted)
-      .map(({ name, owner }) => `${name} (${owner ? `PVC ${owner.namespace}/${owner.name}` : 'PVC unknown'})`)
+    const found = folders.filter(({ state }) => state === wanted)
+    const directory = [...new Set(found.map(({ path }) => dirname(path)))].join(' and ')
+    const names = found.map(
+      ({ name, owner }) => `${name} (${owner ? `PVC ${owner.namespace}/${owner.name}` : 'PVC unknown'})`,
+    )
     const more = names.length > mostNamed ? ` and ${names.length - mostNamed} more` : ''
     return names.length === 0 ? [] : [raise(directory, names.slice(0, mostNamed).join(', ') + more)]
   }

@@ -17,6 +17,7 @@ import { MemoryStore } from '../../../../mesh/store/test/memory.ts'
 import { hasRoot } from '../../../../test/lab/root.ts'
 import { until } from '../../../../test/lab/until.ts'
 import { linesOf } from '../../../../test/lab/warning-lines.ts'
+import { folderWarnings } from './folder-report.ts'
 import { LocalPathProvisioner, localPathClass, localPathProvisioner, volumeFor } from './provisioner.ts'
 
 let directory: string
@@ -191,8 +192,8 @@ test.if(hasRoot)('a folder that outlives its PV says whose it was, is reported, 
       .catch(() => {})
   })
   await workedOnAll()
-  await until('it is reported', () => linesOf(provisioner.warnings).length > 0)
-  expect(linesOf(provisioner.warnings)).toEqual([
+  await until('it is reported', () => linesOf(folderWarnings(provisioner.folders())).length > 0)
+  expect(linesOf(folderWarnings(provisioner.folders()))).toEqual([
     expect.stringContaining(`: ${name} (PVC default/data). To get one back`),
   ])
   expect(readdirSync(join(directory, name))).toEqual(['file'])
@@ -203,9 +204,11 @@ test.if(hasRoot)(
   async () => {
     const name = await createLeft('one', { phase: 'Bound' })
     await until('it is labelled', () => provisioner.folders()[0]?.owner?.name === 'data')
-    expect(linesOf(provisioner.warnings)).toEqual([])
+    expect(linesOf(folderWarnings(provisioner.folders()))).toEqual([])
     rmSync(join(directory, name), { recursive: true })
-    await until('it is reported', () => linesOf(provisioner.warnings).length > 0)
-    expect(linesOf(provisioner.warnings)).toEqual([expect.stringContaining('Check that the disk is mounted')])
+    await until('it is reported', () => linesOf(folderWarnings(provisioner.folders())).length > 0)
+    expect(linesOf(folderWarnings(provisioner.folders()))).toEqual([
+      expect.stringContaining('Check that the disk is mounted'),
+    ])
   },
 )

@@ -1,11 +1,12 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { chmod, mkdir, readdir } from 'node:fs/promises'
-import { basename, dirname, join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import type { Client } from '../../../../api/client/client.ts'
 import type { Informer, WorkQueue } from '../../../../api/client/informer.ts'
 import { createInformer, keyOf } from '../../../../api/client/reflector.ts'
 import { createWorkQueue } from '../../../../api/client/work-queue.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
+import { provisionsFolders } from '../../../../api/object/local-path.ts'
 import {
   persistentvolumeclaims,
   persistentvolumes,
@@ -16,12 +17,10 @@ import type { StorageClass } from '../../../../api/schema/generated/types/storag
 import { systemClock } from '../../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
-import type { Warning } from '../../../framework/warning.ts'
 import { readOwner, writeOwner } from './folder-owner.ts'
-import { folderWarnings, type VolumeFolder } from './folder-report.ts'
+import type { VolumeFolder } from './folder-report.ts'
 import { VolumeTrash } from './trash.ts'
-import { originOf, ownerOf, returnToVolume } from './volume-origin.ts'
-import { volumeFoldersUnreadable } from './warnings.ts'
+import { isProvisionedOn, originOf, ownerOf, returnToVolume } from './volume-origin.ts'
 
 export const localPathProvisioner = 'skein/local-path'
 const provisionedBy = 'pv.kubernetes.io/provisioned-by'
@@ -59,7 +58,7 @@ function isForNode({ metadata, spec }: PersistentVolumeClaim, nodeName: string):
   return (
     !spec?.volumeName &&
     !metadata?.deletionTimestamp &&
-    annotations['volume.kubernetes.io/storage-provisioner'] === localPathProvisioner &&
+    provisionsFolders(annotations['volume.kubernetes.io/storage-provisioner']) &&
     annotations['volume.kubernetes.io/selected-node'] === nodeName
   )
 }
@@ -103,7 +102,10 @@ function wasBound({ status }: PersistentVolume): boolean {
   return status?.phase === 'Bound' || (status?.phase === 'Released' && status.reason !== neverBound)
 }
 
-/** Creates this node's directories for PVCs of the class local-path, and moves them to the trash. */
+/** The directory for a PVC's folder. Undefined leaves the PVC to another provisioner. */
+export type ChooseDirectory = (claim: PersistentVolumeClaim, storageClass: StorageClass) => Promise<string | undefined>
+
+/** Creates the folders of local-path PVCs in one directory of this node, and moves them to the trash. */
 export class LocalPathProvisioner {
   readonly #client: Client
   readonly #nodeName: string
@@ -122,6 +124,7 @@ export class LocalPathProvisioner {
     directory: string,
     log: Logger,
     readonly trash = new VolumeTrash(directory, { nodeName, log, clock: systemClock }),
+    private readonly chooseDirectory: ChooseDirectory = async () => directory,
   ) {
     this.#client = client
     this.#nodeName = nodeName
@@ -172,15 +175,6 @@ export class LocalPathProvisioner {
     return [...found, ...missing]
   }
 
-  /** Never throws: status must work on a failing disk. */
-  get warnings(): Warning[] {
-    try {
-      return folderWarnings(this.folders(), this.#directory)
-    } catch (error) {
-      return [volumeFoldersUnreadable((error as Error).message)]
-    }
-  }
-
   async stop(): Promise<void> {
     this.#claims.stop()
     this.#volumes.stop()
@@ -195,14 +189,15 @@ export class LocalPathProvisioner {
   async #provision(key: string): Promise<void> {
     const claim = this.#claims.get(key)
     if (!claim || !isForNode(claim, this.#nodeName)) return
+    const name = claim.spec?.storageClassName
+    const storageClass = name ? await this.#client.resource(storageclasses).get(name) : localPathClass
+    if ((await this.chooseDirectory(claim, storageClass)) !== this.#directory) return
     const path = join(this.#directory, `pvc-${claim.metadata!.uid}`)
     await mkdir(path, { recursive: true })
     // Any user that a pod runs as may write.
     await chmod(path, 0o777)
-    const name = claim.spec?.storageClassName
-    const { reclaimPolicy = 'Delete' } = name ? await this.#client.resource(storageclasses).get(name) : localPathClass
     try {
-      const volume = volumeFor(claim, this.#nodeName, path, reclaimPolicy)
+      const volume = volumeFor(claim, this.#nodeName, path, storageClass.reclaimPolicy ?? 'Delete')
       this.#label(volume)
       await this.#client.resource(persistentvolumes).create(volume)
       this.#log.info('local volume created', { claim: key, volume: volume.metadata!.name })
@@ -264,15 +259,9 @@ export class LocalPathProvisioner {
    * Whether this node provisioned the volume below this directory, under any spelling of its path. Other nodes use the
    * same path.
    */
-  #isOurs({ metadata, spec }: PersistentVolume): boolean {
-    const path = spec?.local?.path ?? ''
-    if (metadata?.annotations?.[provisionedBy] !== localPathProvisioner || basename(path) !== metadata.name)
-      return false
-    const terms = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []
-    const isHere = terms.some(({ matchExpressions = [] }) =>
-      matchExpressions.some(({ operator, values }) => operator === 'In' && values?.includes(this.#nodeName)),
-    )
-    if (!isHere) return false
+  #isOurs(volume: PersistentVolume): boolean {
+    if (!isProvisionedOn(volume, this.#nodeName)) return false
+    const { path } = volume.spec!.local!
     if (dirname(path) === this.#directory) return true
     try {
       return realpathSync(dirname(path)) === this.#own.path

@@ -121,7 +121,7 @@ async function move(from: string, to: string): Promise<void> {
   for (const parent of new Set([dirname(to), dirname(from)])) await sync(parent)
 }
 
-async function sync(path: string): Promise<void> {
+export async function sync(path: string): Promise<void> {
   const directory = await open(path, 'r')
   await directory.sync().finally(() => directory.close())
 }

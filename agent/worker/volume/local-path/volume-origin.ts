@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import type { Client } from '../../../../api/client/client.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
 import { namespaces, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
@@ -10,6 +10,15 @@ import type { VolumeOrigin } from './trash-policy.ts'
 
 export function ignoreNotFound(error: unknown): undefined {
   if (!isReason(error, 'NotFound')) throw error
+}
+
+/** Whether the PV is a local-path folder of that node, in whichever directory. */
+export function isProvisionedOn({ metadata, spec }: PersistentVolume, nodeName: string): boolean {
+  if (metadata?.annotations?.['pv.kubernetes.io/provisioned-by'] !== 'skein/local-path') return false
+  if (basename(spec?.local?.path ?? '') !== metadata.name) return false
+  return (spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []).some(({ matchExpressions = [] }) =>
+    matchExpressions.some(({ operator, values }) => operator === 'In' && values?.includes(nodeName)),
+  )
 }
 
 /** Undefined for a volume that names no PVC. */

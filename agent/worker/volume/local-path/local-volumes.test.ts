@@ -1,0 +1,143 @@
+import { afterEach, beforeEach, expect, test } from 'bun:test'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import type { Client } from '../../../../api/client/client.ts'
+import { type LocalApi, startLocalApi } from '../../../../api/local/local-api.ts'
+import { rancherProvisioner } from '../../../../api/object/local-path.ts'
+import {
+  clusterrolebindings,
+  deployments,
+  namespaces,
+  persistentvolumeclaims,
+  persistentvolumes,
+  storageclasses,
+} from '../../../../api/schema/generated/resources.ts'
+import { systemClock as clock } from '../../../../mesh/clock/clock.ts'
+import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
+import { MemoryStore } from '../../../../mesh/store/test/memory.ts'
+import { until } from '../../../../test/lab/until.ts'
+import { LocalVolumes } from './local-volumes.ts'
+import { hasRancherProvisioner } from './rancher.ts'
+import type { TrashContext } from './trash.ts'
+
+let root: string
+let disk: string
+let api: LocalApi
+let client: Client
+let volumes: LocalVolumes
+let messages: string[]
+
+function start(): void {
+  const events = { record: ({ message }) => void messages.push(message) } as NonNullable<TrashContext['events']>
+  volumes = new LocalVolumes(client, join(root, 'worker'), { nodeName: 'one', clock, log, events })
+  volumes.start()
+}
+
+beforeEach(async () => {
+  root = mkdtempSync(join(tmpdir(), 'skein-node-path-'))
+  disk = join(root, 'disk')
+  mkdirSync(disk)
+  messages = []
+  api = await startLocalApi({ store: new MemoryStore({ clock }), clock, log, peer: 'p' })
+  client = api.client('system:masters')
+  await client.resource(namespaces).create({ metadata: { name: 'shop' } })
+  start()
+})
+
+afterEach(async () => {
+  await volumes.stop()
+  await api.stop()
+  rmSync(root, { recursive: true })
+})
+
+/** Creates a class and a PVC, and returns the name of the future PV. */
+async function request(name: string, nodePath: string): Promise<string> {
+  await client
+    .resource(storageclasses)
+    .create({ metadata: { name }, provisioner: rancherProvisioner, parameters: { nodePath } })
+  const annotations = {
+    'volume.kubernetes.io/storage-provisioner': rancherProvisioner,
+    'volume.kubernetes.io/selected-node': 'one',
+  }
+  const spec = { accessModes: ['ReadWriteOnce'], storageClassName: name, resources: { requests: { storage: '1Gi' } } }
+  const claim = await client.resource(persistentvolumeclaims, 'shop').create({ metadata: { name, annotations }, spec })
+  return `pvc-${claim.metadata!.uid}`
+}
+
+async function provisioned(): Promise<string> {
+  const name = await request('data', `${disk}/`)
+  const all = client.resource(persistentvolumes)
+  await until('the PV exists', async () => (await all.list()).items.length === 1)
+  const { path } = (await all.get(name)).spec!.local!
+  expect(dirname(path)).toBe(disk)
+  writeFileSync(join(path, 'file'), 'orders')
+  await all.patch(name, { status: { phase: 'Bound' } }, { type: 'merge' }, 'status')
+  return path
+}
+
+const reported = (text: string) => until(text, async () => messages.some((message) => message.includes(text)))
+
+test('a deleted volume stays in the trash of its own disk, also after a restart', async () => {
+  const path = await provisioned()
+  const [volume] = (await client.resource(persistentvolumes).list()).items
+  await client.resource(persistentvolumeclaims, 'shop').delete('data')
+  await client
+    .resource(persistentvolumes)
+    .patch(volume!.metadata!.name!, { status: { phase: 'Released' } }, { type: 'merge' }, 'status')
+  await until('it is trashed', async () => volumes.trash.list().length === 1)
+  await volumes.stop()
+  expect(existsSync(path)).toBe(false)
+  expect(readdirSync(join(root, 'worker/storage'))).toEqual([])
+  start()
+  await until('the trash is found', async () => volumes.trash.list().length === 1)
+  await volumes.stop()
+  const { trash, id } = volumes.trash.locate(volumes.trash.list()[0]!.id)
+  await trash.takeOut(id)
+  expect(readFileSync(join(path, 'file'), 'utf8')).toBe('orders')
+})
+
+test('nothing is written to the mount point of an absent disk', async () => {
+  await provisioned()
+  await volumes.stop()
+  renameSync(disk, `${disk}-away`)
+  mkdirSync(disk)
+  start()
+  await request('more', disk)
+  await reported('mount its disk')
+  await until('the node warns', async () => volumes.warnings[0]?.code === 'volume-folders-missing')
+  expect(readdirSync(disk)).toEqual([])
+})
+
+test('a nodePath that cannot be used is explained', async () => {
+  await request('relative', 'disk')
+  await request('absent', join(root, 'absent'))
+  await request('inside', join(root, 'worker'))
+  for (const text of ['absolute path', 'create that directory', "outside Skein's data directory"]) await reported(text)
+  expect((await client.resource(persistentvolumes).list()).items).toEqual([])
+})
+
+test("only an administrator's installation of Rancher's provisioner counts", async () => {
+  const metadata = { name: 'provisioner', labels: { app: 'a' } }
+  const containers = [{ name: 'c', image: 'rancher/local-path-provisioner:v1' }]
+  await client.resource(deployments, 'shop').create({
+    metadata,
+    spec: { selector: { matchLabels: metadata.labels }, template: { metadata, spec: { containers } } },
+  })
+  expect(await hasRancherProvisioner(client)).toBe(false)
+  await client.resource(clusterrolebindings).create({
+    metadata,
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'edit' },
+    subjects: [{ kind: 'ServiceAccount', namespace: 'shop', name: 'default' }],
+  })
+  expect(await hasRancherProvisioner(client)).toBe(true)
+})

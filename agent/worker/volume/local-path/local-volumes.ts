@@ -1,0 +1,172 @@
+import { existsSync, readFileSync, statSync } from 'node:fs'
+import { appendFile, writeFile } from 'node:fs/promises'
+import { dirname, isAbsolute, join } from 'node:path'
+import type { Client } from '../../../../api/client/client.ts'
+import type { Informer } from '../../../../api/client/informer.ts'
+import { createInformer } from '../../../../api/client/reflector.ts'
+import { rancherProvisioner } from '../../../../api/object/local-path.ts'
+import { persistentvolumes } from '../../../../api/schema/generated/resources.ts'
+import type { PersistentVolume } from '../../../../api/schema/generated/types/core-v1.ts'
+import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
+import { Reconciler } from '../../../framework/reconciler.ts'
+import type { Warning } from '../../../framework/warning.ts'
+import { folderWarnings, type VolumeFolder } from './folder-report.ts'
+import { isMarked, markerOf, resolveLinks } from './node-path.ts'
+import { NodeTrash } from './node-trash.ts'
+import { type ChooseDirectory, LocalPathProvisioner } from './provisioner.ts'
+import { hasRancherProvisioner } from './rancher.ts'
+import { type TrashContext, VolumeTrash } from './trash.ts'
+import { sync } from './trash-directory.ts'
+import { isProvisionedOn, ownerOf } from './volume-origin.ts'
+import { volumeFoldersUnreadable } from './warnings.ts'
+
+const maxNodePaths = 32
+/** How often an absent disk is looked for. */
+const recheckMs = 30_000
+
+/** A node's local-path volumes: one provisioner and trash for the default directory, and one for each `nodePath`. */
+export class LocalVolumes {
+  readonly trash = new NodeTrash([])
+  readonly #storage: string
+  /** Lists the `nodePath` directories, whose trash and orphans no object in the cluster names. */
+  readonly #recordFile: string
+  /** By the directory's real path. */
+  readonly #provisioners = new Map<string, LocalPathProvisioner>()
+  readonly #volumes: Informer<PersistentVolume>
+  readonly #lock = new Semaphore(1)
+  readonly #discovery = new Reconciler({
+    reconcile: () => this.#lock.run(() => this.#discover()),
+    failed: ({ message }) => this.context.log.warn('a volume directory could not be opened', { error: message }),
+    retry: recheckMs,
+  })
+  #isStopped = false
+
+  constructor(
+    private readonly client: Client,
+    workerDirectory: string,
+    private readonly context: TrashContext,
+  ) {
+    this.#storage = join(workerDirectory, 'storage')
+    this.#recordFile = join(workerDirectory, 'node-paths')
+    this.#volumes = createInformer(client, persistentvolumes, { log: context.log })
+    this.#create(this.#storage)
+  }
+
+  start(): void {
+    for (const provisioner of this.#provisioners.values()) provisioner.start()
+    this.#volumes.addHandler({ added: () => this.#discovery.wake() })
+    this.#discovery.wake()
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#volumes.stop()
+    await this.#discovery.stop()
+    for (const provisioner of this.#provisioners.values()) await provisioner.stop()
+  }
+
+  folders(): VolumeFolder[] {
+    const missing = this.#unmanaged()
+      .filter(({ spec, status }) => status?.phase === 'Bound' && !existsSync(spec!.local!.path))
+      .map((volume): VolumeFolder => {
+        const name = volume.metadata!.name!
+        return { name, path: volume.spec!.local!.path, state: 'missing', volume: name, owner: ownerOf(volume) }
+      })
+    return [...[...this.#provisioners.values()].flatMap((one) => one.folders()), ...missing]
+  }
+
+  /** Never throws: status must work on a failing disk. */
+  get warnings(): Warning[] {
+    try {
+      return folderWarnings(this.folders())
+    } catch (error) {
+      return [volumeFoldersUnreadable((error as Error).message)]
+    }
+  }
+
+  readonly #choose: ChooseDirectory = async (claim, { provisioner, parameters }) => {
+    if (provisioner === rancherProvisioner && (await hasRancherProvisioner(this.client))) return undefined
+    const nodePath = parameters?.nodePath
+    if (!nodePath) return this.#storage
+    return this.#lock
+      .run(() => this.#prepare(nodePath))
+      .catch((error: Error) => {
+        const { events, nodeName: host } = this.context
+        const message = `The nodePath ${nodePath} cannot be used on ${host}: ${error.message}`
+        const object = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: claim.metadata! }
+        events?.record({
+          object,
+          type: 'Warning',
+          reason: 'ProvisioningFailed',
+          message,
+          component: 'local-path',
+          host,
+        })
+        throw error
+      })
+  }
+
+  async #prepare(nodePath: string): Promise<string> {
+    if (!isAbsolute(nodePath)) throw new Error('it must be an absolute path')
+    if (!statSync(nodePath, { throwIfNoEntry: false })?.isDirectory())
+      throw new Error('create that directory, or limit the StorageClass to other nodes with allowedTopologies')
+    const directory = resolveLinks(nodePath)
+    if (directory === resolveLinks(this.#storage)) return this.#storage
+    if (directory === '/' || `${directory}/`.startsWith(`${resolveLinks(dirname(this.#storage))}/`))
+      throw new Error("choose a directory of its own, outside Skein's data directory")
+    if (!isMarked(directory)) {
+      if (this.#knownDirectories().includes(directory))
+        throw new Error(`mount its disk, or create the file ${markerOf(directory)} if the disk is new`)
+      await writeFile(markerOf(directory), '', { flag: 'wx' })
+      await sync(directory)
+    }
+    await this.#open(directory)
+    return directory
+  }
+
+  async #discover(): Promise<number | undefined> {
+    const known = this.#knownDirectories()
+    for (const directory of known.filter(isMarked)) await this.#open(directory)
+    return known.every((directory) => this.#provisioners.has(directory)) ? undefined : recheckMs
+  }
+
+  async #open(directory: string): Promise<void> {
+    if (this.#provisioners.has(directory)) return
+    if (this.#provisioners.size > maxNodePaths)
+      throw new Error(`a node can use at most ${maxNodePaths} such directories`)
+    if (!this.#recorded().includes(directory)) {
+      await appendFile(this.#recordFile, `${directory}\n`)
+      for (const path of [this.#recordFile, dirname(this.#recordFile)]) await sync(path)
+    }
+    if (!this.#isStopped) this.#create(directory).start()
+  }
+
+  #create(directory: string): LocalPathProvisioner {
+    const { nodeName, log } = this.context
+    const trash = new VolumeTrash(directory, this.context)
+    const provisioner = new LocalPathProvisioner(this.client, nodeName, directory, log, trash, this.#choose)
+    this.#provisioners.set(resolveLinks(directory), provisioner)
+    this.trash.all.push(trash)
+    return provisioner
+  }
+
+  #recorded(): string[] {
+    return existsSync(this.#recordFile) ? readFileSync(this.#recordFile, 'utf8').split('\n').filter(Boolean) : []
+  }
+
+  /** The PVs count too, because a reinstalled server has no record. */
+  #knownDirectories(): string[] {
+    return [...this.#recorded(), ...this.#unmanaged().map(({ spec }) => dirname(spec!.local!.path))].map(resolveLinks)
+  }
+
+  /** This node's volumes in directories that are not open. */
+  #unmanaged(): PersistentVolume[] {
+    return this.#volumes
+      .list()
+      .filter(
+        (volume) =>
+          isProvisionedOn(volume, this.context.nodeName) &&
+          !this.#provisioners.has(resolveLinks(dirname(volume.spec!.local!.path))),
+      )
+  }
+}

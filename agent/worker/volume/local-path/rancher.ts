@@ -1,0 +1,19 @@
+import type { Client } from '../../../../api/client/client.ts'
+import { clusterrolebindings, deployments } from '../../../../api/schema/generated/resources.ts'
+
+/** Whether an administrator has installed Rancher's provisioner. A tenant's Deployment has no ClusterRoleBinding. */
+export async function hasRancherProvisioner(client: Client): Promise<boolean> {
+  const candidates = (await client.resource(deployments).list()).items.filter(({ spec }) =>
+    spec?.template.spec?.containers.some(({ image, command = [] }) =>
+      [image, command[0]].some((text) => text?.includes('local-path-provisioner')),
+    ),
+  )
+  if (candidates.length === 0) return false
+  const subjects = (await client.resource(clusterrolebindings).list()).items.flatMap((one) => one.subjects ?? [])
+  return candidates.some(({ metadata, spec }) =>
+    subjects.some(
+      ({ namespace, name }) =>
+        namespace === metadata?.namespace && name === (spec?.template.spec?.serviceAccountName ?? 'default'),
+    ),
+  )
+}
