@@ -162,3 +162,15 @@ test('a port that is taken: one sentence', async () => {
   expect(await failure.catch((error: Error) => error.message)).toMatch(`UDP port ${port} of 127.0.0.1 is in use`)
   await other.close()
 })
+
+test('nodes find each other in a DHT that they join while running', async () => {
+  const host = await rendezvous()
+  const [a, b] = [await node([]), await node([])]
+  const heard = [echo(a.links), echo(b.links)]
+  const peers = new Map([a, b].map(({ key, addresses }) => [key, addresses]))
+  for (const { transport, links } of [a, b]) {
+    links.setPeers(peers)
+    transport.useDht({ host })
+  }
+  expect(await Promise.all(heard)).toEqual([`from ${b.key}`, `from ${a.key}`])
+}, 60_000)

@@ -17,7 +17,13 @@ describe('the only voter of two', () => {
     second = await lab.publicServer('s2', 2, { images: [] })
     await first.start()
     await first.ready()
-    await second.start(['--join', await first.token()])
+    const token = await first.token()
+    await first.end('SIGTERM')
+    await second.start(['--join', token])
+    await until('the status says why it waits', async () =>
+      JSON.stringify((await second.status()) ?? {}).includes('cannot join yet: '),
+    )
+    await first.start()
     await second.ready()
     await second.writeKubeconfig()
   }, 300_000)
@@ -38,12 +44,15 @@ describe('the only voter of two', () => {
   }, 300_000)
 
   test('hands its vote over and ends; the other takes writes', async () => {
-    await second.ask('node', 'remove', 's1')
+    const deletion = second.kubectl(['delete', 'node', 's1', '--dry-run=server', '--warnings-as-errors'])
+    await expect(deletion).rejects.toThrow('skein node remove s1 --drain')
+    await second.ask('node', 'remove', 's1', '--drain')
     const [exitCode, said] = [await first.ended(), await first.logTail()]
     expect(exitCode, said).toBe(permanentFailure)
     expect(said).toContain(removedReason)
     await second.kubectl(['create', 'configmap', 'written'])
     expect((await second.status())?.quorum?.voters).toEqual(['s2'])
+    expect(await second.kubectl(['get', 'nodes', '-o', 'name'])).not.toContain('s1')
   }, 300_000)
 
   test('starts no more, and says why', async () => {
