@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { writeImageArchive } from '../../../test/fixtures/images/archive.ts'
 import { output } from '../../../test/lab/command.ts'
 import { messageOf } from '../../../test/lab/failure.ts'
-import { SmallDisk } from '../../../test/lab/small-disk.ts'
 import { readImageArchive } from '../oci/archive.ts'
 import { testInNamespace } from '../test/namespace.ts'
 import { createNodeDirectory, TestNode } from '../test/node.ts'
@@ -22,14 +21,9 @@ testInNamespace('imports of one name, again and again', import.meta.path, {}, ()
 
   beforeAll(async () => {
     for (const path of [folder, layer]) mkdirSync(path)
-    await SmallDisk.mount(worker, 200)
-    node = await TestNode.start({ directory, images: [], imageDirectory: folder })
+    node = await TestNode.start({ directory, images: [], imageDirectory: folder, diskMb: 200 })
   })
   afterAll(async () => {
-    // The node's folder can be removed only without the disk in it.
-    await node.worker.terminateRuntime()
-    await output(['umount', '--lazy', '--recursive', worker])
-    await node.startWorker()
     await node.destroy()
   })
 

@@ -9,7 +9,7 @@ import { inPhase, shell, statusOf } from '../test/pod.ts'
 testOnNode(
   "images pulled from Debian's docker-registry",
   import.meta.path,
-  { fetch: () => fetchRegistry() },
+  { fetch: () => fetchRegistry(), diskMb: 1000 },
   (node) => {
     let registry: TestRegistry
     let image: string

@@ -11,6 +11,8 @@ import { type Clock, systemClock } from '../../../mesh/clock/clock.ts'
 import type { LogFields, Logger } from '../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../mesh/store/test/memory.ts'
 import { makeImages } from '../../../test/fixtures/images/make.ts'
+import { output } from '../../../test/lab/command.ts'
+import { SmallDisk } from '../../../test/lab/small-disk.ts'
 import { until } from '../../../test/lab/until.ts'
 import { writeCniConfiguration } from '../../network/pod-network/cni-configuration.ts'
 import { openPayload, type Payload } from '../../payload/payload.ts'
@@ -37,6 +39,8 @@ export interface TestNodeOptions {
   images?: readonly string[]
   /** Of its files; made where it is not given. */
   directory?: string
+  /** Gives the worker a disk of its own, so that the test does not depend on how full the machine's is. */
+  diskMb?: number
   /** Socket of a runtime that is there already. */
   runtimeEndpoint?: string
   /** Of worker and API; default the machine's. */
@@ -88,6 +92,7 @@ export class TestNode {
   async start(): Promise<void> {
     this.#stageBeganMs = performance.now()
     prepareNamespace()
+    if (this.#options.diskMb) await SmallDisk.mount(join(this.directory, 'worker'), this.#options.diskMb)
     this.payload = await openPayload({ directory: join(this.directory, 'payload'), log: this.log })
     this.#endStage('payload')
     const clock = this.#clock
@@ -247,6 +252,7 @@ export class TestNode {
     )
     await this.worker.terminateRuntime()
     await this.api.stop()
+    if (this.#options.diskMb) await output(['umount', '--lazy', '--recursive', join(this.directory, 'worker')])
     removeNode(this.directory)
     if (left > 0) throw new Error(`${left} pods were not removed`)
   }
