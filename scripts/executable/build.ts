@@ -1,23 +1,32 @@
 /** `scripts/build`: makes dist/skein, or dist/skein-linux-arm64 for another target; and a package of it. */
 
 import { appendFileSync, mkdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import type { BunPlugin } from 'bun'
 import { writeTrailer } from '../../agent/payload/appended.ts'
+import { manifestName } from '../../agent/release/manifest.ts'
+import { version } from '../../package.json'
 import { archivePath, distributePayload, fetchPackages, type PayloadFacts } from '../payload/pack.ts'
 import { debianNames, type Target } from '../payload/packages.ts'
+import { createSbom, recordPackages, sbomSuffix } from '../releasing/sbom.ts'
+import { readSigningKey, signRelease } from '../releasing/sign.ts'
+import { readCommit } from './commit.ts'
 import { addCpuCheck } from './cpu-check.ts'
 import { embedPlugin } from './embed.ts'
 import { embedPagePlugin } from './embed-page.ts'
 
 const root = join(import.meta.dir, '../..')
 const dist = join(root, 'dist')
+const commit = readCommit()
 
 interface BuildOrder {
   target: Target
   updatePackages: boolean
   outfile: string
   package: 'deb' | undefined
+  hasSbom: boolean
+  keyFile: string | undefined
 }
 
 function refuse(message: string): never {
@@ -27,7 +36,7 @@ function refuse(message: string): never {
 
 function readOrder(): BuildOrder {
   const usage =
-    'usage: scripts/build [--target linux-x64|linux-arm64] [--package deb] [--update-packages] [--outfile FILE]'
+    'usage: scripts/build [--target linux-x64|linux-arm64] [--package deb] [--update-packages] [--outfile FILE] [--sbom] [--sign KEY]'
   try {
     const { values } = parseArgs({
       options: {
@@ -35,6 +44,8 @@ function readOrder(): BuildOrder {
         'update-packages': { type: 'boolean', default: false },
         outfile: { type: 'string' },
         package: { type: 'string' },
+        sbom: { type: 'boolean', default: false },
+        sign: { type: 'string' },
       },
     })
     const target = values.target as Target
@@ -42,18 +53,44 @@ function readOrder(): BuildOrder {
     if (values.package !== undefined && values.package !== 'deb') refuse(`unknown package ${values.package}; ${usage}`)
     const name = target === `linux-${process.arch}` ? 'skein' : `skein-${target}`
     const outfile = resolve(values.outfile ?? join(dist, name))
-    return { target, updatePackages: values['update-packages'], outfile, package: values.package }
+    return {
+      target,
+      updatePackages: values['update-packages'],
+      outfile,
+      package: values.package,
+      hasSbom: values.sbom,
+      keyFile: values.sign,
+    }
   } catch (error) {
     refuse(`${(error as Error).message}; ${usage}`)
   }
 }
 
-function readCommit(): string {
-  const git = (...args: string[]) => Bun.spawnSync(['git', ...args], { cwd: root, stderr: 'ignore' })
-  const commit = git('rev-parse', '--short=12', 'HEAD').stdout.toString().trim()
-  if (commit === '') return 'unknown'
-  const changed = git('status', '--porcelain', '--untracked-files=no').stdout.toString().trim() !== ''
-  return changed ? `${commit}-modified` : commit
+/** Writes the SBOM, the package and the signatures that were requested, beside the executable. */
+async function addArtefacts(order: BuildOrder, hasPayload: boolean, npmPackages: Set<string>): Promise<void> {
+  const { target, outfile: executable, keyFile } = order
+  const folder = dirname(executable)
+  const files = [{ name: basename(executable), kind: 'executable', target }]
+  const add = (kind: string, path: string) => {
+    files.push({ name: basename(path), kind, target })
+    console.log(path)
+  }
+  if (order.hasSbom) {
+    const payload = hasPayload ? readFileSync(archivePath(target, dist)) : undefined
+    await Bun.write(
+      executable + sbomSuffix,
+      await createSbom({ executable, version, commit, target, npmPackages, payload }),
+    )
+    add('sbom', executable + sbomSuffix)
+  }
+  if (order.package === 'deb') {
+    const { makeDebianPackage } = await import('../package/debian.ts')
+    add('deb', await makeDebianPackage({ target, executable, folder }))
+  }
+  if (keyFile !== undefined) {
+    const { fingerprint } = await signRelease({ folder, keyFile, version, commit, files })
+    console.log(`${join(folder, manifestName)}: signed by ${fingerprint}`)
+  }
 }
 
 function readPayload(target: Target, updatePackages: boolean): PayloadFacts | undefined {
@@ -70,7 +107,11 @@ function entryPoints(): string[] {
   return ['agent/main.ts', ...workers].map((path) => join(root, path))
 }
 
-async function compile({ target, outfile }: BuildOrder, payload: PayloadFacts | undefined): Promise<void> {
+async function compile(
+  { target, outfile }: BuildOrder,
+  payload: PayloadFacts | undefined,
+  plugins: BunPlugin[],
+): Promise<void> {
   const fresh = `${outfile}.new-${process.pid}`
   try {
     const result = await Bun.build({
@@ -83,12 +124,12 @@ async function compile({ target, outfile }: BuildOrder, payload: PayloadFacts | 
       // What is imported late is not even read before: a command starts in half the time.
       splitting: true,
       define: {
-        SKEIN_COMMIT: JSON.stringify(readCommit()),
+        SKEIN_COMMIT: JSON.stringify(commit),
         // Else the bundler writes the paths of this machine into the executable.
         __dirname: '"/skein"',
         __filename: '"/skein/bundle.js"',
       },
-      plugins: [embedPlugin({ root, dist, target, payload }), await embedPagePlugin(dist)],
+      plugins: [...plugins, embedPlugin({ root, dist, target, payload }), await embedPagePlugin(dist, plugins)],
       compile: {
         target: `bun-${target}`,
         outfile: fresh,
@@ -117,15 +158,13 @@ async function compile({ target, outfile }: BuildOrder, payload: PayloadFacts | 
 const order = readOrder()
 mkdirSync(dist, { recursive: true })
 try {
+  if (order.keyFile !== undefined) readSigningKey(order.keyFile)
   const payload = readPayload(order.target, order.updatePackages)
-  await compile(order, payload)
+  const npmPackages = new Set<string>()
+  await compile(order, payload, order.hasSbom ? [recordPackages(npmPackages)] : [])
   const megabytes = (statSync(order.outfile).size / 1e6).toFixed(1)
   console.log(`${order.outfile}: ${megabytes} MB, ${order.target}, payload ${payload?.checksum ?? 'none'}`)
-  if (order.package === 'deb') {
-    const { makeDebianPackage } = await import('../package/debian.ts')
-    const { target, outfile } = order
-    console.log(await makeDebianPackage({ target, executable: outfile, folder: dirname(outfile) }))
-  }
+  await addArtefacts(order, payload !== undefined, npmPackages)
 } catch (error) {
   console.error(`build: ${(error as Error).message}`)
   process.exit(1)

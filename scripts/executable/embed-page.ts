@@ -3,10 +3,10 @@ import type { BunPlugin } from 'bun'
 import { bundleDashboard } from '../../agent/feature/dashboard/assets/bundle.ts'
 
 /** Builds the page, and puts it in the place of its embedded.ts: as files, which take no memory until they are asked for. */
-export async function embedPagePlugin(dist: string): Promise<BunPlugin> {
+export async function embedPagePlugin(dist: string, plugins: BunPlugin[] = []): Promise<BunPlugin> {
   const imports: string[] = []
   const entries: string[] = []
-  for (const [index, [name, compressed]] of Object.entries(await bundleDashboard()).entries()) {
+  for (const [index, [name, compressed]] of Object.entries(await bundleDashboard(undefined, plugins)).entries()) {
     const path = join(dist, 'page', `${index}.gz`)
     await Bun.write(path, compressed)
     imports.push(`import page${index} from ${JSON.stringify(path)} with { type: 'file' }`)

@@ -7,7 +7,10 @@ const source = join(import.meta.dir, '../browser')
  * Builds what browsers load, each file compressed by gzip and with its hash in its name. Needs the source tree. The views in
  * `features` are included: see browser/extension/feature-view.ts.
  */
-export async function bundleDashboard(features = join(import.meta.dir, '../..')): Promise<Record<string, Blob>> {
+export async function bundleDashboard(
+  features = join(import.meta.dir, '../..'),
+  plugins: BunPlugin[] = [],
+): Promise<Record<string, Blob>> {
   const { outputs } = await Bun.build({
     entrypoints: [join(source, 'main.tsx'), join(source, 'style/page.css')],
     target: 'browser',
@@ -17,7 +20,7 @@ export async function bundleDashboard(features = join(import.meta.dir, '../..'))
     naming: { entry: '[name]-[hash].[ext]', chunk: 'part-[hash].[ext]' },
     jsx: { runtime: 'automatic', importSource: 'preact', development: false },
     define: { 'process.env.NODE_ENV': '"production"' },
-    plugins: [featureViewsPlugin(features)],
+    plugins: [...plugins, featureViewsPlugin(features)],
   })
   if (outputs.filter(({ path }) => path.endsWith('.css')).length > 1) {
     throw new Error(

@@ -1,0 +1,49 @@
+/** `scripts/release`: parses its flags and runs the builds. */
+
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { version } from '../../package.json'
+import { readCommit } from '../executable/commit.ts'
+import { debianNames, type Target } from '../payload/packages.ts'
+import { assembleRelease } from './assemble.ts'
+
+function readFlags(): { keyFile: string; folder: string; targets: Target[] } {
+  try {
+    const { key, out, target } = parseArgs({
+      options: {
+        key: { type: 'string' },
+        out: { type: 'string', default: join(import.meta.dir, `../../dist/release-${version}`) },
+        target: { type: 'string' },
+      },
+    }).values
+    if (!key) throw new Error('--key is required')
+    const targets = Object.keys(debianNames).filter((each) => each === (target ?? each)) as Target[]
+    if (targets.length === 0) throw new Error(`unknown target ${target}`)
+    return { keyFile: resolve(key), folder: resolve(out), targets }
+  } catch (error) {
+    const usage = 'usage: scripts/release --key FILE [--out DIRECTORY] [--target linux-x64|linux-arm64]'
+    console.error(`release: ${(error as Error).message}; ${usage}`)
+    process.exit(2)
+  }
+}
+
+function build(target: Target, outfile: string): void {
+  const script = join(import.meta.dir, '../executable/build.ts')
+  const flags = ['--target', target, '--outfile', outfile, '--package', 'deb', '--sbom']
+  const { success } = Bun.spawnSync([process.execPath, script, ...flags], { stdout: 'ignore', stderr: 'inherit' })
+  if (!success) throw new Error(`the build for ${target} failed`)
+  console.log(`built ${target}`)
+}
+
+const flags = readFlags()
+try {
+  const commit = readCommit()
+  if (commit.endsWith('-modified')) throw new Error('there are uncommitted changes; commit or stash them first')
+  if (process.env.SKEIN_PAYLOAD === 'none')
+    throw new Error('a release needs the container runtime; unset SKEIN_PAYLOAD')
+  const { fingerprint } = await assembleRelease({ ...flags, version, commit, build })
+  console.log(`${flags.folder}: skein ${version}, commit ${commit}, signed by ${fingerprint}`)
+} catch (error) {
+  console.error(`release: ${(error as Error).message}`)
+  process.exit(1)
+}

@@ -1,0 +1,115 @@
+/** A CycloneDX software bill of materials, derived from what went into one executable instead of from lock files. */
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { BunPlugin } from 'bun'
+import { manifestPath, type PayloadManifest, type PayloadPackage } from '../../agent/payload/manifest.ts'
+import { measureFile } from '../../agent/release/manifest.ts'
+import { goModulesOf } from './go-modules.ts'
+
+export const sbomSuffix = '.cdx.json'
+
+interface Component {
+  type: 'application' | 'library' | 'platform'
+  name: string
+  version: string
+  purl: string
+  hashes?: { alg: 'SHA-256'; content: string }[]
+  licenses?: { expression: string }[]
+}
+
+export interface SbomSources {
+  executable: string
+  version: string
+  commit: string
+  target: string
+  /** The directories of the bundled npm packages. */
+  npmPackages: Iterable<string>
+  /** The payload's archive, unless the executable has none. */
+  payload: Uint8Array | undefined
+}
+
+/** Adds the directory of each npm package that the bundler loads. It must precede plugins that replace modules. */
+export function recordPackages(directories: Set<string>): BunPlugin {
+  return {
+    name: 'skein-record-packages',
+    setup(build) {
+      build.onLoad({ filter: /\/node_modules\// }, ({ path }) => {
+        const parts = path.split('/')
+        const name = parts.lastIndexOf('node_modules') + 1
+        directories.add(parts.slice(0, name + (parts[name]!.startsWith('@') ? 2 : 1)).join('/'))
+        return undefined
+      })
+    },
+  }
+}
+
+function library(ecosystem: string, name: string, version: string, qualifiers = ''): Component {
+  const path = name.split('/').map(encodeURIComponent).join('/')
+  return {
+    type: 'library',
+    name,
+    version,
+    purl: `pkg:${ecosystem}/${path}@${encodeURIComponent(version)}${qualifiers}`,
+  }
+}
+
+function npmComponent(directory: string): Component {
+  const { name, version, license, licenses } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
+  const expression = license?.type ?? license ?? licenses?.[0]?.type
+  return { ...library('npm', name, version), licenses: expression ? [{ expression }] : undefined }
+}
+
+function packageComponent({ name, version, module, suite, architecture, sha256 }: PayloadPackage): Component {
+  if (module) return library('golang', module, `v${version}`)
+  const component = library('deb/debian', name, version, `?arch=${architecture}&distro=${suite}`)
+  return { ...component, hashes: [{ alg: 'SHA-256', content: sha256 }] }
+}
+
+async function* payloadComponents(archive: Uint8Array): AsyncGenerator<Component> {
+  for (const [path, file] of await new Bun.Archive(Bun.zstdDecompressSync(archive)).files()) {
+    const content = Buffer.from(await file.arrayBuffer())
+    if (path.endsWith('.tar.zst')) yield* payloadComponents(content)
+    else if (path === manifestPath) yield* (JSON.parse(`${content}`) as PayloadManifest).packages.map(packageComponent)
+    else yield* goModulesOf(content).map((module) => library('golang', module.path, module.version))
+  }
+}
+
+/** The document has no timestamp or serial number, so equal executables have equal SBOMs. */
+export async function createSbom({
+  executable,
+  version,
+  commit,
+  target,
+  npmPackages,
+  payload,
+}: SbomSources): Promise<string> {
+  const found: Component[] = [
+    { ...library('npm', 'bun', Bun.version), type: 'platform' },
+    ...Array.from(npmPackages, npmComponent),
+    ...(payload ? await Array.fromAsync(payloadComponents(payload)) : []),
+  ]
+  const byPurl = new Map(found.map((component) => [component.purl, component]))
+  const purls = [...byPurl.keys()].sort()
+  const component = {
+    'bom-ref': 'skein',
+    type: 'application',
+    name: 'skein',
+    version,
+    hashes: [{ alg: 'SHA-256', content: (await measureFile(executable)).sha256 }],
+    licenses: [{ expression: 'Apache-2.0' }],
+    properties: [
+      { name: 'skein:commit', value: commit },
+      { name: 'skein:target', value: target },
+    ],
+  }
+  const document = {
+    bomFormat: 'CycloneDX',
+    specVersion: '1.5',
+    version: 1,
+    metadata: { component },
+    components: purls.map((purl) => ({ 'bom-ref': purl, ...byPurl.get(purl) })),
+    dependencies: [{ ref: 'skein', dependsOn: purls }],
+  }
+  return `${JSON.stringify(document, undefined, 2)}\n`
+}
