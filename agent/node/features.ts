@@ -17,6 +17,7 @@ import { publish } from '../feature/publish/feature.ts'
 import { siteCertificates } from '../feature/site-certificates/feature.ts'
 import { siteDeployment } from '../feature/site-deployment/feature.ts'
 import { sites } from '../feature/sites/feature.ts'
+import { supportBundle } from '../feature/support-bundle/feature.ts'
 import { traffic } from '../feature/traffic/feature.ts'
 import { volumeControl } from '../feature/volumes/control/feature.ts'
 import { volumeHolder, volumes } from '../feature/volumes/feature.ts'
@@ -61,6 +62,7 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(core.health)
   .with(core.recovery)
   .with(snapshotSave)
+  .with(supportBundle)
   .with(core.adminSocket)
   .with(core.localApi)
   .with(nodeRemoval)

@@ -17,7 +17,7 @@ export interface SigningKey {
 const algorithm = 'ssh-ed25519'
 const magic = Buffer.from('SSHSIG')
 const preamble = Buffer.concat([magic, Buffer.from([0, 0, 0, 1])])
-const armor = /^-----BEGIN SSH SIGNATURE-----([A-Za-z0-9+/=\r\n]+)-----END SSH SIGNATURE-----$/
+const [armorBegin, armorEnd] = ['-----BEGIN SSH SIGNATURE-----', '-----END SSH SIGNATURE-----']
 
 /** Splits length-prefixed SSH strings. Returns none if the bytes are not exactly `count` strings. */
 function decodeStrings(bytes: Buffer, count: number): Buffer[] {
@@ -50,7 +50,7 @@ function describeKey(blob: Buffer): SigningKey {
 
 /** Parses the content of a `.pub` file. The ReleaseError never quotes the input, which could be a private key. */
 export function parseSigningKey(text: string): SigningKey {
-  if (text.includes('PRIVATE KEY-----')) {
+  if (text.includes('-----BEGIN OPENSSH PRIVATE KEY-----')) {
     throw new ReleaseError('invalid-key', 'this is a private key; use the public key, which is in the .pub file')
   }
   const line = text.trim()
@@ -72,8 +72,9 @@ export function verifySignature(
   trusted: readonly SigningKey[],
 ): SigningKey {
   const invalid = (reason: string) => new ReleaseError('invalid-signature', `the release's signature ${reason}`)
-  const encoded = signature.length <= maxSignatureBytes ? armor.exec(signature.trim())?.[1] : undefined
-  const bytes = Buffer.from(encoded ?? '', 'base64')
+  const armored = signature.trim()
+  const isArmored = armored.length <= maxSignatureBytes && armored.startsWith(armorBegin) && armored.endsWith(armorEnd)
+  const bytes = Buffer.from(isArmored ? armored.slice(armorBegin.length, -armorEnd.length) : '', 'base64')
   const fields = bytes.subarray(0, preamble.length).equals(preamble) ? bytes.subarray(preamble.length) : Buffer.alloc(0)
   const [keyBlob, namespace, , hashName, signatureBlob] = decodeStrings(fields, 5)
   const [rawKey, rawSignature, hash] = [unwrap(keyBlob, 32), unwrap(signatureBlob, 64), hashName?.toString()]

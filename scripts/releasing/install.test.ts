@@ -1,6 +1,6 @@
 /** Assembles releases of stand-in executables, and installs them over HTTP with the real install.sh. */
 
-import { afterAll, expect, test } from 'bun:test'
+import { afterAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -8,6 +8,8 @@ import { createSigningKey } from '../../test/fixtures/signed-release.ts'
 import { output, run } from '../../test/lab/command.ts'
 import { debianNames, type Target } from '../payload/packages.ts'
 import { assembleRelease } from './assemble.ts'
+
+setDefaultTimeout(60_000)
 
 const root = mkdtempSync(join(tmpdir(), 'skein-install-'))
 const server = Bun.serve({

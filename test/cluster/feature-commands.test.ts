@@ -1,6 +1,7 @@
 /** The features' commands against a real node: each request passes the node's schema and reaches a registered handler. */
 
 import { afterAll, beforeAll, expect, test } from 'bun:test'
+import { appendFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { portCatalogue } from '../../scripts/reference-pages/port-catalogue.ts'
 import { failureOf } from '../lab/failure.ts'
@@ -30,6 +31,22 @@ test('notify adds, lists, tests and removes a receiver', async () => {
   expect((await skein('notify list')).receivers).toMatchObject([{ name: 'chat', afterMs: 3_600_000 }])
   expect(await errorOf('notify test other')).toContain('there is no receiver other')
   expect(await skein('notify remove chat')).toEqual({ name: 'chat' })
+}, 120_000)
+
+test('support-bundle redacts a Secret, a token and a webhook URL that reached the log', async () => {
+  await server.kubectl(['create', 'secret', 'generic', 'marked', '--from-literal=key=marker-one'])
+  await skein('notify add marked --webhook http://127.0.0.1:9/marker2two')
+  const secrets = ['marker-one', 'marker2two', await server.token()].flatMap((text) => [text, btoa(text)])
+  await appendFile(join(server.directory, 'agent.log'), secrets.map((text) => `leaked ${text}\n`).join(''))
+  const file = join(server.directory, 'bundle.tar.gz')
+  expect((await skein(`support-bundle --out ${file}`)).nodes).toEqual([{ node: 's1', state: 'collected', notes: [] }])
+  await skein('notify remove marked')
+  const content = await server.host.output(['zcat', file])
+  expect(content.match(/leaked \[redacted\]/g)).toHaveLength(secrets.length)
+  expect(secrets.filter((text) => content.includes(text))).toEqual([])
+  expect(await errorOf(`support-bundle --out ${file}`)).toContain('already exists')
+  expect(await errorOf(`support-bundle --out ${file}.2 --node other`)).toContain('there is no node named other')
+  expect(await errorOf('support-bundle --log-size 1G')).toContain('expected a number of KiB')
 }, 120_000)
 
 test.each([

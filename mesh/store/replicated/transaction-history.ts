@@ -34,6 +34,11 @@ export class TransactionHistory {
     this.#log = log
   }
 
+  /** Writes the batched transactions to the view's file, for a reader that opens the file itself. */
+  flush(): Promise<void> {
+    return this.#view.flush()
+  }
+
   /** Newest first, before a revision and after another: all, or those that changed a key in the ranges. */
   async before(before: Revision, limit: number, ranges?: readonly KeyRange[], after = 0): Promise<OperationPosition[]> {
     if (ranges === undefined) return this.#view.past('operationsBetween', { after, before }, limit)

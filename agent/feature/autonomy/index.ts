@@ -1,0 +1,1 @@
+export { decodeRecord } from './record/record.ts'

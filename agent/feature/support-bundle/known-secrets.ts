@@ -1,0 +1,93 @@
+/** Finds the secret values that this node knows, so that they can be removed from its report. */
+
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { KubernetesObject } from '../../../api/object/object.ts'
+import type { Pod, Secret } from '../../../api/schema/generated/types/core-v1.ts'
+import { journalSuffix } from '../../../mesh/branch/file-format.ts'
+import type { DataDirectory } from '../../framework/data-directory.ts'
+import type { AgentSettings } from './agent-settings.ts'
+import { sensitiveName } from './credential-patterns.ts'
+import { recentWrites } from './recent-writes.ts'
+import { Redactor } from './redactor.ts'
+import { journalObjects, storedObjects } from './stored-objects.ts'
+
+export function loadRedactor(directory: DataDirectory, settings: AgentSettings): Redactor {
+  const redactor = new Redactor()
+  // Replicas and status updates repeat the same values.
+  const seen = new Set<number | bigint>()
+  const addAll = (values: Iterable<string>) => {
+    try {
+      for (const value of values) {
+        const hash = Bun.hash(value)
+        if (!seen.has(hash)) redactor.add(value)
+        seen.add(hash)
+      }
+    } catch {
+      // The report says so, and leaves out the files that depend on these values.
+      redactor.isComplete = false
+    }
+  }
+  addAll(hostSecrets(directory, settings))
+  addAll(clusterSecrets(directory))
+  return redactor
+}
+
+const readIfPresent = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '')
+
+function filesBelow(folder: string, ending: string): string[] {
+  const names = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: 'utf8' }) : []
+  return names.filter((name) => name.endsWith(ending)).map((name) => join(folder, name))
+}
+
+function* hostSecrets(directory: DataDirectory, { environment, credentialFiles }: AgentSettings): Generator<string> {
+  for (const file of [directory.nodeKey, directory.keyring]) yield* readIfPresent(file).match(/[0-9a-f]{64}/g) ?? []
+  for (const file of filesBelow(directory.registries, '.toml')) {
+    yield* readIfPresent(file)
+      .split('\n')
+      .filter((line) => /@|authorization/i.test(line) || sensitiveName.test(line))
+  }
+  for (const line of [...environment, ...credentialFiles.flatMap((file) => readIfPresent(file).split('\n'))]) {
+    const [name = '', ...rest] = line.split('=')
+    const value = rest.join('=')
+    if (sensitiveName.test(name)) yield value
+    else if (/proxy/i.test(name) && value.includes('@')) yield value.includes('://') ? value : `http://${value}`
+  }
+}
+
+function* clusterSecrets({ view, operationsLog, branch }: DataDirectory): Generator<string> {
+  function* objects<Value>(resource: string): Generator<Value> {
+    const prefix = `registry/core/${resource}/`
+    yield* storedObjects<Value>(view, prefix)
+    yield* recentWrites<Value>(operationsLog, prefix)
+    for (const file of filesBelow(branch, journalSuffix)) yield* journalObjects<Value>(file, prefix)
+  }
+  for (const { data, type } of objects<Secret>('secrets')) {
+    for (const [key, encoded] of Object.entries(data ?? {})) {
+      if (type === 'kubernetes.io/service-account-token' && key !== 'token') continue
+      const bytes = Buffer.from(encoded, 'base64')
+      const text = bytes.toString()
+      yield* text.includes('\ufffd') ? [encoded, bytes.toString('hex')] : [text]
+    }
+  }
+  // Pods often get the name of a namespace or Service as a setting. The bundle would be useless without these names.
+  const names = new Set<string | undefined>()
+  for (const resource of ['nodes', 'namespaces', 'services']) {
+    for (const { metadata } of objects<KubernetesObject>(resource)) names.add(metadata?.name)
+  }
+  for (const { spec } of objects<Pod>('pods')) {
+    for (const value of podValues(spec)) if (!names.has(value)) yield value
+  }
+}
+
+const podFields = new Set(['env', 'command', 'args', 'httpHeaders'])
+
+/** The environment values, commands, arguments and HTTP headers of all containers, probes and hooks. */
+function* podValues(value: unknown): Generator<string> {
+  if (typeof value !== 'object' || value === null) return
+  for (const [key, child] of Object.entries(value)) {
+    if (!podFields.has(key) || !Array.isArray(child)) yield* podValues(child)
+    else
+      for (const item of child) yield typeof item === 'string' ? item.replace(/^--?[\w-]+=/, '') : (item?.value ?? '')
+  }
+}

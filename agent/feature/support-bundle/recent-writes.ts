@@ -1,0 +1,42 @@
+/**
+ * The store's SQLite file lags by up to half an hour, and an agent that was killed or hangs cannot update it. A voter's Raft log has
+ * the missing writes. Opening that log would lock and repair it, so this module only searches its newest files.
+ */
+
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { segmentOf, segmentPath } from '../../../mesh/hypercore-store/wal/segment.ts'
+
+/** 64 MiB. The SQLite file is written after every 2 MiB of changes. */
+const maxSegments = 16
+
+/** The JSON values that were recently written below a key prefix, including replaced and deleted values. */
+export function* recentWrites<Value>(operationsLog: string, prefix: string): Generator<Value> {
+  const folder = join(operationsLog, 'db')
+  const segments = (existsSync(folder) ? readdirSync(folder) : []).flatMap((name) => segmentOf(name) ?? [])
+  for (const segment of segments.sort((a, b) => b - a).slice(0, maxSegments)) {
+    const path = segmentPath(folder, segment)
+    // A running agent recycles old segments.
+    const bytes = existsSync(path) ? readFileSync(path) : Buffer.alloc(0)
+    for (let key = bytes.indexOf(prefix); key >= 0; key = bytes.indexOf(prefix, key + 1)) {
+      const value = valueAfterKey(bytes, key)
+      if (value) yield value as Value
+    }
+  }
+}
+
+/** In an encoded transaction, a change's key is followed by its value as a CBOR byte string. */
+function valueAfterKey(bytes: Buffer, key: number): unknown {
+  const keyEnd = key + bytes.toString('latin1', key, key + 512).search(/[^a-z0-9./-]/)
+  // Skips the two-byte tag that marks a Uint8Array.
+  const header = bytes[keyEnd] === 0xd8 ? keyEnd + 2 : keyEnd
+  const lengthBytes = [1, 2, 4][bytes[header]! - 0x58]
+  if (lengthBytes === undefined) return undefined
+  const start = header + 1 + lengthBytes
+  try {
+    return JSON.parse(bytes.toString('utf8', start, start + bytes.readUIntBE(header + 1, lengthBytes)))
+  } catch {
+    // The write was interrupted, or this is not a change.
+    return undefined
+  }
+}
