@@ -1,5 +1,5 @@
 /** Absent, damaged and full copies, sets and stale primaries, on real images. */
-import { afterEach, beforeEach, expect, setDefaultTimeout, setSystemTime, test } from 'bun:test'
+import { afterEach, expect, setDefaultTimeout, setSystemTime, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
@@ -7,18 +7,11 @@ import { output } from '../../../../test/lab/command.ts'
 import { parseThreshold } from '../../../worker/model/eviction-thresholds.ts'
 import type { VolumeUser } from '../../../worker/volume-users.ts'
 import { testCgroup } from '../../backup/volume/test/test-cgroup.ts'
-import { CopyScene, type SceneNode } from './test/copy-scene.ts'
+import type { SceneNode } from './test/copy-scene.ts'
+import { s1, s2, scene, startSceneForEachTest } from './test/each-scene.ts'
 
 setDefaultTimeout(900_000)
-let scene: CopyScene
-let s1: SceneNode
-let s2: SceneNode
-beforeEach(() => {
-  scene = new CopyScene()
-  ;[s1, s2] = scene.nodes
-  return scene.start()
-})
-afterEach(() => scene.close())
+startSceneForEachTest()
 
 afterEach(() => void setSystemTime())
 

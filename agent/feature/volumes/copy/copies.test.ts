@@ -1,19 +1,11 @@
 /** The main paths, on real images. The rarer ones are in copies.long.ts. */
-import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test'
+import { expect, setDefaultTimeout, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { CopyScene, type SceneNode } from './test/copy-scene.ts'
+import { s1, s2, scene, startSceneForEachTest } from './test/each-scene.ts'
 
 setDefaultTimeout(300_000)
-let scene: CopyScene
-let s1: SceneNode
-let s2: SceneNode
-beforeEach(() => {
-  scene = new CopyScene()
-  ;[s1, s2] = scene.nodes
-  return scene.start()
-})
-afterEach(() => scene.close())
+startSceneForEachTest()
 
 test('a handover takes the last write and the snapshots along, and the way back is incremental', async () => {
   await scene.create('v', { policy: { everySeconds: 3600 } })
