@@ -7,10 +7,11 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../api/schema/generated/types/storage-v1.ts'
+import { nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
 import { crdNameOf, whenServed, writeCrd } from '../../../control/controller-runtime/built-in-crd.ts'
 import type { ControlContext, ControllerFactory } from '../../../control/controller-runtime/context.ts'
 import { Controller, type ControllerDefinition, watch } from '../../../control/controller-runtime/controller.ts'
-import { isDeleting, nameOf } from '../../../control/object/meta.ts'
+import { isDeleting, nameOf, uidOf } from '../../../control/object/meta.ts'
 import { modeOfClass } from '../../../control/object/replicated-volume.ts'
 import { classOf } from '../../../control/object/volume-match.ts'
 import type { VolumeServices } from './services.ts'
@@ -28,6 +29,8 @@ const builtInClasses: StorageClass[] = ['copied', 'mirrored'].map((mode) => ({
 }))
 
 const upgradeCheckMs = 10_000
+/** Below the hour for which events are kept, so that a waiting PVC always has one. */
+const eventBackoff = { firstMs: 60_000, maxMs: 1800_000 }
 
 export function volumeControllers(services: VolumeServices): ControllerFactory[] {
   return [
@@ -38,11 +41,13 @@ export function volumeControllers(services: VolumeServices): ControllerFactory[]
   ]
 }
 
-function installer({ informers }: ControlContext, { raiseLevel }: VolumeServices): ControllerDefinition {
+function installer({ informers, clock }: ControlContext, { raiseLevel }: VolumeServices): ControllerDefinition {
   const crdName = crdNameOf(replicatedVolumes)
   const classes = informers.of(storageclasses)
   const isWaiting = (claim: PersistentVolumeClaim): boolean =>
     !claim.spec?.volumeName && !isDeleting(claim) && modeOfClass(classes.get(classOf(claim))) !== undefined
+  /** The last event of each waiting object, by its UID. */
+  let reported = new Map<string, { message: string; atMs: number; delayMs: number }>()
   return {
     name: 'volume-installer',
     // Only once for each leader, so that an administrator can delete a class and create it with other parameters.
@@ -67,7 +72,16 @@ function installer({ informers }: ControlContext, { raiseLevel }: VolumeServices
       const steps = await raiseLevel()
       if (steps) {
         const message = `Copied and mirrored volumes need this release on every node: ${steps}`
-        for (const object of waiting) writer.event(object, 'Warning', 'ProvisioningFailed', message)
+        const [earlier, atMs] = [reported, clock.nowMs()]
+        reported = new Map()
+        for (const object of waiting) {
+          let last = earlier.get(uidOf(object))
+          if (last?.message !== message || atMs >= last.atMs + last.delayMs) {
+            writer.event(object, 'Warning', 'ProvisioningFailed', message)
+            last = { message, atMs, delayMs: nextBackoffMs(eventBackoff, last?.delayMs) }
+          }
+          reported.set(uidOf(object), last)
+        }
         return upgradeCheckMs
       }
       const { volumeCrd, volumeCrdRevision } = await import('./crd.ts')

@@ -2,6 +2,7 @@ import { afterEach, expect, test } from 'bun:test'
 import { replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import {
   customresourcedefinitions,
+  events,
   persistentvolumeclaims,
   persistentvolumes,
 } from '../../../../api/schema/generated/resources.ts'
@@ -17,6 +18,9 @@ test('the first PVC waits for the upgrade, then gets a volume that can grow', as
   await scene.run('copied')
   expect(await scene.events()).toContain('need this release on every node: upgrade node-2')
   expect((await scene.of(customresourcedefinitions).list()).items).toEqual([])
+  await scene.pass(120)
+  const { items } = await scene.of(events).list()
+  expect(items.find(({ reason }) => reason === 'ProvisioningFailed')?.count).toBe(2)
   scene.upgrade = undefined
   await scene.pass(45)
   expect(await scene.podNode()).toBe('node-0')
