@@ -44,6 +44,11 @@ test.each<[string, Partial<VolumeState>, Partial<HolderReport>]>([
   expect(warnings.map(({ code }) => code).join()).toBe(codes)
 })
 
+test('an image that cannot be mounted is reported with the cause', () => {
+  const [warning] = nodeWarnings([volumeWith({})], [{ ...primary, missing: true, error: 'bad superblock' }], nodeOf)
+  expect(warning?.text).toContain('bad superblock')
+})
+
 test('a copy is called current only if both nodes confirm it, and a transfer shows its progress', () => {
   const textOf = (...reports: HolderReport[]) =>
     copyText(summarizeReplicated(volumeWith({}), undefined, reports, nodeOf).copies[0]!)

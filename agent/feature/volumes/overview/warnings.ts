@@ -90,8 +90,10 @@ export const volumeImageMissing = defineWarning(
     code: 'volume-image-missing',
     severity: 'critical',
     scope: 'node',
-    summary: 'The image file of a replicated volume is missing on its primary, so its pods do not start.',
-    remedy: 'Check that the data disk is mounted. If the image is lost, run skein volumes promote.',
+    summary:
+      'The image file of a replicated volume is missing or cannot be mounted on its primary, so its pods do not start.',
+    remedy:
+      'Correct the stated cause, and check that the data disk is mounted. If the image is lost, run skein volumes promote.',
   },
   (pvc: string, node: string, error?: string) => ({
     subject: pvc,
