@@ -115,6 +115,8 @@ export interface HolderPlugin {
   hold(held: HeldVolume): VolumeHooks
   /** Called before an unmounted image that has no Volume is deleted. */
   releaseOrphan?(image: Image): Promise<void>
+  /** Called when the agent stops, while the holders still run. */
+  beforeStop?(): Promise<void>
   stop?(): Promise<void>
 }
 

@@ -47,6 +47,11 @@ export class Drbd {
     return parseStatus(readProcDrbd(), this.minor)
   }
 
+  /** Whether another program has configured a device with this number. */
+  async isForeign(): Promise<boolean> {
+    return this.status() !== undefined && !(await this.#setup('show', 'all')).includes(`resource ${this.#resource} {`)
+  }
+
   get sizeBytes(): number {
     return sizeOf(`drbd${this.minor}`)
   }

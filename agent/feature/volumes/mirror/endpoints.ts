@@ -33,22 +33,3 @@ export function chooseEndpoints(
   const best = pairs.find(({ isShared }) => isShared) ?? pairs[0]
   return best && { local: formatAddress(best.local), remote: formatAddress(best.remote), port: mirrorPorts[0] + slot }
 }
-
-/**
- * The nft script that lets only the peer's host reach each mirror. A pod's packets to another host get this host's address, so
- * they are dropped here, before they leave.
- */
-export function guardScript(all: readonly Endpoints[]): string {
-  const table = 'table ip skein-mirrors'
-  const removal = `${table}\ndelete ${table}\n`
-  if (all.length === 0) return removal
-  const chain = (hook: string, matchOf: (one: Endpoints) => string): string => `
-  chain ${hook} {
-    type filter hook ${hook} priority filter - 1
-    meta l4proto != tcp accept
-    tcp dport != ${mirrorPorts.join('-')} accept
-    ${all.map((one) => `tcp dport ${one.port} ${matchOf(one)} drop`).join('\n    ')}
-  }`
-  const input = chain('input', ({ local, remote }) => `ip daddr ${local} ip saddr != ${remote}`)
-  return `${removal}${table} {${input}${chain('forward', ({ remote }) => `ip daddr ${remote}`)}\n}\n`
-}

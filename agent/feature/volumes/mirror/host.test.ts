@@ -25,7 +25,8 @@ test("DRBD's status is read for each device", () => {
 test('a host with another user of DRBD is refused', () => {
   const unused = { procDrbd: 'version: 8.4.11', helper: '/sbin/drbdadm', configurationFiles: ['global_common.conf'] }
   expect(conflictOn(unused)).toBeUndefined()
-  expect(conflictOn({ ...unused, procDrbd, helper: '/bin/true' })).toBeUndefined()
+  expect(conflictOn({ ...unused, procDrbd, helper: '/bin/./true' })).toBeUndefined()
+  expect(conflictOn({ ...unused, procDrbd, helper: '/bin/true' })).toContain('already uses')
   expect(conflictOn({ ...unused, procDrbd })).toContain('already uses')
   expect(conflictOn({ ...unused, configurationFiles: ['r0.res'] })).toContain('already uses')
   expect(conflictOn({ ...unused, procDrbd: 'version: 9.2.8' })).toContain('9.2.8')

@@ -4,8 +4,12 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { runProgram, succeeds } from '../image/program.ts'
 
 const helperParameter = '/sys/module/drbd/parameters/usermode_helper'
-/** Status 0 allows a resync, but is no valid answer to `fence-peer`. So I/O stays frozen until the agent resumes it. */
-const helper = '/bin/true'
+/**
+ * Status 0 allows a resync, but is no valid answer to `fence-peer`. So I/O stays frozen until the agent resumes it. The spelling
+ * marks the module as Skein's: Ganeti and others set `/bin/true`.
+ */
+const helper = '/bin/./true'
+const defaultHelper = '/sbin/drbdadm'
 
 const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '')
 
@@ -49,6 +53,11 @@ export async function loadModule(): Promise<void> {
   await writeFile(helperParameter, helper)
   // DRBD's tools lock files in /var/lock, which is usually a link to /run/lock. They report it themselves if it is missing.
   for (const path of ['/run/lock', '/var/lock']) await succeeds(mkdir(path))
+}
+
+/** Otherwise the fencing handlers of DRBD's next user would never run. */
+export async function releaseModule(): Promise<void> {
+  if (isModuleOurs() && !readProcDrbd().includes(' cs:')) await writeFile(helperParameter, defaultHelper)
 }
 
 /** False without systemd. */

@@ -2,12 +2,14 @@ import { dirname } from 'node:path'
 import type { BlockLayer } from '../holder/plugin.ts'
 import { succeeds } from '../image/program.ts'
 import { isConnected } from './decisions.ts'
-import { killWithoutWaiting } from './kill.ts'
+import { killWithoutWaiting, terminate } from './kill.ts'
 import type { Primary } from './primary.ts'
 import type { Side } from './side.ts'
 
 /** If the machine still runs after this time, its shutdown was cancelled. */
 const shutdownMs = 300_000
+/** For pods that still run when the machine shuts down. */
+const graceMs = 10_000
 
 /** The device's life cycle, as the holder drives it. */
 export class MirrorLayer implements BlockLayer {
@@ -23,10 +25,6 @@ export class MirrorLayer implements BlockLayer {
 
   get isUp(): boolean {
     return this.#upBytes !== undefined && this.side.status() !== undefined
-  }
-
-  get isFollowing(): boolean {
-    return this.isUp && this.side.device.isPeerPrimary
   }
 
   async up(): Promise<void> {
@@ -96,14 +94,26 @@ export class MirrorLayer implements BlockLayer {
     const { side } = this
     if (!this.isUp) return
     this.#pausedUntilMs = performance.now() + shutdownMs
-    if (side.device.isFrozen) await this.abort()
-    if (side.device.isPrimary) await side.held.exclusively(() => side.held.unmount())
+    if (side.device.isPrimary) await this.#stopWriting()
     await side.locked(async () => {
       if (side.device.isPrimary) await side.drbd.demote()
       this.#upBytes = undefined
       await side.disconnect('gracefully')
     })
     side.held.wake()
+  }
+
+  /** systemd stops the remaining processes only after the network, when their writes would be frozen for ever. */
+  async #stopWriting(): Promise<void> {
+    const { side } = this
+    const { held } = side
+    if (!side.device.isFrozen)
+      await Promise.all(held.users().map(({ freezer }) => terminate(dirname(freezer), graceMs)))
+    if (side.device.isFrozen) await this.abort()
+    await held.exclusively(async () => {
+      await held.killUsers()
+      await held.unmount()
+    })
   }
 
   async #attach(): Promise<void> {

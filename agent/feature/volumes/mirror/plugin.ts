@@ -6,11 +6,12 @@ import { NftProgram, packedNft } from '../../../network/nftables/nft-program.ts'
 import { type DrbdPrograms, unpackDrbd } from '../../../payload/drbd-programs.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { Drbd } from './drbd.ts'
-import { chooseEndpoints, type Endpoints, guardScript } from './endpoints.ts'
+import { chooseEndpoints, type Endpoints } from './endpoints.ts'
 import { followEvents } from './events.ts'
 import { isMachineStopping, loadModule } from './host.ts'
 import { MirroredVolume } from './mirrored-volume.ts'
 import { forceMirrorCall, mirrorCall } from './peer-rpc.ts'
+import { PortGuard } from './port-guard.ts'
 import { removeDevices } from './removal.ts'
 import { type MirrorNode, noteOf } from './side.ts'
 
@@ -19,6 +20,7 @@ export function startMirrors(context: HolderContext): HolderPlugin {
   const volumes = new Map<string, MirroredVolume>()
   const mutex = new KeyedMutex()
   let programs: DrbdPrograms | undefined
+  let guard: PortGuard | undefined
   let stopEvents: (() => Promise<void>) | undefined
   const changed = (): void => {
     for (const [name, volume] of volumes) {
@@ -45,7 +47,16 @@ export function startMirrors(context: HolderContext): HolderPlugin {
       return mirrorCall.ask(peers.tunnels, member.key, { ...message, volume })
     },
     endpointsTo: (peer, slot) => endpointsTo(context, peer, slot),
-    guardPorts: () => mutex.run('ports', () => guardPorts(context)),
+    async guardPorts() {
+      const { payload, networkAccess } = context.node
+      const all = images.list().flatMap((image) => noteOf(image).endpoints ?? [])
+      guard ??= new PortGuard(new NftProgram(payload && packedNft(payload)), log)
+      await guard.set(all)
+      networkAccess.admit(
+        'mirrors',
+        all.map(({ local, port }) => ({ destination: local, protocol: 'tcp', port })),
+      )
+    },
   }
   const volumeNamed = (name: string): MirroredVolume => {
     const volume = volumes.get(name)
@@ -64,11 +75,15 @@ export function startMirrors(context: HolderContext): HolderPlugin {
       return volume
     },
     releaseOrphan: (image) => removeDevices(context.node.directory.worker, image.directory),
-    async stop() {
-      await stopEvents?.()
+    async beforeStop() {
       // Without --shutdown-grace-period, this is the only notice of a shutdown.
-      const following = [...volumes.values()].filter(({ layer }) => layer.isFollowing)
-      if (following.length > 0 && (await isMachineStopping())) await Promise.all(following.map((one) => one.shutDown()))
+      const active = [...volumes.values()].filter(({ layer }) => layer.isUp)
+      if (active.length === 0 || !(await isMachineStopping())) return
+      for (const result of await Promise.allSettled(active.map((one) => one.shutDown())))
+        if (result.status === 'rejected') log.warn('a mirror was not shut down', { error: String(result.reason) })
+    },
+    async stop() {
+      await Promise.all([stopEvents?.(), guard?.stop()])
     },
   }
 }
@@ -81,14 +96,5 @@ function endpointsTo({ node, nodeName }: HolderContext, peer: string, slot: numb
   if (endpoints) return endpoints
   throw new Error(
     `nodes ${nodeName} and ${peer} need private IPv4 addresses, because mirror traffic is not encrypted; see --node-ip`,
-  )
-}
-
-async function guardPorts({ images, node: { payload, networkAccess } }: HolderContext): Promise<void> {
-  const all = images.list().flatMap((image) => noteOf(image).endpoints ?? [])
-  await new NftProgram(payload && packedNft(payload)).run(guardScript(all))
-  networkAccess.admit(
-    'mirrors',
-    all.map(({ local, port }) => ({ destination: local, protocol: 'tcp', port })),
   )
 }

@@ -41,7 +41,11 @@ export class Side {
   ) {}
 
   async open(): Promise<void> {
-    this.#drbd ??= await this.node.deviceOf(this.held.image)
+    if (this.#drbd) return
+    const drbd = await this.node.deviceOf(this.held.image)
+    if (await drbd.isForeign())
+      throw new Error(`another program uses ${drbd.path}: remove its DRBD devices from node ${this.node.name}`)
+    this.#drbd = drbd
   }
 
   /** The loop device may go to another image next, and the DRBD device's number with it. */

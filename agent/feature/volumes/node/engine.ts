@@ -27,6 +27,8 @@ export interface Engine {
 
 /** A frozen mirror must not keep the agent from stopping. */
 const stopPatienceMs = 5000
+/** Together they stay below the 30 s that the systemd unit allows. */
+const beforeStopPatienceMs = 20_000
 
 export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<Engine> {
   const { mesh, localApi, replicatedUsers: users, holderReports: reports } = node
@@ -73,14 +75,17 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     own,
     volumes,
     async stop() {
+      const waitFor = (work: Promise<unknown>, patienceMs: number) =>
+        within(patienceMs, work, () => new Error('a volume does not respond')).catch(({ message }: Error) =>
+          log.warn('not all work on volumes has stopped', { error: message }),
+        )
+      await waitFor(Promise.all(plugins.map((one) => one.beforeStop?.())), beforeStopPatienceMs)
       informer.stop()
       const stopped = Promise.all([
         support.stop(),
         own.stop().then(() => Promise.all(plugins.map((one) => one.stop?.()))),
       ])
-      await within(stopPatienceMs, stopped, () => new Error('a volume does not respond')).catch(({ message }: Error) =>
-        log.warn('not all work on volumes has stopped', { error: message }),
-      )
+      await waitFor(stopped, stopPatienceMs)
       await events.stop()
     },
   }

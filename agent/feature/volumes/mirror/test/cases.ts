@@ -5,7 +5,7 @@ import { beginHandover, cancelHandover, completeHandover } from '../../decision/
 import { withPrimary } from '../../decision/primary-change.ts'
 import { setAsideImage } from '../../image/set-aside.ts'
 import type { MirrorScene } from './scene.ts'
-import { type SceneNode, shell } from './scene-node.ts'
+import { type SceneNode, scenePrograms, shell } from './scene-node.ts'
 
 /** Resolves when the write is acknowledged. */
 const write = (node: SceneNode, text: string): Promise<string> =>
@@ -113,6 +113,46 @@ export const cases: Record<string, (scene: MirrorScene, primary: SceneNode, peer
     })
     for (const node of [peer, primary]) await node.powerOn()
     await expectServed(scene, primary, 'outdating')
+  },
+
+  async 'a primary that shuts down lets its pod save its data'(scene, primary, peer) {
+    const pod = shell(`cd ${primary.dataPath}; trap 'printf saved >file; exit 0' TERM
+echo $$ >${primary.cgroup}/cgroup.procs; while :; do sleep 1 || :; done`)
+    await scene.until('the pod runs', () => primary.hasProcesses)
+    await primary.volume!.shutDown()
+    await pod
+    await primary.powerOff()
+    await scene.failOver()
+    await expectServed(scene, peer, 'saved')
+    await primary.powerOn()
+  },
+
+  async 'both shut down, and start without quorum'(scene, primary, peer) {
+    for (const order of [
+      [primary, peer],
+      [peer, primary],
+    ]) {
+      await write(primary, order[0]!.name)
+      scene.hasQuorum = false
+      for (const node of order) await node.volume!.shutDown()
+      for (const node of order) await node.powerOff()
+      for (const node of order) await node.powerOn()
+      await expectServed(scene, primary, order[0]!.name)
+      await scene.untilCurrent()
+    }
+  },
+
+  async "another program's device is left alone"(scene, _primary, peer) {
+    const image = peer.images.get('v')!
+    const minor = (await image.attach()).slice('/dev/loop'.length)
+    const { drbdsetup } = scenePrograms
+    await peer.stopAgent()
+    await shell(`${drbdsetup} down skein-${minor}; ${drbdsetup} new-resource r0; ${drbdsetup} new-minor r0 ${minor} 0
+${drbdsetup} connect r0 ipv4:127.0.2.1:7788 ipv4:127.0.2.2:7788 --protocol=C`)
+    await peer.startAgent()
+    await scene.until('it reports an error', async () => (await peer.report())?.error !== undefined)
+    assert.match((await peer.report())!.error!, /another program uses/)
+    await shell(`${drbdsetup} down r0`)
   },
 
   async 'a frozen primary goes on without quorum when its peer has rebooted'(scene, primary, peer) {
