@@ -3,36 +3,14 @@
  * cgroup hierarchy or init cannot give. Its disk is Debian with its standard kernel, which has USB and NFS.
  */
 
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Subprocess } from 'bun'
-import { cacheDirectory } from '../../scripts/debian/fetch.ts'
-import { findMirrors } from '../../scripts/debian/suite.ts'
 import { type Finished, output } from './command.ts'
 import type { Host } from './host.ts'
-
-const basePackages = [
-  'linux-image-amd64',
-  'initramfs-tools',
-  'systemd-sysv',
-  'dbus',
-  'udev',
-  'kmod',
-  'iproute2',
-  'nftables',
-  'procps',
-  'libseccomp2',
-  'apparmor',
-  'busybox',
-]
-
-/** The operating systems that a machine can have, by Debian's name of the release, and their packages. */
-const systems = {
-  bookworm: [...basePackages, 'nfs-kernel-server'],
-  trixie: [...basePackages, 'firewalld', 'fail2ban', 'python3-systemd'],
-}
+import { rootArchive, type System } from './machine-root.ts'
 
 /** What serves the host's commands, one at a time: lines `NUMBER SCRIPT` in, `NUMBER EXITCODE OUTPUT` out, in base64. */
 const servingScript = `#!/bin/bash
@@ -84,13 +62,17 @@ export interface MachineOptions {
   /** Without systemd, its first process is a shell script, and nobody but skein makes cgroups. */
   init: 'systemd' | 'none'
   /** Debian 12 by default. Debian 13 (`trixie`) comes with firewalld and fail2ban enabled. */
-  system?: keyof typeof systems
+  system?: System
+  /** Debian packages to install instead of the system's usual services. */
+  services?: readonly string[]
   /** More arguments of QEMU, such as a USB controller or NUMA nodes. */
   hardware?: readonly string[]
   /** It reaches what this host reaches, and these ports of the host's loopback lead to it. Without, it has no network. */
   network?: { host: Host; ports: readonly number[] }
   /** Instead of `network`: it is 192.168.NUMBER.LAST on a router's local network, at the port `hostLAST` of its bridge. */
   lan?: { router: Host; number: number; last: number }
+  /** The test configures the card on `lan` itself, for example with a network manager. */
+  configuresNetwork?: boolean
   /** 2 by default. A single processor is emulated faster, because it needs no memory barriers. */
   processors?: number
   /** 4 by default. */
@@ -117,7 +99,8 @@ export class Machine {
     const machine = new Machine(options)
     const root = join(machine.directory, 'root')
     mkdirSync(root)
-    await output(['tar', '-xf', await rootArchive(options.system ?? 'bookworm'), '-C', root], { timeoutMs: 300_000 })
+    const archive = await rootArchive(options.system ?? 'bookworm', options.services)
+    await output(['tar', '-xf', archive, '-C', root], { timeoutMs: 300_000 })
     for (const [name, image] of [
       ['vmlinuz', /^vmlinuz-/],
       ['initrd', /^initrd\.img-/],
@@ -188,7 +171,8 @@ export class Machine {
     await this.#connect(socket, timeoutMs)
     // These addresses are those of QEMU's own network, which ends in its process.
     if (network) await this.output(networkScript('10.0.2.15', '10.0.2.2'))
-    if (lan) await this.output(networkScript(`192.168.${lan.number}.${lan.last}`, `192.168.${lan.number}.1`))
+    if (lan && !this.#options.configuresNetwork)
+      await this.output(networkScript(`192.168.${lan.number}.${lan.last}`, `192.168.${lan.number}.1`))
   }
 
   async #connect(socket: string, timeoutMs: number): Promise<void> {
@@ -324,23 +308,4 @@ function equip(root: string): void {
   writeFileSync(join(root, 'etc/hosts'), '127.0.0.1 localhost machine\n')
   rmSync(join(root, 'etc/resolv.conf'), { force: true })
   writeFileSync(join(root, 'etc/resolv.conf'), '')
-}
-
-/** Debian's root directory as a tar file; made once. */
-export async function rootArchive(system: keyof typeof systems): Promise<string> {
-  const packages = systems[system]
-  const file = join(cacheDirectory('machine'), `root-${Bun.hash(packages.join()).toString(36)}.tar`)
-  if (existsSync(file)) return file
-  mkdirSync(cacheDirectory('machine'), { recursive: true })
-  const mirror = findMirrors(process.env.SKEIN_DEBIAN_MIRROR, () => {
-    const { stdout } = Bun.spawnSync(['apt-get', 'update', '--print-uris'], { stderr: 'ignore' })
-    return stdout.toString()
-  }).main
-  const fresh = `${file}.${process.pid}.tar`
-  const include = `--include=${packages.join(',')}`
-  await output(['mmdebstrap', '--quiet', '--variant=minbase', include, system, fresh, mirror], {
-    timeoutMs: 3600_000,
-  })
-  renameSync(fresh, file)
-  return file
 }
