@@ -7,6 +7,10 @@ export const tunnelName = (instance: string): string => deviceName('skt', instan
 /** Where packets go that the kernel wraps in VXLAN. */
 export const vxlanName = (instance: string): string => deviceName('skx', instance)
 
+/** The host side of a probe's veth pair. */
+export const probeName = (instance: string, end: 'client' | 'target'): string =>
+  `vethsk${end[0]}${instance.slice(0, 8)}`
+
 /** Whether any Skein instance created this device. Such a device leads only into the overlay network. */
 export const isSkeinDevice = (name: string): boolean =>
   [tunnelName(''), vxlanName('')].some((one) => name.startsWith(one))

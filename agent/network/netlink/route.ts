@@ -45,6 +45,8 @@ export interface Link {
 
 /** `protocol` of the routes that Skein makes: how it knows its own again (values from 5 on are free for daemons). */
 export const skeinRouteProtocol = 83
+/** What `ip route add` and the CNI plugin use. Routes with Skein's own number would be taken for routes to other nodes. */
+export const bootProtocol = 3
 
 const messageTypes = {
   newLink: 16,

@@ -1,8 +1,10 @@
 import { existsSync } from 'node:fs'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { addressOf, contains, formatAddress, formatCidr, gatewayOf, parseCidr } from '../address/address.ts'
-import { tunnelName } from '../netlink/device-names.ts'
-import { type Link, type Route, type RouteNetlink, skeinRouteProtocol } from '../netlink/route.ts'
+import { probeAddresses } from '../address/probe-addresses.ts'
+import { probeName, tunnelName } from '../netlink/device-names.ts'
+import { bootProtocol, type Link, type Route, type RouteNetlink, skeinRouteProtocol } from '../netlink/route.ts'
+import { isCniDevice, readCniDevices } from './cni-devices.ts'
 import { raiseConntrackLimits } from './connection-tracking.ts'
 import { enableLoopbackRouting } from './loopback.ts'
 import { readSysctl, setSysctl } from './sysctl.ts'
@@ -13,8 +15,13 @@ export interface HostRepairOptions {
   serviceCidr: string
   instance: string
   stateDirectory: string
+  /** Replaces the CNI library's cache directory in tests. */
+  cniResults?: string
   log: Logger
 }
+
+/** A device that has no CNI result after this many lookups belongs to another program. */
+const maxLookups = 40
 
 /**
  * Puts back what the pod network needs of the host when another program has reset it: `sysctl --system`, a network manager
@@ -27,6 +34,8 @@ export class HostRepair {
   readonly #options: HostRepairOptions
   /** The route to each pod by its device's index. The CNI plugin made it, and it goes only with the device. */
   #podRoutes = new Map<number, Route>()
+  /** How often the CNI results were searched for each device without a route, by its index. */
+  #lookups = new Map<number, number>()
   /** Devices that packets of pods come in by. */
   #devices: string[] = []
 
@@ -43,6 +52,8 @@ export class HostRepair {
     // Where the kernel refuses these, the start has logged it.
     enableLoopbackRouting(this.#options.stateDirectory)
     raiseConntrackLimits()
+    // A CNI result is written after the device's last change.
+    if (this.#awaitsCniResult()) this.routes()
   }
 
   /** To be called when devices, addresses or routes have changed. Throws NetlinkError. */
@@ -91,6 +102,29 @@ export class HostRepair {
     const all = [...present.filter(({ link }) => devices.has(link!)), ...lost]
     this.#podRoutes = new Map(all.map((route) => [route.link!, route]))
     for (const route of lost) this.#repair(`route ${destinationOf(route)}`, () => this.#netlink.replaceRoute(route))
+    this.#restoreUnseenRoutes(links.filter(({ index }) => devices.has(index) && !this.#podRoutes.has(index)))
+  }
+
+  /** If systemd-networkd's configuration matches a new device, it removes the route before the agent has seen it. */
+  #restoreUnseenRoutes(unrouted: Link[]): void {
+    const { podCidr, instance, cniResults } = this.#options
+    const candidates = unrouted.filter(({ name }) => isCniDevice(name))
+    this.#lookups = new Map(candidates.map(({ index }) => [index, (this.#lookups.get(index) ?? 0) + 1]))
+    const addresses = this.#awaitsCniResult() ? readCniDevices(cniResults) : new Map<string, string>()
+    for (const end of ['client', 'target'] as const)
+      addresses.set(probeName(instance, end), probeAddresses(podCidr)[end])
+    const routed = new Set([...this.#podRoutes.values()].map(destinationOf))
+    for (const { name, index } of unrouted) {
+      const address = addresses.get(name)
+      if (!address || routed.has(`${address}/32`) || !contains(parseCidr(podCidr), addressOf(address))) continue
+      const route = { destination: parseCidr(`${address}/32`), link: index, protocol: bootProtocol }
+      this.#repair(`route ${address}/32`, () => this.#netlink.replaceRoute(route))
+      this.#podRoutes.set(index, route)
+    }
+  }
+
+  #awaitsCniResult(): boolean {
+    return [...this.#lookups.values()].some((count) => count <= maxLookups)
   }
 
   #letForward(device: string): void {

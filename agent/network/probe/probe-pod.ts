@@ -1,6 +1,6 @@
 import { addressOf, formatAddress, parseCidr } from '../address/address.ts'
 import { closeDescriptor, openSocket } from '../netlink/libc.ts'
-import { RouteNetlink } from '../netlink/route.ts'
+import { bootProtocol, RouteNetlink } from '../netlink/route.ts'
 import { createNamespace, inet, openInside, socketTypes } from './system-calls.ts'
 
 export interface ProbePodOptions {
@@ -9,9 +9,6 @@ export interface ProbePodOptions {
   address: string
   gateway: string
 }
-
-/** What `ip route add` and the CNI plugin use. Routes with Skein's own number would be taken for routes to other nodes. */
-const bootProtocol = 3
 
 /**
  * A network namespace that is connected to the host exactly as a pod is, with no process in it. Only this process refers to

@@ -2,6 +2,7 @@ import { randomInt } from 'node:crypto'
 import { clientByte, probeAddresses, probePort } from '../address/probe-addresses.ts'
 import { encodeQuestion } from '../dns/reply.ts'
 import { headerBytes } from '../dns/wire.ts'
+import { probeName } from '../netlink/device-names.ts'
 import { bindSocket, closeDescriptor, receive, SystemCallError, send } from '../netlink/libc.ts'
 import type { RouteNetlink } from '../netlink/route.ts'
 import { ProbePod } from './probe-pod.ts'
@@ -36,13 +37,13 @@ export class ProbePods {
   constructor(host: RouteNetlink, instance: string, podCidr: string) {
     this.#host = host
     const { client, target, gateway } = probeAddresses(podCidr)
-    const add = (end: string, address: string) => {
-      this.#pods.push(new ProbePod(host, { device: `vethsk${end}${instance.slice(0, 8)}`, address, gateway }))
+    const add = (end: 'client' | 'target', address: string) => {
+      this.#pods.push(new ProbePod(host, { device: probeName(instance, end), address, gateway }))
       return this.#pods.at(-1)!
     }
     try {
-      this.#client = add('c', client)
-      this.#listener = add('t', target).open('tcp')
+      this.#client = add('client', client)
+      this.#listener = add('target', target).open('tcp')
       // Otherwise any pod could fill the backlog, and raise an alarm.
       acceptOnlyFrom(this.#listener, clientByte)
       bindSocket(this.#listener, socketAddress(target, probePort))
