@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { copyFile, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { runtimeProcesses } from '../../agent/worker/runtime/runtime-processes.ts'
 import { Lab } from '../lab/lab.ts'
 import { buildRelease } from '../lab/other-release.ts'
 import { crashContainers, runningSince } from '../lab/runtime-view.ts'
@@ -67,6 +68,24 @@ test('the upgrade from containerd 1.7 keeps containers and images', async () => 
   expect(await runningSince(server)).toEqual(before)
   await server.kubectl(['delete', 'pod', 'deleted'])
   await start('new')
+}, 300_000)
+
+test('containers of both versions survive a restart of containerd while their shims are stalled', async () => {
+  const pidsOf = (program: 'containerd' | 'containerd-shim-runc-v2') =>
+    [...runtimeProcesses(program)]
+      .filter(([, words]) => words[0]!.startsWith(`${server.dataDirectory}/`))
+      .map(([pid]) => pid)
+  const before = await runningSince(server)
+  const [shims, [daemon]] = [pidsOf('containerd-shim-runc-v2'), pidsOf('containerd')]
+  expect(shims).toHaveLength(2)
+  for (const pid of shims) process.kill(pid, 'SIGSTOP')
+  process.kill(daemon!, 'SIGKILL')
+  await until('containerd starts again', () => pidsOf('containerd').some((pid) => pid !== daemon))
+  // The length of the stall, as on a busy SD card. By default containerd waits 5 s.
+  await Bun.sleep(10_000)
+  for (const pid of shims) process.kill(pid, 'SIGCONT')
+  for (const name of ['kept', 'new']) await responds(name)
+  expect(await runningSince(server)).toEqual(before)
 }, 300_000)
 
 test("a container restarts in a sandbox that has containerd 1.7's shim", async () => {

@@ -29,6 +29,8 @@ const disabledPlugins = [
  * Generates containerd's config.toml. `revision` is included so that another build of the runtime changes the text.
  *
  * - `imports` defaults to /etc/containerd/conf.d, which belongs to the host's own containerd.
+ * - At its start, containerd kills the containers of a shim that does not respond in time. A busy node can exceed the
+ *   default of 5 s.
  * - Pulled images are synced to disk, because a power failure would otherwise leave images with empty files.
  * - Pulls bypass the transfer service, which cannot discard unpacked layers.
  * - containerd would sample every container's CPU usage each second. With a period that never ends, it computes rates
@@ -50,6 +52,8 @@ state = ${quote(paths.state)}
 oom_score = ${facts.mayLowerOomScore ? -999 : 0}
 disabled_plugins = ${JSON.stringify(disabledPlugins)}
 
+[timeouts]
+  "io.containerd.timeout.shim.load" = "30s"
 [grpc]
   address = ${quote(paths.socket)}
 [ttrpc]

@@ -44,7 +44,8 @@ export interface ContainerdOptions {
   log: Logger
 }
 
-const startTimeoutMs = 30_000
+/** Includes the time that containerd waits for stalled shims. */
+const startTimeoutMs = 90_000
 /** While containerd responds. Its exit is noticed at once, as that of a child process or through `checkProcess`. */
 const healthyIntervalMs = 10_000
 /** While it does not respond, or has just been restarted. */
