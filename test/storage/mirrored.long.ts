@@ -3,6 +3,7 @@
  * among Kubernetes' external storage tests.
  */
 import { afterAll, beforeAll, test } from 'bun:test'
+import * as admin from './mirror-admin-scenes.ts'
 import { MirrorCluster } from './mirror-cluster.ts'
 import { drain, external, killAgent, killPrimary, pgbench, provision, pullCable } from './mirror-scenes.ts'
 
@@ -20,6 +21,15 @@ const scenes: Record<string, (cluster: MirrorCluster) => Promise<string>> = {
   'the pod does not notice that the agents are killed': killAgent,
   'pgbench runs beside a folder': pgbench,
   "Kubernetes' external storage tests pass": () => external(cluster, process.env.SKEIN_PATTERN || undefined),
+  'a local-path volume is converted': admin.convert,
+  'a deleted volume is undeleted': admin.undelete,
+  'both versions can be read after a mistaken promote --force': admin.forceBoth,
+  'a backup is restored into a new volume, which is then purged': admin.restoreAndPurge,
+  "a Service does not get a mirror's connections": admin.sharePort,
+  'a primary unmounts when its machine shuts down': admin.shutDownPrimary,
+  'a mirror follows a changed address through a firewall': admin.changeAddress,
+  'a primary with a full disk goes on without its mirror': admin.fillDisk,
+  'uninstalling the primary leaves no device behind': admin.uninstallPrimary,
 }
 
 for (const [name, scene] of Object.entries(scenes))
