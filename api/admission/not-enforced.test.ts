@@ -21,6 +21,12 @@ test('what is stored and not acted on is said, and nothing is said of what works
   expect(await warningOf(classes, storageClass('folders', 'skein/local-path'))).toBeNull()
   expect(await warningOf(classes, storageClass('by-hand', 'kubernetes.io/no-provisioner'))).toBeNull()
   expect(await warningOf(classes, storageClass('far', 'example.com/nfs'))).toContain('the provisioner example.com/nfs')
+  const fromK3s = (name: string, more = {}) =>
+    warningOf(classes, { ...storageClass(name, 'rancher.io/local-path'), ...more })
+  const volumeBindingMode = 'WaitForFirstConsumer'
+  expect(await fromK3s('immediate')).toContain(volumeBindingMode)
+  expect(await fromK3s('mapped', { volumeBindingMode })).toContain('local-path-config')
+  expect(await fromK3s('large', { volumeBindingMode, parameters: { nodePath: '/large' } })).toBeNull()
   const runtimes = '/apis/node.k8s.io/v1/runtimeclasses'
   expect(await warningOf(runtimes, { metadata: { name: 'plain' }, handler: 'runc' })).toBeNull()
   const overhead = { podFixed: { cpu: '1' } }

@@ -1,3 +1,4 @@
+import { dirname, join } from 'node:path'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { FolderOwner } from './folder-owner.ts'
@@ -9,6 +10,11 @@ export function manifestFor(
   { namespace, name, ...owner }: FolderOwner,
   nodeName: string,
 ): [PersistentVolume, PersistentVolumeClaim] {
+  // Rancher's provisioner names its folders VOLUME_NAMESPACE_PVC.
+  if (volumeName.includes('_')) {
+    const valid = join(dirname(path), volumeName.split('_')[0]!)
+    throw new AdminRefusal(`a PV cannot have the name of this folder: rename it to ${valid}, and try again`)
+  }
   const claim: PersistentVolumeClaim = {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',

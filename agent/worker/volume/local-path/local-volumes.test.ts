@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import type { Client } from '../../../../api/client/client.ts'
 import { type LocalApi, startLocalApi } from '../../../../api/local/local-api.ts'
 import { rancherProvisioner } from '../../../../api/object/local-path.ts'
@@ -23,9 +23,11 @@ import {
   storageclasses,
 } from '../../../../api/schema/generated/resources.ts'
 import { systemClock as clock } from '../../../../mesh/clock/clock.ts'
-import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
+import { type Logger, silentLogger } from '../../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../../mesh/store/test/memory.ts'
 import { until } from '../../../../test/lab/until.ts'
+import { assertFitForFirstUse } from './first-use.ts'
+import { manifestFor } from './folder-manifest.ts'
 import { LocalVolumes } from './local-volumes.ts'
 import { hasRancherProvisioner } from './rancher.ts'
 import type { TrashContext } from './trash.ts'
@@ -39,6 +41,7 @@ let messages: string[]
 
 function start(): void {
   const events = { record: ({ message }) => void messages.push(message) } as NonNullable<TrashContext['events']>
+  const log: Logger = { ...silentLogger, warn: (_, fields) => void messages.push(JSON.stringify(fields ?? {})) }
   volumes = new LocalVolumes(client, join(root, 'worker'), { nodeName: 'one', clock, log, events })
   volumes.start()
 }
@@ -48,7 +51,7 @@ beforeEach(async () => {
   disk = join(root, 'disk')
   mkdirSync(disk)
   messages = []
-  api = await startLocalApi({ store: new MemoryStore({ clock }), clock, log, peer: 'p' })
+  api = await startLocalApi({ store: new MemoryStore({ clock }), clock, log: silentLogger, peer: 'p' })
   client = api.client('system:masters')
   await client.resource(namespaces).create({ metadata: { name: 'shop' } })
   start()
@@ -61,10 +64,10 @@ afterEach(async () => {
 })
 
 /** Creates a class and a PVC, and returns the name of the future PV. */
-async function request(name: string, nodePath: string): Promise<string> {
+async function request(name: string, nodePath: string, more: Record<string, string> = {}): Promise<string> {
   await client
     .resource(storageclasses)
-    .create({ metadata: { name }, provisioner: rancherProvisioner, parameters: { nodePath } })
+    .create({ metadata: { name }, provisioner: rancherProvisioner, parameters: { nodePath, ...more } })
   const annotations = {
     'volume.kubernetes.io/storage-provisioner': rancherProvisioner,
     'volume.kubernetes.io/selected-node': 'one',
@@ -85,15 +88,25 @@ async function provisioned(): Promise<string> {
   return path
 }
 
+async function release(path: string): Promise<void> {
+  await client.resource(persistentvolumeclaims, 'shop').delete('data')
+  await client
+    .resource(persistentvolumes)
+    .patch(basename(path), { status: { phase: 'Released' } }, { type: 'merge' }, 'status')
+}
+
+/** Returns the function that mounts it again. */
+function unmount(): () => void {
+  renameSync(disk, `${disk}-away`)
+  mkdirSync(disk)
+  return () => renameSync(`${disk}-away`, disk)
+}
+
 const reported = (text: string) => until(text, async () => messages.some((message) => message.includes(text)))
 
 test('a deleted volume stays in the trash of its own disk, also after a restart', async () => {
   const path = await provisioned()
-  const [volume] = (await client.resource(persistentvolumes).list()).items
-  await client.resource(persistentvolumeclaims, 'shop').delete('data')
-  await client
-    .resource(persistentvolumes)
-    .patch(volume!.metadata!.name!, { status: { phase: 'Released' } }, { type: 'merge' }, 'status')
+  await release(path)
   await until('it is trashed', async () => volumes.trash.list().length === 1)
   await volumes.stop()
   expect(existsSync(path)).toBe(false)
@@ -109,8 +122,7 @@ test('a deleted volume stays in the trash of its own disk, also after a restart'
 test('nothing is written to the mount point of an absent disk', async () => {
   await provisioned()
   await volumes.stop()
-  renameSync(disk, `${disk}-away`)
-  mkdirSync(disk)
+  unmount()
   start()
   await request('more', disk)
   await reported('mount its disk')
@@ -140,4 +152,45 @@ test("only an administrator's installation of Rancher's provisioner counts", asy
     subjects: [{ kind: 'ServiceAccount', namespace: 'shop', name: 'default' }],
   })
   expect(await hasRancherProvisioner(client)).toBe(true)
+})
+
+test('a deletion and the trash wait for a disk that was unmounted while the node runs', async () => {
+  const path = await provisioned()
+  let mount = unmount()
+  await release(path)
+  await reported('is not mounted')
+  mount()
+  await until('it is trashed', async () => volumes.trash.list().length === 1)
+  const { trash, id } = volumes.trash.locate(volumes.trash.list()[0]!.id)
+  mount = unmount()
+  await trash.maintain([])
+  await expect(trash.purge(id)).rejects.toThrow('is not mounted')
+  expect(volumes.trash.list()).toEqual([])
+  mount()
+  expect(volumes.trash.list()).toHaveLength(1)
+})
+
+test.each(['.trash', '.restore'])("a directory with somebody else's %s is refused", async (name) => {
+  mkdirSync(join(disk, name, 'photos'), { recursive: true })
+  await request('data', disk)
+  await reported(`move ${join(disk, name)} away`)
+  expect(readdirSync(disk)).toEqual([name])
+})
+
+test('the owner of a PVC learns that pathPattern is ignored', async () => {
+  await request('data', disk, { pathPattern: '{{ .PVC.Name }}' })
+  await reported('pathPattern')
+})
+
+test('a folder from k3s must be renamed, because its name is not valid for a PV', () => {
+  const folder = { name: 'pvc-12_shop_data', path: '/disk/pvc-12_shop_data' }
+  expect(() => manifestFor(folder, { namespace: 'shop', name: 'data' }, 'one')).toThrow('rename it to /disk/pvc-12,')
+})
+
+test('the first use waits for a disk in fstab', () => {
+  const fstab = join(root, 'fstab')
+  writeFileSync(fstab, `a / ext4\n\n#b ${root} ext4\nproc /proc proc\nc none swap\nd\t${disk}/ ext4 nofail\n`)
+  for (const path of [disk, `${disk}/volumes`])
+    expect(() => assertFitForFirstUse(path, fstab)).toThrow(`mount ${disk},`)
+  for (const path of [`${disk}2`, '/proc/volumes']) expect(() => assertFitForFirstUse(path, fstab)).not.toThrow()
 })

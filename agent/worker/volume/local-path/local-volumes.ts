@@ -10,6 +10,7 @@ import type { PersistentVolume } from '../../../../api/schema/generated/types/co
 import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
+import { assertFitForFirstUse } from './first-use.ts'
 import { folderWarnings, type VolumeFolder } from './folder-report.ts'
 import { isMarked, markerOf, resolveLinks } from './node-path.ts'
 import { NodeTrash } from './node-trash.ts'
@@ -86,22 +87,18 @@ export class LocalVolumes {
 
   readonly #choose: ChooseDirectory = async (claim, { provisioner, parameters }) => {
     if (provisioner === rancherProvisioner && (await hasRancherProvisioner(this.client))) return undefined
-    const nodePath = parameters?.nodePath
+    const { events, nodeName: host } = this.context
+    const object = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: claim.metadata! }
+    const warn = (reason: string, message: string) =>
+      events?.record({ object, type: 'Warning', reason, message, component: 'local-path', host })
+    const { nodePath, pathPattern } = parameters ?? {}
+    if (pathPattern)
+      warn('ParameterIgnored', "Skein ignores the StorageClass's pathPattern: this PVC gets a new, empty directory")
     if (!nodePath) return this.#storage
     return this.#lock
       .run(() => this.#prepare(nodePath))
       .catch((error: Error) => {
-        const { events, nodeName: host } = this.context
-        const message = `The nodePath ${nodePath} cannot be used on ${host}: ${error.message}`
-        const object = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: claim.metadata! }
-        events?.record({
-          object,
-          type: 'Warning',
-          reason: 'ProvisioningFailed',
-          message,
-          component: 'local-path',
-          host,
-        })
+        warn('ProvisioningFailed', `The nodePath ${nodePath} cannot be used on ${host}: ${error.message}`)
         throw error
       })
   }
@@ -117,6 +114,7 @@ export class LocalVolumes {
     if (!isMarked(directory)) {
       if (this.#knownDirectories().includes(directory))
         throw new Error(`mount its disk, or create the file ${markerOf(directory)} if the disk is new`)
+      assertFitForFirstUse(directory)
       await writeFile(markerOf(directory), '', { flag: 'wx' })
       await sync(directory)
     }
@@ -143,7 +141,8 @@ export class LocalVolumes {
 
   #create(directory: string): LocalPathProvisioner {
     const { nodeName, log } = this.context
-    const trash = new VolumeTrash(directory, this.context)
+    const isMounted = () => directory === this.#storage || isMarked(directory)
+    const trash = new VolumeTrash(directory, { ...this.context, isMounted })
     const provisioner = new LocalPathProvisioner(this.client, nodeName, directory, log, trash, this.#choose)
     this.#provisioners.set(resolveLinks(directory), provisioner)
     this.trash.all.push(trash)

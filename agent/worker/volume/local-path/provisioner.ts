@@ -247,6 +247,7 @@ export class LocalPathProvisioner {
   }
 
   async #isEmpty(name: string): Promise<boolean> {
+    this.trash.assertMounted()
     try {
       return (await readdir(join(this.#own.path, name))).length === 0
     } catch (error) {

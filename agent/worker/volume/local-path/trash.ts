@@ -28,6 +28,8 @@ export interface TrashContext {
   clock: Clock
   log: Logger
   events?: EventSink
+  /** Absent for the default directory, which is always there. */
+  isMounted?(): boolean
   /** Replaces the measurement of the real disk. */
   diskSpace?(): Promise<DiskSpace>
 }
@@ -57,8 +59,18 @@ export class VolumeTrash {
     this.#disk = new TrashDirectory(this.#storage)
   }
 
+  /** Throws while the disk is absent, because its empty mount point says nothing about the volumes. */
+  assertMounted(): void {
+    if (this.#isAbsent) throw new AdminRefusal(`the disk of ${this.directory} is not mounted: mount it and try again`)
+  }
+
+  get #isAbsent(): boolean {
+    return this.context.isMounted?.() === false
+  }
+
   /** Oldest first. */
   list(): TrashedVolume[] {
+    if (this.#isAbsent) return []
     const nowMs = this.#uptimeMs
     return [...this.#state.records]
       .sort(([, a], [, b]) => a.uptimeMs - b.uptimeMs)
@@ -71,6 +83,7 @@ export class VolumeTrash {
 
   /** Throws AdminRefusal if there is no such volume. */
   get(id: string): TrashRecord {
+    this.assertMounted()
     const record = this.#state.records.get(id)
     if (!record) throw new AdminRefusal(`${id} is not in the trash; see skein volumes list`)
     return record
@@ -79,6 +92,7 @@ export class VolumeTrash {
   /** Moves a volume's folder into the trash durably. A link or an empty folder is just removed. */
   add(origin: VolumeOrigin): Promise<void> {
     return this.#change(async () => {
+      this.assertMounted()
       const folder = join(this.#storage.path, origin.volume)
       if (!lstatSync(folder, { throwIfNoEntry: false })?.isDirectory()) return this.#storage.remove(folder)
       // Succeeds only if the folder is empty.
@@ -123,6 +137,7 @@ export class VolumeTrash {
   /** Purges what the disk has no room for, and what has expired. Resolves to whether it made room. Never rejects. */
   maintain(thresholds: readonly Threshold[]): Promise<boolean> {
     this.#maintenance ??= this.#change(async () => {
+      if (this.#isAbsent) return false
       const madeRoom = await this.#makeRoom(thresholds)
       await this.#expire().catch(this.#failed)
       return madeRoom
