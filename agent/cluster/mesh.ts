@@ -217,7 +217,8 @@ export class Mesh {
     known.push(...this.#lastRendezvous)
     this.#dht.update({ hostAddresses: hostAddresses(isInside), known, answering: swarm.rendezvous }, () => {
       // Otherwise the next start would take this node's former address for a rendezvous.
-      remembered.rendezvous = remembered.rendezvous.filter((endpoint) => !this.#dht.isOwn(endpoint))
+      if (this.#dht.choice.dht === 'public')
+        remembered.rendezvous = remembered.rendezvous.filter((endpoint) => !this.#dht.isOwn(endpoint))
       log.child('mesh').info(this.#dht.choice.line)
       swarm.useDht(this.#dht.choice.dht)
       this.#changed()

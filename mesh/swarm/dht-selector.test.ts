@@ -9,6 +9,7 @@ const behindNat: Surroundings = { hostAddresses: ['192.168.1.2'], known: [], ans
 const open = { hostAddresses: ['51.10.0.1'], known: ['51.10.0.1:6444'], answering: ['51.10.0.1:6444'] }
 const lost = { ...open, hostAddresses: behindNat.hostAddresses }
 const offline = { ...open, hostAddresses: [] }
+const onlyIpv6 = { ...open, hostAddresses: ['2001:db8::1'] }
 const unanswered = { ...behindNat, known: ['51.10.0.2:6444'] }
 const answered = { ...unanswered, answering: unanswered.known }
 
@@ -26,9 +27,11 @@ function choices([first, ...steps]: Surroundings[], asked?: Dht): Dht[] {
 
 test.each<[string, Surroundings[], Dht[]]>([
   ['a public address arrives late', [behindNat, open, open], ['public', 'none']],
-  ['the public address is lost', [open, lost, lost, lost, lost], ['none', 'public']],
-  ['the public address is away briefly', [open, lost, open, lost, open], ['none']],
-  ['the cable is unplugged', [open, offline, offline], ['none']],
+  ['the public address is lost', [open, lost, lost, lost, lost], ['none']],
+  ['only IPv6 remains', [open, onlyIpv6, onlyIpv6], ['none']],
+  ['a public address comes and goes', [behindNat, open, open, lost, lost], ['public', 'none', 'public']],
+  ['the public address is away briefly', [behindNat, open, open, lost, open, lost, open], ['public', 'none']],
+  ['the cable is unplugged', [behindNat, open, open, offline, offline], ['public', 'none']],
   ['a public member joins and fails', [behindNat, answered, answered, unanswered, unanswered], ['public', 'none']],
   ['a member behind a firewall joins', [behindNat, unanswered, unanswered], ['public']],
 ])('%s', (_what, steps, expected) => {

@@ -19,6 +19,8 @@ export class DhtSelector {
   isPublic = false
   /** The host's latest public addresses. After it has lost them, they are no rendezvous. */
   #publicHosts: string[] = []
+  /** Only such a node may return to the public DHT. For any other, an outage would announce it to strangers. */
+  readonly #startedInPublicDht: boolean
   #timer: ReturnType<typeof setTimeout> | undefined
 
   constructor(
@@ -26,6 +28,7 @@ export class DhtSelector {
     { hostAddresses, known }: Omit<Surroundings, 'answering'>,
   ) {
     this.choice = this.#choose(hostAddresses, known)
+    this.#startedInPublicDht = this.choice.dht === 'public'
   }
 
   isOwn(endpoint: string): boolean {
@@ -36,7 +39,7 @@ export class DhtSelector {
   update({ hostAddresses, known, answering }: Surroundings, changed: () => void): void {
     // The public DHT is given up only for a rendezvous that works, but an outage does not lead back to it.
     const wanted = this.#choose(hostAddresses, this.choice.dht === 'public' ? answering : [...known, ...answering])
-    if (wanted.dht === this.choice.dht || hostAddresses.length === 0) {
+    if (!this.#startedInPublicDht || wanted.dht === this.choice.dht || hostAddresses.length === 0) {
       this.stop()
       return
     }
