@@ -40,14 +40,18 @@ const hostPortKey = (claim: HostPortClaim): string => `${listenerKey(claim)} ${c
 const deviceAddresses = (): DeviceAddress[] =>
   Object.entries(hostInterfaces()).flatMap(([device, list = []]) => list.map(({ address }) => ({ device, address })))
 
-/** The first IPv4 address of `--node-ip` that the server has, otherwise that of its default route. */
+/**
+ * The first IPv4 address of `--node-ip` that the server has. The default route counts only if the flag names none,
+ * because it may lead to the internet, and pods listen at this address.
+ */
 export function lanAddress(
   isOverlay: (address: string) => boolean,
   nodeIps: readonly string[] = [],
+  all: readonly DeviceAddress[] = deviceAddresses(),
 ): string | undefined {
-  const outer = deviceAddresses().filter(({ address }) => isIpv4(address) && !isOverlay(address))
-  const pinned = nodeIps.find((wanted) => outer.some(({ address }) => address === wanted))
-  return pinned ?? detectAddresses(outer, defaultDevices(readTable('route'))).at(-1)
+  const outer = all.filter(({ address }) => isIpv4(address) && !isOverlay(address))
+  if (nodeIps.some(isIpv4)) return nodeIps.find((wanted) => outer.some(({ address }) => address === wanted))
+  return detectAddresses(outer, defaultDevices(readTable('route'))).at(-1)
 }
 
 export class HostFacts {

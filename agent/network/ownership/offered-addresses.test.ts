@@ -1,4 +1,5 @@
 import { expect, test } from 'bun:test'
+import { lanAddress } from './host-facts.ts'
 import { defaultDevices, detectAddresses } from './offered-addresses.ts'
 
 test.each([
@@ -24,4 +25,12 @@ test('the default route with the lowest metric comes first', () => {
     'eth0\t00000000\t0101A8C0\t0003\t0\t0\t100\t00000000\t0\t0\t0',
   ]
   expect(defaultDevices(table.join('\n'))).toEqual(['eth0', 'wlan0'])
+})
+
+test('another network never replaces a missing --node-ip as the LAN address', () => {
+  const withFlag = (...nodeIps: string[]) =>
+    lanAddress(() => false, nodeIps, [{ device: 'eth0', address: '51.10.0.1' }])
+  expect(withFlag('192.168.1.5')).toBeUndefined()
+  expect(withFlag('192.168.1.5', '51.10.0.1')).toBe('51.10.0.1')
+  expect(withFlag('2001:db8::1')).toBe('51.10.0.1')
 })
