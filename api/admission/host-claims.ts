@@ -5,6 +5,8 @@ import type { AdmissionPlugin } from '../resource/admission.ts'
 
 const claimingResources = new Set([
   'ingresses.networking.k8s.io',
+  'ingressroutes.traefik.io',
+  'ingressroutes.traefik.containo.us',
   ...['gateways', 'httproutes', 'grpcroutes', 'tlsroutes'].map((name) => `${name}.gateway.networking.k8s.io`),
 ])
 

@@ -26,6 +26,7 @@ interface ClaimingSpec {
   tls?: { hosts?: string[] }[]
   listeners?: ClaimedListener[]
   hostnames?: string[]
+  routes?: { match?: string }[]
 }
 
 /** DNS ignores letter case and a trailing dot, so claims do too. */
@@ -38,14 +39,21 @@ export const listenerClaim = ({ protocol, port, hostname }: ClaimedListener): st
 /** Admission sees objects before validation, and anybody's CRDs may define the Gateway API kinds. */
 const listed = <T>(value: T[] | undefined): T[] => (Array.isArray(value) ? value.filter(Boolean) : [])
 
+/** The names in the `Host` matchers of a Traefik rule, even if the rest of the rule is malformed. */
+export function hostsInRule(rule: unknown): string[] {
+  const calls = typeof rule === 'string' ? [...rule.matchAll(/(?<![!\w])Host(?:Header)?\s{0,8}\(([^()]*)/gi)] : []
+  return calls.flatMap(([, names]) => names!.match(/[^\s`'",]+/g) ?? []).map(canonicalHost)
+}
+
 /** Canonical and distinct. A listener without a hostname gives `*`. */
 export function claimedHosts(object: KubernetesObject): string[] {
-  const { rules, tls, listeners, hostnames } = (object as { spec?: ClaimingSpec }).spec ?? {}
+  const { rules, tls, listeners, hostnames, routes } = (object as { spec?: ClaimingSpec }).spec ?? {}
   const hosts = [
     ...listed(rules).map(({ host }) => host),
     ...listed(tls).flatMap(({ hosts }) => listed(hosts)),
     ...listed(listeners).map(({ hostname }) => hostname ?? '*'),
     ...listed(hostnames),
+    ...listed(routes).flatMap(({ match }) => hostsInRule(match)),
   ]
   return [...new Set(hosts.flatMap((host) => (typeof host === 'string' && canonicalHost(host)) || []))]
 }

@@ -1,10 +1,12 @@
-/** A Gateway and an HTTPRoute on one node, from curl to nginx pods. Gateway API's own tests are in gateway-conformance.long.ts. */
+/** A Gateway, an HTTPRoute and an IngressRoute on one node, from curl to nginx pods. Gateway API's own tests are in gateway-conformance.long.ts. */
+
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
+import { messageOf } from '../lab/failure.ts'
 import type { Host } from '../lab/host.ts'
 import { Lab } from '../lab/lab.ts'
 import { manifest } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
-import { untilEqual } from '../lab/until.ts'
+import { until, untilEqual } from '../lab/until.ts'
 
 setDefaultTimeout(300_000)
 
@@ -75,4 +77,31 @@ test('the Gateway and the route report their status', async () => {
 test('a deleted route is no longer served', async () => {
   await server.kubectl(['delete', 'httproute/shop'])
   await untilEqual('the route is gone', () => get('shop.example.org'), '404')
+})
+
+test("Traefik's manifests apply with warnings, and are served with a certificate from the resolver", async () => {
+  await server.kubectl(['create', '-f', '-'], { stdin: await server.ask('ingress', 'traefik-crds') })
+  await server.kubectl([
+    'wait',
+    '--for=condition=Established',
+    'crd/ingressroutes.traefik.io',
+    'crd/middlewares.traefik.io',
+    '--timeout=150s',
+  ])
+  const apply = (kind: string, spec: object) =>
+    server.kubectl(['apply', '--warnings-as-errors', '-f', '-'], {
+      stdin: manifest({ apiVersion: 'traefik.io/v1alpha1', kind, metadata: { name: 'blog' }, spec }),
+    })
+  const routes = [
+    { match: 'Host(`blog.internal`)', middlewares: [{ name: 'blog' }], services: [{ name: 'web-1', port: 80 }] },
+  ]
+  expect(await messageOf(apply('IngressRoute', { routes }))).toContain('the Middleware "blog" does not exist')
+  await untilEqual('the route is closed', () => get('blog.internal'), '503')
+  await apply('Middleware', { replacePath: { path: '/' } })
+  await apply('IngressRoute', { routes, tls: { certResolver: 'letsencrypt' } })
+  const curl = ['curl', '-skLv', '--noproxy', '*', '--connect-to', `::${nodeAddress}:`, 'http://blog.internal/any']
+  await until('the route is served over HTTPS', async () => {
+    const { stdout, stderr } = await client.run(curl)
+    return stdout.trim() === 'nginx 1' && stderr.includes('CN=blog.internal')
+  })
 })

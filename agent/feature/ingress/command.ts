@@ -4,6 +4,7 @@ import type { CommandGroup, Subcommand } from '../../framework/command.ts'
 import { gatewayCrds } from './gateway/crds.ts'
 import { listRoutesCall } from './rpc.ts'
 import type { Overview } from './status/overview.ts'
+import { traefikClass, traefikCrds } from './traefik/crds.ts'
 
 const list: Subcommand<RunningNodeFlags> = {
   name: 'list',
@@ -29,7 +30,19 @@ const crds: Subcommand = {
   },
 }
 
-export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [list, crds] }
+const traefik: Subcommand = {
+  name: 'traefik-crds',
+  summary: "print Traefik's CRDs, and the IngressClass traefik for the built-in proxy",
+  description:
+    'With these objects the built-in proxy serves manifests written for Traefik or k3s. Do not install them if you run Traefik itself.',
+  examples: { 'skein ingress traefik-crds | kubectl create -f -': 'Serve IngressRoutes and Middlewares.' },
+  run(_flags, _args, context) {
+    context.print(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [traefikClass, ...traefikCrds()] }))
+    return 0
+  },
+}
+
+export const command: CommandGroup = { declare: declareDataDirectory, subcommands: [list, crds, traefik] }
 
 function overviewText(all: Overview[]): string {
   if (all.length === 0) return 'no Ingress or Gateway is served by the built-in proxy'

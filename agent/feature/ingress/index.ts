@@ -5,4 +5,5 @@ export { type Gateway, gatewayclasses, gateways, routeKinds } from './model/gate
 export { HostOwners } from './model/host-owners.ts'
 export { byAge } from './model/hosts.ts'
 export { challengesName } from './model/model.ts'
+export { certResolverOf, ingressRouteKinds, ourIngressRoutes, tlsEntries } from './model/traefik-kinds.ts'
 export { WatchedOwners } from './watch/watched-owners.ts'

@@ -5,6 +5,7 @@ import { ingressclasses, ingresses } from '../../../api/schema/generated/resourc
 import { configurationName, proxyDirectory } from './haproxy/paths.ts'
 import { controllerName, hasOurStatus, isOurIngress, ownClassName } from './model/classes.ts'
 import { gatewayclasses, gateways } from './model/gateway-kinds.ts'
+import { ingressRouteKinds, ourIngressRoutes } from './model/traefik-kinds.ts'
 import type { IngressOptions, NodeProxy } from './node-proxy.ts'
 import { WatchedObjects } from './watch/watched-objects.ts'
 
@@ -25,7 +26,7 @@ export class IngressWatch {
     this.#objects = new WatchedObjects(options.client, options.network.slices, options.log)
     this.#objects.follow(ingresses)
     this.#objects.follow(ingressclasses)
-    this.#objects.followCustom(gatewayclasses, gateways)
+    this.#objects.followCustom(gatewayclasses, gateways, ...ingressRouteKinds)
     this.#objects.changed = () => {
       this.#looking ??= this.#look()
     }
@@ -65,6 +66,7 @@ export class IngressWatch {
       objects.list(ingresses).some((ingress) => isOurIngress(ingress, classes) || hasOurStatus(ingress)) ||
       objects.list(gatewayclasses).some(({ spec }) => spec?.controllerName === controllerName) ||
       objects.list(gateways).some(({ spec }) => spec?.gatewayClassName === ownClassName) ||
+      ourIngressRoutes(objects).length > 0 ||
       // The last route may have been deleted while the agent was down.
       existsSync(join(proxyDirectory(this.#options.directory.run), configurationName))
     )

@@ -25,7 +25,9 @@ import { programDirectory, proxyDirectory } from './haproxy/paths.ts'
 import { readCertificates } from './model/certificates.ts'
 import { backendtlspolicies, gatewayGroup, referencegrants, routeKinds } from './model/gateway-kinds.ts'
 import { digestOf } from './model/model.ts'
+import { middlewareKinds, tlsOptionKinds } from './model/traefik-kinds.ts'
 import { createPlan, type Plan } from './plan/plan.ts'
+import { planWarnings } from './plan-warnings.ts'
 import { claimedPorts, hasIpv6, isFree, ownPods } from './ports.ts'
 import { changesPlan } from './relevance.ts'
 import { type Overview, overviewOf } from './status/overview.ts'
@@ -124,7 +126,7 @@ export class NodeProxy {
     objects.follow(secrets, { fieldSelector: 'type!=helm.sh/release.v1' })
     objects.follow(pods, { fieldSelector: 'spec.hostNetwork=true' })
     objects.follow(ownPods, { fieldSelector: `spec.nodeName=${nodeName}` })
-    objects.followCustom(...routeKinds, referencegrants, backendtlspolicies)
+    objects.followCustom(...routeKinds, referencegrants, backendtlspolicies, ...middlewareKinds, ...tlsOptionKinds)
     options.network.followServices((key) => this.#endpoints.serviceChanged(key))
     objects.changed = (ref, object, before) => {
       if (changesPlan(this.#used, ref, object, before)) this.#replan()
@@ -141,6 +143,7 @@ export class NodeProxy {
     return [
       ...this.#state.taken.map(({ port, by }) => ingressPortTaken(port, by)),
       ...this.#unloadable.backendsOf(this.#endpoints.configuration).slice(0, 3).map(routeRefused),
+      ...planWarnings(this.#plan, this.#objects),
       ...(this.#failure ? [ingressFailed(this.#failure)] : []),
     ]
   }
@@ -245,7 +248,7 @@ export class NodeProxy {
       [...ports.keys()].map((port) => ({ protocol: 'tcp', port })),
     )
     const taken = wanted.flatMap(([port]) => (holders.has(port) ? { port, by: holders.get(port)! } : []))
-    this.#state = { ports: [...ports.keys()], taken }
+    this.#state = { ports: [...ports.keys()], taken, readsIngressRoutes: true }
     this.#unloadable.keepOnly(plan, configuration)
     this.#isPolling = plan.ports.size > 0
     if (this.#isPolling) this.#poller.wakeAfter(pollMs)

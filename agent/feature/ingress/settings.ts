@@ -1,6 +1,6 @@
 import type { ObjectCheck } from '../../../api/object/object-check.ts'
-import { configmaps, ingresses, namespaces, nodes, secrets } from '../../../api/schema/generated/resources.ts'
-import type { ConfigMap, Secret } from '../../../api/schema/generated/types/core-v1.ts'
+import { configmaps, ingresses, namespaces, nodes, secrets, services } from '../../../api/schema/generated/resources.ts'
+import type { ConfigMap, Secret, Service } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Ingress } from '../../../api/schema/generated/types/networking-v1.ts'
 import { isForIngressController } from '../../../api/schema/warning/ingress-access.ts'
 import { settingsNamespace } from '../../framework/settings.ts'
@@ -17,6 +17,7 @@ import {
   settingsKey,
   shareAnnotation,
 } from './model/setting-names.ts'
+import { ingressRouteKinds, traefikKinds } from './model/traefik-kinds.ts'
 
 /** Only a warning, because the program that writes this Secret may fill it in several steps. */
 const defaultCertificate: ObjectCheck = {
@@ -45,8 +46,21 @@ export const settingsChecks = ({ clusterDomain }: ClusterFacts): ObjectCheck[] =
     inspect: async (object, _, stored) =>
       (await import('./plan/apply-warnings.ts')).settingsFindings(object as ConfigMap, stored!, clusterDomain),
   },
+  {
+    resources: traefikKinds,
+    matches: () => true,
+    inspect: async (object, _, stored) =>
+      (await import('./plan/traefik-warnings.ts')).traefikFindings(object, stored!, clusterDomain),
+  },
+  {
+    resources: [services],
+    matches: ({ metadata }) =>
+      Object.keys(metadata.annotations ?? {}).some((key) => key.startsWith('traefik.ingress.')),
+    inspect: async (object, _, stored) =>
+      (await import('./plan/traefik-warnings.ts')).serviceFindings(object as Service, stored!),
+  },
   defaultCertificate,
-  metadataSettings([ingresses, gateways, ...routeKinds], 'annotations', {
+  metadataSettings([ingresses, gateways, ...routeKinds, ...ingressRouteKinds], 'annotations', {
     [shareAnnotation]: (text) =>
       text.split(',').every(isNamespaceOrAll) ? [] : ['expected namespace names separated by commas, or *'],
   }),

@@ -16,7 +16,7 @@ let lab: ProxyLab
 beforeAll(async () => {
   lab = new ProxyLab()
   await lab.open()
-  await lab.defineGateways()
+  await lab.defineCrds()
   await lab.service('one', [lab.pod('rival')], { metadata: { namespace: 'other' } })
 })
 afterAll(() => lab.close())

@@ -38,3 +38,29 @@ export const ingressFailed = defineWarning(
   },
   (reason: string) => ({ text: `routes cannot be applied on this node: ${reason}` }),
 )
+
+export const routeClosed = defineWarning(
+  {
+    code: 'ingress-route-closed',
+    severity: 'warning',
+    scope: 'cluster',
+    summary: 'A route responds with 503, because an access rule or Middleware cannot be applied.',
+    remedy: 'Run `skein ingress list` to see the reason.',
+  },
+  (route: string) => ({
+    subject: route,
+    text: `the ${route} responds with 503: an access rule or Middleware cannot be applied`,
+  }),
+)
+
+export const proxyOutdated = defineWarning(
+  {
+    code: 'ingress-proxy-outdated',
+    severity: 'critical',
+    scope: 'cluster',
+    summary:
+      'A node runs a release that ignores IngressRoutes. An Ingress for the same host serves their paths there without their Middlewares.',
+    remedy: 'Upgrade the node, or label it skein.local/ingress=false.',
+  },
+  (node: string) => ({ subject: node, text: `the node ${node} ignores IngressRoutes and their access rules` }),
+)

@@ -1,6 +1,7 @@
 import { createInformer } from '../../../api/client/reflector.ts'
 import { customresourcedefinitions, ingresses } from '../../../api/schema/generated/resources.ts'
 import type { Ingress } from '../../../api/schema/generated/types/networking-v1.ts'
+import { certResolverOf, gateways, ingressRouteKinds } from '../ingress/index.ts'
 import type { CertificateController } from './controller.ts'
 import type { CertificateOptions } from './options.ts'
 
@@ -10,19 +11,18 @@ export interface Certificates {
   stop(): Promise<void>
 }
 
-/** For one term of a leader. The controller is loaded with the first Ingress that has TLS, or with the Gateway API. */
+/** For one term of a leader. The controller is loaded with the first Ingress that has TLS, or with the Gateway or IngressRoute CRD. */
 export function startCertificates(options: CertificateOptions): Certificates {
   const { client, log } = options
   const sites = createInformer(client, ingresses, { log })
-  const gatewayApi = createInformer(client, customresourcedefinitions, {
-    fieldSelector: 'metadata.name=gateways.gateway.networking.k8s.io',
-    log,
-  })
+  const crds = [gateways, ...ingressRouteKinds].map(({ resource, group }) =>
+    createInformer(client, customresourcedefinitions, { fieldSelector: `metadata.name=${resource}.${group}`, log }),
+  )
   let controller: CertificateController | undefined
   let loading: Promise<void> | undefined
   const stopWaiting = () => {
     sites.stop()
-    gatewayApi.stop()
+    for (const crd of crds) crd.stop()
   }
   const load = () => {
     loading ??= import('./controller.ts').then(({ CertificateController }) => {
@@ -30,9 +30,9 @@ export function startCertificates(options: CertificateOptions): Certificates {
       controller = new CertificateController(options)
     })
   }
-  const look = ({ spec }: Ingress) => spec?.tls?.length && load()
+  const look = (ingress: Ingress) => (ingress.spec?.tls?.length || certResolverOf(ingress)) && load()
   sites.addHandler({ added: look, updated: (_, ingress) => look(ingress) })
-  gatewayApi.addHandler({ added: load })
+  for (const crd of crds) crd.addHandler({ added: load })
   return {
     get controller() {
       return controller

@@ -2,7 +2,7 @@
 import type { KubernetesObject } from '../../../api/object/object.ts'
 import type { Ingress } from '../../../api/schema/generated/types/networking-v1.ts'
 import type { Gateway, HostOwners } from '../ingress/index.ts'
-import { byAge } from '../ingress/index.ts'
+import { byAge, certResolverOf, tlsEntries } from '../ingress/index.ts'
 import { ignoredAmong, issuerNamedBy, type Terms, termsOf } from './annotations.ts'
 import { isDnsName, withoutWildcard } from './names.ts'
 
@@ -43,12 +43,13 @@ function isAnnotated({ metadata }: KubernetesObject, { hasCertManager }: Cluster
   return !hasCertManager && issuerNamedBy(metadata?.annotations ?? {}) !== undefined
 }
 
-/** A Secret that is named without an issuer annotation is left for the user to provide. */
-export function ingressSite(ingress: Ingress, surroundings: ClusterContext): Site {
-  const { rules = [], tls = [] } = ingress.spec ?? {}
+/** For an Ingress or IngressRoute. A Secret that is named without an issuer annotation is left for the user to provide. */
+export function ingressSite(ingress: KubernetesObject, surroundings: ClusterContext): Site {
+  const { rules = [] } = (ingress.kind !== 'IngressRoute' && (ingress as Ingress).spec) || {}
+  const usesDefault = surroundings.hasDefaultCertificate && !certResolverOf(ingress)
   const routed = rules.flatMap(({ host }) => host || [])
-  const asking = tls.filter(
-    ({ secretName }) => isAnnotated(ingress, surroundings) || (!secretName && !surroundings.hasDefaultCertificate),
+  const asking = tlsEntries(ingress).filter(
+    ({ secretName }) => isAnnotated(ingress, surroundings) || (!secretName && !usesDefault),
   )
   return {
     object: ingress,
@@ -92,6 +93,7 @@ export function desiredCertificatesOf(
         if ((ask.namespace ?? namespace) !== namespace)
           throw new Error('it is in another namespace: name a Secret in this namespace')
         const terms = termsOf(annotations)
+        terms.issuer = issuerNamedBy(annotations) ?? certResolverOf(object) ?? terms.issuer
         const asked = [...terms.moreNames, ...ask.hosts]
         const wish = wishes.get(key) ?? { namespace, secretName, names: [], terms, objects: [] }
         const names = [...new Set([...wish.names, ...asked])]

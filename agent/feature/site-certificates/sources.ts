@@ -17,7 +17,9 @@ import {
   gatewayclasses,
   gateways,
   HostOwners,
+  ingressRouteKinds,
   isOurIngress,
+  ourIngressRoutes,
   routeKinds,
 } from '../ingress/index.ts'
 import { attemptIn, attemptSecretType } from './acme-attempts.ts'
@@ -79,7 +81,7 @@ export function followSources({ client, log }: CertificateOptions, changed: () =
     sites(): { sites: Site[]; owners: HostOwners } | undefined {
       const ourClasses = listCustom(gatewayclasses).filter(({ spec }) => spec?.controllerName === controllerName)
       const allGateways = listCustom(gateways)
-      for (const ref of routeKinds) listCustom(ref)
+      for (const ref of [...routeKinds, ...ingressRouteKinds]) listCustom(ref)
       if (unsynced > 0) return undefined
       const hasCertManager = all.definitions.get('certificates.cert-manager.io') !== undefined
       const hasDefaultCertificate = all.certificates.get(`${namespace}/skein-default-certificate`) !== undefined
@@ -97,11 +99,12 @@ export function followSources({ client, log }: CertificateOptions, changed: () =
         [namespaces, all.namespaces],
         ...custom,
       ])
-      const owners = new HostOwners({
+      const objects = {
         list: <T>(ref: ResourceRef) => (informers.get(ref)?.list() ?? []) as T[],
         get: <T>(ref: ResourceRef, key: string) => informers.get(ref)?.get(key) as T | undefined,
-      })
-      return { sites, owners }
+      }
+      sites.push(...ourIngressRoutes(objects).map((route) => ingressSite(route, where(true))))
+      return { sites, owners: new HostOwners(objects) }
     },
     issuers: (): Issuer[] => all.issuers.list().map(issuerOf),
     /** The certificates that have an unfinished order or a back-off. */

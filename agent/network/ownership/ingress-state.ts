@@ -6,6 +6,8 @@ export interface ProxyState {
   ports: number[]
   /** Where it should and cannot, with who has the port. */
   taken: { port: number; by: string }[]
+  /** Absent on the nodes of releases that ignore Traefik's IngressRoutes. */
+  readsIngressRoutes?: boolean
 }
 
 export const stateAnnotation = 'skein.local/proxy'
@@ -13,8 +15,14 @@ export const stateAnnotation = 'skein.local/proxy'
 /** Empty for a node that serves nothing, as those of earlier releases do. */
 export function proxyStateOf({ metadata }: Node): ProxyState {
   try {
-    const { ports, taken } = JSON.parse(metadata?.annotations?.[stateAnnotation] ?? '{}') as Partial<ProxyState>
-    return { ports: ports?.filter(Number.isInteger) ?? [], taken: taken?.filter(({ port }) => port > 0) ?? [] }
+    const { ports, taken, readsIngressRoutes } = JSON.parse(
+      metadata?.annotations?.[stateAnnotation] ?? '{}',
+    ) as Partial<ProxyState>
+    return {
+      ports: ports?.filter(Number.isInteger) ?? [],
+      taken: taken?.filter(({ port }) => port > 0) ?? [],
+      readsIngressRoutes,
+    }
   } catch {
     // Somebody else has written there: the node puts it right.
     return { ports: [], taken: [] }
@@ -23,3 +31,10 @@ export function proxyStateOf({ metadata }: Node): ProxyState {
 
 export const runsProxy = (node: Node | undefined): boolean =>
   node?.metadata?.labels?.['skein.local/ingress'] !== 'false'
+
+/** The names of the nodes that run a proxy which ignores IngressRoutes. */
+export const outdatedProxies = (nodes: readonly Node[]): string[] =>
+  nodes.flatMap((node) => {
+    const { ports, readsIngressRoutes } = proxyStateOf(node)
+    return ports.length > 0 && !readsIngressRoutes ? node.metadata!.name! : []
+  })

@@ -31,7 +31,7 @@ test.each([
   ['alb.ingress.kubernetes.io/auth-type', 'oidc'],
   ['alb.ingress.kubernetes.io/scheme', 'internal'],
   ['ingress.pomerium.io/policy', '- allow: {}'],
-  [`${traefik}router.middlewares`, 'default-auth@kubernetescrd'],
+  [`${traefik}service.middlewares`, 'default-auth@kubernetescrd'],
   [`${traefik}router.entrypoints`, 'web,intranet'],
   [`${nginx}proxy-ssl-verify`, 'on'],
   [`${nginx}auth-type`, 'basic'],

@@ -61,6 +61,7 @@ const restrictions = new Set([
   // These name other objects, which may hold access rules.
   'router.middlewares',
   'router.tls.options',
+  'service.middlewares',
   'plugins',
   'plugin-config-name',
   'cr-backend',
@@ -145,6 +146,9 @@ function obstacle(key: string, name: string, value: string, textOf: (key: string
       if (value !== 'on' && value !== 'true') return undefined
       if (!key.startsWith(nginx)) return unsupported
       return sibling('proxy-ssl-secret') ? unlessPassed : `needs ${nginx}proxy-ssl-secret`
+    case 'router.middlewares':
+    case 'router.tls.options':
+      return key.startsWith('traefik.ingress.kubernetes.io/') ? undefined : unsupported
     case 'router.entrypoints':
       return value.split(',').every((entry) => /^(web|websecure|https?)?$/.test(entry.trim()))
         ? undefined
@@ -177,7 +181,8 @@ const blockingRule = (snippet: string) =>
 
 /** HAProxy's and Kong's controllers also read access rules on Services, and Kong's on routes. The proxy enforces none there. */
 export function serviceAccessRule(annotations: Readonly<Record<string, string>> = {}): UnenforcedRule | undefined {
-  const isRead = (key: string) => /^(haproxy|konghq\.com|ingress\.kubernetes\.io)/.test(key)
+  const isRead = (key: string) =>
+    /^(haproxy|konghq\.com|ingress\.kubernetes\.io)/.test(key) || key.endsWith('/service.middlewares')
   const { unenforced, settled } = accessRulesOf(annotations)
   const list = settled.find((key) => isRead(key) && annotations[key] !== '')
   if (list) return { key: list, why: 'is enforced only on an Ingress', isHostWide: false }

@@ -40,7 +40,7 @@ async function route(name: string, rules: RouteRule[], host = `${name}.test`) {
 beforeAll(async () => {
   lab = new ProxyLab()
   await lab.open()
-  await lab.defineGateways()
+  await lab.defineCrds()
 })
 afterAll(() => lab.close())
 

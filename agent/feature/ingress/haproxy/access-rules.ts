@@ -45,12 +45,15 @@ export function certificateRules({ authority, mode, maxDepth, subjectPattern, er
  * A rate limit is a leaky bucket: tag 0 holds the time of the last admitted request, and tag 1 the level in thousandths of
  * a request. HAProxy's own rate counters have no burst, and count refused requests too.
  */
-export function limitRules({ id, exempt, status, capacity, rate }: Limit, context: RuleContext): Lines {
+export function limitRules(
+  { id, key = [{ of: 'client' }], exempt, status, capacity, rate }: Limit,
+  context: RuleContext,
+): Lines {
   const [counter, free] = [context.counter(), context.unique('exempt')]
   const refuse = `http-request return status ${status} default-errorfiles if !${free}`
   const track = [
     ...rangeAcl(free, exempt),
-    `http-request set-var-fmt(txn.limit) ${format([`${id} `, { of: 'client' }])}`,
+    `http-request set-var-fmt(txn.limit) ${format([`${id} `, ...partsOf(key)])}`,
     `http-request track-sc${counter} var(txn.limit),sha1 table ${context.table(id.split('/')[0]!)} unless ${free}`,
   ]
   if (!rate) return [...track, `${refuse} { sc_conn_cur(${counter}) gt ${capacity} }`]
@@ -111,7 +114,7 @@ export function authenticationRules(policy: RequestPolicy, context: RuleContext)
 }
 
 function forwardRules(auth: ForwardAuth, when: string, context: RuleContext, challenge?: string): Lines {
-  const { copiedHeaders, signIn, cookies } = auth
+  const { copiedHeaders, onlyHeaders, signIn, cookies } = auth
   const [head, args] = subrequest(auth, context)
   const names = (list: string[]) => word(`,${list.join().toLowerCase()}`)
   const got = (status: string) => `${when} { var(txn.auth) -m int ${status} }`
@@ -122,7 +125,7 @@ function forwardRules(auth: ForwardAuth, when: string, context: RuleContext, cha
     `http-request deny status 500 if ${when} { so_name -m str self }`,
     'http-request set-var(txn.auth) int(0)',
     head,
-    `http-request lua.authenticate ${args} if ${when}`,
+    `http-request lua.authenticate ${args} ${onlyHeaders ? names(onlyHeaders) : 'all'} ${auth.relaysRefusal ? 'relay' : 'status'} if ${when}`,
     signIn &&
       `http-request return status 302 hdr location ${format(signIn)} hdr www-authenticate %[var(txn.challenge)] if ${got('401')}`,
     challenge && `${challenge} if ${got('401 403')}`,

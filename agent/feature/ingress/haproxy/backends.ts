@@ -122,6 +122,7 @@ export class Backends {
         return `http-request lua.mirror ${mirror} if { rand(${luckRange}) lt ${Math.round(share * luckRange)} }`
       }),
       sticky && cookieRule(sticky),
+      treatment.connectAttempts !== undefined && `retries ${treatment.connectAttempts - 1}`,
       connectTimeoutMs !== undefined && `timeout connect ${duration(connectTimeoutMs)}`,
       answerTimeoutMs !== undefined && `timeout server ${duration(answerTimeoutMs)}`,
     ]

@@ -1,5 +1,5 @@
 import { ingressPorts } from '../ingresses/planner.ts'
-import { type Certificate, digestOf, type Upstream } from '../model/model.ts'
+import { type Certificate, digestOf, maxCounters, type Upstream } from '../model/model.ts'
 import type { Plan } from '../plan/plan.ts'
 import { logBuffer } from './access-log.ts'
 import actions from './actions.lua' with { type: 'text' }
@@ -9,7 +9,6 @@ import { type FrontendContext, Frontends } from './frontends.ts'
 import { headerSpellings } from './header-spellings.ts'
 import { jailName } from './paths.ts'
 import requests from './requests.lua' with { type: 'text' }
-import { maxCounters } from './rule-context.ts'
 import subrequests from './subrequests.lua' with { type: 'text' }
 import { duration, section } from './syntax.ts'
 

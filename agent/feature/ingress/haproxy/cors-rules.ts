@@ -1,6 +1,7 @@
 import { escapedPattern } from '../model/checks.ts'
 import type { Cors } from '../model/gateway-kinds.ts'
-import { type Lines, literal, regex } from './syntax.ts'
+import type { RequestPolicy } from '../model/model.ts'
+import { type Lines, literal, patternMark, regex } from './syntax.ts'
 
 /** @param star the pattern for a `*` inside an origin */
 function findOrigin(origins: string[], star: string): Lines {
@@ -63,5 +64,32 @@ export function corsRules({
     exposeHeaders.length > 0 && answer('expose-headers', literal(exposeHeaders.join(', '))),
     cors.maxAge !== undefined && answer('max-age', `${cors.maxAge}`, 'crossing METH_OPTIONS'),
     'http-after-response add-header vary Origin',
+  ]
+}
+
+/** @param id a name for variables that is unique in the backend */
+export function literalCorsRules(cors: NonNullable<RequestPolicy['literalCors']>, id: string): Lines {
+  const [origin, isPreflight] = [`txn.${id}`, `{ var(txn.${id}_preflight) -m found }`]
+  const allow = `http-request set-var(${origin},ifnotset)`
+  const list = (name: string, values: string[] | undefined, when: string) =>
+    values?.length ? answer(name, literal(values.join()), when) : undefined
+  return [
+    ...(cors.allowOrigins ?? []).map((one) =>
+      one === '*'
+        ? `${allow} str(*)`
+        : `${allow} req.fhdr(origin) if { req.fhdr(origin) -m reg ${regex(`^${escapedPattern(one)}$`)} }`,
+    ),
+    ...cors.originPatterns.map(
+      (one) => `${allow} req.fhdr(origin) if { req.fhdr(origin) -m reg ${regex(one)} } ${patternMark(one)}`,
+    ),
+    `http-request set-var(txn.${id}_preflight) bool(1) if METH_OPTIONS { req.fhdr(origin) -m found } { req.fhdr(access-control-request-method) -m found }`,
+    `http-request return status 200 if ${isPreflight}`,
+    answer('allow-origin', `%[var(${origin})]`, `{ var(${origin}) -m found }`),
+    cors.allowCredentials && answer('allow-credentials', 'true', 'TRUE'),
+    list('allow-methods', cors.allowMethods, isPreflight),
+    list('allow-headers', cors.allowHeaders, isPreflight),
+    answer('max-age', `${cors.maxAge ?? 0}`, isPreflight),
+    list('expose-headers', cors.exposeHeaders, `!${isPreflight}`),
+    cors.addsVary && `http-after-response add-header vary Origin if !${isPreflight}`,
   ]
 }

@@ -1,6 +1,8 @@
 /** How a request's path is read for routing, and how routes change it. */
-import type { PathChange, Rewrite } from '../model/model.ts'
+
+import type { PathChange, Rewrite, Substitution } from '../model/model.ts'
 import { partsOf, type Template } from '../model/template.ts'
+import type { RuleContext } from './rule-context.ts'
 import { type Lines, literal, patternMark, regex, regexArgument, urlText, word } from './syntax.ts'
 import { format } from './templates.ts'
 
@@ -90,5 +92,46 @@ export function rewriteRules({ pattern, to, query, dropsQuery, redirectStatus }:
           rule('set-var-fmt(txn.new) /%[var(txn.new)]', '!{ var(txn.new) -m beg / }'),
           rule('set-pathq %[var(txn.new)]'),
         ]),
+  ]
+}
+
+export const normalizePath: Lines = [
+  ...resolveDots(dotted),
+  `http-request set-path %[path,lua.normalize] if { path -m sub ${word('%')} // }`,
+]
+
+export function substitutionRules(
+  { pattern, to, redirect, pathHeader, groupHeader }: Substitution,
+  context: RuleContext,
+): Lines {
+  const rule = (action: string, condition = '') => `http-request ${action} if { var(txn.new) -m found } ${condition}`
+  // No quote, backslash or white space of the user's remains.
+  const encoded = (text: string) =>
+    (redirect ? text.split('#').map(urlText).join('#') : urlText(text).replaceAll('?', '%3F')).replaceAll("'", '%27')
+  const replacement = to.map((part) => (typeof part === 'number' ? `\\${part}` : encoded(part))).join('')
+  const replace = [
+    `http-request set-var-fmt(txn.old) ${redirect ? '%[var(txn.scheme)]://%[req.fhdr(host)]%[pathq]' : '%[path]'}`,
+    'http-request unset-var(txn.new)',
+    `http-request set-var(txn.new) var(txn.old),regsub(${regexArgument(pattern)},${word(`'${replacement}'`)},g) if { var(txn.old) -m reg ${regex(pattern)} } ${patternMark(pattern)}`,
+  ]
+  if (redirect) {
+    const [ofGet, ofOthers] = redirect === 'permanent' ? [301, 308] : [302, 307]
+    const hasChanged = '!{ var(txn.new),strcmp(txn.old) eq 0 }'
+    return [
+      ...replace,
+      rule(`redirect location %[var(txn.new)] code ${ofGet}`, `${hasChanged} { method GET }`),
+      rule(`redirect location %[var(txn.new)] code ${ofOthers}`, hasChanged),
+    ]
+  }
+  for (const name of [pathHeader, groupHeader]) if (name) context.spell(name)
+  return [
+    ...replace,
+    pathHeader && rule(`add-header ${word(pathHeader)} %[var(txn.old)]`),
+    groupHeader && rule(`set-var(txn.group) var(txn.old),${groupOf(pattern, 1)}`),
+    groupHeader && rule(`add-header ${word(groupHeader)} %[var(txn.group)]`),
+    rule('set-var-fmt(txn.new) /%[var(txn.new)]', '!{ var(txn.new) -m beg / }'),
+    // Without its prefix, `/public../admin` would lead out of the route.
+    rule('deny status 400', `{ var(txn.new),url_dec -m reg ${word('/\\.\\.?(/|$)')} }`),
+    rule('set-path %[var(txn.new)]'),
   ]
 }

@@ -3,8 +3,8 @@ import { escapedPattern } from '../model/checks.ts'
 import { type Redirect, type RequestPolicy, type StickyCookie, stepsOf } from '../model/model.ts'
 import type { Header, HeaderEdits, Template } from '../model/template.ts'
 import { authenticationRules, certificateRules, limitRules, sourceRules, subrequest } from './access-rules.ts'
-import { corsRules, staticCorsRules } from './cors-rules.ts'
-import { pathGroups, pathRules, rewriteRules } from './path-rules.ts'
+import { corsRules, literalCorsRules, staticCorsRules } from './cors-rules.ts'
+import { normalizePath, pathGroups, pathRules, rewriteRules, substitutionRules } from './path-rules.ts'
 import type { RuleContext } from './rule-context.ts'
 import { type Lines, literal, patternMark, regex, urlText, word } from './syntax.ts'
 import { format, withVariables } from './templates.ts'
@@ -62,6 +62,7 @@ function stepRules(policy: RequestPolicy, context: RuleContext): Lines {
       `http-request redirect location https://%[var(txn.host)]%[pathq] code ${policy.tlsRedirectStatus ?? 308} unless ${isHttps}`,
     ...(clientCertificate ? certificateRules(clientCertificate) : []),
     ...(cors ? (cors.isStatic ? staticCorsRules : corsRules)(cors) : []),
+    ...(policy.literalCors ? literalCorsRules(policy.literalCors, context.unique('cors')) : []),
     ...(policy.limits ?? []).flatMap((limit) => limitRules(limit, context)),
     ...authenticationRules(policy, context),
     ...(maxBodyBytes
@@ -70,6 +71,8 @@ function stepRules(policy: RequestPolicy, context: RuleContext): Lines {
           `http-request set-var(txn.body_limit,ifgt) int(${maxBodyBytes}) unless { req.fhdr(content-length) -m found }`,
         ]
       : []),
+    ...(policy.normalizesPath ? normalizePath : []),
+    ...(policy.substitution ? substitutionRules(policy.substitution, context) : []),
     ...(path ? pathRules(path) : []),
     ...(rewrite ? rewriteRules(rewrite) : []),
     redirect && `http-request redirect location ${location(redirect)} code ${redirect.status}`,
@@ -107,7 +110,15 @@ function responseRules(policy: RequestPolicy, context: RuleContext): { preparati
   return { preparation, rules }
 }
 
-export function cookieRule({ name, path, maxAgeSeconds, isSecure, sameSite, domain }: StickyCookie): string {
+export function cookieRule({
+  name,
+  path,
+  maxAgeSeconds,
+  isSecure,
+  allowsScripts,
+  sameSite,
+  domain,
+}: StickyCookie): string {
   const attributes = Object.entries({
     Path: path && urlText(path),
     'Max-Age': maxAgeSeconds,
@@ -116,7 +127,7 @@ export function cookieRule({ name, path, maxAgeSeconds, isSecure, sameSite, doma
   })
     .filter(([, value]) => value)
     .map(([key, value]) => ` attr ${word(`${key}=${value}`)}`)
-  return `cookie ${word(name)} insert indirect nocache httponly${isSecure ? ' secure' : ''}${attributes.join('')}`
+  return `cookie ${word(name)} insert indirect nocache${allowsScripts ? '' : ' httponly'}${isSecure ? ' secure' : ''}${attributes.join('')}`
 }
 
 function location(redirect: Redirect): string {

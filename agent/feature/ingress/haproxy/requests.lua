@@ -41,6 +41,10 @@ core.register_converters('escape', function(text, place)
   return (text:gsub(unsafe[place], function(byte) return ('%%%02X'):format(byte:byte()) end))
 end)
 
+core.register_converters('normalize', function(path)
+  return (path:gsub('//+', '/'):gsub('%%%x%x', function(code) return decode(code):match('[%w._~-]') or code:upper() end))
+end)
+
 core.register_converters('pem', function(base64)
   local lines = { '-----BEGIN CERTIFICATE-----' }
   for at = 1, #base64, 64 do lines[#lines + 1] = base64:sub(at, at + 63) end

@@ -10,6 +10,10 @@ export const noRoute = `no-route:${2 * fallbackRank}`
 
 const fetches: Record<ValueMatch['of'], (name: string) => string> = {
   method: () => 'method',
+  host: () => 'var(txn.host)',
+  path: () => 'var(txn.path)',
+  wholeQuery: () => 'query',
+  client: () => 'src',
   header: (name) => `req.fhdr(${word(name)})`,
   query: (name) => `url_param(${word(name)}),url_dec(1)`,
   cookie: (name) => `req.cook(${word(name)})`,
@@ -82,7 +86,7 @@ export class RouteTables {
       named(tableTest),
       `{ var(txn.to),field(2,:) -m int gt ${rank} }`,
       isNamed ? named(pathTest + mark) : `{ ${pathTest} }`,
-      ...values.map(testOf).map(named),
+      ...values.map((value) => (value.isNegated ? '!' : '') + named(testOf(value))),
     ]
     return this.#backends.choice(targets, condition.join(' '), 'http').map((line) => (isNamed ? line : line + mark))
   }
@@ -98,6 +102,7 @@ function keyOf({ kind, value }: PathMatch): string {
 }
 
 function testOf({ of, name, value, isPattern }: ValueMatch): string {
+  if (of === 'client') return `src ${word(value)}`
   if (isPattern) return `${fetches[of](name)} -m reg ${regex(value)} ${patternMark(value)}`
   return `${fetches[of](name)} ${value === '' ? '-m len 0' : `-m str -- ${word(value)}`}`
 }

@@ -13,6 +13,3 @@ export interface RuleContext {
   /** Notes that a rule sets this header, so that its name gets capital letters. */
   spell(name: string): void
 }
-
-/** A route with more rate and concurrency limits is refused. */
-export const maxCounters = 6

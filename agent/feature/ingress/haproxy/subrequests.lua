@@ -13,7 +13,7 @@ end
 local hop_by_hop = set_of('connection,keep-alive,content-length,transfer-encoding,te,trailer,upgrade,expect,skein-mirror')
 
 -- `head` has the method, the target, the headers and "end" on a line each. An empty header only hides the client's.
-local function request_text(head, backend, client_headers)
+local function request_text(head, backend, client_headers, only)
   local method, target, own = head:match('^([^\n]+)\n([^\n]*)(.*)\nend$')
   local lines, given = { method .. ' ' .. target:gsub('%s', '%%20') .. ' HTTP/1.1', 'connection: close' }, {}
   if backend then lines[#lines + 1] = 'skein-mirror: ' .. backend end
@@ -23,7 +23,7 @@ local function request_text(head, backend, client_headers)
     if value ~= '' then lines[#lines + 1] = name .. ': ' .. value end
   end
   for line, name in client_headers:gmatch('(([^:\r\n]+):[^\r\n]*)') do
-    if not (given[name:gsub('_', '-')] or given[name] or hop_by_hop[name]) then
+    if not (given[name:gsub('_', '-')] or given[name] or hop_by_hop[name]) and (not only or only[name]) then
       lines[#lines + 1] = line
     end
   end
@@ -67,9 +67,9 @@ local function read_body(socket, headers)
 end
 
 -- `to` is a backend, or a port of this proxy. The routes of that port see the client's address.
-local function send(txn, head, to, client_headers, wants_body)
+local function send(txn, head, to, client_headers, only, wants_body)
   local is_own = to:find('^%d+$')
-  local request = request_text(head, not is_own and to, client_headers)
+  local request = request_text(head, not is_own and to, client_headers, only)
   if is_own then
     local client = txn.sf:src()
     request = (client:find(':') and 'PROXY TCP6 %s :: 1 %s\r\n' or 'PROXY TCP4 %s 0.0.0.0 1 %s\r\n'):format(client, to) .. request
@@ -84,7 +84,7 @@ local function send(txn, head, to, client_headers, wants_body)
       response = nil
     end
   end
-  if response and wants_body then response.body = read_body(socket, response.headers) end
+  if response and wants_body(response.status) then response.body = read_body(socket, response.headers) end
   socket:close()
   return response
 end
@@ -96,14 +96,16 @@ local function reply(txn, response)
 end
 
 -- Sets txn.auth to the service's status. After any failure it stays 0, which the rules refuse.
-core.register_action('authenticate', { 'http-req' }, function(txn, variable, to)
-  local response = send(txn, txn:get_var(variable), to, txn.sf:req_hdrs())
+core.register_action('authenticate', { 'http-req' }, function(txn, variable, to, only, mode)
+  local function is_relayed(status) return mode == 'relay' and status >= 300 end
+  local response = send(txn, txn:get_var(variable), to, txn.sf:req_hdrs(), only ~= 'all' and set_of(only), is_relayed)
   if not response then return end
+  if is_relayed(response.status) then return reply(txn, response) end
   for index, cookie in ipairs(response.headers['set-cookie'] or {}) do txn:set_var('txn.cookie' .. index, cookie) end
   txn:set_var('txn.challenge', table.concat(response.headers['www-authenticate'] or {}, ', '))
   txn:set_priv(response.headers)
   txn:set_var('txn.auth', response.status)
-end, 2)
+end, 4)
 
 core.register_action('copy-identity', { 'http-req' }, function(txn, names)
   local verified = txn:get_var('txn.auth') ~= 0 and txn:get_priv() or {}
@@ -122,6 +124,6 @@ end, 1)
 -- If the page cannot be fetched, the client gets the pod's own response.
 core.register_action('error-page', { 'http-res' }, function(txn, variable, to)
   local head = txn:get_var(variable):gsub('{status}', txn.sf:status())
-  local response = send(txn, head, to, '', true)
+  local response = send(txn, head, to, '', nil, function() return true end)
   if response and response.body then reply(txn, response) end
 end, 2)

@@ -1,4 +1,5 @@
 /** Combines the annotations that an Ingress has for different controllers. */
+
 import type { Ingress } from '../../../../api/schema/generated/types/networking-v1.ts'
 import { accessRulesOf, closedMessage } from '../../../../api/schema/warning/ingress-access.ts'
 import { AnnotationReader, flag, list, nginx, oneOf, traefik } from '../model/annotation-reader.ts'
@@ -15,6 +16,7 @@ import { Reading } from '../nginx/reading.ts'
 import { requestPolicy } from '../nginx/request-policy.ts'
 import { type PathRewrite, redirect, rewriteTarget } from '../nginx/rewrites.ts'
 import { few } from '../nginx/values.ts'
+import { protectiveKeys, type Router, readRouter, tlsOptionsKey } from '../traefik/router-annotations.ts'
 
 export interface IngressAnnotations {
   treatment: RequestPolicy
@@ -38,13 +40,15 @@ export interface IngressAnnotations {
   /** Gets the requests for a Service without endpoints. */
   standby?: Upstream
   canary?: Canary
+  router: Omit<Router, 'policy'>
 }
 
 /** Whether the Ingress is closed if this annotation is not usable. */
 export const isProtective = (key: string): boolean =>
-  key.startsWith(nginx) &&
-  !/-(realm|type)$/.test(key) &&
-  /^(auth-|proxy-ssl-(secret|name))/.test(key.slice(nginx.length))
+  protectiveKeys.includes(key) ||
+  (key.startsWith(nginx) &&
+    !/-(realm|type)$/.test(key) &&
+    /^(auth-|proxy-ssl-(secret|name))/.test(key.slice(nginx.length)))
 
 /** @param reader afterwards holds the annotations that were ignored or not usable */
 export function readIngressAnnotations(
@@ -64,15 +68,18 @@ export function readIngressAnnotations(
   from.read('use-regex', flag)
   // With TLS passthrough the proxy sees no requests. Their annotations then stay unread, and are reported as ignored.
   const ofRequests: Partial<IngressAnnotations> = passesTls ? {} : requestAnnotations(from, settings)
+  const { policy, ...router } = readRouter(reader, ingress, sources)
   const wishes = {
+    router,
     ...ofRequests,
     treatment: {
       ...ofRequests.treatment,
+      ...policy,
       allowFrom: access.allowFrom,
       denyFrom: access.denyFrom,
-      forcesTls: forcesTls(reader) || passesTls,
+      forcesTls: from.read('force-ssl-redirect', flag) || router.only === 'https' || passesTls,
     },
-    prefersTls: from.read('ssl-redirect', flag) ?? true,
+    prefersTls: from.read('ssl-redirect', flag) ?? !policy,
     protocol: backendProtocol(from),
     canary: canary(from),
   }
@@ -80,7 +87,11 @@ export function readIngressAnnotations(
   const unusable = [...reader.bad.keys()].filter(isProtective)
   const lacking = [
     ...access.unenforced,
-    ...unusable.map((key) => ({ key, why: 'is not usable', isHostWide: key.includes('/auth-tls-') })),
+    ...unusable.map((key) => ({
+      key,
+      why: 'is not usable',
+      isHostWide: key.includes('/auth-tls-') || key === tlsOptionsKey,
+    })),
   ]
   const message = lacking[0] ? closedMessage(lacking[0]) : closedBySettings(settings)
   if (message) sources.tell(ingress, { reason: 'Closed', message })
@@ -138,15 +149,4 @@ function isForTraefik({ metadata, spec }: Ingress): boolean {
   const annotations = metadata?.annotations ?? {}
   const className = spec?.ingressClassName ?? annotations['kubernetes.io/ingress.class']
   return className?.includes('traefik') || Object.keys(annotations).some((key) => key.startsWith(traefik))
-}
-
-function forcesTls(reader: AnnotationReader): boolean {
-  const entries = reader.read(`${traefik}router.entrypoints`, (text) =>
-    list(text).map(oneOf('web', 'websecure', 'http', 'https')),
-  )
-  return [
-    reader.read(`${nginx}force-ssl-redirect`, flag),
-    reader.read(`${traefik}router.tls`, flag),
-    entries?.length && entries.every((entry) => entry === 'websecure' || entry === 'https'),
-  ].some(Boolean)
 }

@@ -1,9 +1,11 @@
 /** The hosts of an Ingress, and their certificates. */
+import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { Ingress } from '../../../../api/schema/generated/types/networking-v1.ts'
 import { checkedHost, MissingObject, ValidationError } from '../model/checks.ts'
 import { anyHost, widerHosts } from '../model/hosts.ts'
 import { entryOf, type Site } from '../model/model.ts'
 import type { Sources } from '../model/sources.ts'
+import { tlsEntries } from '../model/traefik-kinds.ts'
 
 export const ruleHosts = ({ spec }: Ingress) => (spec?.rules ?? []).flatMap(({ host }) => host || [])
 export function tlsHosts(ingress: Ingress): string[] {
@@ -15,17 +17,18 @@ export const starOf = (host: string) => widerHosts(host)[1] ?? anyHost
 /** An Ingress's wildcard matches exactly one label. */
 export const patternOf = (host: string) => host.replace('*.', '?.')
 
-export function ownHost(host: string, ingress: Ingress, sources: Sources): string {
+export function ownHost(host: string, ingress: KubernetesObject, sources: Sources): string {
   const refusal = sources.owners.refusal(checkedHost(host), ingress)
   if (refusal) throw new ValidationError(refusal, 'HostConflict')
   return host
 }
 
-export function addCertificates(ingress: Ingress, site: Site, sources: Sources): void {
+/** For an Ingress or IngressRoute. */
+export function addCertificates(ingress: KubernetesObject, site: Site, sources: Sources): void {
   const { namespace, name } = ingress.metadata!
-  const own = ruleHosts(ingress)
+  const own = ingress.kind === 'IngressRoute' ? [] : ruleHosts(ingress as Ingress)
   const byStar = Map.groupBy(own, starOf)
-  for (const { hosts, secretName } of ingress.spec?.tls ?? []) {
+  for (const { hosts, secretName } of tlsEntries(ingress)) {
     const key = `${namespace}/${secretName || `${name}-skein-tls`}`
     const certificate = sources.orTell(ingress, () => {
       try {

@@ -2,6 +2,8 @@ import type { Ingress } from '../../../../api/schema/generated/types/networking-
 import { type Demand, patternCost } from '../model/budget.ts'
 import { checkSize } from '../model/checks.ts'
 import { stepsOf } from '../model/model.ts'
+import { tlsEntries } from '../model/traefik-kinds.ts'
+import { middlewareCost } from '../traefik/middlewares.ts'
 import type { IngressAnnotations } from './annotations.ts'
 
 /** What an Ingress would add to the configuration. Throws ValidationError if it is too large for any budget. */
@@ -13,7 +15,10 @@ export function ingressDemand(
   const rules = spec?.rules ?? []
   const paths = rules.flatMap(({ http }) => http?.paths ?? [])
   const ways = paths.length + rules.filter(({ http }) => !http).length
-  const tlsHosts = (spec?.tls ?? []).reduce((sum, { hosts }) => sum + (hosts?.length || rules.length), 0)
+  const tlsHosts = tlsEntries({ metadata, spec } as Ingress).reduce(
+    (sum, { hosts }) => sum + (hosts?.length || rules.length),
+    0,
+  )
   const settings = JSON.stringify(wishes, (key, value) =>
     key === 'endpoints' || key === 'stickyEndpoints' ? undefined : value,
   )
@@ -54,7 +59,7 @@ export function ingressDemand(
     conditions:
       pathCost * (Math.max(1, groups) + switches.length) +
       switchCost * routes +
-      (origins + subjectCost) * backends.size,
+      (origins + subjectCost + middlewareCost(treatment)) * backends.size,
     settingsBytes: routes * settings.length + paths.reduce((sum, { path = '' }) => sum + path.length, 0),
   }
 }

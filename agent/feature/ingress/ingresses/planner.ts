@@ -1,13 +1,11 @@
 import type { HTTPIngressPath, Ingress, IngressBackend } from '../../../../api/schema/generated/types/networking-v1.ts'
-import { attempt, quoted, ValidationError } from '../model/checks.ts'
+import { attempt, ValidationError } from '../model/checks.ts'
 import { anyHost, nameOf } from '../model/hosts.ts'
 import {
   byPrecedence,
   entryOf,
   everyPath,
-  type PathMatch,
   type Ports,
-  type Rule,
   respondWith,
   type Site,
   siteOf,
@@ -16,25 +14,19 @@ import {
 } from '../model/model.ts'
 import type { Sources } from '../model/sources.ts'
 import type { ClusterSettings } from '../nginx/config-map.ts'
+import type { PlannedIngressRoute } from '../traefik/ingress-route.ts'
+import { routerPath, routerPatterns } from '../traefik/router-annotations.ts'
+import { withHostHeader } from '../traefik/services.ts'
 import { addAliases } from './aliases.ts'
 import { type IngressAnnotations, readIngressAnnotations } from './annotations.ts'
-import { divide } from './canary.ts'
+import { HostRules } from './host-rules.ts'
 import { addCertificates, ownHost, patternOf, ruleHosts, starOf, tlsHosts } from './hosts.ts'
 import { ingressDemand } from './ingress-demand.ts'
+import { addIngressRoutes } from './ingress-routes.ts'
 import { hostKey, pathMatch, patternHosts } from './paths.ts'
 import { routePolicy } from './route-policy.ts'
 
 export const ingressPorts = { plain: 80, tls: 443 }
-
-/** The rules of all Ingresses for one host. */
-interface Gathered {
-  /** By path, with the Ingress that claimed it first. */
-  paths: Map<string, { ingress: Ingress; rule: Rule; hasCanary?: boolean }>
-  /** The rules for the header and cookie switches of canaries. */
-  switches: Rule[]
-  fallback?: Rule[]
-  fallbackOf?: Ingress
-}
 
 const restrictsAccess = ({ isClosed, treatment, clientCertificate }: IngressAnnotations) =>
   isClosed ||
@@ -50,7 +42,7 @@ export class IngressPlanner {
   readonly #verified = new Map<string, IngressAnnotations['clientCertificate']>()
   readonly #admitted: { ingress: Ingress; wishes: IngressAnnotations }[] = []
   #hasIngresses = false
-  readonly #hosts = new Map<string, Gathered>()
+  readonly #hosts = new Map<string, HostRules>()
   /** `namespace host` of all `tls` entries. */
   readonly #secured = new Set<string>()
   /** By `namespace host`, why all of that host is closed. */
@@ -70,11 +62,16 @@ export class IngressPlanner {
       const patterns = (ingress.spec?.rules ?? [])
         .flatMap(({ host, http }) => (this.#patternHosts.has(hostKey(ingress, host)) && http?.paths) || [])
         .flatMap(({ path }) => (path && path !== '/' ? path : []))
-      const refusal = attempt(() => this.#sources.budget.charge(ingress, ingressDemand(ingress, wishes, patterns)))
+      const refusal = attempt(() =>
+        this.#sources.budget.charge(
+          ingress,
+          ingressDemand(ingress, wishes, [...patterns, ...routerPatterns(ingress, wishes.router, this.#sources)]),
+        ),
+      )
       if (refusal instanceof ValidationError) {
         // Its requests would go to the host's other Ingresses, without its access rules.
         if (restrictsAccess(wishes))
-          this.#closeHosts(ingress, `the ${nameOf(ingress)} restricts access there and is too large to be served`)
+          this.#closeHosts(ingress, `the ${nameOf(ingress)} restricts access there and cannot be served`)
         throw refusal
       }
       if (this.#hasBadPattern(ingress, patterns)) wishes.isClosed = true
@@ -89,8 +86,8 @@ export class IngressPlanner {
     })
   }
 
-  addTo(ports: Ports): void {
-    if (!this.#hasIngresses) return
+  addTo(ports: Ports, routes: PlannedIngressRoute[]): void {
+    if (!this.#hasIngresses && routes.length === 0) return
     const [plain, secure] = [siteOf(ports, ingressPorts.plain, false), siteOf(ports, ingressPorts.tls, true)]
     // Canaries come last, because each needs its main Ingress, whichever is older.
     const all = this.#admitted.toSorted((one, other) => Number(!!one.wishes.canary) - Number(!!other.wishes.canary))
@@ -105,10 +102,11 @@ export class IngressPlanner {
       }
     }
     // Unmatched requests for a host do not go to another Ingress's default backend, which may be another tenant's.
-    for (const [host, { paths, switches, fallback, fallbackOf }] of this.#hosts) {
-      const own = [...switches, ...[...paths.values()].map(({ rule }) => rule)].sort(byPrecedence)
-      const author = paths.values().next().value?.ingress ?? fallbackOf
-      for (const { hosts, authors } of [plain, secure]) {
+    for (const [host, gathered] of this.#hosts) {
+      const { fallback, author } = gathered
+      for (const site of [plain, secure]) {
+        const { hosts, authors } = site
+        const own = gathered.at(site === plain ? 'http' : 'https')
         const ofGateway = hosts.get(host)
         const rules = ofGateway ? [...ofGateway.rules, ...own].sort(byPrecedence) : own
         const entry = { rules, fallback: fallback ?? ofGateway?.fallback ?? [] }
@@ -118,6 +116,7 @@ export class IngressPlanner {
         if (by) authors.set(entry, by)
       }
     }
+    addIngressRoutes({ http: plain, https: secure }, routes, this.#sources)
     for (const { ingress, wishes } of all)
       addAliases(ingress, wishes, [plain, secure], this.#sources, this.#settings.policy.tlsRedirectStatus)
   }
@@ -157,37 +156,22 @@ export class IngressPlanner {
   }
 
   #addHost(ingress: Ingress, wishes: IngressAnnotations, host: string, paths: HTTPIngressPath[]): void {
-    const gathered = entryOf(this.#hosts, host, () => ({ paths: new Map(), switches: [] }))
-    const add = (path: PathMatch, target: Target, written: string) => {
-      const key = `${path.kind} ${path.value}`
-      const first = gathered.paths.get(key)
-      const place = `the path ${quoted(written)} of ${host === anyHost ? 'any host' : host}`
-      if (wishes.canary) {
-        if (!first || first.hasCanary || first.ingress.metadata!.namespace !== ingress.metadata!.namespace) {
-          throw new ValidationError(
-            `a canary needs an Ingress of its namespace that serves ${place} and has no canary yet`,
-            'PathConflict',
-          )
-        }
-        first.hasCanary = true
-        gathered.switches.push(...divide(first.rule, target, wishes.canary))
-      } else if (first) {
-        throw new ValidationError(
-          `${place} is served by ${nameOf(first.ingress)} already: remove one of the two`,
-          'PathConflict',
-        )
-      } else gathered.paths.set(key, { ingress, rule: { path, values: [], targets: [target] } })
-    }
+    const gathered = entryOf(this.#hosts, host, () => new HostRules(host))
+    const isPattern = this.#patternHosts.has(hostKey(ingress, host))
     for (const given of paths) {
       this.#sources.orTell(ingress, () => {
-        const path = attempt(() => pathMatch(given, this.#patternHosts.has(hostKey(ingress, host)), this.#sources))
+        const path = attempt(() =>
+          wishes.router.matching && !isPattern
+            ? routerPath(given, wishes.router, this.#sources)
+            : pathMatch(given, isPattern, this.#sources),
+        )
         if (path instanceof ValidationError) {
           // Only the first bad pattern is reported.
           if (wishes.isClosed) return
           throw path
         }
         const written = given.path || '/'
-        add(path, this.#target(ingress, wishes, host, given.backend, path, written), written)
+        gathered.add(ingress, wishes, path, this.#target(ingress, wishes, host, given.backend, path, written), written)
       })
     }
     if (wishes.canary) return
@@ -197,11 +181,11 @@ export class IngressPlanner {
       gathered.fallback ??= fallback
       gathered.fallbackOf ??= ingress
       // The default backend also gets requests that match no host.
-      entryOf(this.#hosts, anyHost, () => ({ paths: new Map(), switches: [] })).fallback ??= fallback
+      entryOf(this.#hosts, anyHost, () => new HostRules(anyHost)).fallback ??= fallback
     }
     if (wishes.appRoot && wishes.appRoot !== '/') {
       const treatment = { redirect: { status: 302, location: wishes.appRoot } }
-      add({ ...everyPath, kind: 'exact' }, { ...respondWith(500), treatment }, '/')
+      gathered.add(ingress, wishes, { ...everyPath, kind: 'exact' }, { ...respondWith(500), treatment }, '/')
     }
   }
 
@@ -241,6 +225,6 @@ export class IngressPlanner {
     if (usesStandby) return { weight: 1, to: wishes.standby!, treatment }
     if (!upstream) return { weight: 1, to: 503, treatment }
     const protocol = wishes.protocol ?? (wishes.guessesTls && upstream.suggestsTls ? 'https' : upstream.protocol)
-    return { weight: 1, to: { ...upstream, protocol, tls: wishes.backendTls }, treatment }
+    return withHostHeader({ weight: 1, to: { ...upstream, protocol, tls: wishes.backendTls }, treatment })
   }
 }

@@ -1,4 +1,5 @@
 /** Which namespace owns a host name. The proxy, the certificate controller and publishing all ask here. Pure. */
+
 import { keyOf } from '../../../../api/client/reflector.ts'
 import { type ClaimTime, canonicalHost, claimedHosts, claimTime } from '../../../../api/object/host-claims.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
@@ -12,6 +13,7 @@ import { anyHost, byAge, nameOf, widerHosts } from './hosts.ts'
 import { entryOf } from './model.ts'
 import type { Objects } from './plan-input.ts'
 import { shareAnnotation } from './setting-names.ts'
+import { ingressRouteKinds } from './traefik-kinds.ts'
 
 export type ClaimingObjects = Pick<Objects, 'list' | 'get'>
 
@@ -97,7 +99,7 @@ export class HostOwners {
     if (!holding) return undefined
     const { object: owner, isRecorded } = holding.first
     const isAllowed =
-      owner.kind === 'Ingress'
+      owner.kind === 'Ingress' || owner.kind === 'IngressRoute'
         ? namespaceOf(owner) === namespaceOf(object)
         : isWelcome(holding, object) || (!isRecorded && this.#isAllowedByListener(holding, object))
     return isAllowed ? undefined : `${name} belongs to the namespace ${namespaceOf(owner)}: choose another`
@@ -126,6 +128,7 @@ export class HostOwners {
 
   /** A wildcard that is only in `tls` reserves nothing: many namespaces often use copies of one wildcard certificate. */
   #depthOf({ host, object }: Claim): number {
+    if (object.kind === 'IngressRoute') return 1
     if (object.kind !== 'Ingress') return Number.POSITIVE_INFINITY
     const routed = entryOf(
       this.#ruleHosts,
@@ -154,8 +157,9 @@ export class HostOwners {
     if (isWelcome(holding, object)) return true
     const { first } = holding
     const isSameHost = first.host === host
-    if (!first.isRecorded && !isRecorded && !(isSameHost && [first.object.kind, object.kind].includes('Ingress')))
-      return true
+    const isExclusive =
+      object.kind === 'IngressRoute' || (isSameHost && [first.object.kind, object.kind].includes('Ingress'))
+    if (!first.isRecorded && !isRecorded && !isExclusive) return true
     // A wildcard listener hands the names below it to the namespaces that it admits.
     return (isRoute(object) || !isSameHost) && this.#isAllowedByListener(holding, object)
   }
@@ -191,7 +195,9 @@ const byTime = (one: Claim, other: Claim) => one.atMs - other.atMs || byAge(one.
 
 function claimsInOrder(objects: ClaimingObjects): Claim[] {
   const counts = new Map<string, number>()
-  const all = [ingresses, gateways, ...routeKinds].flatMap((ref) => objects.list<KubernetesObject>(ref)).sort(byAge)
+  const all = [ingresses, gateways, ...routeKinds, ...ingressRouteKinds]
+    .flatMap((ref) => objects.list<KubernetesObject>(ref))
+    .sort(byAge)
   const claims = all.flatMap((object) => {
     if (!knownHosts.has(object)) knownHosts.set(object, claimedHosts(object))
     const count = counts.get(namespaceOf(object)) ?? 0

@@ -17,6 +17,8 @@ export interface Upstream {
   hasAffinity: boolean
   /** The sticky cookie from the Service's annotations. */
   sticky?: StickyCookie
+  /** The Service asks for its own name in the Host header. */
+  hidesHost?: boolean
   /** The port is 443 or its name begins with `https`, and the Service names no protocol. */
   suggestsTls?: boolean
   /** Without an `authority` the server's certificate is not verified. `serverName` is by default the request's host. */
@@ -39,6 +41,8 @@ export interface StickyCookie {
   path?: string
   maxAgeSeconds?: number
   isSecure: boolean
+  /** Leaves out HttpOnly. */
+  allowsScripts?: boolean
   sameSite?: string
   domain?: string
 }
@@ -57,6 +61,19 @@ export interface Rewrite {
   redirectStatus?: number
 }
 
+/** Replaces every match in the encoded path, as earlier steps have left it. */
+export interface Substitution {
+  pattern: string
+  /** Text, and the numbers of groups. */
+  to: (string | number)[]
+  /** The pattern sees the whole URL instead, and the client is redirected if that changes. */
+  redirect?: 'permanent' | 'temporary'
+  /** The request header that gets the previous path. */
+  pathHeader?: string
+  /** The request header that gets the first group of a pattern that begins with `^`. */
+  groupHeader?: string
+}
+
 export type Redirect = { status: number } & ({ location: Template } | { scheme: string; host?: string; port?: number })
 
 /** A request without a body that the proxy makes for a client. */
@@ -71,6 +88,10 @@ export interface Subrequest {
 
 /** The subrequest also has the client's headers. A 2xx response admits the client. 401 and 403 are passed on. */
 export interface ForwardAuth extends Subrequest {
+  /** The client's headers that are sent, if not all. */
+  onlyHeaders?: string[]
+  /** The client gets any response other than 2xx as it is. */
+  relaysRefusal?: boolean
   /** Go from the service's response to the pod. The client's own values never do. */
   copiedHeaders: string[]
   /** Where the client is sent instead of a 401. */
@@ -89,10 +110,12 @@ export interface ClientCertificate {
   errorPage?: Template
 }
 
-/** Counted on each node, for each client address. */
+/** Counted on each node. */
 export interface Limit {
   /** Begins with `namespace/`. Routes with the same id share their counters. */
   id: string
+  /** By default the client's address. */
+  key?: Template
   /** With a `rate` the size of a burst, up to 4 million. Otherwise the number of concurrent requests. */
   capacity: number
   /** Whole numbers. */
@@ -118,6 +141,8 @@ export interface RequestPolicy {
   clientCertificate?: ClientCertificate
   /** `isStatic`: every response for an allowed origin has all the headers, and `*` is sent as it is. */
   cors?: Cors & { isStatic?: boolean }
+  /** CORS as in Traefik: the values are sent as they are, and only the origin depends on the request. */
+  literalCors?: Cors & { originPatterns: string[]; addsVary: boolean }
   limits?: Limit[]
   /** `id` is a key of the plan's `passwords`. */
   passwords?: { id: string; realm: string }
@@ -125,6 +150,9 @@ export interface RequestPolicy {
   /** It is enough to pass one of `allowFrom`, `passwords` and `forwardAuth`. */
   needsOneCheck?: boolean
   maxBodyBytes?: number
+  /** Resolves dot segments, merges slashes, and decodes the characters that need no encoding. */
+  normalizesPath?: boolean
+  substitution?: Substitution
   path?: PathChange
   rewrite?: Rewrite
   redirect?: Redirect
@@ -151,6 +179,7 @@ export interface RequestPolicy {
   /** Overrides the proxy's setting. */
   logsRequests?: boolean
   sticky?: StickyCookie
+  connectAttempts?: number
   connectTimeoutMs?: number
   /** How long to wait for the pod's response. */
   answerTimeoutMs?: number
@@ -172,10 +201,12 @@ export interface PathMatch {
 }
 
 export interface ValueMatch {
-  of: 'method' | 'header' | 'query' | 'cookie'
+  /** The value for `client` is a checked address range. */
+  of: 'method' | 'header' | 'query' | 'cookie' | 'host' | 'path' | 'wholeQuery' | 'client'
   name: string
   value: string
   isPattern?: boolean
+  isNegated?: boolean
 }
 
 export interface Rule {
@@ -183,6 +214,12 @@ export interface Rule {
   values: ValueMatch[]
   /** At least one, each with a weight above 0. */
   targets: Target[]
+  /** Set for Traefik's routes. A host that has one orders all its rules by priority, the highest first. */
+  router?: { priority: number; object: KubernetesObject }
+  /** Of its Ingress. */
+  namespace?: string
+  /** It applies only if no other rule of the host matches. */
+  isLastResort?: boolean
 }
 
 /** Each list in the order of precedence. */
@@ -234,6 +271,8 @@ export interface Problem {
   object: KubernetesObject
   reason: string
   message: string
+  /** It is about an object that does not exist. */
+  isMissing?: true
 }
 
 /** A stored object always has metadata. */
@@ -270,6 +309,7 @@ export function byPrecedence(one: Rule, other: Rule): number {
   const more = (of: ValueMatch['of']) =>
     other.values.filter((value) => value.of === of).length - one.values.filter((value) => value.of === of).length
   return (
+    Number(one.isLastResort ?? false) - Number(other.isLastResort ?? false) ||
     Number(other.path.kind === 'exact') - Number(one.path.kind === 'exact') ||
     other.path.length - one.path.length ||
     more('method') ||
@@ -284,3 +324,6 @@ export const challengesName = 'skein-acme-challenges'
 
 /** A policy's chain, followed by the policy itself. */
 export const stepsOf = (policy: RequestPolicy): RequestPolicy[] => [...(policy.chain ?? []).flatMap(stepsOf), policy]
+
+/** A route with more rate and concurrency limits is refused. */
+export const maxCounters = 6

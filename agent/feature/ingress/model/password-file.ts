@@ -18,7 +18,7 @@ const knownHashes = [
 
 /** `remark` is about the entries that were skipped. */
 type PasswordFile = { id: string; hashes: Map<string, string>; remark?: string }
-type Form = 'auth-file' | 'auth-map'
+type Form = 'auth-file' | 'auth-map' | 'traefik'
 
 const known = new WeakMap<Secret, Map<Form, PasswordFile | ValidationError>>()
 
@@ -33,12 +33,21 @@ export function passwordFile(secret: Secret, form: Form): PasswordFile {
   return file
 }
 
-/** Hashes by user. `auth-file`: lines in the key `auth`; `auth-map`: a key for each user. */
+/** `auth-file`: lines in the key `auth`; `auth-map`: a key for each user; `traefik`: lines in the only key, or one plain password. */
+function linesOf(secret: Secret, form: Form): string[] {
+  const keys = Object.keys(secret.data ?? {})
+  if (form === 'auth-file') return secretText(secret, 'auth').split('\n')
+  if (form === 'auth-map') return keys.map((user) => `${user}:${secretText(secret, user)}`)
+  if (secret.type === 'kubernetes.io/basic-auth' && secret.data?.password)
+    return [`${secretText(secret, 'username')}:{SHA}${Bun.SHA1.hash(secretText(secret, 'password'), 'base64')}`]
+  if (keys.length === 1) return secretText(secret, keys[0]!).split('\n')
+  throw new ValidationError(
+    `the Secret ${secret.metadata?.name} must have exactly one key, with the output of htpasswd`,
+  )
+}
+
 function read(secret: Secret, form: Form): PasswordFile {
-  const lines =
-    form === 'auth-file'
-      ? secretText(secret, 'auth').split('\n')
-      : Object.keys(secret.data ?? {}).map((user) => `${user}:${secretText(secret, user)}`)
+  const lines = linesOf(secret, form)
   const hashes = new Map<string, string>()
   let remark: string | undefined
   const name = secret.metadata?.name

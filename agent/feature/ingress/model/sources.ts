@@ -51,10 +51,12 @@ export class Sources {
     return [...this.#problems.values()].flatMap((problems) => [...problems.values()])
   }
 
-  tell(object: KubernetesObject, { reason, message }: { reason: string; message: string }): void {
+  tell(object: KubernetesObject, problem: { reason: string; message: string }): void {
+    const { reason, message } = problem
+    const isMissing = problem instanceof MissingObject || undefined
     const problems = entryOf(this.#problems, object, () => new Map())
     const isNewReason = () => !problems.values().some((one) => one.reason === reason)
-    if (problems.size < maxProblems || isNewReason()) problems.set(message, { object, reason, message })
+    if (problems.size < maxProblems || isNewReason()) problems.set(message, { object, reason, message, isMissing })
   }
 
   /** Returns the result of `make`. A ValidationError is reported on the object instead. */
@@ -151,10 +153,10 @@ export class Sources {
     return certificate
   }
 
-  /** Anchors a user's regular expression: to the whole text, or case-insensitively to its beginning. */
-  pattern(source: string, extent: 'whole' | 'begin'): string {
+  /** Anchors a user's regular expression: to the whole text, case-insensitively to its beginning, or not at all. */
+  pattern(source: string, extent: 'whole' | 'begin' | 'anywhere'): string {
     checkedText(source, 1024)
-    const pattern = extent === 'whole' ? `^(?:${source})$` : `(?i)^(?:${source})`
+    const pattern = { whole: `^(?:${source})$`, begin: `(?i)^(?:${source})`, anywhere: `(?:${source})` }[extent]
     const digest = digestOf(pattern)
     this.patterns.set(digest, pattern)
     if (!this.facts.unloadable.has(digest)) return pattern

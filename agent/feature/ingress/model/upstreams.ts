@@ -80,7 +80,8 @@ export class Upstreams {
       const host = canonicalHost(service.spec.externalName ?? '')
       const found = attempt(() => this.ofHost(service.metadata!.namespace!, host, number, { followsNames: false }))
       if (found instanceof ValidationError) throw refuse(`is an ExternalName, and ${found.message}`)
-      const own = protocolOf(serviceOptions(service).scheme, port ?? { port: number })
+      const { scheme, hidesHost } = serviceOptions(service)
+      const own = { ...protocolOf(scheme, port ?? { port: number }), hidesHost }
       return found.upstream.protocol === 'http' ? { ...found, upstream: { ...found.upstream, ...own } } : found
     }
     if (!port) {
@@ -170,7 +171,7 @@ export class Upstreams {
   #resolve(key: string, service: Service, port: ServicePort) {
     const { endpoints, barred } = this.#endpoints(key, service, port)
     const isAvoiding = Boolean(this.facts.surroundings?.().avoided.size)
-    const { scheme, sticky, remarks } = serviceOptions(service)
+    const { scheme, hidesHost, sticky, remarks } = serviceOptions(service)
     if (barred) remarks.push(notAllowed(barred[0]!.address, `the Service ${key}`))
     const { nodeName, hostAddresses, clusterCidr: range } = this.facts
     const namespace = service.metadata!.namespace!
@@ -185,6 +186,7 @@ export class Upstreams {
       source: address && range ? { address, range } : undefined,
       hasAffinity: service.spec?.sessionAffinity === 'ClientIP',
       sticky,
+      hidesHost,
     }
     return { upstream, remarks }
   }

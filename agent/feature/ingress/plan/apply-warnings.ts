@@ -1,8 +1,15 @@
 /** What `kubectl apply` prints. It comes from the code that plans the routes, so the two cannot disagree. */
+
 import { keyOf } from '../../../../api/client/reflector.ts'
 import type { Finding, StoredObjects } from '../../../../api/object/object-check.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
-import { configmaps, ingressclasses, ingresses, namespaces } from '../../../../api/schema/generated/resources.ts'
+import {
+  configmaps,
+  customresourcedefinitions,
+  ingressclasses,
+  ingresses,
+  namespaces,
+} from '../../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Ingress } from '../../../../api/schema/generated/types/networking-v1.ts'
 import { accessRulesOf } from '../../../../api/schema/warning/ingress-access.ts'
@@ -13,10 +20,27 @@ import { MissingObject } from '../model/checks.ts'
 import { isOurIngress } from '../model/classes.ts'
 import { nginxSettingsKey, settingsKey } from '../model/setting-names.ts'
 import { Sources } from '../model/sources.ts'
+import type { TraefikObject } from '../model/traefik-kinds.ts'
 import { clusterSettings, hasNginxController, readSettings, restrictsAccess } from '../nginx/config-map.ts'
+import { isPublic } from '../traefik/references.ts'
+import { protectiveKeys } from '../traefik/router-annotations.ts'
 
 /** A warning is cut off after 1,024 characters. */
 const maxListLength = 850
+
+/** A Middleware or TLSOption without its content, which the user may not be allowed to read. It gets its own warnings. */
+function outlineOf(
+  stored: StoredObjects,
+  ref: ResourceRef,
+  namespace: string,
+  name: string,
+): TraefikObject | undefined {
+  const found =
+    stored.get(customresourcedefinitions, '', `${ref.resource}.${ref.group}`) &&
+    stored.get(ref, namespace, name)?.object
+  if (!found || isPublic(found)) return found
+  return { kind: ref.kind, metadata: { namespace, name }, spec: ref.kind === 'Middleware' ? { chain: {} } : {} }
+}
 
 /** Secrets, Services and other ConfigMaps seem to be missing, because the user may not be allowed to read them. */
 export function admissionSources(stored: StoredObjects, clusterDomain: string, written: Ingress[] = []): Sources {
@@ -27,6 +51,7 @@ export function admissionSources(stored: StoredObjects, clusterDomain: string, w
       (ref === ingresses ? [...stored.list(ref), ...written] : ref === ingressclasses ? stored.list(ref) : []) as T[],
     get<T>(ref: ResourceRef, key: string) {
       const [name = '', namespace = ''] = key.split('/').reverse()
+      if (ref.group.startsWith('traefik.')) return outlineOf(stored, ref, namespace, name) as T
       return (isVisible(ref, key) ? stored.get(ref, namespace, name)?.object : undefined) as T
     },
     slicesOf: () => [],
@@ -59,7 +84,8 @@ export function ignoredFindings(field: string, keys: readonly string[]): Finding
   })
 }
 
-const errorsOf = ({ bad }: AnnotationReader) => [...bad].filter(([, error]) => !(error instanceof MissingObject))
+const errorsOf = ({ bad }: AnnotationReader) =>
+  [...bad].filter(([key, error]) => protectiveKeys.includes(key) || !(error instanceof MissingObject))
 
 export function ingressFindings(ingress: Ingress, stored: StoredObjects, clusterDomain: string): Finding[] {
   const sources = admissionSources(stored, clusterDomain, [{ ...ingress }])

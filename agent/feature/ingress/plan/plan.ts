@@ -14,8 +14,10 @@ import type { Objects, PlanInput } from '../model/plan-input.ts'
 import type { ProxySettings } from '../model/proxy-settings.ts'
 import { defaultCertificateName } from '../model/setting-names.ts'
 import { Sources } from '../model/sources.ts'
+import { ourIngressRoutes, type TraefikObject } from '../model/traefik-kinds.ts'
 import type { Upstreams } from '../model/upstreams.ts'
 import { clusterSettings } from '../nginx/config-map.ts'
+import { type PlannedIngressRoute, planIngressRoute } from '../traefik/ingress-route.ts'
 import { excludeOwnedHosts } from './wildcard-gaps.ts'
 
 /** The desired state of the proxy, and the problems to report on its objects. */
@@ -35,6 +37,7 @@ export interface Plan {
   /** The outside host names that have to be looked up. */
   names: ReadonlySet<string>
   ingresses: Ingress[]
+  ingressRoutes: TraefikObject[]
   gateways: PlannedGateway[]
   routes: PlannedRoute[]
   problems: Problem[]
@@ -54,14 +57,17 @@ export function createPlan(objects: Objects, facts: PlanInput): Plan {
   const gateways = planGateways(sources)
   const byKey = new Map(gateways.map((planned) => [keyOf(planned.gateway), planned]))
   const routes: PlannedRoute[] = []
-  // Both kinds draw on one budget, the oldest object first.
-  for (const object of [...ours, ...routeKinds.flatMap((kind) => objects.list(kind))].sort(byAge)) {
+  const ingressRoutes = ourIngressRoutes(objects)
+  const routers: PlannedIngressRoute[] = []
+  // All kinds draw on one budget, the oldest object first.
+  for (const object of [...ours, ...ingressRoutes, ...routeKinds.flatMap((kind) => objects.list(kind))].sort(byAge)) {
     if (object.kind === 'Ingress') planner.admit(object as Ingress)
+    else if (object.kind === 'IngressRoute') routers.push(planIngressRoute(object as TraefikObject, sources))
     else routes.push(...attachRoute(object as Route, byKey, sources))
   }
   const ports: Ports = new Map()
   addGateways(ports, gateways, sources, owners)
-  planner.addTo(ports)
+  planner.addTo(ports, routers)
   excludeOwnedHosts(ports, owners, sources)
   const challenges = Object.entries(objects.get(configmaps, `kube-system/${challengesName}`)?.data ?? {}).filter(
     (pair) => pair.every((text) => text.length <= 512 && /^[\w.-]+$/.test(text)),
@@ -86,6 +92,7 @@ export function createPlan(objects: Objects, facts: PlanInput): Plan {
     certificates,
     used,
     ingresses: ours,
+    ingressRoutes,
     gateways,
     routes,
     problems,

@@ -117,6 +117,7 @@ export function problemsOf(plan: Plan, proxies: Proxies): Problem[] {
   }
   const [plain, tls] = Object.values(ingressPorts).map((port) => proxies.obstacle(port))
   for (const ingress of plan.ingresses) add(ingress, ingress.spec?.tls?.length ? [plain, tls] : [plain])
+  for (const route of plan.ingressRoutes) add(route, [plain, tls])
   for (const planned of plan.gateways) {
     add(planned.gateway, [planned.refusal ?? addressRefusal(planned, proxies), insideOnly(planned)])
     for (const { spec, refusal, unresolved } of planned.listeners) {

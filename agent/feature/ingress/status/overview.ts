@@ -1,4 +1,5 @@
 import { keyOf } from '../../../../api/client/reflector.ts'
+import { claimedHosts } from '../../../../api/object/host-claims.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { ingressPorts } from '../ingresses/planner.ts'
 import { anyHost } from '../model/hosts.ts'
@@ -37,6 +38,7 @@ export function overviewOf(plan: Plan, objects: Objects): Overview[] {
         ingress.spec?.rules?.map(({ host }) => host || anyHost),
       ),
     ),
+    ...plan.ingressRoutes.map((route) => row(route, shared, claimedHosts(route))),
     ...plan.gateways.map((one) =>
       row(
         one.gateway,

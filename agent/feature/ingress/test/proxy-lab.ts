@@ -241,9 +241,9 @@ export class ProxyLab {
   }
 
   /** And establishes them, as the leader would. */
-  async defineGateways(): Promise<void> {
+  async defineCrds(crds = gatewayCrds()): Promise<void> {
     const resource = this.client.resource(customresourcedefinitions)
-    for (const definition of gatewayCrds()) {
+    for (const definition of crds) {
       const made = await resource.create(definition)
       const conditions = [{ type: 'Established', status: 'True' }]
       await resource.updateStatus({ ...made, status: { ...made.status, acceptedNames: made.spec.names, conditions } })

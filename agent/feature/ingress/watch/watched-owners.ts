@@ -3,6 +3,7 @@ import { ingressclasses, ingresses, namespaces } from '../../../../api/schema/ge
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { gatewayclasses, gateways, routeKinds } from '../model/gateway-kinds.ts'
 import { HostOwners } from '../model/host-owners.ts'
+import { ingressRouteKinds } from '../model/traefik-kinds.ts'
 import { WatchedObjects } from './watched-objects.ts'
 
 /** The current owners of host names, for a component that does not watch the claiming objects itself. */
@@ -17,7 +18,7 @@ export class WatchedOwners {
       changed()
     }
     for (const ref of [ingresses, ingressclasses, namespaces]) this.#objects.follow(ref)
-    this.#objects.followCustom(gatewayclasses, gateways, ...routeKinds)
+    this.#objects.followCustom(gatewayclasses, gateways, ...routeKinds, ...ingressRouteKinds)
   }
 
   /** Waits until every claiming object has been listed. */

@@ -1,0 +1,61 @@
+import type { Difference } from './difference.ts'
+
+export const traefikRelease = '3.7.1'
+
+export const differences: Difference[] = [
+  {
+    text: 'The pod gets no `X-Forwarded-Server`, and no `Accept-Encoding` unless the client sent it.',
+    explains: ({ field, skein, probe }) =>
+      !skein[field] &&
+      (field === 'request x-forwarded-server' ||
+        (field === 'request accept-encoding' && !probe.headers?.['Accept-Encoding'])),
+  },
+  {
+    text: 'Behind an Ingress the pod also gets `X-Request-ID`, `X-Scheme`, `X-Forwarded-Scheme` and `X-Original-Forwarded-For`, as with ingress-nginx.',
+    explains: ({ probe, field }) =>
+      probe.host.startsWith('ingress') &&
+      /^request x-(request-id|scheme|forwarded-scheme|original-forwarded-for)$/.test(field),
+  },
+  {
+    text: 'A route for HTTPS redirects the plain requests that match no other route, with status 308. Traefik responds with 404.',
+    explains: ({ probe, skein, reference }) =>
+      probe.host.includes('secure') && !probe.tls && skein.status === '308' && reference.status === '404',
+  },
+  {
+    text: 'A route with a missing Middleware, Service or entry point responds with 503. Traefik drops the route, so a wider route can take its requests.',
+    explains: ({ probe, skein }) =>
+      probe.host.includes('missing') && probe.path.includes('pi') && skein.status === '503',
+  },
+  {
+    text: "With `passHostHeader: false` the Host header has the Service's name instead of the pod's address.",
+    explains: ({ field, skein }) => field === 'request host' && skein[field] === 'app.default.svc:80',
+  },
+  {
+    text: 'If a Middleware produces a dot segment, as `stripPrefix` does for `/api../x`, the status is 400.',
+    explains: ({ probe, skein }) => probe.path === '/api../x' && skein.status === '400',
+  },
+  {
+    text: 'If `stripPrefix` removes the whole path, a following `addPrefix` gives a path with a trailing slash.',
+    explains: ({ probe, field, skein, reference }) =>
+      probe.path === '/api' && field === 'path' && skein.path === `${reference.path}/`,
+  },
+  {
+    text: 'The responses of `rateLimit` have no `Retry-After` or `X-Retry-In`.',
+    explains: ({ field, skein }) => skein.status === '429' && field.includes('retry'),
+  },
+  {
+    text: '`compress` adds `Vary` only to the responses that it compresses.',
+    explains: ({ probe, field }) => probe.host === 'compress.test' && field === 'response vary',
+  },
+  {
+    text: 'An Ingress without Middlewares is served like any other: `web` does not keep it off port 443, and the pod gets the path and `X-Forwarded-Prefix` as the client sent them. Its `Prefix` paths match whole segments, unless it sets a priority, matcher or syntax.',
+    explains: ({ probe, field }) =>
+      probe.host === 'ingress.test' &&
+      (field === 'status' ? Boolean(probe.tls) || probe.path === '/apix' : /^path$|prefix$/.test(field)),
+  },
+  {
+    text: "An Ingress's `Exact` path wins over its prefixes. Traefik prefers a prefix whose rule is longer.",
+    explains: ({ probe, skein }) =>
+      probe.host === 'ingress-exact.test' && probe.path === '/api' && skein.status === '401',
+  },
+]
