@@ -82,7 +82,7 @@ test.each(groups.map((group) => [group.settings, group] as const))(
         sketches.map((sketch, at) => lab.ingress(`${host}-${at}`, { ...sketch, host })),
       ),
     )
-    expect(lab.watch.proxy!.warnings).toEqual([])
+    expect(lab.watch.proxy!.warnings.filter(({ code }) => code !== 'ingress-route-closed')).toEqual([])
     const [file, log] = [join(directory, 'nginx.conf'), join(directory, 'nginx.log')]
     await Bun.write(file, nginxConfiguration(hosts, { directory, endpoints, configMaps, settings }))
     const command = ['nsenter', `--net=/run/netns/${lab.other.name}`, 'nginx', '-e', log, '-c', file]

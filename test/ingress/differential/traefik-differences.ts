@@ -44,6 +44,10 @@ export const differences: Difference[] = [
     explains: ({ field, skein }) => skein.status === '429' && field.includes('retry'),
   },
   {
+    text: "A route's limits count HTTP and HTTPS together.",
+    explains: ({ probe, skein }) => probe.host.startsWith('rate') && Boolean(probe.tls) && skein.status === '429',
+  },
+  {
     text: '`compress` adds `Vary` only to the responses that it compresses.',
     explains: ({ probe, field }) => probe.host === 'compress.test' && field === 'response vary',
   },

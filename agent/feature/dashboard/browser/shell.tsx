@@ -70,6 +70,8 @@ function NamespaceChoice({ user, namespace }: SessionInfo) {
 }
 
 function Navigation({ session, parts: [view, id] }: { session: SessionInfo; parts: string[] }) {
+  const kinds = useLive(servedKinds)
+  const isInstalled = (kind: string) => !kind.endsWith('.traefik.io') || kinds.some((served) => served.id === kind)
   return (
     <nav class="side" aria-label={texts.shell.navigation}>
       <p class="brand">
@@ -86,11 +88,13 @@ function Navigation({ session, parts: [view, id] }: { session: SessionInfo; part
         </a>
       ))}
       <div class="often">
-        {Object.entries(texts.oftenUsed).map(([kind, title]) => (
-          <a key={kind} href={linkTo('list', kind)} aria-current={id === kind && 'page'}>
-            {title}
-          </a>
-        ))}
+        {Object.entries(texts.oftenUsed)
+          .filter(([kind]) => isInstalled(kind))
+          .map(([kind, title]) => (
+            <a key={kind} href={linkTo('list', kind)} aria-current={id === kind && 'page'}>
+              {title}
+            </a>
+          ))}
       </div>
       <small class="who">{texts.shell.signedInAs(session.user)}</small>
     </nav>

@@ -119,7 +119,11 @@ export const middlewareCatalogue = byName([
 ])
 
 export const tlsOptionCatalogue = byName([
-  closes('clientAuth.clientAuthType', 'Closes every route of the host.', 'NoClientCert'),
+  closes(
+    'clientAuth.clientAuthType',
+    'An IngressRoute with it closes its whole hosts, and an Ingress closes their other Ingresses.',
+    'NoClientCert',
+  ),
   closes('clientAuth.secretNames'),
   ignored('minVersion', '', 'VersionTLS12'),
   ignored('maxVersion', '', 'VersionTLS13'),

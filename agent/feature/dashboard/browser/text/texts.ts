@@ -7,6 +7,7 @@ export const texts = {
     pods: 'Pods',
     services: 'Services',
     'ingresses.networking.k8s.io': 'Ingresses',
+    'ingressroutes.traefik.io': 'IngressRoutes',
     persistentvolumeclaims: 'PVCs',
     configmaps: 'ConfigMaps',
     secrets: 'Secrets',
