@@ -41,8 +41,11 @@ const listed = <T>(value: T[] | undefined): T[] => (Array.isArray(value) ? value
 
 /** The names in the `Host` matchers of a Traefik rule, even if the rest of the rule is malformed. */
 export function hostsInRule(rule: unknown): string[] {
-  const calls = typeof rule === 'string' ? [...rule.matchAll(/(?<![!\w])Host(?:Header)?\s{0,8}\(([^()]*)/gi)] : []
-  return calls.flatMap(([, names]) => names!.match(/[^\s`'",]+/g) ?? []).map(canonicalHost)
+  const calls = typeof rule === 'string' ? [...rule.matchAll(/!?Host(?:Header)?\s{0,8}\(([^()]*)/gi)] : []
+  return calls
+    .filter(([call]) => !call.startsWith('!'))
+    .flatMap(([, names]) => names!.match(/[^\s`'",]+/g) ?? [])
+    .map(canonicalHost)
 }
 
 /** Canonical and distinct. A listener without a hostname gives `*`. */

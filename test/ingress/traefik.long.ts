@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { traefik } from '../../agent/feature/ingress/model/annotation-reader.ts'
 import { ingressRouteKinds, middlewareKinds } from '../../agent/feature/ingress/model/traefik-kinds.ts'
-import { ingressOf, otherAddress, ProxyLab } from '../../agent/feature/ingress/test/proxy-lab.ts'
+import { ingressOf, nodeAddress, otherAddress, ProxyLab } from '../../agent/feature/ingress/test/proxy-lab.ts'
 import { traefikClass, traefikCrds } from '../../agent/feature/ingress/traefik/crds.ts'
 import type { ResourceRef } from '../../api/object/resource-ref.ts'
 import { endpointslices, ingressclasses, ingresses, namespaces, secrets } from '../../api/schema/generated/resources.ts'
@@ -41,14 +41,12 @@ function guard({ method, url, headers }: Request): Response {
 }
 
 const create = (ref: ResourceRef, name: string, fields: object) =>
-  lab.client
-    .resource(ref, 'default')
-    .create({
-      apiVersion: [ref.group, ref.version].filter(Boolean).join('/'),
-      kind: ref.kind,
-      metadata: { name },
-      ...fields,
-    })
+  lab.client.resource(ref, 'default').create({
+    apiVersion: [ref.group, ref.version].filter(Boolean).join('/'),
+    kind: ref.kind,
+    metadata: { name },
+    ...fields,
+  })
 
 async function createCase(name: string, given: Case): Promise<void> {
   const host = `${name}.test`
@@ -131,6 +129,12 @@ test.each(Object.entries(cases))('%s', async (name, { requests = [] }) => {
       })),
     )
   expect(unexplained).toEqual([])
+})
+
+test('no spelling of the header with the user name comes from the client', async () => {
+  const headers = { Authorization: `Basic ${btoa('ann:secret')}`, X_User: 'forged' }
+  const seen = await observe(nodeAddress, { host: 'basic-options.test', path: '/', headers })
+  expect([seen['request x-user'], seen['request x_user']]).toEqual(['ann', undefined])
 })
 
 test('every documented difference still exists', () => {

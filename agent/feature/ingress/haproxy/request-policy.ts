@@ -141,7 +141,7 @@ const neverEmpty = new Set(['scheme', 'client', 'method', 'requestId'])
 
 function headerRules(
   when: string,
-  { set = [], add = [], remove = [] }: HeaderEdits,
+  { set = [], add = [], remove = [], removeSpellings = [] }: HeaderEdits,
   text: (value: Template) => string,
   context: RuleContext,
 ): Lines {
@@ -160,6 +160,12 @@ function headerRules(
     }
   return [
     ...remove.map((name) => `${when} del-header ${word(name)}`),
+    ...removeSpellings.flatMap((name) => [
+      `${when} unset-var(txn.copied)`,
+      `${when} set-var(txn.auth) int(0)`,
+      `${when} lua.copy-identity ${word(`,${name.toLowerCase()}`)}`,
+      `${when} deny status 500 unless { var(txn.copied) -m found }`,
+    ]),
     ...set.flatMap(write('set')),
     ...add.flatMap(write('add')),
   ]

@@ -43,4 +43,6 @@ export interface HeaderEdits {
   set?: Header[]
   add?: Header[]
   remove?: string[]
+  /** For requests. Also removes the names with underscores for hyphens: CGI and its successors read Remote_User as Remote-User. */
+  removeSpellings?: string[]
 }

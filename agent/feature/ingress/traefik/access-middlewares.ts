@@ -22,8 +22,7 @@ function basicAuth(options: Fields, { sources, middleware }: MiddlewareContext):
   const name = options.text('headerField')
   const edits = checkedHeaders({
     set: name ? [{ name, value: [{ of: 'user' as const }] }] : [],
-    // CGI and its successors read Remote_User as Remote-User.
-    remove: name ? [name.replaceAll('-', '_')] : [],
+    removeSpellings: name ? [name] : [],
   })
   const secret = sources.secret(`${middleware.metadata!.namespace}/${options.required('secret')}`, 'Closed')
   const { id, hashes, remark } = passwordFile(secret, 'traefik')

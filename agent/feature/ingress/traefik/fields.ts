@@ -79,7 +79,7 @@ export function ignoredFields(spec: unknown, catalogue: ReadonlyMap<string, Cata
     .flatMap(Object.entries)
     .flatMap(([name, value]) => {
       const path = prefix + name
-      if (!value || value.length === 0) return []
+      if (!value || (Array.isArray(value) && value.length === 0)) return []
       if (!catalogue.has(path) && catalogue.keys().some((key) => key.startsWith(`${path}.`)))
         return ignoredFields(value, catalogue, `${path}.`)
       const entry = catalogue.get(path) ?? catalogue.get(`${prefix}*`)

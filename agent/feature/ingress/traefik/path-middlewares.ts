@@ -6,8 +6,8 @@ import type { Fields } from './fields.ts'
 
 /** The names of a pattern's groups in order, with empty text for a group without a name. */
 function groupNames(pattern: string): string[] {
-  const tokens = [...pattern.matchAll(/\\.|\[(?:\\.|[^\]\\])*\]?|\((?:\?P?<(\w{1,32})>|(?!\?))/g)]
-  return tokens.filter(([text]) => text.startsWith('(')).map(([, name = '']) => name)
+  const tokens = [...pattern.matchAll(/\\.|\[(?:\\.|[^\]\\])*\]?|\((?:\?P?<(\w{1,32})>|\??)/g)]
+  return tokens.filter(([text]) => text.startsWith('(') && text !== '(?').map(([, name = '']) => name)
 }
 
 /** In Go's replacement syntax a group that does not exist gives empty text. */

@@ -73,6 +73,7 @@ test.each([
   { forwardAuth: { address: 'https://web.a.svc:80/' } },
   { chain: { middlewares: [{ name: 'guard' }] } },
   { constructor: {} },
+  { __defineGetter__: { length: 0 } },
   {},
 ] as object[])('the Middleware %j closes its route', (spec) => {
   const all = [guarded(), object('Middleware', 'a/guard', spec)]
@@ -126,16 +127,14 @@ test('a protected IngressRoute is refused while an earlier release runs the prox
 })
 
 const nested = (path: string, value: unknown) =>
-  path
-    .split('.')
-    .reduceRight(
-      (inner, name) => ({
-        [name]: /^(routes|services)$/.test(name)
-          ? [{ ...(name === 'routes' && { match: 'Host(`a.test`)' }), ...(inner as object) }]
-          : inner,
-      }),
-      value,
-    ) as object
+  path.split('.').reduceRight(
+    (inner, name) => ({
+      [name]: /^(routes|services)$/.test(name)
+        ? [{ ...(name === 'routes' && { match: 'Host(`a.test`)' }), ...(inner as object) }]
+        : inner,
+    }),
+    value,
+  ) as object
 
 test.each([
   ['Middleware', middlewareCatalogue],
