@@ -249,3 +249,31 @@ test('a claim tells whether a pod uses it; the pod waits for a node with the dri
   await all.delete('data', { gracePeriodSeconds: 0 })
   await unused('True')
 })
+
+test('a pending PVC of a k3s class does not wait for a node that is gone', async () => {
+  const { client } = cluster
+  const claims = client.resource(persistentvolumeclaims, 'default')
+  const selected = 'volume.kubernetes.io/selected-node'
+  await client
+    .resource(storageclasses)
+    .create({
+      metadata: { name: 'k3s' },
+      provisioner: 'rancher.io/local-path',
+      volumeBindingMode: 'WaitForFirstConsumer',
+    })
+  await claims.create({
+    metadata: { name: 'data', annotations: { [selected]: 'gone' } },
+    spec: { storageClassName: 'k3s', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+  })
+  await client.resource(pods, 'default').create({
+    metadata: { name: 'p' },
+    spec: {
+      containers: [{ name: 'main', image: 'a' }],
+      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }],
+    },
+  })
+  await cluster.until(
+    'another node is selected',
+    async () => (await claims.get('data')).metadata?.annotations?.[selected] !== 'gone',
+  )
+})

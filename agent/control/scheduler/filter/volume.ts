@@ -1,3 +1,4 @@
+import { provisionsFolders } from '../../../../api/object/local-path.ts'
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../api/schema/generated/types/storage-v1.ts'
 import { compareQuantities } from '../../../../api/schema/quantity.ts'
@@ -9,7 +10,6 @@ import {
   findVolume,
   isInAllowedTopology,
   isOnNode,
-  localPathProvisioner,
   noProvisioner,
   requestedSize,
   selectedNodeAnnotation,
@@ -111,7 +111,7 @@ function canProvision(claim: PersistentVolumeClaim, storageClass: StorageClass |
   if (!storageClass?.provisioner || storageClass.provisioner === noProvisioner) return false
   // A driver that is at work for one node takes that back itself. A node that is gone cannot, for its own folders.
   const selected = claim.metadata?.annotations?.[selectedNodeAnnotation] ?? nameOf(node)
-  if (selected !== nameOf(node) && storageClass.provisioner !== localPathProvisioner) return false
+  if (selected !== nameOf(node) && !provisionsFolders(storageClass.provisioner)) return false
   return isInAllowedTopology(storageClass, node)
 }
 
