@@ -90,6 +90,18 @@ check_version() {
     fail "the newer version $installed is installed; to downgrade, add --version $version"
 }
 
+print_next_step() {
+  program=$(systemctl show --property ExecStart --value skein 2>/dev/null) || program=''
+  program=${program#*path=}
+  program=${program%% ;*}
+  if [ -n "$program" ] && ! [ "$program" -ef "$bin_dir/skein" ]; then
+    echo "Warning: the service runs $program, so a restart does not upgrade this node." >&2
+    echo "Remove $bin_dir/skein. Then upgrade the package that owns $program, or name its directory with --bin-dir." >&2
+    return
+  fi
+  echo 'On a new server, run: skein check, then skein install. On an existing node, run: systemctl restart skein'
+}
+
 main() {
   read_arguments "$@"
   has ssh-keygen || fail 'verifying needs ssh-keygen; install the package openssh-client'
@@ -117,7 +129,7 @@ main() {
   sync "$work/$name"
   mv -f -- "$work/$name" "$bin_dir/skein"
   echo "Installed skein $version as $bin_dir/skein."
-  echo 'On a new server, run: skein check, then skein install. On an existing node, run: systemctl restart skein'
+  print_next_step
 }
 
 # Nothing runs before this line, so a truncated download of this script has no effect.

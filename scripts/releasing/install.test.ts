@@ -3,7 +3,7 @@
 import { afterAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { createSigningKey } from '../../test/fixtures/signed-release.ts'
 import { output, run } from '../../test/lab/command.ts'
 import { debianNames, type Target } from '../payload/packages.ts'
@@ -43,18 +43,20 @@ async function release({ version = '1.10.0', key = 'key', targets = both, status
 const good = await release()
 
 /** Installs over `previous`, with only the listed tools on the PATH. */
-async function install(args: string[], { machine = 'x86_64', downloader = 'curl' } = {}) {
+async function install(args: string[], { machine = 'x86_64', downloader = 'curl', service = '' } = {}) {
   const [bin, tools] = [mkdtempSync(join(root, 'bin dir')), mkdtempSync(join(root, 'tools'))]
   const names = `${downloader} ssh-keygen awk cat chmod grep head mkdir mktemp mv rm sha256sum sort sync tr wc`
   for (const name of names.split(' ')) symlinkSync(Bun.which(name)!, join(tools, name))
   writeFileSync(join(tools, 'uname'), `#!/bin/sh\necho Linux ${machine}\n`, { mode: 0o755 })
+  const execStart = `{ path=${resolve(bin, service)} ; argv[]=skein start ; ignore_errors=no }`
+  if (service) writeFileSync(join(tools, 'systemctl'), `#!/bin/sh\necho '${execStart}'\n`, { mode: 0o755 })
   writeFileSync(join(bin, 'skein'), previous, { mode: 0o755 })
   const command = ['/bin/sh', join(good.folder, 'install.sh'), '--bin-dir', bin, ...args]
   const { exitCode, stderr } = await run(command, { env: { PATH: tools, no_proxy: '127.0.0.1' } })
   const installed = readFileSync(join(bin, 'skein'), 'utf8')
   expect(readdirSync(bin)).toEqual(['skein'])
   expect(installed === previous).toBe(exitCode !== 0)
-  return exitCode === 0 ? installed : stderr
+  return exitCode === 0 ? installed + stderr : stderr
 }
 
 test("installs the executable for the machine's architecture, from a URL or a directory", async () => {
@@ -110,4 +112,9 @@ test('a failed release leaves nothing behind, and an existing one is kept', asyn
   await expect(assembleRelease({ ...plan, folder: join(root, 'failed') })).rejects.toThrow('ENOENT')
   await expect(assembleRelease({ ...plan, folder: good.folder })).rejects.toThrow('already exists')
   expect(readdirSync(root)).toEqual(before)
+})
+
+test('warns if a restart would not run the installed file', async () => {
+  expect(await install([good.url], { service: '/usr/bin/skein' })).toContain('the service runs /usr/bin/skein,')
+  expect(await install([good.url], { service: 'skein' })).not.toContain('the service runs')
 })
