@@ -59,8 +59,11 @@ export const proxyOutdated = defineWarning(
     severity: 'critical',
     scope: 'cluster',
     summary:
-      'A node runs a release that ignores IngressRoutes. An Ingress for the same host serves their paths there without their Middlewares.',
+      'A node runs a release that ignores IngressRoutes and the proxy settings. It may serve protected paths without their access rules.',
     remedy: 'Upgrade the node, or label it skein.local/ingress=false.',
   },
-  (node: string) => ({ subject: node, text: `the node ${node} ignores IngressRoutes and their access rules` }),
+  (node: string) => ({
+    subject: node,
+    text: `the node ${node} ignores the access rules of IngressRoutes and proxy settings`,
+  }),
 )

@@ -160,12 +160,14 @@ function headerRules(
     }
   return [
     ...remove.map((name) => `${when} del-header ${word(name)}`),
-    ...removeSpellings.flatMap((name) => [
-      `${when} unset-var(txn.copied)`,
-      `${when} set-var(txn.auth) int(0)`,
-      `${when} lua.copy-identity ${word(`,${name.toLowerCase()}`)}`,
-      `${when} deny status 500 unless { var(txn.copied) -m found }`,
-    ]),
+    ...(removeSpellings.length > 0
+      ? [
+          `${when} unset-var(txn.copied)`,
+          `${when} set-var(txn.auth) int(0)`,
+          `${when} lua.copy-identity ${word(`,${removeSpellings.join().toLowerCase()}`)}`,
+          `${when} deny status 500 unless { var(txn.copied) -m found }`,
+        ]
+      : []),
     ...set.flatMap(write('set')),
     ...add.flatMap(write('add')),
   ]

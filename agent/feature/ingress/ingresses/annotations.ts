@@ -4,7 +4,7 @@ import type { Ingress } from '../../../../api/schema/generated/types/networking-
 import { accessRulesOf, closedMessage } from '../../../../api/schema/warning/ingress-access.ts'
 import { AnnotationReader, flag, list, nginx, oneOf, traefik } from '../model/annotation-reader.ts'
 import { checkedHost, checkedPath } from '../model/checks.ts'
-import type { ClientCertificate, RequestPolicy, Upstream } from '../model/model.ts'
+import { type ClientCertificate, type RequestPolicy, stepsOf, type Upstream } from '../model/model.ts'
 import { settingsKey } from '../model/setting-names.ts'
 import type { Sources } from '../model/sources.ts'
 import type { Header } from '../model/template.ts'
@@ -43,12 +43,17 @@ export interface IngressAnnotations {
   router: Omit<Router, 'policy'>
 }
 
+export const hasAccessRules = ({ isClosed, treatment, clientCertificate }: IngressAnnotations): boolean =>
+  isClosed ||
+  Boolean(clientCertificate) ||
+  stepsOf(treatment).some((step) => step.allowFrom ?? step.denyFrom ?? step.passwords ?? step.forwardAuth)
+
 /** Whether the Ingress is closed if this annotation is not usable. */
 export const isProtective = (key: string): boolean =>
   protectiveKeys.includes(key) ||
   (key.startsWith(nginx) &&
     !/-(realm|type)$/.test(key) &&
-    /^(auth-|proxy-ssl-(secret|name))/.test(key.slice(nginx.length)))
+    /^(auth-|proxy-ssl-(secret|name|verify$))/.test(key.slice(nginx.length)))
 
 /** @param reader afterwards holds the annotations that were ignored or not usable */
 export function readIngressAnnotations(
@@ -115,7 +120,7 @@ function requestAnnotations(from: Reading, settings: ClusterSettings): Partial<I
   const isAnyEnough = from.read('satisfy', oneOf('all', 'any')) === 'any'
   return {
     treatment: {
-      ...requestPolicy(from, settings),
+      ...requestPolicy(from, settings, checks.forwardAuth?.copiedHeaders),
       ...checks,
       needsOneCheck: isAnyEnough || undefined,
       errorPages: hasStandby ? errorPages(from, fallback) : undefined,

@@ -9,7 +9,6 @@ import {
   respondWith,
   type Site,
   siteOf,
-  stepsOf,
   type Target,
 } from '../model/model.ts'
 import type { Sources } from '../model/sources.ts'
@@ -18,7 +17,7 @@ import type { PlannedIngressRoute } from '../traefik/ingress-route.ts'
 import { routerPath, routerPatterns } from '../traefik/router-annotations.ts'
 import { withHostHeader } from '../traefik/services.ts'
 import { addAliases } from './aliases.ts'
-import { type IngressAnnotations, readIngressAnnotations } from './annotations.ts'
+import { hasAccessRules, type IngressAnnotations, readIngressAnnotations } from './annotations.ts'
 import { HostRules } from './host-rules.ts'
 import { addCertificates, ownHost, patternOf, ruleHosts, starOf, tlsHosts } from './hosts.ts'
 import { ingressDemand } from './ingress-demand.ts'
@@ -27,11 +26,6 @@ import { hostKey, pathMatch, patternHosts } from './paths.ts'
 import { routePolicy } from './route-policy.ts'
 
 export const ingressPorts = { plain: 80, tls: 443 }
-
-const restrictsAccess = ({ isClosed, treatment, clientCertificate }: IngressAnnotations) =>
-  isClosed ||
-  Boolean(clientCertificate) ||
-  stepsOf(treatment).some((step) => step.allowFrom ?? step.denyFrom ?? step.passwords ?? step.forwardAuth)
 
 /** Plans Ingresses on ports 80 and 443 of the nodes' addresses, alongside the Gateways there. */
 export class IngressPlanner {
@@ -70,11 +64,15 @@ export class IngressPlanner {
       )
       if (refusal instanceof ValidationError) {
         // Its requests would go to the host's other Ingresses, without its access rules.
-        if (restrictsAccess(wishes))
+        if (hasAccessRules(wishes))
           this.#closeHosts(ingress, `the ${nameOf(ingress)} restricts access there and cannot be served`)
         throw refusal
       }
-      if (this.#hasBadPattern(ingress, patterns)) wishes.isClosed = true
+      if (this.#hasBadPattern(ingress, patterns)) {
+        if (hasAccessRules(wishes))
+          this.#closeHosts(ingress, `the ${nameOf(ingress)} restricts access there and has an invalid path`)
+        wishes.isClosed = true
+      }
       if (wishes.closesHosts) {
         const annotation = `${wishes.closesHosts} of the ${nameOf(ingress)}`
         this.#closeHosts(ingress, `the annotation ${annotation} is meant for the whole host and is not enforced`)
@@ -122,7 +120,7 @@ export class IngressPlanner {
   }
 
   #closeHosts(ingress: Ingress, why: string): void {
-    for (const host of ruleHosts(ingress)) this.#closedHosts.set(`${ingress.metadata!.namespace} ${host}`, why)
+    for (const { host } of ingress.spec?.rules ?? []) this.#closedHosts.set(hostKey(ingress, host), why)
   }
 
   /** Its other paths are closed and not left out, or their requests would go to another Ingress without its access rules. */

@@ -22,7 +22,9 @@ export const backendProtocol = (from: Reading): Upstream['protocol'] | undefined
 
 export function backendTls(from: Reading): Upstream['tls'] {
   const { sources } = from
-  const verifies = from.read('proxy-ssl-verify', (text) => /^(on|true)$/i.test(text))
+  const verifies = from.read('proxy-ssl-verify', (text) =>
+    ['on', 'true'].includes(oneOf('on', 'off', 'true', 'false')(text)),
+  )
   const serverName = from.read('proxy-ssl-name', (text) =>
     text === '$host' ? undefined : checkedHost(text.toLowerCase()),
   )

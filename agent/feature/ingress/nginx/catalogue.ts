@@ -100,7 +100,7 @@ export const settingCatalogue = byName([
   ...common,
   annotationDefaults,
   globalAuthKeys,
-  supported('whitelist-source-range denylist-source-range', annotationDefaults.note),
+  supported('allowlist-source-range whitelist-source-range denylist-source-range', annotationDefaults.note),
   supported(`block-cidrs block-user-agents block-referers hide-headers use-gzip gzip-types http-redirect-code limit-req-status-code
     limit-conn-status-code no-auth-locations no-tls-redirect-locations generate-request-id proxy-add-original-uri-header
     hsts-max-age hsts-include-subdomains hsts-preload`),

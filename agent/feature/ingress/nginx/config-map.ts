@@ -22,10 +22,20 @@ export const restrictsAccess = (key: string): boolean =>
 export const hasNginxController = (objects: Objects): boolean =>
   objects.list(ingressclasses).some(({ spec }) => spec?.controller === 'k8s.io/ingress-nginx')
 
+export const activeSettingsKey = (objects: Objects): string =>
+  objects.get(configmaps, settingsKey) || hasNginxController(objects) ? settingsKey : nginxSettingsKey
+
+/** The keys with which these settings keep clients out. */
+export const accessKeys = (data: Readonly<Record<string, string>> = {}): string[] =>
+  Object.keys(data).filter((key) => /^(block-|global-auth-url$)|-source-range$/.test(key) && data[key]!.trim())
+
+export const activeAccessKeys = (objects: Objects): string[] =>
+  accessKeys(objects.get(configmaps, activeSettingsKey(objects))?.data)
+
 export function clusterSettings(sources: Sources): ClusterSettings {
   const { objects, used, upstreams } = sources
   for (const key of [settingsKey, nginxSettingsKey]) used.add(`configmaps ${key}`)
-  const key = objects.get(configmaps, settingsKey) || hasNginxController(objects) ? settingsKey : nginxSettingsKey
+  const key = activeSettingsKey(objects)
   const settings = readSettings(key, objects.get(configmaps, key)?.data ?? {}, sources)
   upstreams.commonGrants = settings.proxy.allowedDestinations ?? []
   return settings
@@ -54,7 +64,7 @@ export function readSettings(key: string, data: Readonly<Record<string, string>>
     proxy: proxySettings(from, key === settingsKey),
     defaults: asAnnotations(annotationDefaults.names),
     globalAuth: asAnnotations(globalAuthKeys.names),
-    allowFrom: from.read('whitelist-source-range', ranges),
+    allowFrom: from.read('whitelist-source-range', ranges) ?? from.read('allowlist-source-range', ranges),
     denyFrom: from.read('denylist-source-range', ranges),
     blocked: blocked(from),
     /** For all Ingresses, before their own. */

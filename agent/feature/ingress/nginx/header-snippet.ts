@@ -4,10 +4,10 @@ import { quoted, ValidationError } from '../model/checks.ts'
 import type { Header, HeaderEdits, Template } from '../model/template.ts'
 import { few, headerNames, headers, setOrRemove } from './values.ts'
 
-function* directives(snippet: string): Generator<string[]> {
+function* directives(snippet: string, ends = [';']): Generator<string[]> {
   let words: string[] = []
   for (const token of nginxTokens(`${snippet}\n;`)) {
-    if (token !== ';') words.push(/^["']/.test(token) ? token.slice(1, -1).replace(/\\(["'\\])/g, '$1') : token)
+    if (!ends.includes(token)) words.push(/^["']/.test(token) ? token.slice(1, -1).replace(/\\(["'\\])/g, '$1') : token)
     else if (words.length > 0) {
       yield words
       words = []
@@ -39,4 +39,26 @@ export function headerSnippet(
     } else throw new ValidationError(`a snippet may only set headers, and this one has ${quoted(directive)}`)
   }
   return { request, response }
+}
+
+/** The proxy sets these itself, or a pod needs them and knows that they are the client's. */
+const ordinaryHeader =
+  /^(host|connection|upgrade|transfer-encoding|cookie|origin|referer|user-agent|range|(accept|content-|if-|sec-|ssl-client-).*|x-(real-ip|request-id|scheme|forwarded-(for|host|port|proto|scheme)))$/
+
+/**
+ * The client's headers that a snippet replaces or clears, in lower case. Pods trust them, often as the user's name, so they
+ * must be removed even if the snippet cannot be translated.
+ */
+export function replacedHeaders(snippet: string): string[] {
+  const names = [...directives(snippet.toLowerCase(), [';', '{', '}'])]
+    .flatMap(([directive, ...args]) => {
+      if (directive === 'proxy_set_header') return [args.join(':')]
+      return directive === 'more_set_input_headers' || directive === 'more_clear_input_headers' ? args : []
+    })
+    .flatMap((line) => {
+      const name = line.split(':')[0]!.trim()
+      const isPassedOn = line.match(/\$http_\w+/g)?.includes(`$http_${name.replaceAll('-', '_')}`)
+      return /^\w[\w.-]{0,255}$/.test(name) && !ordinaryHeader.test(name) && !isPassedOn ? name : []
+    })
+  return [...new Set(names)].slice(0, 64)
 }

@@ -73,6 +73,20 @@ beforeAll(async () => {
       'auth-signin': 'https://login.test/',
       'auth-response-headers': 'Remote-User,Remote-Groups',
     }),
+    recipe: to('one', {
+      'auth-url': 'http://guard.default.svc/',
+      'configuration-snippet': `auth_request_set $user $upstream_http_remote_user;
+        proxy_set_header X-Web-User $user;
+        if ($host = a) { more_clear_input_headers X-Web-Role; }
+        proxy_set_header X-Web-Trace $http_x_web_trace;
+        proxy_set_header Host $unknown;`,
+    }),
+    cleared: to('one', { 'configuration-snippet': 'proxy_set_header X-Web-User ""; proxy_set_header X-Web-Role "";' }),
+    typo: to('one'),
+    unclosed: {
+      ...to('one', { 'use-regex': 'true', 'allowlist-source-range': '192.0.2.1' }, '/admin(/|$'),
+      host: 'typo.test',
+    },
     down: to('one', { 'auth-url': 'http://empty.default.svc/' }),
     recursive: to('one', { 'auth-url': 'https://$host/auth' }),
     shared: to('one', { 'auth-url': 'http://guard.other.svc/' }),
@@ -148,6 +162,24 @@ test("forward authentication replaces the client's identity headers, and fails c
     'https://login.test/?rd=http://sso.test%2Fa',
   )
   expect(await all('down', 'recursive')).toEqual([500, 500])
+})
+
+test.each(['recipe', 'cleared'])('a client cannot supply the headers that the snippet "%s" replaces', async (name) => {
+  const flags = ['x-web-user', 'x-web_user', 'x-web-role', 'x-web-trace'].flatMap((one) => ['-H', `${one}: root`])
+  const { headers } = await lab.ask(`http://${name}.test/`, '-b', 'good=1', ...flags)
+  expect(Object.keys(headers!).filter((one) => one.includes('web'))).toEqual(['x-web-trace'])
+  expect(headers!.host).toBe(`${name}.test`)
+})
+
+test("a client cannot supply its certificate's subject with underscores", async () => {
+  const { headers } = await lab.ask('https://ca.test/', ...as('ann'), '-H', 'ssl_client-subject_dn: CN=root')
+  expect(Object.entries(headers!).filter(([name]) => name.includes('subject'))).toEqual([
+    ['ssl-client-subject-dn', 'CN=ann'],
+  ])
+})
+
+test('a protected path with an invalid pattern is not served by another Ingress', async () => {
+  expect(await lab.who('http://typo.test/admin')).toBe(503)
 })
 
 test('a client certificate counts only for the hosts of its CA', async () => {

@@ -3,18 +3,26 @@ import { keyOf } from '../../../../api/client/reflector.ts'
 import { count, flag, list, nginx } from '../model/annotation-reader.ts'
 import { checkedNumber, checkedOrigins, checkedText, ValidationError } from '../model/checks.ts'
 import type { Limit, RequestPolicy } from '../model/model.ts'
+import { partsOf } from '../model/template.ts'
 import { mirrors, sticky } from './backend.ts'
 import type { ClusterSettings } from './config-map.ts'
-import { headerSnippet } from './header-snippet.ts'
+import { headerSnippet, replacedHeaders } from './header-snippet.ts'
 import type { Reading } from './reading.ts'
 import { headers, milliseconds, ranges, setOrRemove, sizeBytes } from './values.ts'
 
-export function requestPolicy(from: Reading, settings: ClusterSettings): RequestPolicy {
+/** @param verified the headers that come from the authentication service */
+export function requestPolicy(from: Reading, settings: ClusterSettings, verified: string[] = []): RequestPolicy {
   const timeoutMs = (name: string) => from.read(`proxy-${name}-timeout`, milliseconds)
   const set = Object.entries({ 'upstream-vhost': 'host', 'x-forwarded-prefix': 'x-forwarded-prefix' }).flatMap(
     ([key, name]) => from.read(key, (text) => headers({ [name]: text }, from.template)) ?? [],
   )
+  const replaced = replacedHeaders(from.reader.peek(`${nginx}configuration-snippet`) ?? '').filter(
+    (name) => !verified.some((one) => one.toLowerCase() === name),
+  )
   const snippet = from.read('configuration-snippet', (text) => headerSnippet(text, from.template))
+  // A translated snippet may copy the client's header before it replaces it.
+  const parts = snippet?.request.flatMap(({ value }) => partsOf(value)) ?? []
+  const isRead = (name: string) => parts.some((part) => Bun.deepEquals(part, { of: 'header', name }))
   const custom = from.read('custom-headers', (name) =>
     setOrRemove(headers(from.sources.configMap(from.ownKey(name)), String)),
   )
@@ -22,7 +30,10 @@ export function requestPolicy(from: Reading, settings: ClusterSettings): Request
     cors: cors(from),
     limits: limits(from, settings),
     maxBodyBytes: from.read('proxy-body-size', sizeBytes),
-    requestHeaders: [setOrRemove([...set, ...(snippet?.request ?? [])])],
+    requestHeaders: [
+      { removeSpellings: replaced.filter((name) => !isRead(name)) },
+      setOrRemove([...set, ...(snippet?.request ?? [])]),
+    ],
     responseHeaders: [...(snippet?.response ?? []), ...(custom ? [custom] : [])],
     locationChange: locationChange(from),
     cookieChanges: (['domain', 'path'] as const).flatMap(

@@ -98,6 +98,7 @@ test('a destination that is not allowed is named with the remedy', () => {
 
 test.each<Values>([
   { 'whitelist-source-range': '10.0.0/8' },
+  { 'allowlist-source-range': '10.0.0/8' },
   { 'global-auth-url': 'sso' },
   { 'http-snippet': 'deny all;' },
   { 'bind-address': '192.0.2.1' },
@@ -119,4 +120,28 @@ test.each<Values>([
   const installed = { kind: 'IngressClass', metadata: { name: 'nginx' }, spec: { controller: 'k8s.io/ingress-nginx' } }
   expect(reasons()).toContain('Closed')
   expect(reasons(installed)).toEqual([])
+})
+
+test('a misspelled proxy-ssl-verify closes the site', () => {
+  expect(ofIngress({ 'proxy-ssl-verify': 'yes', 'proxy-ssl-secret': 'ca' })[0]?.message).toContain('503')
+})
+
+test("a canary's own access rules are named as ignored", () => {
+  expect(ofIngress({ canary: 'true', 'whitelist-source-range': '192.0.2.1' })[0]?.message).toContain('main Ingress')
+  expect(ofIngress({ canary: 'true' })).toEqual([])
+})
+
+test("new settings must not silently drop the access rules of ingress-nginx's ConfigMap", () => {
+  const inUse = settings(
+    { 'block-cidrs': '192.0.2.1', 'use-gzip': 'true' },
+    'ingress-nginx',
+    'ingress-nginx-controller',
+  )
+  const apply = (data: Values, ...more: KubernetesObject[]) =>
+    settingsFindings(settings(data), stored([inUse, ...more]), '')
+  expect(apply({ 'use-gzip': 'true' })).toMatchObject([{ severity: 'error', field: 'data[block-cidrs]' }])
+  expect(apply({ 'block-cidrs': '' })).toMatchObject([
+    { severity: 'warning', message: expect.stringContaining('use-gzip') },
+  ])
+  expect(apply({}, settings({}))).toEqual([])
 })

@@ -24,6 +24,7 @@ import type { TraefikObject } from '../model/traefik-kinds.ts'
 import { clusterSettings, hasNginxController, readSettings, restrictsAccess } from '../nginx/config-map.ts'
 import { isPublic } from '../traefik/references.ts'
 import { protectiveKeys } from '../traefik/router-annotations.ts'
+import { droppedSettings, unenforcedSettings } from './settings-gaps.ts'
 
 /** A warning is cut off after 1,024 characters. */
 const maxListLength = 850
@@ -91,7 +92,7 @@ export function ingressFindings(ingress: Ingress, stored: StoredObjects, cluster
   const sources = admissionSources(stored, clusterDomain, [{ ...ingress }])
   if (!isOurIngress(ingress, sources.objects.list(ingressclasses))) return []
   const reader = new AnnotationReader(ingress)
-  readIngressAnnotations(ingress, sources, clusterSettings(sources), reader)
+  const { canary } = readIngressAnnotations(ingress, sources, clusterSettings(sources), reader)
   // The API itself warns of these.
   const closing = new Set(accessRulesOf(ingress.metadata?.annotations).unenforced.map(({ key }) => key))
   const unusable = errorsOf(reader)
@@ -100,6 +101,16 @@ export function ingressFindings(ingress: Ingress, stored: StoredObjects, cluster
       warningAbout(
         `metadata.annotations[${key}]`,
         `${isProtective(key) ? 'every request is refused with 503' : 'is ignored'}: ${message}`,
+      ),
+    )
+  if (
+    canary &&
+    Object.keys(ingress.metadata?.annotations ?? {}).some((key) => /-source-range$|\/auth-(url|secret)$/.test(key))
+  )
+    unusable.push(
+      warningAbout(
+        'metadata.annotations',
+        'a canary has the access rules of its main Ingress, and its own are ignored',
       ),
     )
   return [
@@ -146,6 +157,8 @@ export function settingsFindings(object: ConfigMap, stored: StoredObjects, clust
     )
   return [
     ...findings,
+    ...(key === settingsKey ? droppedSettings(data, sources.objects) : []),
+    ...unenforcedSettings(key, data, stored),
     ...ignoredFindings('data', settings.reader.unread.filter((one) => !settings.reader.bad.has(one)).map(nameOf)),
   ]
 }

@@ -11,7 +11,7 @@ import type { Objects } from '../model/plan-input.ts'
 import { serviceOptions } from '../model/service-annotations.ts'
 import type { Sources } from '../model/sources.ts'
 import { isOurTraefikObject, type TraefikObject } from '../model/traefik-kinds.ts'
-import { clusterSettings } from '../nginx/config-map.ts'
+import { activeAccessKeys, clusterSettings } from '../nginx/config-map.ts'
 import { tlsOptionCatalogue } from '../traefik/catalogue.ts'
 import { ignoredFields } from '../traefik/fields.ts'
 import { mayRestrict, planIngressRoute } from '../traefik/ingress-route.ts'
@@ -33,6 +33,8 @@ function inspect(object: TraefikObject, sources: Sources): void {
   if (object.kind === 'IngressRoute') {
     if (planIngressRoute(object, sources).rules.some(({ host }) => host === anyHost))
       tell('a rule without Host() does not apply to the hosts of other namespaces')
+    for (const key of activeAccessKeys(sources.objects))
+      tell(`the proxy setting ${key} protects only Ingresses: use a Middleware here`)
   } else if (object.kind === 'Middleware') readMiddleware({ middleware: object, sources, id: '' })
   else if (object.kind === 'TLSOption') {
     if (object.metadata?.name === 'default' && object.metadata.namespace !== 'kube-system')

@@ -2,7 +2,7 @@ import { expect, test } from 'bun:test'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { StoredObjects } from '../../../../api/object/object-check.ts'
 import { traefik } from '../model/annotation-reader.ts'
-import { ingressFindings } from '../plan/apply-warnings.ts'
+import { ingressFindings, settingsFindings } from '../plan/apply-warnings.ts'
 import { createPlan } from '../plan/plan.ts'
 import { serviceFindings, traefikFindings } from '../plan/traefik-warnings.ts'
 import { planWarnings } from '../plan-warnings.ts'
@@ -74,6 +74,7 @@ test.each([
   { chain: { middlewares: [{ name: 'guard' }] } },
   { constructor: {} },
   { __defineGetter__: { length: 0 } },
+  { plugin: { length: 0 } },
   {},
 ] as object[])('the Middleware %j closes its route', (spec) => {
   const all = [guarded(), object('Middleware', 'a/guard', spec)]
@@ -157,4 +158,13 @@ test.each([...annotationCatalogue])('the annotation %s is read or named', (name,
         stored(),
       )
   expect(/ignores|are ignored/.test(JSON.stringify(findings))).toBe(support === 'ignored')
+})
+
+test('a cluster-wide access rule is reported where it does not apply', () => {
+  const settings = { ...object('ConfigMap', 'kube-system/skein-ingress'), data: { 'block-cidrs': '192.0.2.1' } }
+  const outdated = object('Node', 'one', {}, { 'skein.local/proxy': '{"ports":[80]}' })
+  expect(settingsFindings(settings, stored(), '')).toEqual([])
+  expect(settingsFindings(settings, stored(outdated), '')).toMatchObject([{ severity: 'error' }])
+  expect(planWarnings(plan([]), cluster([settings, outdated]))).toMatchObject([{ code: 'ingress-proxy-outdated' }])
+  expect(traefikFindings(route('a/web'), stored(settings), '')[0]?.message).toContain('block-cidrs')
 })
