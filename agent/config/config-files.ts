@@ -1,6 +1,7 @@
 import { existsSync, lstatSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { readConfigText } from './config-text.ts'
+import { isDropInName } from './location.ts'
 import { type ConfigEntry, parseConfig } from './parse-config.ts'
 import { ConfigError, type SettingKeys, type Settings } from './setting.ts'
 
@@ -52,7 +53,7 @@ export function locateFlagError(message: string, entries: readonly ConfigEntry[]
 function dropInsOf(file: string): string[] {
   const directory = `${file}.d`
   if (!existsSync(directory)) return []
-  const names = readdirSync(directory).filter((name) => /^[^.].*\.ya?ml$/i.test(name))
+  const names = readdirSync(directory).filter(isDropInName)
   if (names.length > maxDropIns)
     throw new ConfigError(`${directory} has more than ${maxDropIns} files, which is the limit`)
   return names.sort().map((name) => join(directory, name))

@@ -16,3 +16,5 @@ export function defaultConfigFile(env: Environment = process.env): string {
 export function hasOwnConfigDirectory(): boolean {
   return configDirectory() !== configDirectory({})
 }
+
+export const isDropInName = (name: string): boolean => /^[^.].*\.ya?ml$/i.test(name)

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { isDropInName } from '../../config/location.ts'
 import { sensitiveName } from './credential-patterns.ts'
 
 export interface AgentSettings {
@@ -30,7 +31,7 @@ export function readAgentSettings(configFile: string | undefined, pid: number | 
 }
 
 function filesOf(file: string): string[] {
-  const dropIns = existsSync(`${file}.d/`) ? readdirSync(`${file}.d`).filter((name) => name.endsWith('.yaml')) : []
+  const dropIns = existsSync(`${file}.d/`) ? readdirSync(`${file}.d`).filter(isDropInName) : []
   return [file, ...dropIns.sort().map((name) => join(`${file}.d`, name))].filter((path) => existsSync(path))
 }
 
