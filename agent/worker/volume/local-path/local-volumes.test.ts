@@ -16,6 +16,7 @@ import { type LocalApi, startLocalApi } from '../../../../api/local/local-api.ts
 import { rancherProvisioner } from '../../../../api/object/local-path.ts'
 import {
   clusterrolebindings,
+  clusterroles,
   deployments,
   namespaces,
   persistentvolumeclaims,
@@ -148,9 +149,13 @@ test("only an administrator's installation of Rancher's provisioner counts", asy
   expect(await hasRancherProvisioner(client)).toBe(false)
   await client.resource(clusterrolebindings).create({
     metadata,
-    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'edit' },
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: metadata.name },
     subjects: [{ kind: 'ServiceAccount', namespace: 'shop', name: 'default' }],
   })
+  const rules = (verb: string) => [{ apiGroups: [''], resources: ['persistentvolumes'], verbs: [verb] }]
+  const role = await client.resource(clusterroles).create({ metadata, rules: rules('list') })
+  expect(await hasRancherProvisioner(client)).toBe(false)
+  await client.resource(clusterroles).update({ ...role, rules: rules('create') })
   expect(await hasRancherProvisioner(client)).toBe(true)
 })
 

@@ -1,7 +1,7 @@
 import type { Client } from '../../../../api/client/client.ts'
-import { clusterrolebindings, deployments } from '../../../../api/schema/generated/resources.ts'
+import { clusterrolebindings, clusterroles, deployments } from '../../../../api/schema/generated/resources.ts'
 
-/** Whether an administrator has installed Rancher's provisioner. A tenant's Deployment has no ClusterRoleBinding. */
+/** Whether an administrator has installed Rancher's provisioner. A tenant's Deployment may not create PVs. */
 export async function hasRancherProvisioner(client: Client): Promise<boolean> {
   const candidates = (await client.resource(deployments).list()).items.filter(({ spec }) =>
     spec?.template.spec?.containers.some(({ image, command = [] }) =>
@@ -9,7 +9,18 @@ export async function hasRancherProvisioner(client: Client): Promise<boolean> {
     ),
   )
   if (candidates.length === 0) return false
-  const subjects = (await client.resource(clusterrolebindings).list()).items.flatMap((one) => one.subjects ?? [])
+  const covers = (list: string[] | undefined, wanted: string) => list?.includes(wanted) || list?.includes('*')
+  const roles = (await client.resource(clusterroles).list()).items
+    .filter(({ rules }) =>
+      rules?.some(
+        ({ apiGroups, resources, verbs }) =>
+          covers(apiGroups, '') && covers(resources, 'persistentvolumes') && covers(verbs, 'create'),
+      ),
+    )
+    .map(({ metadata }) => metadata?.name)
+  const subjects = (await client.resource(clusterrolebindings).list()).items
+    .filter(({ roleRef }) => roles.includes(roleRef.name))
+    .flatMap((one) => one.subjects ?? [])
   return candidates.some(({ metadata, spec }) =>
     subjects.some(
       ({ namespace, name }) =>
