@@ -42,8 +42,13 @@ export function headerSnippet(
 }
 
 /** The proxy sets these itself, or a pod needs them and knows that they are the client's. */
-const ordinaryHeader =
-  /^(host|connection|upgrade|transfer-encoding|cookie|origin|referer|user-agent|range|(accept|content-|if-|sec-|ssl-client-).*|x-(real-ip|request-id|scheme|forwarded-(for|host|port|proto|scheme)))$/
+const ordinaryHeaders = new Set(
+  `host connection upgrade transfer-encoding cookie origin referer user-agent range x-real-ip x-request-id x-scheme
+  x-forwarded-for x-forwarded-host x-forwarded-port x-forwarded-proto x-forwarded-scheme`.split(/\s+/),
+)
+const isOrdinary = (name: string) =>
+  ordinaryHeaders.has(name) ||
+  ['accept', 'content-', 'if-', 'sec-', 'ssl-client-'].some((start) => name.startsWith(start))
 
 /**
  * The client's headers that a snippet replaces or clears, in lower case. Pods trust them, often as the user's name, so they
@@ -58,7 +63,7 @@ export function replacedHeaders(snippet: string): string[] {
     .flatMap((line) => {
       const name = line.split(':')[0]!.trim()
       const isPassedOn = line.match(/\$http_\w+/g)?.includes(`$http_${name.replaceAll('-', '_')}`)
-      return /^\w[\w.-]{0,255}$/.test(name) && !ordinaryHeader.test(name) && !isPassedOn ? name : []
+      return /^\w[\w.-]{0,255}$/.test(name) && !isOrdinary(name) && !isPassedOn ? name : []
     })
   return [...new Set(names)].slice(0, 64)
 }
