@@ -1,7 +1,8 @@
-import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
-import { writeImageArchive } from '../fixtures/images/archive.ts'
+import { basename, dirname, join } from 'node:path'
+import { type ImageDescription, writeImageArchive } from '../fixtures/images/archive.ts'
+import { run } from '../fixtures/images/packages.ts'
 import { copyLibraries, unpack } from '../fixtures/images/root.ts'
 
 export interface ProgramImage {
@@ -12,22 +13,51 @@ export interface ProgramImage {
   words?: string[]
   /** For programs that are not of one piece. */
   hasLibc?: boolean
+  /** As NAME=VALUE. */
+  env?: string[]
 }
 
-/** Writes an image of one program into a folder; it runs as nobody in particular, as charts want it. */
-export function writeProgramImage(images: string, { name, program, words = [], hasLibc = false }: ProgramImage): void {
+/** Writes an image archive into the folder `images`. `fill` creates its files below `root`. */
+export function writeImage(
+  images: string,
+  { name, config }: Omit<ImageDescription, 'layers'>,
+  fill: (root: string, scratch: string) => void,
+): void {
   const scratch = mkdtempSync(join(tmpdir(), 'skein-operator-'))
   try {
     const root = join(scratch, 'root')
-    mkdirSync(join(root, 'bin'), { recursive: true })
-    // mkdtemp makes a private directory, and tar stores the modes of roots made below it.
-    for (const folder of ['', 'bin']) chmodSync(join(root, folder), 0o755)
-    copyFileSync(program, join(root, 'bin', basename(program)))
-    if (hasLibc) copyLibraries(unpack(scratch, 'libc', ['libc6']), root, /^(?:libc|libresolv|ld-linux.*)\.so/)
-    const config = { Entrypoint: [`/bin/${basename(program)}`, ...words], User: '1000' }
+    mkdirSync(root)
+    fill(root, scratch)
+    // The programs do not run as root, and the umask may be strict.
+    run(['chmod', '-R', 'a+rX', root])
     const file = `${basename(name).replace(':', '-')}.tar`
     writeImageArchive(join(images, file), { name, layers: [root], config }, join(scratch, 'layout'))
   } finally {
     rmSync(scratch, { recursive: true, force: true })
   }
 }
+
+/** Copies files and folders of this machine into an image. The keys are their paths in the image. */
+export function copyInto(root: string, files: Record<string, string>): void {
+  for (const [path, source] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true })
+    run(['cp', '-RH', source, join(root, path)])
+  }
+}
+
+/** Writes an image of one program, which runs as an unprivileged user, as charts require. */
+export function writeProgramImage(images: string, image: ProgramImage): void {
+  const { name, program, words = [], hasLibc = false, env } = image
+  const path = `/bin/${basename(program)}`
+  writeImage(images, { name, config: { Entrypoint: [path, ...words], User: '1000', Env: env } }, (root, scratch) => {
+    copyInto(root, { [path]: program })
+    if (hasLibc) copyLibraries(unpack(scratch, 'libc', ['libc6']), root, /^(?:libc|libresolv|ld-linux.*)\.so/)
+  })
+}
+
+/** Environment variables that keep the cloud SDKs from contacting a metadata service. */
+export const withoutCloudMetadata = [
+  'AWS_EC2_METADATA_DISABLED=true',
+  'AZURE_TOKEN_CREDENTIALS=EnvironmentCredential',
+  'GCE_METADATA_HOST=127.0.0.1:1',
+]

@@ -3,24 +3,32 @@ import { basename, join } from 'node:path'
 import { cacheDirectory } from '../../scripts/debian/fetch.ts'
 import { output } from '../lab/command.ts'
 
-const source = join(import.meta.dir, 'go')
 /** Half an hour on two busy cores, once. */
 const buildMs = 3 * 3600_000
 
-const go = (...args: string[]) =>
-  output(['go', '-C', source, ...args], { env: { CGO_ENABLED: '0' }, timeoutMs: buildMs })
+/** The Go module in a folder beside this file. */
+function goModule(name: string, buildFlags: string[] = []) {
+  const go = (...args: string[]) =>
+    output(['go', '-C', join(import.meta.dir, name), ...args], { env: { CGO_ENABLED: '0' }, timeoutMs: buildMs })
+  return {
+    /** Builds one of the module's packages or tools, and returns the program's path. */
+    async builtProgram(path: string): Promise<string> {
+      const folder = cacheDirectory('operators')
+      mkdirSync(folder, { recursive: true })
+      const program = join(folder, basename(path))
+      await go('build', ...buildFlags, '-ldflags', '-s -w', '-o', program, path)
+      return program
+    },
 
-/** Builds a program: a package of the Go module beside this, or one that it names as a tool. Gives its path. */
-export async function builtProgram(path: string): Promise<string> {
-  const folder = cacheDirectory('operators')
-  mkdirSync(folder, { recursive: true })
-  const program = join(folder, basename(path))
-  await go('build', '-ldflags', '-s -w', '-o', program, path)
-  return program
+    /** The folder of a dependency, with its charts and manifests. */
+    async moduleFolder(path: string): Promise<string> {
+      await go('mod', 'download', path)
+      return (await go('list', '-m', '-f', '{{.Dir}}', path)).trim()
+    },
+  }
 }
 
-/** Where the files of a Go module lie: charts, definitions. */
-export async function moduleFolder(path: string): Promise<string> {
-  await go('mod', 'download', path)
-  return (await go('list', '-m', '-f', '{{.Dir}}', path)).trim()
-}
+export const { builtProgram, moduleFolder } = goModule('go')
+
+/** CloudNativePG, Flux and Velero have over 3,000 packages, so they share one module and are not optimised. */
+export const addOns = goModule('add-ons', ['-gcflags=all=-N -l -dwarf=false'])
