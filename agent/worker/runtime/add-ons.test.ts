@@ -5,12 +5,13 @@ import { join } from 'node:path'
 import { runtimeclasses } from '../../../api/schema/generated/resources.ts'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { until } from '../../../test/lab/until.ts'
-import { mount } from '../host/mount.ts'
+import { mount, shareMounts } from '../host/mount.ts'
 import { Images } from '../image/images.ts'
 import { pauseImage } from '../oci/pause-image.ts'
 import { testOnNode } from '../test/namespace.ts'
 import { stateDirectoryOf } from '../test/node.ts'
 import { inPhase, shell } from '../test/pod.ts'
+import { KubeletLayout } from '../volume/kubelet-layout.ts'
 import { cniWarnings, linkRuntimeSocket, unlinkRuntimeSocket } from './add-ons.ts'
 import { connectRuntime, containerdHeaders } from './connection.ts'
 import { runtimeFlags } from './flags.ts'
@@ -67,6 +68,21 @@ testOnNode('what add-ons and registries expect of a node', import.meta.path, { i
       await node.remove(app.metadata!.name!)
       await until('its directory is removed', () => !existsSync(join(node.directory, 'worker/kubelet/pods', uid)))
     }
+  })
+
+  test("a pod mounts another pod's local volume with propagation, as Velero's data mover does", async () => {
+    const [kubelet, source] = [join(node.directory, 'worker/kubelet'), join(node.directory, 'local')]
+    mkdirSync(source)
+    writeFileSync(join(source, 'file'), 'kept')
+    shareMounts(kubelet)
+    const owner = await node.createPod('owner', sleeper)
+    const uid = owner.metadata!.uid!
+    new KubeletLayout(kubelet).addLocalVolume(uid, 'data', source)
+    const path = `/var/lib/kubelet/pods/${uid}/volumes/kubernetes.io~local-volume/data`
+    const volumeMounts = [{ name: 'data', mountPath: '/data', mountPropagation: 'HostToContainer' }]
+    const containers = [shell('sleep 600', { volumeMounts })]
+    await node.createPod('mover', { ...sleeper, containers, volumes: [{ name: 'data', hostPath: { path } }] })
+    expect(await node.inside(await node.podWhen('mover', inPhase('Running')), 'cat /data/file')).toBe('kept')
   })
 
   test('the socket has a stable path', () => {

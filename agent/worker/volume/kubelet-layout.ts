@@ -38,8 +38,11 @@ export class KubeletLayout {
 
   addLocalVolume(uid: string, name: string, source: string): void {
     const target = join(localDeviceFolder(this.#kubelet, uid), name)
+    if (!bind(source, target)) return
     // Otherwise unmounting it would also unmount a disk that was mounted below the source meanwhile.
-    if (bind(source, target)) mount('', target, '', mountFlags.private)
+    mount('', target, '', mountFlags.private)
+    // Velero's data mover mounts this path with propagation, which containerd refuses for a private mount.
+    mount('', target, '', mountFlags.shared)
   }
 
   /** Call this after the pod's volumes are unmounted. */
