@@ -6,8 +6,10 @@ import { write } from '../fixtures/images/root.ts'
 import { Lab } from '../lab/lab.ts'
 import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
+import { untilEqual } from '../lab/until.ts'
 import { OutsideHost } from '../outside/outside-host.ts'
 import { serveS3 } from '../outside/s3-server.ts'
+import { sizedClaim } from '../storage/copied-volumes.ts'
 import { copyInto, withoutCloudMetadata, writeImage } from './images.ts'
 import { addOns } from './programs.ts'
 
@@ -63,15 +65,20 @@ async function complete(kind: 'backup' | 'restore', name: string, ...flags: stri
 }
 
 function application(): object[] {
-  const volumes = [claimed('data'), { name: 'scratch', emptyDir: {} }]
+  const volumes = [claimed('data'), claimed('copied'), { name: 'scratch', emptyDir: {} }]
   const mounts = volumes.map(({ name }) => ({ name, mountPath: `/volumes/${name}` }))
-  const { spec } = scriptPod('files', 'exec sleep 3600', { mounts, volumes, terminationGracePeriodSeconds: 1 })
+  const { spec } = scriptPod('files', 'exec httpd -f -h /volumes', {
+    mounts,
+    volumes,
+    terminationGracePeriodSeconds: 1,
+  })
   const labels = { app: 'files' }
   const annotations = { 'pre.hook.backup.velero.io/command': '["touch", "/volumes/data/files/hook"]' }
   const template = { metadata: { labels, annotations }, spec }
   const metadata = { name: 'files' }
   return [
     claim('data'),
+    sizedClaim('copied', '64Mi'),
     { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { selector: { matchLabels: labels }, template } },
     { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: labels, ports: [{ port: 80 }] } },
   ]
@@ -98,7 +105,7 @@ test('Velero backs up the cluster, and restores a deleted namespace with the fil
   await rolledOut()
   await inPod(`for volume in /volumes/*; do
     mkdir $volume/files; cd $volume/files
-    head -c 5000000 /dev/urandom >random; chown 70:71 random; chmod 640 random; ln -s random link
+    head -c 5000000 /dev/urandom >random; chown 70:71 random; chmod 640 random; ln -s random link; echo kept >text
   done`)
 
   const everything = ['--exclude-namespaces=velero', '--include-cluster-resources', '--default-volumes-to-fs-backup']
@@ -112,4 +119,6 @@ test('Velero backs up the cluster, and restores a deleted namespace with the fil
   await rolledOut()
   expect(await contents()).toBe(before)
   expect(await volumeName()).not.toBe(oldVolume)
+  const served = () => inPod('wget -qO- http://files.shop.svc.cluster.local./data/files/text').catch(String)
+  await untilEqual('the Service responds', served, 'kept\n')
 }, 1800_000)

@@ -457,10 +457,14 @@ require (
 	sigs.k8s.io/yaml v1.6.0 // indirect
 )
 
+// As in Velero's go.mod.
 replace github.com/kopia/kopia => github.com/project-velero/kopia v0.0.0-20251230033609-d946b1e75197
 
+// As in Flux's go.mod.
 replace github.com/opencontainers/go-digest => github.com/opencontainers/go-digest v1.0.1-0.20220411205349-bde1400a84be
 
+// source-controller requires v0.18.3, which not every module proxy serves.
 replace github.com/fluxcd/pkg/artifact => github.com/fluxcd/pkg/artifact v0.18.0
 
+// The release that Kubernetes uses. Flux's dependencies would select an untagged commit.
 replace github.com/json-iterator/go => github.com/json-iterator/go v1.1.12
