@@ -10,8 +10,12 @@ export const verifyingBind = ({ id }: Authority): string => `ca-${id}`
 
 const maxAuthCookies = 6
 
+/** HAProxy maps IPv4 clients into IPv6 ranges, so `::/0` would hold them too. Only their addresses have dots. */
+const rangeMatch = (range: string) =>
+  range.includes(':') && range.endsWith('/0') ? `-m reg ${regex('^[^.]+$')}` : range
+
 const rangeAcl = (name: string, ranges: string[] = []) =>
-  ranges.length > 0 ? ranges.map((range) => `acl ${name} src ${range}`) : [`acl ${name} always_false`]
+  ranges.length > 0 ? ranges.map((range) => `acl ${name} src ${rangeMatch(range)}`) : [`acl ${name} always_false`]
 
 /** @param refuse the action for clients that are not allowed */
 export function sourceRules({ allowFrom, denyFrom }: RequestPolicy, refuse: string, id = 'source'): Lines {

@@ -82,6 +82,7 @@ beforeAll(async () => {
         proxy_set_header Host $unknown;`,
     }),
     cleared: to('one', { 'configuration-snippet': 'proxy_set_header X-Web-User ""; proxy_set_header X-Web-Role "";' }),
+    six: to('one', { 'allowlist-source-range': '::/0' }),
     typo: to('one'),
     unclosed: {
       ...to('one', { 'use-regex': 'true', 'allowlist-source-range': '192.0.2.1' }, '/admin(/|$'),
@@ -176,6 +177,11 @@ test("a client cannot supply its certificate's subject with underscores", async 
   expect(Object.entries(headers!).filter(([name]) => name.includes('subject'))).toEqual([
     ['ssl-client-subject-dn', 'CN=ann'],
   ])
+})
+
+test('the range ::/0 holds no IPv4 client', async () => {
+  expect(await lab.who('http://six.test/')).toBe(403)
+  expect(await lab.who('http://six.test/', '-H', 'x-forwarded-for: 2001:db8::1')).toBe('one')
 })
 
 test('a protected path with an invalid pattern is not served by another Ingress', async () => {
