@@ -254,13 +254,11 @@ test('a pending PVC of a k3s class does not wait for a node that is gone', async
   const { client } = cluster
   const claims = client.resource(persistentvolumeclaims, 'default')
   const selected = 'volume.kubernetes.io/selected-node'
-  await client
-    .resource(storageclasses)
-    .create({
-      metadata: { name: 'k3s' },
-      provisioner: 'rancher.io/local-path',
-      volumeBindingMode: 'WaitForFirstConsumer',
-    })
+  await client.resource(storageclasses).create({
+    metadata: { name: 'k3s' },
+    provisioner: 'rancher.io/local-path',
+    volumeBindingMode: 'WaitForFirstConsumer',
+  })
   await claims.create({
     metadata: { name: 'data', annotations: { [selected]: 'gone' } },
     spec: { storageClassName: 'k3s', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
