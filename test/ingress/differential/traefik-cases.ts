@@ -82,7 +82,7 @@ export const cases: Record<string, Case> = {
   'header-pattern': rule('@ && HeaderRegexp(`X-Kind`, `et`)'),
   query: rule('@ && (Query(`a`, `1`) || Query(`flag`))', undefined, '/?flag', '/?flag=', '/?flag=1', '/?a=2&a=1'),
   'query-pattern': rule('@ && QueryRegexp(`q`, `^[0-9]$`)'),
-  client: rule('@ && ClientIP(`10.77.0.0/24`) && !ClientIP(`2001:db8::/32`)'),
+  client: rule('@ && ClientIP(`10.77.0.0/24`) && !ClientIP(`2001:db8::/32`) && !ClientIP(`::/0`)'),
   negation: rule('@ && !(PathPrefix(`/api/`) && !Method(`POST`) || Path(`/`))'),
   precedence: rule(
     '@ && Path(`/api`) || Host(`also.test`) && Path(`/b`)',

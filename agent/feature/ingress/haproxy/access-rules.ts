@@ -11,8 +11,8 @@ export const verifyingBind = ({ id }: Authority): string => `ca-${id}`
 const maxAuthCookies = 6
 
 /** HAProxy maps IPv4 clients into IPv6 ranges, so `::/0` would hold them too. Only their addresses have dots. */
-const rangeMatch = (range: string) =>
-  range.includes(':') && range.endsWith('/0') ? `-m reg ${regex('^[^.]+$')}` : range
+export const rangeMatch = (range: string): string =>
+  range.includes(':') && range.endsWith('/0') ? `-m reg ${regex('^[^.]+$')}` : word(range)
 
 const rangeAcl = (name: string, ranges: string[] = []) =>
   ranges.length > 0 ? ranges.map((range) => `acl ${name} src ${rangeMatch(range)}`) : [`acl ${name} always_false`]

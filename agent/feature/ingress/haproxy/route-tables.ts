@@ -1,4 +1,5 @@
 import { entryOf, type PathMatch, type Rule, type ValueMatch } from '../model/model.ts'
+import { rangeMatch } from './access-rules.ts'
 import type { Backends } from './backends.ts'
 import { hex, patternMark, regex, word } from './syntax.ts'
 
@@ -102,7 +103,7 @@ function keyOf({ kind, value }: PathMatch): string {
 }
 
 function testOf({ of, name, value, isPattern }: ValueMatch): string {
-  if (of === 'client') return `src ${word(value)}`
+  if (of === 'client') return `src ${rangeMatch(value)}`
   if (isPattern) return `${fetches[of](name)} -m reg ${regex(value)} ${patternMark(value)}`
   return `${fetches[of](name)} ${value === '' ? '-m len 0' : `-m str -- ${word(value)}`}`
 }
