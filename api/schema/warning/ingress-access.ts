@@ -29,6 +29,7 @@ export const isForIngressController = (key: string): boolean =>
   key.includes('.ingress.kubernetes.io/') || (key.includes('/') && controllerPrefixes.has(key.split('/')[0]!))
 
 const nginx = 'nginx.ingress.kubernetes.io/'
+const traefik = 'traefik.ingress.kubernetes.io/'
 const allowLists = /^((white|allow)-?list(-source-range)?|ip_(white|allow)list|inbound-cidrs)$/
 const denyLists = /^(black|block|deny)-?list(-source-range)?$/
 
@@ -100,7 +101,8 @@ function read(annotations: Readonly<Record<string, string>>): AccessRules {
   const rules: AccessRules = { unenforced: [], settled: [] }
   const textOf = (key: string) => annotations[key]?.trim().toLowerCase() ?? ''
   for (const key of Object.keys(annotations).filter(isForIngressController).sort()) {
-    const name = key.slice(key.indexOf('/') + 1)
+    // Traefik ignores letter case, so `router.entryPoints` restricts access too.
+    const name = (key.startsWith(traefik) ? key.toLowerCase() : key).slice(key.indexOf('/') + 1)
     const isList = allowLists.test(name) || denyLists.test(name)
     const value = textOf(key)
     const why = isList ? addRanges(rules, name, value) : value && obstacle(key, name, value, textOf)
@@ -148,7 +150,8 @@ function obstacle(key: string, name: string, value: string, textOf: (key: string
       return sibling('proxy-ssl-secret') ? unlessPassed : `needs ${nginx}proxy-ssl-secret`
     case 'router.middlewares':
     case 'router.tls.options':
-      return key.startsWith('traefik.ingress.kubernetes.io/') ? undefined : unsupported
+      if (!key.startsWith(traefik)) return unsupported
+      return key.endsWith(name) ? undefined : 'must be written in lower case'
     case 'router.entrypoints':
       return value.split(',').every((entry) => /^(web|websecure|https?)?$/.test(entry.trim()))
         ? undefined
@@ -182,7 +185,7 @@ const blockingRule = (snippet: string) =>
 /** HAProxy's and Kong's controllers also read access rules on Services, and Kong's on routes. The proxy enforces none there. */
 export function serviceAccessRule(annotations: Readonly<Record<string, string>> = {}): UnenforcedRule | undefined {
   const isRead = (key: string) =>
-    /^(haproxy|konghq\.com|ingress\.kubernetes\.io)/.test(key) || key.endsWith('/service.middlewares')
+    /^(haproxy|konghq\.com|ingress\.kubernetes\.io)/.test(key) || key.toLowerCase().endsWith('/service.middlewares')
   const { unenforced, settled } = accessRulesOf(annotations)
   const list = settled.find((key) => isRead(key) && annotations[key] !== '')
   if (list) return { key: list, why: 'is enforced only on an Ingress', isHostWide: false }

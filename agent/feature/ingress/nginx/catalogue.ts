@@ -33,12 +33,13 @@ export const annotationCatalogue = byName([
     session-cookie-samesite allowlist-source-range whitelist-source-range denylist-source-range satisfy app-root rewrite-target
     auth-realm auth-secret-type auth-method auth-signin auth-signin-redirect-param auth-response-headers auth-request-redirect
     auth-always-set-cookie enable-global-auth auth-tls-verify-client auth-tls-verify-depth auth-tls-error-page auth-tls-match-cn
-    auth-tls-pass-certificate-to-upstream canary canary-by-cookie canary-by-header canary-by-header-pattern canary-by-header-value
+    auth-tls-pass-certificate-to-upstream canary-by-cookie canary-by-header canary-by-header-pattern canary-by-header-value
     canary-weight canary-weight-total enable-cors cors-allow-credentials cors-allow-headers cors-allow-methods cors-allow-origin
     cors-expose-headers cors-max-age disable-proxy-intercept-errors force-ssl-redirect ssl-redirect ssl-passthrough
     from-to-www-redirect permanent-redirect permanent-redirect-code temporal-redirect temporal-redirect-code limit-allowlist
     limit-whitelist limit-burst-multiplier mirror-host proxy-connect-timeout proxy-redirect-to proxy-ssl-name upstream-hash-by
     upstream-vhost x-forwarded-prefix default-backend`),
+  supported('canary', 'A canary uses the `affinity` and `upstream-hash-by` of its main Ingress.'),
   supported('session-cookie-expires', 'Sets `Max-Age`.'),
   supported('auth-type', '`digest` closes the site.'),
   supported('auth-secret auth-proxy-set-headers custom-headers proxy-ssl-secret', ownNamespace),

@@ -57,7 +57,7 @@ export function readSettings(key: string, data: Readonly<Record<string, string>>
     )
   const asAnnotations = (names: string[]): Record<string, string> =>
     Object.fromEntries(names.map((name) => [nginx + name.replace('global-', ''), from.read(name, String) ?? '']))
-  const locations = (name: string) => from.read(name, list) ?? ['/.well-known/acme-challenge']
+  const locations = (name: string) => from.read(name, list) ?? (name in data ? [] : ['/.well-known/acme-challenge'])
   return {
     key,
     reader,

@@ -3,8 +3,9 @@ import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { StoredObjects } from '../../../../api/object/object-check.ts'
 import { AnnotationReader, nginx } from '../model/annotation-reader.ts'
 import { annotationCatalogue, settingCatalogue } from '../nginx/catalogue.ts'
+import { readSettings } from '../nginx/config-map.ts'
 import { storedObjects } from '../test/stored-objects.ts'
-import { ingressFindings, settingsFindings } from './apply-warnings.ts'
+import { admissionSources, ingressFindings, settingsFindings } from './apply-warnings.ts'
 import { createPlan } from './plan.ts'
 
 type Values = Record<string, string>
@@ -144,4 +145,18 @@ test("new settings must not silently drop the access rules of ingress-nginx's Co
     { severity: 'warning', message: expect.stringContaining('use-gzip') },
   ])
   expect(apply({}, settings({}))).toEqual([])
+})
+
+test.each(['affinity', 'upstream-hash-by'])("a canary's own %s is named as ignored", (name) => {
+  expect(ofIngress({ canary: 'true', [name]: 'cookie' })).toMatchObject([
+    { field: `metadata.annotations[${nginx}${name}]` },
+  ])
+  expect(ofIngress({ [name]: 'cookie' })).toEqual([])
+})
+
+test('an empty list of locations exempts no path', () => {
+  const read = (data: Values) => readSettings('kube-system/skein-ingress', data, admissionSources(stored([]), ''))
+  expect(read({}).openPaths).toEqual(['/.well-known/acme-challenge'])
+  expect(read({ 'no-auth-locations': '' }).openPaths).toEqual([])
+  expect(read({ 'no-tls-redirect-locations': '' }).plainPaths).toEqual([])
 })

@@ -113,6 +113,12 @@ export function ingressFindings(ingress: Ingress, stored: StoredObjects, cluster
         'a canary has the access rules of its main Ingress, and its own are ignored',
       ),
     )
+  // ingress-nginx lets a canary choose its pods in its own way.
+  for (const key of [`${nginx}affinity`, `${nginx}upstream-hash-by`])
+    if (canary && ingress.metadata?.annotations?.[key])
+      unusable.push(
+        warningAbout(`metadata.annotations[${key}]`, 'is ignored: a canary uses the value of its main Ingress'),
+      )
   return [
     ...unusable,
     ...ignoredFindings(

@@ -35,8 +35,11 @@ export const annotationCatalogue = byName([
 
 export const routeCatalogue = byName([
   supported('entryPoints', entryPoints),
-  supported(`ingressClassName tls.secretName tls.options ${below('routes', 'kind match priority syntax middlewares')}`),
-  supported(below('routes.services', 'name port weight scheme sticky')),
+  supported(`ingressClassName tls.secretName ${below('routes', 'kind match priority syntax middlewares')}`),
+  supported(below('tls.options', 'name namespace')),
+  supported(below('routes.services', 'name port weight scheme')),
+  supported(below('routes.services.sticky.cookie', 'name secure httpOnly sameSite maxAge path domain')),
+  ignored(below('routes.services.sticky', '* cookie.*')),
   supported('routes.services.passHostHeader', ownHost),
   supported('routes.services.namespace', 'Needs [permission](ingress.md#destinations-outside-the-namespace).'),
   supported('routes.services.kind', 'A TraefikService other than `noop@internal` responds with 503.'),

@@ -168,3 +168,25 @@ test('a cluster-wide access rule is reported where it does not apply', () => {
   expect(planWarnings(plan([]), cluster([settings, outdated]))).toMatchObject([{ code: 'ingress-proxy-outdated' }])
   expect(traefikFindings(route('a/web'), stored(settings), '')[0]?.message).toContain('block-cidrs')
 })
+
+test.each([
+  ['router.entryPoints', 'internal', 503],
+  ['router.entryPoints', 'websecure', 'a/web:80'],
+  ['router.Middlewares', 'a-guard@kubernetescrd', 503],
+  ['router.TLS.options', 'a-mutual@kubernetescrd', 503],
+])('capital letters do not turn off the access rule %s: %s', (name, value, expected) => {
+  const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }]
+  const spec = { ingressClassName: 'traefik', rules: [{ host: 'a.test', http: { paths } }] }
+  expect(first([object('Ingress', 'a/web', spec, { [traefik + name]: value })])).toBe(expected)
+})
+
+test('a misspelled reference to a TLSOption closes the route', () => {
+  expect(first([route('a/web', {}, { tls: { options: { Name: 'mutual' } } })])).toBe(503)
+})
+
+test('an unsupported option of a sticky cookie is named, and the route is served', () => {
+  const sticky = { cookie: { name: 'pod', partitioned: true } }
+  const one = route('a/web', { services: [{ name: 'web', port: 80, sticky }] })
+  expect(JSON.stringify(traefikFindings(one, stored(), ''))).toContain('sticky.cookie.partitioned')
+  expect(first([one])).toBe('a/web:80')
+})
