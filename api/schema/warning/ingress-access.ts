@@ -116,7 +116,7 @@ function addRanges(rules: AccessRules, name: string, value: string): string | un
   const ranges = [...new Set(value.split(/[\s,]+/).filter(Boolean))].sort()
   const bad = ranges.find((range) => !isRange(range))
   if (bad) return `has ${JSON.stringify(bad.slice(0, 60))}, which is not an address or a range like 192.0.2.0/24`
-  if (ranges.length === 0) return undefined
+  if (ranges.length === 0) return value && allowLists.test(name) ? 'has no address' : undefined
   if (denyLists.test(name)) rules.denyFrom = [...(rules.denyFrom ?? []), ...ranges]
   else if (rules.allowFrom && rules.allowFrom.join() !== ranges.join()) return 'differs from another allow list'
   else rules.allowFrom = ranges

@@ -60,7 +60,11 @@ export const annotationCatalogue = byName([
   supported('mirror-target', `The path must be \`$request_uri\`. ${destination}`),
   supported('proxy-body-size', 'There is no limit by default.'),
   supported('proxy-buffer-size', 'Up to 64 KiB. The ConfigMap key can allow more.'),
-  supported('proxy-cookie-domain proxy-cookie-path proxy-redirect-from', 'Without variables or regular expressions.'),
+  supported('proxy-cookie-domain proxy-cookie-path', 'Without variables or regular expressions.'),
+  supported(
+    'proxy-redirect-from',
+    'Without variables or regular expressions. It rewrites `Location`, but not `Refresh`.',
+  ),
   supported('proxy-read-timeout proxy-send-timeout', 'The longer of the two timeouts applies to both.'),
   supported('proxy-ssl-verify', '`on` needs `proxy-ssl-secret`.'),
   supported('server-alias', 'Without regular expressions. An alias does not reserve its name.'),

@@ -83,6 +83,7 @@ beforeAll(async () => {
     }),
     cleared: to('one', { 'configuration-snippet': 'proxy_set_header X-Web-User ""; proxy_set_header X-Web-Role "";' }),
     six: to('one', { 'allowlist-source-range': '::/0' }),
+    commas: to('one', { 'allowlist-source-range': ' , ' }),
     typo: to('one'),
     unclosed: {
       ...to('one', { 'use-regex': 'true', 'allowlist-source-range': '192.0.2.1' }, '/admin(/|$'),
@@ -177,6 +178,10 @@ test("a client cannot supply its certificate's subject with underscores", async 
   expect(Object.entries(headers!).filter(([name]) => name.includes('subject'))).toEqual([
     ['ssl-client-subject-dn', 'CN=ann'],
   ])
+})
+
+test('an allow list of only commas closes the site', async () => {
+  expect(await lab.who('http://commas.test/')).toBe(503)
 })
 
 test('the range ::/0 holds no IPv4 client', async () => {
