@@ -251,10 +251,13 @@ describe('the Debian package', () => {
   test(
     'purged after the data, it leaves the place: something is mounted there',
     async () => {
+      // As if the node had been stopped before it set up its network.
+      await container.output(['systemctl', 'stop', 'skein'], { timeoutMs: limitMs })
+      await container.output(['rm', '-rf', `${otherPlace}/network`])
       await removeData(otherPlace)
       await container.run(['rmdir', otherPlace])
       await dpkg('--purge', 'skein')
-      expect(readdirSync(container.dataDirectory)).toEqual([])
+      expect(readdirSync(container.dataDirectory, { recursive: true })).toEqual([])
       await container.output(['mountpoint', '/var/lib/skein'])
     },
     limitMs,

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, lstatSync, mkdirSync } from 'node:fs'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { clusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
@@ -82,6 +82,8 @@ async function removeParts(options: CoreOptions, directory: DataDirectory, log: 
   const addresses = clusterAddresses(assignment, assignment.nodeNumber)
   const sources = { options, assignment, directory, addresses, payload, log }
   await endProxy(programDirectory(directory.network))
+  // If the node never got this far, containerd would create the folder for all to read, and it would not count as the node's.
+  if (!lstatSync(directory.network, { throwIfNoEntry: false })) mkdirSync(directory.network, { mode: 0o700 })
   await removeWorker({ ...workerOptions(sources), clock: systemClock })
   await removeMirrors(directory, payload)
   await releaseImages(directory.volumeImages)
