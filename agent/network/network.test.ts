@@ -179,6 +179,7 @@ describe('the host', () => {
     const { plugins } = JSON.parse(readFileSync(joinPath(options.cniDirectory, file!), 'utf8'))
     expect(plugins).toMatchObject([
       { type: 'ptp', ipMasq: false, mtu: 1500, ipam: { ranges: [[{ subnet: '10.42.0.0/24' }]] } },
+      { type: 'bandwidth' },
     ])
   })
 
