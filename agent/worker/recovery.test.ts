@@ -254,8 +254,15 @@ testInNamespace(
       })
       for (const { metadata } of pods) agent.tell({ do: 'delete', name: metadata!.name!, graceSeconds: 0 })
       await until('everything is gone', async () => (await connection.runtime.listPodSandbox({})).items.length === 0)
-      await until('no shim is left', async () => shimsOf(connection.socketPath).size === 0)
-      // What a forgotten shim kept busy is found again once a minute.
+      // After an interrupted container start, a shim outlives its sandbox. The agent looks for such shims, and for what they
+      // kept busy, only every few minutes and when it starts.
+      const hasNoShim = () => shimsOf(connection.socketPath).size === 0
+      const restart = () => agent.kill().then(() => agent.start())
+      await until('all shims have exited', hasNoShim, 5000).catch(async () => {
+        await restart()
+        await until('no shim is left', hasNoShim)
+        await restart()
+      })
       await until('volumes and cgroups are gone', async () => traces().length === 0, 90_000).catch(() => {
         expect(traces()).toEqual([])
       })

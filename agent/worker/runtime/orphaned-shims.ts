@@ -12,7 +12,7 @@ const intervalMs = 5 * 60_000
 const confirmationMs = 60_000
 
 /**
- * containerd 1.7.24 loses track of a shim if the call that creates a sandbox or container is cancelled at the wrong
+ * containerd (1.7.24 and 2.3.8) loses track of a shim if the call that creates a sandbox or container is cancelled at the wrong
  * moment, e.g. when the agent is killed. This class kills shims that were seen twice without a matching container.
  */
 export class OrphanedShims {
