@@ -256,14 +256,14 @@ testInNamespace(
       await until('everything is gone', async () => (await connection.runtime.listPodSandbox({})).items.length === 0)
       // After an interrupted container start, a shim outlives its sandbox. The agent looks for such shims, and for what they
       // kept busy, only every few minutes and when it starts.
-      const hasNoShim = () => shimsOf(connection.socketPath).size === 0
-      const restart = () => agent.kill().then(() => agent.start())
-      await until('all shims have exited', hasNoShim, 5000).catch(async () => {
-        await restart()
-        await until('no shim is left', hasNoShim)
-        await restart()
-      })
-      await until('volumes and cgroups are gone', async () => traces().length === 0, 90_000).catch(() => {
+      const untilCleaned = (what: string, holds: () => boolean) =>
+        until(what, holds, 5000).catch(async () => {
+          await agent.kill()
+          await agent.start()
+          await until(what, holds)
+        })
+      await untilCleaned('no shim is left', () => shimsOf(connection.socketPath).size === 0)
+      await untilCleaned('volumes and cgroups are gone', () => traces().length === 0).catch(() => {
         expect(traces()).toEqual([])
       })
     }, 300_000)
