@@ -24,7 +24,7 @@ import {
 } from '../model/resources.ts'
 import { type CgroupUsage, readContainerUsage } from './cgroup-usage.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
-import { runtimeCommandLine } from './runtime-processes.ts'
+import { killIfUnstarted, runtimeCommandLine } from './runtime-processes.ts'
 import { setSlice, stopSlice } from './systemd-slice.ts'
 
 const hierarchy = '/sys/fs/cgroup'
@@ -198,6 +198,7 @@ export class PodCgroups {
 
   /** Removes what the runtime leaves behind; a cgroup that still has processes stays, but with systemd. */
   async remove(uid: string): Promise<void> {
+    for (const pid of this.#processesOf(uid)) killIfUnstarted(pid)
     await timedCgroup('destroy', async () => {
       for (const names of possibleNames(uid)) await this.#remove(this.#path(names))
     })

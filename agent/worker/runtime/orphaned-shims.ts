@@ -2,6 +2,8 @@ import { readFileSync } from 'node:fs'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { containerdHeaders, type RuntimeConnection, runtimeMessage } from './connection.ts'
+import { Status } from './generated/github.com/containerd/containerd/api/types/task/task_pb.ts'
+import { endTask } from './orphaned-task.ts'
 import { runtimeProcesses } from './runtime-processes.ts'
 
 const firstCheckMs = 2000
@@ -10,6 +12,7 @@ const secondCheckMs = 8000
 const intervalMs = 5 * 60_000
 /** A shim that was just started has no container yet, so it is checked again after this long. */
 const confirmationMs = 60_000
+const call = { headers: containerdHeaders, timeoutMs: 15_000 }
 
 /**
  * containerd (1.7.24 and 2.3.8) loses track of a shim if the call that creates a sandbox or container is cancelled at the wrong
@@ -51,18 +54,36 @@ export class OrphanedShims {
   async #check(): Promise<void> {
     try {
       const shims = shimsOf(this.#connection.socketPath)
-      const { containers } = await this.#connection.containers.list(
-        {},
-        { headers: containerdHeaders, timeoutMs: 15_000 },
-      )
+      const { containers } = await this.#connection.containers.list({}, call)
       const known = new Set(containers.map(({ id }) => id))
       // Containers of a pod share the shim of its sandbox.
       const strays = [...shims].filter(([, id]) => !known.has(id)).map(([pid]) => pid)
       for (const pid of strays) if (this.#suspects.has(pid)) this.#end(pid)
-      this.#suspects = new Set(strays)
+      const forgotten = await this.#forgottenSandboxes(shims)
+      const confirmed = forgotten.filter(([pid]) => this.#suspects.has(pid))
+      this.#suspects = new Set([...strays, ...forgotten.map(([pid]) => pid)])
+      for (const [, id] of confirmed) {
+        this.#log.warn('removing a sandbox that the runtime has forgotten', { id })
+        await endTask(this.#connection, id)
+        await this.#connection.containers.delete({ id }, call)
+      }
     } catch (error) {
       this.#log.debug('failed to look for orphaned shims', { error: runtimeMessage(error) })
     }
+  }
+
+  /** containerd 2.3.8 drops a sandbox from the CRI, but keeps its container, if a call is cancelled just after the task is created. */
+  async #forgottenSandboxes(shims: Map<number, string>): Promise<[number, string][]> {
+    const { runtime, tasks } = this.#connection
+    const listed = new Set((await runtime.listPodSandbox({}, call)).items.map(({ id }) => id))
+    const found: [number, string][] = []
+    for (const [pid, id] of shims) {
+      // A shim without a task is still starting, or has no container either.
+      const task = listed.has(id) ? undefined : await tasks.get({ containerId: id }, call).catch(() => undefined)
+      const status = task?.process?.status
+      if (status === Status.CREATED || status === Status.STOPPED) found.push([pid, id])
+    }
+    return found
   }
 
   #end(pid: number): void {

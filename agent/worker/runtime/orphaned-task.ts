@@ -24,7 +24,7 @@ export async function removeWithTask(connection: RuntimeConnection, remove: () =
   }
 }
 
-async function endTask({ tasks }: RuntimeConnection, containerId: string): Promise<void> {
+export async function endTask({ tasks }: RuntimeConnection, containerId: string): Promise<void> {
   const options = { headers: containerdHeaders, timeoutMs }
   // Both calls fail if the task or its shim has already exited; only the deletion that follows matters.
   await tasks.kill({ containerId, signal: sigkill, all: true }, options).catch(() => {})

@@ -34,3 +34,12 @@ export function runtimeCommandLine(pid: number, program: RuntimeProgram): string
     return []
   }
 }
+
+/** Kills the process if it is a container that was created but never started. An interrupted start can leave one behind. */
+export function killIfUnstarted(pid: number): void {
+  try {
+    if (readFileSync(`/proc/${pid}/comm`, 'utf8').startsWith('runc:[')) process.kill(pid, 'SIGKILL')
+  } catch {
+    // The process has exited.
+  }
+}
