@@ -59,7 +59,11 @@ export class OrphanedShims {
       // Containers of a pod share the shim of its sandbox.
       const strays = [...shims].filter(([, id]) => !known.has(id)).map(([pid]) => pid)
       for (const pid of strays) if (this.#suspects.has(pid)) this.#end(pid)
-      const forgotten = await this.#forgottenSandboxes(shims)
+      // An administrator's own containers are unknown to the CRI too, and must stay.
+      const sandboxes = new Set(
+        containers.filter(({ labels }) => labels['io.cri-containerd.kind'] === 'sandbox').map(({ id }) => id),
+      )
+      const forgotten = await this.#forgottenSandboxes([...shims].filter(([, id]) => sandboxes.has(id)))
       const confirmed = forgotten.filter(([pid]) => this.#suspects.has(pid))
       this.#suspects = new Set([...strays, ...forgotten.map(([pid]) => pid)])
       for (const [, id] of confirmed) {
@@ -73,12 +77,12 @@ export class OrphanedShims {
   }
 
   /** containerd 2.3.8 drops a sandbox from the CRI, but keeps its container, if a call is cancelled just after the task is created. */
-  async #forgottenSandboxes(shims: Map<number, string>): Promise<[number, string][]> {
+  async #forgottenSandboxes(shims: [number, string][]): Promise<[number, string][]> {
     const { runtime, tasks } = this.#connection
     const listed = new Set((await runtime.listPodSandbox({}, call)).items.map(({ id }) => id))
     const found: [number, string][] = []
     for (const [pid, id] of shims) {
-      // A shim without a task is still starting, or has no container either.
+      // A shim without a task is still starting.
       const task = listed.has(id) ? undefined : await tasks.get({ containerId: id }, call).catch(() => undefined)
       const status = task?.process?.status
       if (status === Status.CREATED || status === Status.STOPPED) found.push([pid, id])
