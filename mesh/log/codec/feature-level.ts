@@ -2,7 +2,7 @@
  * What this build understands. Raised by one whenever an entry can mean something that the build before would get
  * wrong. Members announce theirs; the leader writes entries of a level only once every member knows it.
  */
-export const knownFeatureLevel = 7
+export const knownFeatureLevel = 8
 
 /** From this level on an operation can set cluster time back. */
 export const timeSetLevel = 2
@@ -29,6 +29,9 @@ export const dualStackLevel = 7
 
 /** From this level on nodes may run BIRD. An earlier build would leave it running with outdated routes. */
 export const bgpLevel = 7
+
+/** From this level on a block may hold several transactions, and nodes store each value once. An earlier build could read neither. */
+export const compactStorageLevel = 8
 
 /** The level of a new cluster that does not encrypt Secrets. Nodes of the previous release can still join it. */
 export const initialFeatureLevel = customObjectsLevel
