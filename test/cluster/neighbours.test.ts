@@ -19,7 +19,7 @@ beforeAll(async () => {
   const flags = ['--dht', 'none']
   first = await lab.networkServer('first', router, 7, 11, { flags, images: ['busybox'] })
   second = await lab.networkServer('second', router, 7, 12, { flags, images: ['busybox'], executable: previous })
-  await first.up()
+  await first.up(previous ? ['--disable-secrets-encryption'] : [])
   await second.up(['--join', await first.token()])
   await deployEverywhere(first)
   await untilAllReach([first, second])

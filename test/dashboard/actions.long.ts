@@ -57,7 +57,8 @@ beforeAll(async () => {
   s1 = await lab.publicServer('s1', 1, equipment)
   s2 = await lab.publicServer('s2', 2, { ...equipment, executable: process.env.SKEIN_OLD_RELEASE })
   mkdirSync(outside.path('disk'))
-  await s1.up(['--recovery-key-file', outside.path('key'), '--snapshots', outside.path('disk')])
+  const forOldNode = process.env.SKEIN_OLD_RELEASE ? ['--disable-secrets-encryption'] : []
+  await s1.up([...forOldNode, '--recovery-key-file', outside.path('key'), '--snapshots', outside.path('disk')])
   browser = await openBrowser(s1.host)
   visit = await Visit.open(browser, await pageLink(s1))
 })

@@ -9,14 +9,14 @@ import { openNode } from '../../../test/fixtures/release-0.1/node.ts'
 import { assignmentOf } from '../../feature/backup/test/assignment.ts'
 import { activateNextState, prepareNextState } from '../recovery/next-state.ts'
 import { writeFirstEntries } from './first-entries.ts'
-import { settingsKey } from './records.ts'
+import { EncryptionWriter, settingsKey } from './records.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-first-entries-'))
 const assignment = assignmentOf('server-1', 0, true)
 afterAll(() => rmSync(root, { recursive: true }))
 
 test.each([
-  [true, 6],
+  [true, 8],
   [false, 1],
 ])(
   'a new cluster with encryption %p has level %i',
@@ -31,8 +31,28 @@ test.each([
 )
 
 test.each([
+  ['an interrupted first start', 1, 8],
+  ['an existing cluster that encrypts', 6, 6],
+])(
+  '%s goes from level %i to %i',
+  async (name, before, after) => {
+    const old = await openNode(join(root, name))
+    await old.log.raiseFeatureLevel(before)
+    await new EncryptionWriter(old.store, 'server-1').put('encrypt Secrets', settingsKey, { completedMs: 0 })
+    await old.close()
+    const { store, log, close } = await openNode(join(root, name))
+    await writeFirstEntries(store, log, assignment, true)
+    await close()
+    expect(log.featureLevel).toBe(after)
+  },
+  60_000,
+)
+
+test.each([
   [5, 1],
   [6, 6],
+  [7, 7],
+  [8, 8],
 ])(
   'a state of level %i is restored at level %i, and stays unencrypted',
   async (before, after) => {
