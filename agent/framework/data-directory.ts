@@ -32,6 +32,8 @@ export interface DataDirectory {
   pageCertificate: string
   operationsLog: string
   view: string
+  /** A temporary copy of the log and the view for a support bundle. It contains Secrets, so it stays in the data directory. */
+  stateCopy: string
   /** The changes that this node's site made while it was cut off, until they are merged. */
   branch: string
   /** A pending recovery request. It exists from `skein recover` until the start that performs it. */
@@ -97,6 +99,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     pageCertificate: below('identity', 'page-serving.json'),
     operationsLog: below('operations'),
     view: below('view', 'view.sqlite'),
+    stateCopy: below('view', 'support-copy'),
     branch: below('branch'),
     recoveryOrder: below('view', 'recover.json'),
     snapshots: below('snapshots'),

@@ -68,7 +68,7 @@ test('undo and the support bundle read encrypted Secrets', async () => {
   await first.ask('undo', '--last', '--yes')
   expect(await read(first, 'later')).toBe(`${marker}-later`)
   await create(first, 'recent')
-  const redactor = loadRedactor(dataDirectoryAt(first.dataDirectory), {
+  const redactor = await loadRedactor(dataDirectoryAt(first.dataDirectory), {
     commandLine: [],
     configuration: {},
     environment: [],

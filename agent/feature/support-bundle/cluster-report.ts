@@ -3,7 +3,7 @@
 import type { ContainerState, Event, Node, Pod, Service } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Redactor } from './redactor.ts'
 import type { Report } from './report.ts'
-import { storedObjects } from './stored-objects.ts'
+import type { StateReader } from './state-reader.ts'
 
 const maxObjects = 5000
 
@@ -32,15 +32,15 @@ const podSummary = ({ spec, status }: Pod) => ({
   })),
 })
 
-export function clusterReport(view: string, redactor: Redactor): Report {
+export async function clusterReport(state: StateReader, redactor: Redactor): Promise<Report> {
   const report: Report = { files: {}, notes: [] }
-  function add<Value extends Node | Pod | Service | Event>(
-    resource: string,
+  async function add<Value extends Node | Pod | Service | Event>(
+    resource: 'nodes' | 'pods' | 'services' | 'events',
     summarize: (object: Value) => object,
-  ): void {
+  ): Promise<void> {
     const items: object[] = []
     try {
-      for (const object of storedObjects<Value>(view, `registry/core/${resource}/`)) {
+      for await (const object of state.objects<Value>(`registry/core/${resource}/`)) {
         if (items.length === maxObjects) throw new Error(`there are more than ${maxObjects} ${resource}`)
         const identity = pick(object.metadata, 'namespace', 'name', 'creationTimestamp', 'deletionTimestamp')
         items.push({ ...identity, ...summarize(object) })
@@ -50,22 +50,22 @@ export function clusterReport(view: string, redactor: Redactor): Report {
     }
     report.files[`${resource}.json`] = redactor.json(items)
   }
-  add<Node>('nodes', ({ metadata, spec, status }) => ({
+  await add<Node>('nodes', ({ metadata, spec, status }) => ({
     zone: metadata?.labels?.['topology.kubernetes.io/zone'],
     ...pick(spec, 'podCIDR', 'taints', 'unschedulable'),
     ...pick(status, 'addresses', 'allocatable', 'conditions'),
     ...pick(status?.nodeInfo, 'architecture', 'osImage', 'kernelVersion', 'kubeletVersion', 'containerRuntimeVersion'),
   }))
   const podUids = new Set<string | undefined>()
-  add<Pod>('pods', (pod) => {
+  await add<Pod>('pods', (pod) => {
     podUids.add(pod.metadata?.uid)
     return podSummary(pod)
   })
-  add<Service>('services', ({ spec, status }) => ({
+  await add<Service>('services', ({ spec, status }) => ({
     ...pick(spec, 'type', 'clusterIP', 'ports', 'externalTrafficPolicy', 'internalTrafficPolicy'),
     ...pick(status, 'loadBalancer'),
   }))
-  add<Event>('events', (event) => {
+  await add<Event>('events', (event) => {
     const { involvedObject: object, reason = '', message } = event
     // The arguments of a deleted pod are unknown, so they could not be removed from a message.
     const isRedactable = redactor.isComplete && (object?.kind !== 'Pod' || podUids.has(object.uid))

@@ -79,7 +79,7 @@ test('knows the values of pods, and of Secrets that a cut-off site has not merge
   const change = { type: 'change', subject: 'registry/core/secrets/a/b', after: { data: { key: btoa('unmerged') } } }
   const frames = [encodeHeader({}), encodeFrame([{ data: encodeRecord(change as unknown as BranchRecord) }])]
   await Bun.write(join(directory.branch, 'a.journal'), Buffer.concat(frames))
-  const redactor = loadRedactor(directory, readAgentSettings(undefined, undefined))
+  const redactor = await loadRedactor(directory, readAgentSettings(undefined, undefined))
   expect(redactor.text('argument opening variable unmerged warehouse')).toBe(`${'[redacted] '.repeat(4)}warehouse`)
 })
 

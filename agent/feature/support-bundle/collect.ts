@@ -9,6 +9,7 @@ import { readAgentSettings } from './agent-settings.ts'
 import { fileTail, journalTail, programOutput } from './host-text.ts'
 import { loadRedactor } from './known-secrets.ts'
 import { type LogLimits, maxLogBytes, type Report } from './report.ts'
+import type { StateReader } from './state-reader.ts'
 
 export interface Collection extends LogLimits {
   directory: DataDirectory
@@ -25,7 +26,7 @@ export interface Collection extends LogLimits {
 /** By file name. A string is stored as text, and any other value as JSON. */
 type Sources = Record<string, () => unknown>
 
-export async function collectReport(collection: Collection): Promise<Report> {
+export async function collectReport(collection: Collection, state?: StateReader): Promise<Report> {
   const { directory, configFile, agentPid, documents } = collection
   const settings = readAgentSettings(configFile, agentPid)
   const report: Report = { files: {}, notes: [] }
@@ -38,7 +39,7 @@ export async function collectReport(collection: Collection): Promise<Report> {
   const entries = Object.entries(sources)
   const results = await Promise.allSettled(entries.map(async ([, read]) => read()))
   // Loaded after the logs were read, so that it knows the Secrets that were created meanwhile.
-  const redactor = loadRedactor(directory, settings)
+  const redactor = await loadRedactor(directory, settings, state)
   for (const [index, result] of results.entries()) {
     const [name] = entries[index]!
     if (result.status === 'rejected') report.notes.push(redactor.text(`no ${name}: ${result.reason.message}`))

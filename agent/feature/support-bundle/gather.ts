@@ -4,7 +4,6 @@ import { within } from '../../../mesh/clock/deadline.ts'
 import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
 import type { Member } from '../../../mesh/identity/member.ts'
 import { readAssignment } from '../../cluster/assignment/node-assignment.ts'
-import { readKnownPeers } from '../../cluster/known-peers.ts'
 import { askAdmin } from '../../framework/admin-socket/client.ts'
 import { CommandError } from '../../framework/command.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
@@ -13,10 +12,9 @@ import { readAgentSettings } from './agent-settings.ts'
 import { clusterReport } from './cluster-report.ts'
 import { type Collection, collectReport } from './collect.ts'
 import { loadRedactor } from './known-secrets.ts'
-import { recentWrites } from './recent-writes.ts'
 import { decodeReport, type Report } from './report.ts'
 import { flushStoreCall, reportCall } from './rpc.ts'
-import { storedObjects } from './stored-objects.ts'
+import { StateReader } from './state-reader.ts'
 
 type Request = Omit<Collection, 'agentPid' | 'isCurrent' | 'documents'>
 
@@ -41,10 +39,11 @@ export async function gather(request: Request, wanted?: string[]): Promise<{ nod
   const status = await readStatus(directory.statusSocket).catch(() => undefined)
   const self = (await readAssignment(directory.assignment).catch(() => undefined))?.nodeName ?? 'local'
   const isCurrent = status !== undefined && (await flushStore(directory))
-  const names = [...new Set([self, ...(await memberNames(directory, status))])].sort()
+  const state = new StateReader(directory)
+  const names = [...new Set([self, ...(await memberNames(state, status))])].sort()
   const unknown = wanted?.find((name) => !names.includes(name))
   if (unknown !== undefined) throw new CommandError(`there is no node named ${unknown}; see skein node list`)
-  const redactor = loadRedactor(directory, readAgentSettings(configFile, status?.pid))
+  const redactor = await loadRedactor(directory, readAgentSettings(configFile, status?.pid), state)
   const collect = async (node: string): Promise<NodeResult> => {
     const failed = (note: string): NodeResult => ({ node, state: 'failed', files: {}, notes: [redactor.text(note)] })
     const result = status
@@ -52,14 +51,14 @@ export async function gather(request: Request, wanted?: string[]): Promise<{ nod
       : failed('the local agent is not running or does not respond')
     if (node !== self || (result.state === 'collected' && !request.logFile)) return result
     const documents = status ? { 'status.json': status } : {}
-    const { files, notes } = await collectReport({ ...request, agentPid: status?.pid, isCurrent, documents })
+    const { files, notes } = await collectReport({ ...request, agentPid: status?.pid, isCurrent, documents }, state)
     if (result.state !== 'collected') notes.unshift(`collected without the agent: ${result.notes[0]}`)
     return { node, state: 'collected', files: { ...result.files, ...files }, notes }
   }
   const slots = new Semaphore(concurrentNodes)
   const selected = names.filter((name) => wanted?.includes(name) ?? true)
   // Read immediately after the redactor's values, so that both describe the same pods.
-  const cluster = clusterReport(directory.view, redactor)
+  const cluster = await clusterReport(state, redactor)
   if (!isCurrent) cluster.notes.push('the files in cluster/ may lack the last 30 minutes of changes')
   return { cluster, nodes: await Promise.all(selected.map((node) => slots.run(() => collect(node)))) }
 }
@@ -72,18 +71,17 @@ function flushStore({ adminSocket }: DataDirectory): Promise<boolean> {
   )
 }
 
-async function memberNames(directory: DataDirectory, status: NodeStatus | undefined): Promise<string[]> {
+async function memberNames(state: StateReader, status: NodeStatus | undefined): Promise<string[]> {
   // Other nodes give an edge node no reports.
   if (status?.edge) return []
-  const prefix = 'mesh/members/'
+  const names: string[] = []
   try {
-    const { peers } = await readKnownPeers(directory.peers)
-    const recent = [...recentWrites<Member>(directory.operationsLog, prefix)].filter(({ key }) => peers.has(key))
-    const edges = storedObjects<Member>(directory.view, 'mesh/edges/')
-    return [...storedObjects<Member>(directory.view, prefix), ...recent, ...edges].map(({ name }) => name)
+    for (const prefix of ['mesh/members/', 'mesh/edges/'] as const)
+      for await (const { name } of state.objects<Member>(prefix)) names.push(name)
+    return names
   } catch {
     // The notes of the cluster report say why the store is unreadable.
-    return status?.links?.map(({ node }) => node) ?? []
+    return [...names, ...(status?.links?.map(({ node }) => node) ?? [])]
   }
 }
 

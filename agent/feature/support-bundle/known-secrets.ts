@@ -14,17 +14,22 @@ import { secretCipher } from '../../cluster/encryption/secret-cipher.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { AgentSettings } from './agent-settings.ts'
 import { sensitiveName } from './credential-patterns.ts'
+import { journalObjects } from './journal-objects.ts'
 import { recentWrites } from './recent-writes.ts'
 import { Redactor } from './redactor.ts'
-import { journalObjects, storedObjects } from './stored-objects.ts'
+import { StateReader } from './state-reader.ts'
 
-export function loadRedactor(directory: DataDirectory, settings: AgentSettings): Redactor {
+export async function loadRedactor(
+  directory: DataDirectory,
+  settings: AgentSettings,
+  state: StateReader = new StateReader(directory),
+): Promise<Redactor> {
   const redactor = new Redactor()
   // Replicas and status updates repeat the same values.
   const seen = new Set<number | bigint>()
-  const addAll = (values: Iterable<string>) => {
+  const addAll = async (values: Iterable<string> | AsyncIterable<string>) => {
     try {
-      for (const value of values) {
+      for await (const value of values) {
         const hash = Bun.hash(value)
         if (!seen.has(hash)) redactor.add(value)
         seen.add(hash)
@@ -34,8 +39,8 @@ export function loadRedactor(directory: DataDirectory, settings: AgentSettings):
       redactor.isComplete = false
     }
   }
-  addAll(hostSecrets(directory, settings))
-  addAll(clusterSecrets(directory))
+  await addAll(hostSecrets(directory, settings))
+  await addAll(clusterSecrets(directory, state))
   return redactor
 }
 
@@ -71,17 +76,33 @@ function decryptWith(keyringFile: string): Decrypt {
   }
 }
 
-function* clusterSecrets({ apiCache, view, operationsLog, branch, keyring }: DataDirectory): Generator<string> {
+/** If a source is unreadable, this throws only after it has yielded the values of the other sources. */
+async function* clusterSecrets(
+  { apiCache, operationsLog, branch, keyring }: DataDirectory,
+  state: StateReader,
+): AsyncGenerator<string> {
   const cached = existsSync(apiCache) ? readCacheFile(apiCache).entries : undefined
   const decrypt = decryptWith(keyring)
-  function* objects<Value>(resource: string): Generator<Value> {
+  let failure: unknown
+  async function* objects<Value>(
+    resource: 'secrets' | 'nodes' | 'namespaces' | 'services' | 'pods',
+  ): AsyncGenerator<Value> {
     if (cached) return yield* cached.flatMap((entry) => (entry.resource === resource ? [entry.object as Value] : []))
-    const prefix = `registry/core/${resource}/`
-    yield* storedObjects<Value>(view, prefix, decrypt)
-    yield* recentWrites<Value>(operationsLog, prefix, decrypt)
-    for (const file of filesBelow(branch, journalSuffix)) yield* journalObjects<Value>(file, prefix, decrypt)
+    const prefix = `registry/core/${resource}/` as const
+    const sources = [
+      state.objects<Value>(prefix, decrypt),
+      recentWrites<Value>(operationsLog, prefix, decrypt),
+      ...filesBelow(branch, journalSuffix).map((file) => journalObjects<Value>(file, prefix, decrypt)),
+    ]
+    for (const source of sources) {
+      try {
+        yield* source
+      } catch (error) {
+        failure = error
+      }
+    }
   }
-  for (const { data, type } of objects<Secret>('secrets')) {
+  for await (const { data, type } of objects<Secret>('secrets')) {
     for (const [key, encoded] of Object.entries(data ?? {})) {
       if (type === 'kubernetes.io/service-account-token' && key !== 'token') continue
       const bytes = Buffer.from(encoded, 'base64')
@@ -91,12 +112,13 @@ function* clusterSecrets({ apiCache, view, operationsLog, branch, keyring }: Dat
   }
   // Pods often get the name of a namespace or Service as a setting. The bundle would be useless without these names.
   const names = new Set<string | undefined>()
-  for (const resource of ['nodes', 'namespaces', 'services']) {
-    for (const { metadata } of objects<KubernetesObject>(resource)) names.add(metadata?.name)
+  for (const resource of ['nodes', 'namespaces', 'services'] as const) {
+    for await (const { metadata } of objects<KubernetesObject>(resource)) names.add(metadata?.name)
   }
-  for (const { spec } of objects<Pod>('pods')) {
+  for await (const { spec } of objects<Pod>('pods')) {
     for (const value of podValues(spec)) if (!names.has(value)) yield value
   }
+  if (failure) throw failure
 }
 
 const podFields = new Set(['env', 'command', 'args', 'httpHeaders'])

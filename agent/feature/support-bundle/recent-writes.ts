@@ -1,6 +1,6 @@
 /**
- * The store's SQLite file lags by up to half an hour, and an agent that was killed or hangs cannot update it. A voter's Raft log has
- * the missing writes. Opening that log would lock and repair it, so this module only searches its newest files.
+ * A log line can quote a Secret or a pod that has since been changed or deleted. This module searches the newest files of the Raft log
+ * for such values. It needs no lock and no disk space, and also works if the log is too damaged to open.
  */
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { segmentOf, segmentPath } from '../../../mesh/hypercore-store/wal/segment.ts'
 import type { Decrypt } from '../../../mesh/store/replicated/transaction-history.ts'
 
-/** 64 MiB. The SQLite file is written after every 2 MiB of changes. */
+/** 64 MiB. */
 const maxSegments = 16
 
 /** The JSON values that were recently written below a key prefix, including replaced and deleted values. */

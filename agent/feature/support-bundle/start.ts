@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { within } from '../../../mesh/clock/deadline.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { ThreadCalls } from '../../../mesh/thread/calls.ts'
@@ -5,15 +6,16 @@ import { startThread } from '../../../mesh/thread/thread.ts'
 import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { ClusterView } from '../../cluster/cluster.ts'
 import type { NodeMesh } from '../../cluster/node-mesh.ts'
-import { AdminRefusal, handle } from '../../framework/admin-rpc.ts'
+import { AdminRefusal, handle, needsFullPeer } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { field } from '../../framework/request-schema.ts'
 import { networkTransportsCall } from '../../network/rpc.ts'
 import type { Collection } from './collect.ts'
+import { entryPage } from './entry-page.ts'
 import { fetchReport, peerReportCall } from './peer-rpc.ts'
 import { type LogLimits, limitFields } from './report.ts'
-import { flushStoreCall, reportCall } from './rpc.ts'
+import { entriesCall, flushStoreCall, reportCall } from './rpc.ts'
 
 interface Needs {
   options: { configFile?: string }
@@ -28,6 +30,12 @@ interface Needs {
 export async function start(node: Needs): Promise<Started> {
   const { links, tunnels } = node.mesh
   const peers = { links, tunnels, members: () => node.cluster.membership.nodes }
+  if (existsSync(node.directory.stateCopy)) {
+    const { removeStateCopy } = await import('./state-copy.ts')
+    await removeStateCopy(node.directory).catch(({ message }: Error) =>
+      node.log.warn('the temporary files of a support bundle could not be removed', { error: message }),
+    )
+  }
   let isCollecting = false
   const ownReport = async (limits: LogLimits): Promise<Uint8Array> => {
     if (isCollecting) throw new AdminRefusal('the node is collecting another support bundle; try again in a minute')
@@ -43,6 +51,10 @@ export async function start(node: Needs): Promise<Started> {
   })
   return {
     admin: [
+      handle(entriesCall, ({ prefix, from }) => {
+        if (node.cluster.store === undefined) throw new AdminRefusal(needsFullPeer)
+        return entryPage(node.cluster.store, prefix, from)
+      }),
       handle(flushStoreCall, async () => node.cluster.store?.past.flush()),
       handle(reportCall, async ({ node: name, ...limits }, signal) => {
         if (name !== node.assignment.nodeName) return fetchReport(peers, name, limits, signal)
