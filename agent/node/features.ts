@@ -36,6 +36,7 @@ import { siteCertificates } from '../feature/site-certificates/feature.ts'
 import { siteDeployment } from '../feature/site-deployment/feature.ts'
 import { siteDns } from '../feature/site-dns/feature.ts'
 import { sites } from '../feature/sites/feature.ts'
+import { storageFormat } from '../feature/storage-format/feature.ts'
 import { supportBundle } from '../feature/support-bundle/feature.ts'
 import { traffic } from '../feature/traffic/feature.ts'
 import { upgrade, upgradeCatchUp } from '../feature/upgrade/feature.ts'
@@ -147,5 +148,6 @@ export const nodeFeatures = FeatureList.of<NodeContext>()
   .with(volumeOverview)
   .with(volumeBackup)
   .with(upgrade)
+  .with(storageFormat)
   .with(core.firstSecrets)
   .with(manifests)

@@ -123,6 +123,7 @@ test('pages show their data, also on a phone', async () => {
     compose: '127.0.0.1:8053:53/udp',
     connect: 'active',
     bgp: 'uplink',
+    'storage-format': 'uses the compact storage format',
     'site-dns': 'printer.local',
     'object/namespaces/-/notes/usage': 'Disk writes',
   })) {

@@ -19,6 +19,8 @@ export function statusText(status: NodeStatus): string {
   rows.push(...lockRows(status.lock))
   rows.push(...autonomyRows(status.autonomy))
   if (status.history !== undefined) rows.push(['history', 'kept', historyText(status.history)])
+  if (status.storageFormat?.canSwitch)
+    rows.push(['storage', 'classic', 'the compact format would write less to disk: see skein storage-format status'])
   if (upkeep !== undefined) rows.push(['upkeep', upkeep.freeBytes > 0 ? 'ok' : 'full', upkeepText(upkeep)])
   if (status.snapshots !== undefined) rows.push(['snapshots', ...statusRow(status.snapshots)])
   if (status.apiAddresses !== undefined) rows.push(['api address', 'shared', status.apiAddresses.join(', ')])

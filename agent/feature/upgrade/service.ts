@@ -154,6 +154,10 @@ export class UpgradeService {
     for (const reconciler of [this.#upgrading, this.#rebooting, this.#leading]) void reconciler?.stop()
   }
 
+  isFinal(): Promise<boolean> {
+    return this.#upgrader.isFinal()
+  }
+
   finishedRelease(): SignedManifest | undefined {
     const { upgrade } = this
     if (!upgrade?.status?.upgradedAt || upgrade.status.release !== releaseIdOf(upgrade.spec) || isRollback(upgrade))

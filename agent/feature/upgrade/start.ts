@@ -12,7 +12,7 @@ import type { Needs, UpgradeService } from './service.ts'
 import { upgradeName, upgrades } from './shared/kind.ts'
 
 /** Until the feature is configured or called, this loads no further code and starts no timer. */
-export async function start(node: Needs): Promise<Started> {
+export async function start(node: Needs): Promise<Started<{ isUpgradeFinal(): Promise<boolean> }>> {
   const { localApi, mesh, directory, attribution, log } = node
   const { registry } = localApi
   const view = registry.view()
@@ -71,6 +71,7 @@ export async function start(node: Needs): Promise<Started> {
       throw error instanceof ReleaseError ? new AdminRefusal(error.message) : error
     })
   return {
+    gives: { isUpgradeFinal: async () => service?.isFinal() ?? false },
     runnables: [{ runsOn: 'leader', client, log, start: startTerm }],
     async stop() {
       for (const stop of unlisten) stop()

@@ -33,6 +33,7 @@ export const adminCalls = {
   'volumes-undelete': { verb: 'create', fields: ['volume', 'node', 'pvc'] },
   'volumes-purge': { verb: 'create', fields: ['volume', 'node'] },
   'volumes-promote': { verb: 'create', fields: ['volume', 'to', 'digest'] },
+  'storage-format-status': { verb: 'get' },
   'pool-list': { verb: 'get' },
   'pool-add': { verb: 'create', fields: ['name', 'addresses'] },
   'pool-remove': { verb: 'create', fields: ['name', 'force'] },

@@ -108,6 +108,17 @@ test('an upgrade can be rolled back until it is confirmed', async () => {
   expect([events.at(-1), readdirSync(at(0, 'upgrade')).length]).toEqual(['level undefined', 2])
 })
 
+test('an upgrade is final once it is confirmed, but not for a release that was installed by hand afterwards', async () => {
+  await start(next)
+  await run()
+  expect(await upgraderOf(0).isFinal()).toBe(false)
+  await steerUpgrade(context, 'confirm')
+  await run()
+  expect(await upgraderOf(0).isFinal()).toBe(true)
+  writeFileSync(at(0, 'skein'), script('good'))
+  expect(await upgraderOf(0).isFinal()).toBe(false)
+})
+
 test('a bad release stops at the canary, which tries again only when resumed', async () => {
   await start(script('exits'))
   expect([await run(), await run(), events.join(' ')]).toEqual(['Failed', 'Failed', 'snapshot 0'])

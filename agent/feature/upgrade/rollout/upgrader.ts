@@ -80,6 +80,14 @@ export class Upgrader {
     }
   }
 
+  /** Whether the running executable is that of a confirmed Upgrade. False if it was installed by hand after an earlier Upgrade. */
+  async isFinal(): Promise<boolean> {
+    const upgrade = upgradeIn(this.#options.view)
+    if (upgrade === undefined || !isConfirmed(upgrade)) return false
+    const { sha256 } = await this.#measure()
+    return parseManifest(upgrade.spec.manifest).files.some((file) => file.sha256 === sha256)
+  }
+
   async #cleanUp(): Promise<Requeue> {
     const { folder, client, nowMs } = this.#options
     if (!(await hasExecutables(folder)) && !(await readState(folder)).previous) return
