@@ -31,7 +31,9 @@ beforeAll(async () => {
       images: ['busybox'],
       flags: ['--dht', 'none'],
     })
-    await server.up(servers[0] ? ['--join', await servers[0].token()] : oldRelease ? ['--disable-secrets-encryption'] : [])
+    await server.up(
+      servers[0] ? ['--join', await servers[0].token()] : oldRelease ? ['--disable-secrets-encryption'] : [],
+    )
     servers.push(server)
   }
 })

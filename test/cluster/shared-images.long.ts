@@ -20,7 +20,13 @@ let remote: Server
 
 beforeAll(async () => {
   const flags = ['--eviction-hard', 'none']
-  cluster = await SiteCluster.open('big-images', { nodes: 5, perSite: 4, siteNames: ['shop', 'office'], flags, acceptsOldNodes: Boolean(older) })
+  cluster = await SiteCluster.open('big-images', {
+    nodes: 5,
+    perSite: 4,
+    siteNames: ['shop', 'office'],
+    flags,
+    acceptsOldNodes: Boolean(older),
+  })
   scene = new ImageScene(cluster)
   outsider = cluster.servers[0]!
   shop = cluster.servers.slice(1, 4) as typeof shop

@@ -1,0 +1,204 @@
+/** The switch to the compact format in clusters that the previous release created. SKEIN_OLD_RELEASE names an executable of feature level 7. */
+import { afterEach, expect, setDefaultTimeout, test } from 'bun:test'
+import { copyFileSync, rmSync, watch } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { output } from '../lab/command.ts'
+import { messageOf } from '../lab/failure.ts'
+import { checksumsBelow } from '../lab/file-checksums.ts'
+import { builtExecutable } from '../lab/lab.ts'
+import { leaderOf } from '../lab/leader.ts'
+import type { Server } from '../lab/server.ts'
+import { SiteCluster } from '../lab/sites/site-cluster.ts'
+import { UpgradeScene } from '../lab/sites/upgrade-scene.ts'
+import { until } from '../lab/until.ts'
+import { WriteBursts } from '../lab/write-bursts.ts'
+
+setDefaultTimeout(1_800_000)
+
+const old = process.env.SKEIN_OLD_RELEASE ?? ''
+const scenario = test.if(old !== '')
+const stateFolders = ['operations', 'view']
+let cluster: SiteCluster
+afterEach(() => cluster?.close())
+
+async function startOld(nodes: number, diskMb?: number): Promise<Server[]> {
+  cluster = await SiteCluster.open('format', { nodes, publicMembers: nodes, executable: old, images: [], diskMb })
+  await cluster.start()
+  for (const server of cluster.servers) await server.writeKubeconfig()
+  return cluster.servers
+}
+
+async function replace(server: Server, executable: string): Promise<void> {
+  await server.end('SIGTERM')
+  rmSync(server.executable)
+  copyFileSync(executable, server.executable)
+}
+
+async function install(server: Server, executable: string): Promise<void> {
+  await replace(server, executable)
+  await server.up()
+}
+
+const formatOf = async (server: Server) => (await server.status())?.storageFormat
+const untilHint = (server: Server) =>
+  until('the hint appears', async () => (await formatOf(server))?.canSwitch === true)
+const untilCompact = (server: Server) =>
+  until(`${server.name} has switched`, async () => (await formatOf(server))?.format === 'compact')
+const switchAt = (server: Server, ...flags: string[]) => server.ask('storage-format', 'switch', ...flags)
+
+/** Restarts leaders until one of these servers leads. */
+async function elect(...wanted: Server[]): Promise<void> {
+  await cluster.until('the wanted server leads', async () => {
+    const leader = await leaderOf(cluster.servers)
+    if (wanted.includes(leader)) return true
+    await leader.end('SIGKILL')
+    await cluster.until('another server leads', () => leaderOf(cluster.servers).then(Boolean))
+    await leader.up()
+  })
+}
+
+scenario('an upgrade by hand can be undone until the switch', async () => {
+  const servers = await startOld(3)
+  const [a, b, c] = servers as [Server, Server, Server]
+  const writes = new WriteBursts()
+  await a.kubectl(['create', 'namespace', 'from-the-old-release'])
+  for (const server of [b, c]) await install(server, builtExecutable)
+  for (const leaders of [[a], [b, c]]) {
+    await elect(...leaders)
+    await writes.during(servers)
+    await writes.expectOn(servers)
+    expect(await messageOf(switchAt(b, '--ignore-unreachable'))).toContain(`upgrade ${a.name}`)
+    expect(await formatOf(b)).toEqual({ format: 'classic', canSwitch: false })
+  }
+  console.log(await b.ask('storage-format', 'status'))
+
+  await install(a, builtExecutable)
+  await untilHint(a)
+  await writes.during(servers)
+  // All nodes go back at once and after a crash, so none can get its state from a newer peer.
+  for (const server of servers) await server.end('SIGKILL')
+  for (const server of servers) await replace(server, old)
+  await Promise.all(servers.map((server) => server.up()))
+  await writes.during(servers)
+  await writes.expectOn(servers)
+  for (const server of servers) await install(server, builtExecutable)
+  await elect(a, b)
+  await untilHint(a)
+
+  // One node misses the switch, and another misses later writes.
+  await c.powerOff()
+  expect(await messageOf(switchAt(a))).toContain(`start or reconnect ${c.name}`)
+  await writes.during([a, b], () => switchAt(a, '--ignore-unreachable'))
+  await writes.during([a, b])
+  await c.up()
+  await untilCompact(c)
+  await b.powerOff()
+  await writes.during([a, c], () => Bun.sleep(5000))
+  await b.up()
+  await writes.expectOn(servers)
+  for (const server of servers)
+    expect(await server.ask('log', 'namespace/from-the-old-release')).toContain('from-the-old-release')
+})
+
+scenario(
+  'the previous release refuses a switched directory, and restores the snapshot from before the switch',
+  async () => {
+    const [server] = (await startOld(1)) as [Server]
+    const writes = new WriteBursts()
+    const recoveryKey = join(server.directory, 'recovery-key')
+    await server.ask('keys', 'rotate', '--recovery-key-file', recoveryKey)
+    await install(server, builtExecutable)
+    await writes.during([server])
+    const countBefore = writes.acknowledged.length
+    const { snapshot } = JSON.parse(await switchAt(server, '--output', 'json'))
+    for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
+      await writes.during([server])
+      await server.end(signal)
+      await replace(server, old)
+      const checksums = () => checksumsBelow(...stateFolders.map((name) => join(server.dataDirectory, name)))
+      const before = checksums()
+      await server.start()
+      expect(await server.ended()).not.toBe(0)
+      console.log((await server.logTail()).split('\n').slice(-3).join('\n'))
+      expect(checksums()).toEqual(before)
+      await install(server, builtExecutable)
+      await writes.expectOn([server])
+    }
+    await replace(server, old)
+    await server.uninstall('--state')
+    const file = join(server.dataDirectory, 'snapshots', snapshot)
+    await server.ask('snapshot', 'restore', file, '--recovery-key-file', recoveryKey, '--name', server.name)
+    await server.up()
+    writes.acknowledged.length = countBefore
+    await writes.expectOn([server])
+  },
+)
+
+scenario('a managed upgrade switches when it is confirmed', async () => {
+  const servers = await startOld(2)
+  const [scene, writes] = [new UpgradeScene(cluster), new WriteBursts()]
+  await writes.during(servers)
+  await scene.trust()
+  await scene.start(dirname(await scene.release('next')))
+  await scene.until('Upgraded')
+  await cluster.untilReady()
+  expect(await messageOf(switchAt(scene.first))).toContain('skein upgrade confirm')
+  expect(await formatOf(scene.first)).toEqual({ format: 'classic', canSwitch: false })
+  await scene.first.ask('upgrade', 'confirm')
+  for (const server of servers) await untilCompact(server)
+  await writes.expectOn(servers)
+})
+
+/** Cuts the power of all servers this long after the snapshot, which is the last step before the level is raised. */
+async function cutDuringSwitch(server: Server, delayMs: number): Promise<boolean> {
+  const taken = Promise.withResolvers<void>()
+  const watcher = watch(
+    join(server.dataDirectory, 'snapshots'),
+    (_event, name) => name?.endsWith('.snapshot') && taken.resolve(),
+  )
+  const switching = switchAt(server)
+  await Promise.race([taken.promise, switching]).finally(() => watcher.close())
+  await Bun.sleep(delayMs)
+  for (const { pid } of cluster.servers) process.kill(pid!, 'SIGKILL')
+  for (const { disk } of cluster.servers) disk!.shutDown()
+  await cluster.powerOffAll()
+  return switching.then(
+    () => true,
+    () => false,
+  )
+}
+
+scenario.each([1, 3])('power cuts during the switch of %i nodes lose no acknowledged write', async (count) => {
+  const servers = await startOld(count, 1500)
+  const [first, writes] = [servers[0]!, new WriteBursts()]
+  const startAll = () => Promise.all(servers.map((server) => server.up()))
+  await writes.during(servers)
+  await first.ask('snapshot', 'take')
+  const countBefore = writes.acknowledged.length
+  for (const server of servers) await server.end('SIGKILL')
+  for (const server of servers) {
+    await replace(server, builtExecutable)
+    await output(['tar', '-C', server.dataDirectory, '-cf', join(server.directory, 'classic.tar'), ...stateFolders])
+  }
+  for (const delayMs of [0, 5, 10, 20, 40, 80, 160, 500, 3000]) {
+    writes.acknowledged.length = countBefore
+    for (const { dataDirectory, directory } of servers) {
+      for (const name of stateFolders) rmSync(join(dataDirectory, name), { recursive: true })
+      await output(['tar', '-C', dataDirectory, '-xf', join(directory, 'classic.tar')])
+      await output(['sync', '-f', dataDirectory])
+    }
+    await startAll()
+    await untilHint(first)
+    let wasAcknowledged = false
+    await writes.during(servers, async () => {
+      wasAcknowledged = await cutDuringSwitch(first, delayMs)
+    })
+    await startAll()
+    await writes.during(servers)
+    await writes.expectOn(servers)
+    const { format } = (await formatOf(first))!
+    console.log(JSON.stringify({ delayMs, wasAcknowledged, format, writes: writes.acknowledged.length }))
+    if (wasAcknowledged) expect(format).toBe('compact')
+    for (const server of servers) await server.end('SIGKILL')
+  }
+})

@@ -1,0 +1,57 @@
+/** The switch to the compact format on two real nodes. storage-format.long.ts adds the previous release and power cuts. */
+import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
+import { join } from 'node:path'
+import { output } from '../lab/command.ts'
+import { Lab } from '../lab/lab.ts'
+import type { Server } from '../lab/server.ts'
+import { until } from '../lab/until.ts'
+
+setDefaultTimeout(300_000)
+
+let lab: Lab
+let first: Server
+let second: Server
+
+beforeAll(async () => {
+  lab = await Lab.forTest('format')
+  const equipment = { flags: ['--dht', 'none'], images: [] }
+  first = await lab.publicServer('first', 1, equipment)
+  second = await lab.publicServer('second', 2, equipment)
+  await first.up(['--disable-secrets-encryption'])
+  await second.up(['--join', await first.token()])
+})
+afterAll(() => lab?.close())
+
+const create = (name: string) => first.kubectl(['create', 'service', 'clusterip', name, '--tcp=80'])
+
+test('a node that does not lead suggests the switch, without a warning', async () => {
+  await until('the hint appears', async () => (await second.status())?.storageFormat?.canSwitch === true)
+  expect(await second.ask('status')).toMatch(/^ +storage +classic .*skein storage-format/m)
+  expect(JSON.stringify((await second.status())!.warnings)).not.toContain('storage-format')
+  expect(await second.ask('storage-format', 'status')).toMatch(/classic.*first +ready +[\d.]+ MB.*second +ready/s)
+})
+
+test('one command switches both nodes, and objects and history survive a crash', async () => {
+  await create('earlier')
+  expect(await second.ask('storage-format', 'switch')).toContain('Took snapshot')
+  expect(await first.ask('storage-format', 'switch')).toContain('already uses')
+  await create('later')
+  await first.end('SIGKILL')
+  await first.up()
+  for (const server of [first, second]) {
+    expect((await server.status())!.storageFormat).toEqual({ format: 'compact', canSwitch: false })
+    await until('the node has both Services', async () =>
+      /earlier.*later/s.test(await server.kubectl(['get', 'services']).catch(() => '')),
+    )
+    expect(await server.ask('log')).toMatch(/later.*earlier/s)
+  }
+  expect(await first.kubectl(['get', '--raw', '/metrics'])).toContain('skein_storage_format_info{format="compact"} 1')
+})
+
+test.each(['running', 'stopped'])('the support bundle of a %s node has all objects', async (state) => {
+  if (state === 'stopped') await first.end('SIGKILL')
+  const file = join(first.directory, `${state}.tar.gz`)
+  const printed = await first.ask('support-bundle', '--out', file, '--node', 'first', '--log-size', '0')
+  expect(printed).not.toMatch(state === 'running' ? /incomplete|unknown|without the agent/ : /incomplete/)
+  expect(await output(['tar', '-xzOf', file, '--wildcards', '*/cluster/services.json'])).toMatch(/earlier.*later/s)
+})
