@@ -24,7 +24,7 @@ async function allocatedBytes(paths: readonly string[]): Promise<number> {
 /** The bytes that this process and its exited children have sent to block devices, without the file system's own journal. */
 export function writtenBytes(): number | undefined {
   try {
-    return Number(/^write_bytes: (\d+)/m.exec(readFileSync('/proc/self/io', 'utf8'))![1])
+    return Number(/^write_bytes:\s(\d+)/m.exec(readFileSync('/proc/self/io', 'utf8'))![1])
   } catch {
     // The kernel was built without CONFIG_TASK_IO_ACCOUNTING.
     return undefined
