@@ -17,6 +17,8 @@ export interface ListOptions extends ReadOptions {
   fieldSelector?: string
   limit?: number
   continue?: string
+  /** The client may return a `BriefObject` in place of each object, which saves parsing it. */
+  metadataOnly?: boolean
 }
 
 export interface WatchOptions {
@@ -27,6 +29,8 @@ export interface WatchOptions {
   resourceVersion?: string
   /** Objects have their namespace, name and resourceVersion, and nothing else: none is read for this. */
   namesOnly?: boolean
+  /** As in `ListOptions`. */
+  metadataOnly?: boolean
   signal?: AbortSignal
   /** Called when the watch begins, with a function that says whether this node has events that the consumer has not yet handled. */
   opened?(hasBacklog: () => boolean): void
@@ -62,19 +66,12 @@ export type WatchEvent<T> =
   | { type: 'ADDED' | 'MODIFIED' | 'DELETED'; object: T }
   | { type: 'BOOKMARK'; resourceVersion: string }
 
-/** An object that may be held in a compact form and parsed on each access. */
-export interface LazyObject<T> {
-  readonly object: T
-}
-
 /** Subresources that take or give another kind of object are reached through `subresource`. */
 export interface ResourceClient<T extends KubernetesObject> {
   get(name: string, options?: ReadOptions): Promise<T>
   list(options?: Omit<ListOptions, 'namespace'>): Promise<ObjectList<T>>
   /** Throws ApiError with reason Expired when the resourceVersion is too old: list again. */
   watch(options?: Omit<WatchOptions, 'namespace'>): AsyncIterable<WatchEvent<T>>
-  /** What was just read, in a form that takes next to no memory; each look at it may cost its parsing. */
-  keep?(object: T): LazyObject<T>
   create(object: T, options?: WriteOptions): Promise<T>
   update(object: T, options?: WriteOptions): Promise<T>
   updateStatus(object: T, options?: WriteOptions): Promise<T>

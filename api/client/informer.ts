@@ -4,6 +4,11 @@ import type { KubernetesObject } from '../object/object.ts'
 export type ObjectKey = string
 
 export interface InformerHandler<T> {
+  /**
+   * The handler reads only `metadata` without its managed fields. A frugal informer then does not parse
+   * the rest of the object.
+   */
+  metadataOnly?: boolean
   added?(object: T): void
   updated?(previous: T, object: T): void
   deleted?(object: T): void
@@ -18,7 +23,7 @@ export interface Informer<T extends KubernetesObject> {
   list(namespace?: string): T[]
   /** Objects for which the index function named so gave this value. */
   byIndex(index: string, value: string): T[]
-  addIndex(index: string, valuesOf: (object: T) => string[]): void
+  addIndex(index: string, valuesOf: (object: T) => string[], options?: Pick<InformerHandler<T>, 'metadataOnly'>): void
   addHandler(handler: InformerHandler<T>): void
   /** Resolves once the first list is in and its handlers were called. */
   synced(): Promise<void>

@@ -3,15 +3,21 @@ import type { Logger } from '../../mesh/logger/logger.ts'
 import { isReason } from '../object/api-error.ts'
 import type { KubernetesObject } from '../object/object.ts'
 import type { ResourceRef } from '../object/resource-ref.ts'
-import type { Client, LazyObject } from './client.ts'
+import type { Client } from './client.ts'
 import type { Informer, InformerHandler, ObjectKey } from './informer.ts'
+import { briefOf, type LazyObject, lazyOf } from './lazy-object.ts'
 
 interface InformerOptions {
   namespace?: string
   labelSelector?: string
   fieldSelector?: string
-  /** The objects are large or many, and seldom looked at after their event: they are parsed anew for that. */
+  /**
+   * For objects that are large or numerous, and rarely read. They are held as the API's bytes, and parsed only for a
+   * read, and for an index or a handler without `metadataOnly`.
+   */
   isFrugal?: boolean
+  /** With `isFrugal`: an object that `get` has returned stays parsed, and keeps its identity, until it changes. */
+  keepsRead?: boolean
   log: Logger
   /** [0, 1), for the back-off's jitter. */
   random?: () => number
@@ -43,8 +49,9 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
   #ref: ResourceRef<T>
   #options: InformerOptions
   #objects = new Map<ObjectKey, LazyObject<T>>()
-  #namespaces = new Map<string, Set<ObjectKey>>()
-  #indexes = new Map<string, ValueIndex<T>>()
+  /** Built by the first list of a namespace. */
+  #namespaces: ValueIndex<ObjectKey> | undefined
+  #indexes = new Map<string, ValueIndex<LazyObject<T>>>()
   #handlers: InformerHandler<T>[] = []
   #synced = Promise.withResolvers<void>()
   #isSynced = false
@@ -74,12 +81,18 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
   }
 
   get(key: ObjectKey): T | undefined {
-    return this.#objects.get(key)?.object
+    const object = this.#objects.get(key)?.object
+    if (object && this.#options.keepsRead) this.#objects.set(key, { object })
+    return object
   }
 
   list(namespace?: string): T[] {
     if (namespace === undefined || namespace === '') return Array.from(this.#objects.values(), ({ object }) => object)
-    return [...(this.#namespaces.get(namespace) ?? [])].map((key) => this.get(key)!)
+    if (!this.#namespaces) {
+      this.#namespaces = new ValueIndex((key) => key.split('/').slice(0, -1))
+      for (const key of this.#objects.keys()) this.#namespaces.add(key, key)
+    }
+    return this.#namespaces.keys(namespace).map((key) => this.get(key)!)
   }
 
   byIndex(index: string, value: string): T[] {
@@ -88,15 +101,17 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
     return known.keys(value).map((key) => this.get(key)!)
   }
 
-  addIndex(index: string, valuesOf: (object: T) => string[]): void {
-    const made = new ValueIndex<T>(valuesOf)
-    for (const [key, { object }] of this.#objects) made.add(key, object)
+  addIndex(index: string, valuesOf: (object: T) => string[], { metadataOnly = false } = {}): void {
+    const made = new ValueIndex<LazyObject<T>>((lazy) => valuesOf(metadataOnly ? (briefOf(lazy) as T) : lazy.object))
+    for (const [key, lazy] of this.#objects) made.add(key, lazy)
     this.#indexes.set(index, made)
   }
 
   addHandler(handler: InformerHandler<T>): void {
     this.#handlers.push(handler)
-    for (const { object } of this.#objects.values()) this.#call(() => handler.added?.(object))
+    for (const lazy of this.#objects.values()) {
+      this.#call(() => handler.added?.(handler.metadataOnly ? (briefOf(lazy) as T) : lazy.object))
+    }
   }
 
   synced(): Promise<void> {
@@ -134,9 +149,9 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
   }
 
   async #relist(): Promise<void> {
-    const { namespace, labelSelector, fieldSelector } = this.#options
+    const { namespace, labelSelector, fieldSelector, isFrugal: metadataOnly } = this.#options
     // '0': whatever this node has. A site without quorum must still find its pods.
-    const query = { labelSelector, fieldSelector, resourceVersion: '0' }
+    const query = { labelSelector, fieldSelector, metadataOnly, resourceVersion: '0' }
     const { items, metadata } = await this.#client.resource(this.#ref, namespace).list(query)
     if (this.#stop.signal.aborted) return
     const gone = new Set(this.#objects.keys())
@@ -153,14 +168,15 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
   }
 
   async #follow(): Promise<void> {
-    const { namespace, labelSelector, fieldSelector } = this.#options
+    const { namespace, labelSelector, fieldSelector, isFrugal: metadataOnly } = this.#options
     const { signal } = this.#stop
     const resource = this.#client.resource(this.#ref, namespace)
     const resourceVersion = this.#resourceVersion
     const opened = (hasBacklog: () => boolean) => {
       this.#hasBacklog = hasBacklog
     }
-    for await (const event of resource.watch({ labelSelector, fieldSelector, resourceVersion, signal, opened })) {
+    const query = { labelSelector, fieldSelector, metadataOnly, resourceVersion, signal, opened }
+    for await (const event of resource.watch(query)) {
       if (signal.aborted) return
       if (event.type === 'BOOKMARK') {
         this.#resourceVersion = event.resourceVersion
@@ -172,47 +188,43 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
     }
   }
 
-  #put(object: T): void {
-    const key = keyOf(object)
-    const previous = this.get(key)
-    if (previous?.metadata?.resourceVersion === object.metadata?.resourceVersion && previous) return
-    // Another object of the same name: the old one's end was missed.
-    if (previous && previous.metadata?.uid !== object.metadata?.uid) {
+  #put(received: T): void {
+    const key = keyOf(received)
+    const previous = this.#objects.get(key)
+    const before = previous && (briefOf(previous) as T)
+    if (before && before.metadata?.resourceVersion === received.metadata?.resourceVersion) return
+    // Another object of the same name: the old one's deletion was missed.
+    if (before && before.metadata?.uid !== received.metadata?.uid) {
       this.#remove(key)
-      this.#put(object)
+      this.#put(received)
       return
     }
-    const kept = this.#options.isFrugal ? this.#client.resource(this.#ref).keep?.(object) : undefined
-    this.#objects.set(key, kept ?? { object })
+    const current = lazyOf(received)
+    this.#objects.set(key, current)
     for (const index of this.#indexes.values()) {
       if (previous) index.delete(key, previous)
-      index.add(key, object)
+      index.add(key, current)
     }
-    if (!previous) this.#namespaceOf(object).add(key)
+    if (!previous) this.#namespaces?.add(key, key)
     for (const handler of this.#handlers) {
-      this.#call(() => (previous ? handler.updated?.(previous, object) : handler.added?.(object)))
+      this.#call(() => {
+        if (!previous) handler.added?.(handler.metadataOnly ? received : current.object)
+        else if (handler.metadataOnly) handler.updated?.(before!, received)
+        else handler.updated?.(previous.object, current.object)
+      })
     }
   }
 
-  #remove(key: ObjectKey, last?: T): void {
-    const previous = this.get(key)
+  #remove(key: ObjectKey, received?: T): void {
+    const previous = this.#objects.get(key)
     if (!previous) return
     this.#objects.delete(key)
-    const neighbours = this.#namespaceOf(previous)
-    neighbours.delete(key)
-    if (neighbours.size === 0) this.#namespaces.delete(previous.metadata?.namespace ?? '')
+    this.#namespaces?.delete(key, key)
     for (const index of this.#indexes.values()) index.delete(key, previous)
-    for (const handler of this.#handlers) this.#call(() => handler.deleted?.(last ?? previous))
-  }
-
-  #namespaceOf(object: T): Set<ObjectKey> {
-    const namespace = object.metadata?.namespace ?? ''
-    let keys = this.#namespaces.get(namespace)
-    if (!keys) {
-      keys = new Set()
-      this.#namespaces.set(namespace, keys)
-    }
-    return keys
+    const last = received ? lazyOf(received) : previous
+    const brief = received ?? (briefOf(previous) as T)
+    for (const handler of this.#handlers)
+      this.#call(() => handler.deleted?.(handler.metadataOnly ? brief : last.object))
   }
 
   #call(handler: () => void): void {

@@ -64,7 +64,6 @@ export class SiteSwitch implements BranchState {
       list: (options) => this.#read(options, () => current().list(options)),
       getScale: (name) => this.#read({}, () => current().getScale(name)),
       watch: (options = {}) => this.#watch(current, options),
-      keep: (object) => current().keep?.(object) ?? { object },
       create: (...args) => this.#untilSwitch(current().create(...args)),
       update: (...args) => this.#untilSwitch(current().update(...args)),
       updateStatus: (...args) => this.#untilSwitch(current().updateStatus(...args)),

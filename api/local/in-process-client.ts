@@ -1,7 +1,6 @@
 import type {
   Client,
   DeleteOptions,
-  LazyObject,
   ListOptions,
   ObjectList,
   PatchOptions,
@@ -12,6 +11,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from '../client/client.ts'
+import { BriefObject } from '../client/lazy-object.ts'
 import { conformValue } from '../codec/body.ts'
 import type { ApiObject, KubernetesObject } from '../object/object.ts'
 import type { ResourceRef } from '../object/resource-ref.ts'
@@ -120,8 +120,9 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
       const definition = registry.definitionOf(this.#ref)
       const query = { ...options, namespace: this.#namespace ?? '' }
       const result = await listObjects(registry, definition, query)
+      const shown = options.metadataOnly ? brief : typed
       return {
-        items: result.items.map((item) => typed<T>(item, definition)),
+        items: result.items.map((item) => shown<T>(item, definition)),
         metadata: {
           resourceVersion: String(result.revision),
           continue: result.continue,
@@ -138,7 +139,7 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
     const revision = parseRevision(options.resourceVersion)
     if (revision === undefined) await registry.refresh()
     const watch = watchObjects(registry, definition, filter, { after: revision || undefined })
-    const shown = options.namesOnly ? named : typed
+    const shown = options.namesOnly ? named : options.metadataOnly ? brief : typed
     const close = () => watch.close()
     options.signal?.addEventListener('abort', close)
     let isDelivering = false
@@ -160,15 +161,6 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
       watch.close()
       options.signal?.removeEventListener('abort', close)
     }
-  }
-
-  /** The cache's own item, whose bytes the store holds anyway. */
-  keep(object: T): LazyObject<T> {
-    const { registry } = this.#client
-    const { namespace = '', name = '', resourceVersion } = object.metadata ?? {}
-    const definition = registry.find(this.#ref.group, this.#ref.version, this.#ref.resource)
-    const item = definition && isStoredForm(definition) ? registry.peek(definition, namespace, name) : undefined
-    return item?.revision === Number(resourceVersion) ? (item as unknown as LazyObject<T>) : { object }
   }
 
   create(object: T, options: WriteOptions = {}): Promise<T> {
@@ -308,6 +300,10 @@ function conformed(object: KubernetesObject, definition: ResourceDefinition): Ap
 
 function typed<T>(item: Item, definition: ResourceDefinition): T {
   return (isStoredForm(definition) ? item.object : convert(item.parse(), definition)) as unknown as T
+}
+
+function brief<T>(item: Item, definition: ResourceDefinition): T {
+  return isStoredForm(definition) ? (new BriefObject(item) as T) : typed(item, definition)
 }
 
 function named<T>({ namespace, name, revision }: Item): T {

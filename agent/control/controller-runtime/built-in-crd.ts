@@ -6,7 +6,7 @@ import type { CustomResourceDefinition } from '../../../api/schema/generated/typ
 import { nameOf } from '../object/meta.ts'
 import type { ResourceRef } from '../object/types.ts'
 import type { ControlContext, ControllerFactory, Runnable } from './context.ts'
-import { Controller, watch } from './controller.ts'
+import { Controller, watch, watchMetadata } from './controller.ts'
 import type { Writer } from './writer.ts'
 
 const revisionAnnotation = 'skein.local/crd-revision'
@@ -38,7 +38,7 @@ export function installCrd(crd: CustomResourceDefinition, revision: number, isSh
       name: `${crd.spec.names.plural}-crd-installer`,
       initial: [name],
       watches: [
-        watch(customresourcedefinitions, () => [name]),
+        watchMetadata(customresourcedefinitions, () => [name]),
         watch(namespaces, (namespace) => (isAutonomous(namespace) ? [name] : [])),
       ],
       async reconcile(_, writer) {
@@ -92,7 +92,7 @@ export function whenServed(
     }
     return {
       name: names.join(),
-      start: async () => crds.addHandler({ added: check, updated: check }),
+      start: async () => crds.addHandler({ metadataOnly: true, added: check, updated: check }),
       async stop() {
         isStopped = true
         await creating

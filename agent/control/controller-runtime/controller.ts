@@ -12,6 +12,8 @@ import { Writer } from './writer.ts'
 /** Maps the events of a resource to work keys. */
 export interface Watch {
   ref: ResourceRef
+  /** See `InformerHandler`. */
+  metadataOnly?: boolean
   added(object: KubernetesObject): ObjectKey[]
   updated(previous: KubernetesObject, object: KubernetesObject): ObjectKey[]
   deleted(object: KubernetesObject): ObjectKey[]
@@ -46,9 +48,14 @@ export function watch<T extends KubernetesObject>(ref: ResourceRef<T>, keysOf: (
   }
 }
 
+/** Like `watch`, for a function that reads only `metadata` without its managed fields. */
+export function watchMetadata(ref: ResourceRef, keysOf: (object: KubernetesObject) => ObjectKey[]): Watch {
+  return { ...watch(ref, keysOf), metadataOnly: true }
+}
+
 /** Declares a resource that is only read; its events queue no work. */
 export function reads<T extends KubernetesObject>(ref: ResourceRef<T>): Watch {
-  return watch(ref, () => [])
+  return watchMetadata(ref, () => [])
 }
 
 /** Keys that wait for their own writes are looked at again this often. */
@@ -91,10 +98,11 @@ export class Controller implements Runnable {
     if (this.#isStopped) return
     const options = { log, concurrency, random, maxDelayMs: 30_000, observer: queueObserver(this.name) }
     this.#queue = createWorkQueue({ work: (key) => this.#work(key), ...options })
-    for (const { ref, added, updated, deleted } of watches) {
+    for (const { ref, metadataOnly, added, updated, deleted } of watches) {
       const informer = informers.of(ref)
       // A handler that is added late receives the existing objects.
       informer.addHandler({
+        metadataOnly,
         added: (object) => this.#enqueue(added(object), object),
         updated: (previous, object) => this.#enqueue(updated(previous, object), object),
         deleted: (object) => this.#enqueue(deleted(object), object),
@@ -182,7 +190,9 @@ export class Controller implements Runnable {
     if (!this.#doubtful.has(key)) return
     const { namespace } = splitKey(key)
     for (const { ref } of this.#definition.watches) {
-      const { items } = await client.resource(ref, (ref.namespaced && namespace) || undefined).list()
+      const { items } = await client
+        .resource(ref, (ref.namespaced && namespace) || undefined)
+        .list({ metadataOnly: true })
       for (const object of items) this.#expectations.written(key, informers.of(ref), object, clock.monotonicMs())
     }
     this.#doubtful.delete(key)

@@ -1,17 +1,26 @@
 import type { Client } from '../../../api/client/client.ts'
 import type { Informer } from '../../../api/client/informer.ts'
-import { createInformer } from '../../../api/client/reflector.ts'
+import { createInformer, keyOf } from '../../../api/client/reflector.ts'
+import { customresourcedefinitions } from '../../../api/schema/generated/resources.ts'
+import type { CustomResourceDefinition } from '../../../api/schema/generated/types/apiextensions-v1.ts'
 import { resourcesServed } from '../../../api/schema/resource.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { KubernetesObject, ResourceRef } from '../object/types.ts'
 
-/**
- * Resources that hold bulk data of users, Helm and operators. Controllers need little from them except the owner
- * references.
- */
+const bulkyKinds = new Set(['ConfigMap', 'Secret', 'Event', 'CustomResourceDefinition'])
+
+/** Resources that are large or numerous, and of which controllers read little except the metadata. */
 function isBulky({ group, kind }: ResourceRef): boolean {
-  return kind === 'ConfigMap' || kind === 'Secret' || !resourcesServed().some((one) => one.group === group)
+  return bulkyKinds.has(kind) || !resourcesServed().some((one) => one.group === group)
 }
+
+function withoutSchemas({ metadata, spec, status }: CustomResourceDefinition): CustomResourceDefinition {
+  const { annotations: _annotations, managedFields: _managedFields, ...brief } = metadata ?? {}
+  const versions = spec.versions.map(({ name, served, storage }) => ({ name, served, storage }))
+  return { metadata: brief, spec: { ...spec, versions }, status }
+}
+
+const informerName = ({ group, version, resource }: ResourceRef): string => `${group}/${version}/${resource}`
 
 /** One informer per resource, shared by all controllers of this leader. */
 export class Informers {
@@ -20,6 +29,7 @@ export class Informers {
   #random: () => number
   #informers = new Map<string, Informer<KubernetesObject>>()
   #indexes = new Map<string, Set<string>>()
+  #crdOutlines = new Map<string, CustomResourceDefinition>()
 
   constructor(client: Client, log: Logger, random: () => number) {
     this.#client = client
@@ -29,17 +39,34 @@ export class Informers {
 
   /** Started by the first call. */
   of<T extends KubernetesObject>(ref: ResourceRef<T>): Informer<T> {
-    const name = `${ref.group}/${ref.version}/${ref.resource}`
+    const name = informerName(ref)
     const known = this.#informers.get(name)
     if (known) return known as unknown as Informer<T>
     const made = createInformer(this.#client, ref, { log: this.#log, random: this.#random, isFrugal: isBulky(ref) })
     this.#informers.set(name, made as unknown as Informer<KubernetesObject>)
+    // The first handler, so that the others see current outlines.
+    if (name === informerName(customresourcedefinitions)) this.#followCrds()
     return made
+  }
+
+  /** All CRDs with their names, versions and status, but without their schemas, which are expensive to parse. */
+  crdOutlines(): CustomResourceDefinition[] {
+    this.of(customresourcedefinitions)
+    return [...this.#crdOutlines.values()]
+  }
+
+  #followCrds(): void {
+    const set = (crd: CustomResourceDefinition) => this.#crdOutlines.set(keyOf(crd), withoutSchemas(crd))
+    this.of(customresourcedefinitions).addHandler({
+      added: set,
+      updated: (_, crd) => set(crd),
+      deleted: (crd) => this.#crdOutlines.delete(keyOf(crd)),
+    })
   }
 
   /** For a custom resource that may not be served, which an informer would poll for. */
   ifStarted<T extends KubernetesObject>(ref: ResourceRef<T>): Informer<T> | undefined {
-    return this.#informers.has(`${ref.group}/${ref.version}/${ref.resource}`) ? this.of(ref) : undefined
+    return this.#informers.has(informerName(ref)) ? this.of(ref) : undefined
   }
 
   /** The informer, with an index of this name; the first function given for a name stays. */
@@ -49,7 +76,7 @@ export class Informers {
     valuesOf: (object: T) => string[],
   ): Informer<T> {
     const informer = this.of(ref)
-    const name = `${ref.group}/${ref.version}/${ref.resource}`
+    const name = informerName(ref)
     const known = this.#indexes.get(name) ?? new Set()
     this.#indexes.set(name, known)
     if (!known.has(index)) {

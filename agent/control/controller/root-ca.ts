@@ -3,7 +3,7 @@ import { isEqualJson } from '../../../api/object/json-value.ts'
 import { configmaps, namespaces as namespacesRef } from '../../../api/schema/generated/resources.ts'
 import type { ConfigMap, Namespace } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../controller-runtime/context.ts'
-import { type ControllerDefinition, watch } from '../controller-runtime/controller.ts'
+import { type ControllerDefinition, watch, watchMetadata } from '../controller-runtime/controller.ts'
 import { isNamespaceTerminating } from '../controller-runtime/writer.ts'
 import { isDeleting, keyFor, nameOf, namespaceOf } from '../object/meta.ts'
 
@@ -25,7 +25,7 @@ export function rootCaController({ informers }: ControlContext, clusterCaPem: st
     name: 'root-ca-cert-publisher',
     watches: [
       watch(namespacesRef, (namespace: Namespace) => [nameOf(namespace)]),
-      watch(configmaps, (map: ConfigMap) => (nameOf(map) === mapName ? [namespaceOf(map)] : [])),
+      watchMetadata(configmaps, (map) => (nameOf(map) === mapName ? [namespaceOf(map)] : [])),
     ],
     async reconcile(key, writer) {
       const namespace = namespaces.get(key)

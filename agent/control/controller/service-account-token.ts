@@ -1,11 +1,12 @@
 import { ApiError, isReason } from '../../../api/object/api-error.ts'
+import type { KubernetesObject } from '../../../api/object/object.ts'
 import { replacedTokenAnnotation, replacementDigest } from '../../../api/object/token-secret.ts'
 import { secrets as secretsRef, serviceaccounts } from '../../../api/schema/generated/resources.ts'
 import type { TokenRequest } from '../../../api/schema/generated/types/authentication-v1.ts'
 import type { Secret, ServiceAccount } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../controller-runtime/context.ts'
-import { type ControllerDefinition, watch } from '../controller-runtime/controller.ts'
-import { keyOf, nameOf, namespaceOf, uidOf, withMetadata } from '../object/meta.ts'
+import { type ControllerDefinition, watch, watchMetadata } from '../controller-runtime/controller.ts'
+import { keyFor, keyOf, nameOf, namespaceOf, uidOf, withMetadata } from '../object/meta.ts'
 
 const tokenType = 'kubernetes.io/service-account-token'
 const nameAnnotation = 'kubernetes.io/service-account.name'
@@ -15,6 +16,12 @@ const expirationSeconds = 2 ** 32
 
 function accountNameOf(secret: Secret): string | undefined {
   return secret.type === tokenType ? secret.metadata?.annotations?.[nameAnnotation] : undefined
+}
+
+/** The ServiceAccount that the Secret's annotation names, whatever the Secret's type. */
+function accountKeysOf(secret: KubernetesObject): string[] {
+  const name = secret.metadata?.annotations?.[nameAnnotation]
+  return name === undefined ? [] : [keyFor(namespaceOf(secret), name)]
 }
 
 function base64(text: string): string {
@@ -41,11 +48,8 @@ export function serviceAccountTokenController(
   isFormerKey?: (id: string) => boolean,
 ) {
   const secrets = informers.of(secretsRef)
-  const ofAccount = (account: ServiceAccount) =>
-    secrets
-      .list(namespaceOf(account))
-      .filter((secret) => accountNameOf(secret) === nameOf(account))
-      .map(keyOf)
+  secrets.addIndex('account', accountKeysOf, { metadataOnly: true })
+  const ofAccount = (account: ServiceAccount) => secrets.byIndex('account', keyOf(account)).map(keyOf)
   /** Reads the latest state, because the ServiceAccount may have been created just before its Secret. */
   const accountOf = async (secret: Secret): Promise<ServiceAccount | undefined> => {
     try {
@@ -67,7 +71,7 @@ export function serviceAccountTokenController(
   return {
     name: 'tokens-controller',
     watches: [
-      watch(secretsRef, (secret: Secret) => (accountNameOf(secret) === undefined ? [] : [keyOf(secret)])),
+      watchMetadata(secretsRef, (secret) => (accountKeysOf(secret).length === 0 ? [] : [keyOf(secret)])),
       watch(serviceaccounts, ofAccount),
     ],
     async reconcile(key, writer) {

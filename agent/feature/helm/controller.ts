@@ -12,7 +12,7 @@ import {
 } from '../../../api/schema/generated/resources.ts'
 import { crdNameOf, isBuiltIn } from '../../control/controller-runtime/built-in-crd.ts'
 import type { ControlContext } from '../../control/controller-runtime/context.ts'
-import { type ControllerDefinition, watch } from '../../control/controller-runtime/controller.ts'
+import { type ControllerDefinition, watch, watchMetadata } from '../../control/controller-runtime/controller.ts'
 import type { Writer } from '../../control/controller-runtime/writer.ts'
 import { isEquivalent } from '../../control/object/equal.ts'
 import {
@@ -66,9 +66,9 @@ export function helmController(context: ControlContext): ControllerDefinition {
     watches: [
       watch(helmCharts, (chart) => [keyOf(chart)]),
       watch(helmChartConfigs, (config) => [keyOf(config)]),
-      watch(secrets, usersOf),
-      watch(configmaps, usersOf),
-      watch(customresourcedefinitions, (crd) => (nameOf(crd) === crdNameOf(helmCharts) ? all() : [])),
+      watchMetadata(secrets, usersOf),
+      watchMetadata(configmaps, usersOf),
+      watchMetadata(customresourcedefinitions, (crd) => (nameOf(crd) === crdNameOf(helmCharts) ? all() : [])),
       watch(namespaces, (namespace) => (isDeleting(namespace) ? all() : [])),
       ...created.map((ref) => watch(ref, chartKeysOf)),
     ],

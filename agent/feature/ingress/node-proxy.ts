@@ -38,7 +38,7 @@ import { Unloadable } from './unloadable.ts'
 import { ingressFailed, ingressPortTaken, routeRefused } from './warnings.ts'
 import { ExternalNames, type LookUp } from './watch/external-names.ts'
 import { pacing } from './watch/pacing.ts'
-import type { WatchedObjects } from './watch/watched-objects.ts'
+import { tlsSecrets, type WatchedObjects } from './watch/watched-objects.ts'
 
 export interface IngressOptions {
   client: Client
@@ -127,6 +127,7 @@ export class NodeProxy {
     })
     for (const ref of [services, namespaces, nodes, configmaps, networkpolicies]) objects.follow(ref)
     objects.follow(secrets, { fieldSelector: 'type!=helm.sh/release.v1' })
+    objects.follow(tlsSecrets, { fieldSelector: 'type=kubernetes.io/tls' })
     objects.follow(pods, { fieldSelector: 'spec.hostNetwork=true' })
     objects.follow(ownPods, { fieldSelector: `spec.nodeName=${nodeName}` })
     objects.followCustom(...routeKinds, referencegrants, backendtlspolicies, ...middlewareKinds, ...tlsOptionKinds)
@@ -179,7 +180,7 @@ export class NodeProxy {
 
   async #planAndServe(): Promise<void> {
     await this.#objects.synced()
-    await readCertificates(this.#objects.list(secrets))
+    await readCertificates(this.#objects.list(tlsSecrets))
     for (;;) {
       // A CRD may have been installed in the meantime. Its objects would seem to be missing until they are listed.
       await this.#objects.synced()

@@ -31,6 +31,7 @@ interface Selection {
   namespace?: string
   fieldSelector?: string
   labelSelector?: string
+  isFrugal?: boolean
 }
 
 /** Watches all objects that certificates depend on. */
@@ -39,7 +40,7 @@ export function followSources({ client, log }: CertificateOptions, changed: () =
   let unsynced = 0
   const follow = <T extends KubernetesObject>(ref: ResourceRef<T>, selection: Selection = {}) => {
     const informer = createInformer(client, ref, { ...selection, log })
-    informer.addHandler({ added: changed, updated: changed, deleted: changed })
+    informer.addHandler({ metadataOnly: true, added: changed, updated: changed, deleted: changed })
     followed.add(informer)
     unsynced++
     const settle = () => {
@@ -53,7 +54,7 @@ export function followSources({ client, log }: CertificateOptions, changed: () =
     ingresses: follow(ingresses),
     classes: follow(ingressclasses),
     namespaces: follow(namespaces),
-    definitions: follow(customresourcedefinitions),
+    definitions: follow(customresourcedefinitions, { isFrugal: true }),
     issuers: follow(secrets, { namespace, fieldSelector: `type=${issuerSecrets.type}` }),
     attempts: follow(secrets, { namespace, fieldSelector: `type=${attemptSecretType}` }),
     certificates: follow(secrets, { fieldSelector: 'type=kubernetes.io/tls' }),

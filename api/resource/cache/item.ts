@@ -2,6 +2,7 @@ import type { Revision } from '../../../mesh/store/store.ts'
 import { parseExactJson } from '../../object/long-number.ts'
 import type { ApiObject } from '../../object/object.ts'
 import { FieldsText } from '../../patch/created-fields.ts'
+import { briefMetadataText } from './stored-metadata.ts'
 
 const decoder = new TextDecoder()
 /** In place of `subarray`, which gives a value an ArrayBuffer for good: the collector looks at each in its longest pause. */
@@ -70,6 +71,13 @@ export class Item {
     const object = parseExactJson(decoder.decode(this.value)) as ApiObject
     object.metadata.resourceVersion = String(this.revision)
     return object
+  }
+
+  /** A fresh copy of the metadata without managed fields. The rest of the object is not parsed. */
+  briefMetadata(): ApiObject['metadata'] {
+    const metadata = JSON.parse(briefMetadataText(this.value, this.#metadataAt() + metadataMark.length))
+    metadata.resourceVersion = String(this.revision)
+    return metadata
   }
 
   /** Whether the stored JSON contains these bytes: a cheap filter for the objects that are worth parsing. */

@@ -1,10 +1,9 @@
 import { X509Certificate } from 'node:crypto'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
 import { configmaps } from '../../../../api/schema/generated/resources.ts'
-import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ClusterAuthority } from '../../controller-runtime/cluster-authority.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
-import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
+import { type ControllerDefinition, watchMetadata } from '../../controller-runtime/controller.ts'
 import { keyFor, keyOf } from '../../object/meta.ts'
 
 const [namespace, name] = ['kube-system', 'extension-apiserver-authentication']
@@ -23,7 +22,7 @@ export function extensionAuthenticationController(
   const maps = informers.of(configmaps)
   return {
     name: 'cluster-authentication-trust',
-    watches: [watch(configmaps, (map: ConfigMap) => (keyOf(map) === key ? [key] : []))],
+    watches: [watchMetadata(configmaps, (map) => (keyOf(map) === key ? [key] : []))],
     initial: [key],
     async reconcile(_, writer) {
       const current = maps.get(key)

@@ -42,11 +42,10 @@ const managed = 'kube-aggregator.kubernetes.io/automanaged'
  */
 export function apiServiceRegistrationController({ informers }: ControlContext): ControllerDefinition {
   const services = informers.of(apiservices)
-  const definitions = informers.of(customresourcedefinitions)
   const builtIn = builtInServices()
   const seenTo = new Set<string>()
   const definedBy = (name: string): APIService | undefined => {
-    for (const { spec } of definitions.list()) {
+    for (const { spec } of informers.crdOutlines()) {
       const version = spec.versions.find((one) => one.served && nameFor(spec.group, one.name) === name)
       if (version) return localService(spec.group, version.name, 1000, 100, 'true')
     }

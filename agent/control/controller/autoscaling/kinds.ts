@@ -1,4 +1,3 @@
-import { customresourcedefinitions } from '../../../../api/schema/generated/resources.ts'
 import { parseApiVersion, resourcesServed } from '../../../../api/schema/resource.ts'
 import type { Informers } from '../../controller-runtime/informers.ts'
 import { customResource } from '../../object/resources.ts'
@@ -17,8 +16,7 @@ export function resourceOf(informers: Informers, { apiVersion = '', kind }: Kind
   const found =
     resourcesServed().find(isMeant) ??
     informers
-      .of(customresourcedefinitions)
-      .list()
+      .crdOutlines()
       .flatMap((one) => customResource(one) ?? [])
       .find(isMeant)
   if (!found) throw new Error(`no matches for kind "${kind}" in group "${group}"`)

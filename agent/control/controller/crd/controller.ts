@@ -27,8 +27,8 @@ export function customResourceDefinitionController(context: ControlContext): Con
   const waits = new Map<string, number>()
   /** A name that one CRD releases becomes available to the others in its group. */
   const ofGroup = ({ spec }: CustomResourceDefinition) =>
-    definitions
-      .list()
+    context.informers
+      .crdOutlines()
       .filter((other) => other.spec.group === spec.group)
       .map(nameOf)
   return {
@@ -65,7 +65,7 @@ export function customResourceDefinitionController(context: ControlContext): Con
       const nowMs = context.clock.nowMs()
       const status =
         why === undefined || isTrue(definition, 'Established')
-          ? crdStatus(definition, definitions.list(), nowMs)
+          ? crdStatus(definition, context.informers.crdOutlines(), nowMs)
           : waitingStatus(definition, why, nowMs)
       if (!isEquivalent(status, definition.status)) {
         await writer.updateStatus(customresourcedefinitions, { ...definition, status })

@@ -83,6 +83,7 @@ export class GarbageCollector implements Runnable {
     this.#refs.set(kindOf(apiVersionOf(ref), ref.kind), ref)
     const changed = (object: KubernetesObject) => this.#add(this.#graph.set(ref, object as ApiObject))
     this.#context.informers.of(ref).addHandler({
+      metadataOnly: true,
       added: changed,
       updated: (_, object) => changed(object),
       deleted: (object) => {

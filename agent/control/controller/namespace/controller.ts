@@ -33,7 +33,6 @@ export function namespaceController(
   authority?: Pick<ClusterAuthority, 'clearNamespace'>,
 ): ControllerDefinition {
   const namespaces = context.informers.of(namespacesRef)
-  const definitions = context.informers.of(customresourcedefinitions)
   const builtIn = deletableResources().filter(({ namespaced }) => namespaced)
   const waits = new Map<string, number>()
   const isGoing = (name: string) => {
@@ -59,8 +58,8 @@ export function namespaceController(
         return undefined
       }
       if (!namespace.spec?.finalizers?.includes(contentFinalizer)) return undefined
-      const custom = definitions
-        .list()
+      const custom = context.informers
+        .crdOutlines()
         .map(customResource)
         .filter((ref) => ref?.namespaced === true)
       const refs = [...builtIn, ...custom] as ResourceRef[]

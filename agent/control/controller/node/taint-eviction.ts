@@ -11,7 +11,7 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import type { Node, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
-import { type ControllerDefinition, reads, watch } from '../../controller-runtime/controller.ts'
+import { type ControllerDefinition, reads, watch, watchMetadata } from '../../controller-runtime/controller.ts'
 import type { Writer } from '../../controller-runtime/writer.ts'
 import { failoverReason, isFailedOver } from '../../object/failed-over.ts'
 import { controllerOf, isDeleting, keyFor, keyOf, nameOf, namespaceOf } from '../../object/meta.ts'
@@ -56,7 +56,7 @@ export function taintEvictionController(
         return node && isEvicting(node) ? [keyOf(pod)] : []
       }),
       watch(namespaces, (namespace) => (isAutonomous(namespace) ? allPodKeys() : [])),
-      watch(configmaps, (configMap) => (keyOf(configMap) === failoverConfigMapKey ? allPodKeys() : [])),
+      watchMetadata(configmaps, (configMap) => (keyOf(configMap) === failoverConfigMapKey ? allPodKeys() : [])),
       reads(replicasets),
     ],
     async reconcile(key, writer) {

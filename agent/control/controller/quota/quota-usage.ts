@@ -92,6 +92,7 @@ export class QuotaUsage implements Runnable {
     // Those that wait for a kind that was not served.
     lookAt(quotas.list(), freedDelayMs)
     informers.of(ref).addHandler({
+      metadataOnly: !evaluator.changesWithoutWrite,
       added: (object) => lookAt(quotas.list(namespaceOf(object)), addedDelayMs),
       updated: (before, object) => {
         const counting = quotas.list(namespaceOf(object))

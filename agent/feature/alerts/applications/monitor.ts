@@ -38,7 +38,7 @@ export function monitorApplications({ client, term, nowMs, log, batchMs = 10_000
   const byKind = new Map<string, Pick<Informer<KubernetesObject>, 'get' | 'synced' | 'stop'>>()
   const queue: WorkQueue = createWorkQueue({ work, log, baseDelayMs: batchMs, maxDelayMs: 5 * 60_000 })
   const wake = () => queue.addAfter('', batchMs)
-  const onChange = { added: wake, updated: wake, deleted: wake }
+  const onChange = { metadataOnly: true, added: wake, updated: wake, deleted: wake }
   /** Returns a function that lists the suspects, so that an evaluation does not read healthy objects. */
   const follow = <T extends KubernetesObject>(
     ref: ResourceRef<T>,

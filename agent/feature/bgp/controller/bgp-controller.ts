@@ -4,7 +4,12 @@ import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { configmaps, nodes, secrets, services } from '../../../../api/schema/generated/resources.ts'
 import type { Node, Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../../../control/controller-runtime/context.ts'
-import { type ControllerDefinition, type Watch, watch } from '../../../control/controller-runtime/controller.ts'
+import {
+  type ControllerDefinition,
+  type Watch,
+  watch,
+  watchMetadata,
+} from '../../../control/controller-runtime/controller.ts'
 import type { Writer } from '../../../control/controller-runtime/writer.ts'
 import { byCreation, keyOf, namespaceOf, uidOf } from '../../../control/object/meta.ts'
 import { readPlan } from '../../../network/ownership/announcement-plan.ts'
@@ -87,8 +92,8 @@ function watchesOf(served: readonly ResourceRef[]): Watch[] {
   const factsOf = (node: KubernetesObject) => JSON.stringify([node.metadata?.labels, sessionsOf(node as Node)])
   return [
     ...served.map((ref) => watch(ref, all)),
-    watch(secrets, (secret) => (isOfAdministrator(secret) ? all() : [])),
-    watch(configmaps, (configMap) => ([poolPlanKey, markerKey].includes(keyOf(configMap)) ? all() : [])),
+    watchMetadata(secrets, (secret) => (isOfAdministrator(secret) ? all() : [])),
+    watchMetadata(configmaps, (configMap) => ([poolPlanKey, markerKey].includes(keyOf(configMap)) ? all() : [])),
     watch(services, ({ spec }) => (spec?.type === 'LoadBalancer' ? all() : [])),
     { ref: nodes, added: all, deleted: all, updated: (before, now) => (factsOf(before) === factsOf(now) ? [] : all()) },
   ]

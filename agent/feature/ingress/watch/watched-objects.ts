@@ -3,11 +3,16 @@ import type { Informer } from '../../../../api/client/informer.ts'
 import { createInformer } from '../../../../api/client/reflector.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
-import { configmaps, customresourcedefinitions } from '../../../../api/schema/generated/resources.ts'
+import { configmaps, customresourcedefinitions, secrets } from '../../../../api/schema/generated/resources.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Objects } from '../model/plan-input.ts'
 
-/** `before` is absent when the object was added or deleted. */
+/** A second reference to Secrets, for those whose certificates are parsed ahead of a plan. */
+export const tlsSecrets = { ...secrets }
+
+const rarelyRead = new Set<ResourceRef>([configmaps, secrets, customresourcedefinitions])
+
+/** `before` is absent when the object was added or deleted. ConfigMaps and Secrets may have only their metadata. */
 export type Changed = (ref: ResourceRef, object: KubernetesObject, before?: KubernetesObject) => void
 
 /** An informer for each kind. Informers of custom kinds run while their CRDs are installed. */
@@ -29,15 +34,21 @@ export class WatchedObjects implements Objects {
   }
 
   follow(ref: ResourceRef, only: { namespace?: string; fieldSelector?: string } = {}, served = ref): void {
-    // Few of these are ever read. Secrets stay parsed, because certificates are cached by the identity of their Secret.
-    const isFrugal = ref === configmaps || ref === customresourcedefinitions
-    const informer = createInformer(this.#client, served, { ...only, isFrugal, log: this.#log })
+    const isFrugal = rarelyRead.has(ref)
+    // Certificates and password files are cached by the identity of their Secret.
+    const keepsRead = ref === secrets
+    const informer = createInformer(this.#client, served, { ...only, isFrugal, keepsRead, log: this.#log })
     this.#informers.set(ref, { informer, served })
     const tell = (object: KubernetesObject, before?: KubernetesObject) => {
       if (ref === customresourcedefinitions) this.followCustom()
       else this.changed(ref, object, before)
     }
-    informer.addHandler({ added: tell, deleted: tell, updated: (before, object) => tell(object, before) })
+    informer.addHandler({
+      metadataOnly: isFrugal,
+      added: tell,
+      deleted: tell,
+      updated: (before, object) => tell(object, before),
+    })
   }
 
   /** Watches each kind in its storage version, because earlier Gateway API releases have no `v1` of some kinds. */

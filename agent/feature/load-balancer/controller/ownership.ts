@@ -1,7 +1,7 @@
 /** The cluster's port owners, as the leader's controllers see them. */
 import { configmaps, namespaces, nodes, servicecidrs, services } from '../../../../api/schema/generated/resources.ts'
 import type { Node, Service } from '../../../../api/schema/generated/types/core-v1.ts'
-import { type Watch, watch } from '../../../control/controller-runtime/controller.ts'
+import { type Watch, watch, watchMetadata } from '../../../control/controller-runtime/controller.ts'
 import type { Informers } from '../../../control/controller-runtime/informers.ts'
 import { keyOf } from '../../../control/object/meta.ts'
 import { networksAnnotation, planName } from '../../../network/ownership/announcement-plan.ts'
@@ -36,7 +36,7 @@ export function watchOwnership(keys: () => string[], isConcerned: (service: Serv
   const updated: Watch['updated'] = (a, b) => (faceOf(a as Node) === faceOf(b as Node) ? [] : keys())
   return [
     watch(services, (service) => (isConcerned(service) ? keys() : [])),
-    watch(configmaps, (configMap) => ([planKey, apiAddressKey].includes(keyOf(configMap)) ? keys() : [])),
+    watchMetadata(configmaps, (configMap) => ([planKey, apiAddressKey].includes(keyOf(configMap)) ? keys() : [])),
     watch(namespaces, keys),
     watch(servicecidrs, keys),
     { ref: nodes, added: keys, updated, deleted: keys },

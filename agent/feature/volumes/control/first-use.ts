@@ -10,7 +10,12 @@ import type { StorageClass } from '../../../../api/schema/generated/types/storag
 import { nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
 import { crdNameOf, whenServed, writeCrd } from '../../../control/controller-runtime/built-in-crd.ts'
 import type { ControlContext, ControllerFactory } from '../../../control/controller-runtime/context.ts'
-import { Controller, type ControllerDefinition, watch } from '../../../control/controller-runtime/controller.ts'
+import {
+  Controller,
+  type ControllerDefinition,
+  watch,
+  watchMetadata,
+} from '../../../control/controller-runtime/controller.ts'
 import { isDeleting, nameOf, uidOf } from '../../../control/object/meta.ts'
 import { modeOfClass } from '../../../control/object/replicated-volume.ts'
 import { classOf } from '../../../control/object/volume-match.ts'
@@ -55,7 +60,7 @@ function installer({ informers, clock }: ControlContext, { raiseLevel }: VolumeS
     watches: [
       watch(persistentvolumeclaims, (claim) => (isWaiting(claim) ? [crdName] : [])),
       watch(storageclasses, () => [crdName]),
-      watch(customresourcedefinitions, (crd) => (nameOf(crd) === crdName ? [crdName] : [])),
+      watchMetadata(customresourcedefinitions, (crd) => (nameOf(crd) === crdName ? [crdName] : [])),
     ],
     async reconcile(key, writer) {
       if (key === 'classes') {
