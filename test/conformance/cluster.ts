@@ -33,11 +33,20 @@ export class TestedCluster {
     this.#lab = lab
   }
 
-  /** With `hasEdge`, the last server is an edge node, and gets every pod that the scheduler is free to place. */
-  static async open(name: string, size: number, layout: Layout = 'network', hasEdge = false): Promise<TestedCluster> {
+  /**
+   * @param hasEdge The last server is an edge node, and gets every pod that the scheduler is free to place.
+   * @param firstExecutable Runs on the first server in place of the built executable.
+   */
+  static async open(
+    name: string,
+    size: number,
+    layout: Layout = 'network',
+    hasEdge = false,
+    firstExecutable?: string,
+  ): Promise<TestedCluster> {
     const cluster = new TestedCluster(await Lab.forTest(name))
     try {
-      await cluster.#start(size, layout, hasEdge)
+      await cluster.#start(size, layout, hasEdge, firstExecutable)
       return cluster
     } catch (error) {
       await cluster.close()
@@ -45,7 +54,7 @@ export class TestedCluster {
     }
   }
 
-  async #start(size: number, layout: Layout, hasEdge: boolean): Promise<void> {
+  async #start(size: number, layout: Layout, hasEdge: boolean, firstExecutable?: string): Promise<void> {
     const registry = layout === 'ipv6' ? ipv6Registry : undefined
     const prepare = (server: Server) => nameRegistry(server.dataDirectory, registry)
     const equipment = { flags: ['--dht', 'none'], images: ['busybox'], hasHostname: true, prepare }
@@ -55,8 +64,9 @@ export class TestedCluster {
     }
     for (let number = 1; number <= size; number++) {
       const name = `s${number}`
-      if (layout !== 'nat') this.#servers.push(await this.#lab.publicServer(name, number, equipment))
-      else this.#servers.push((await this.#lab.siteServer(name, number, 'plain', equipment)).server)
+      const own = { ...equipment, executable: number === 1 ? firstExecutable : undefined }
+      if (layout !== 'nat') this.#servers.push(await this.#lab.publicServer(name, number, own))
+      else this.#servers.push((await this.#lab.siteServer(name, number, 'plain', own)).server)
       await setFamilies(this.#servers.at(-1)!.host, number, layout)
     }
     const { host } = await (await this.#lab.segment()).publicHost('registry', registryNumber)
@@ -65,8 +75,10 @@ export class TestedCluster {
     const [first, ...others] = this.#servers as [Server, ...Server[]]
     await first.up(layout === 'dual' || layout === 'ipv6' ? familyFlags[layout] : [])
     const edge = hasEdge ? others.pop() : undefined
-    await first.pack(others)
-    await Promise.all(others.map((server) => server.start()))
+    if (!firstExecutable) await first.pack(others)
+    await Promise.all(
+      others.map(async (server) => server.start(firstExecutable ? ['--join', await first.token()] : [])),
+    )
     await Promise.all(others.map((server) => server.ready()))
     await edge?.start(['--join', await first.token('--edge')])
     await edge?.ready()

@@ -5,24 +5,9 @@
  */
 import { parseArgs } from 'node:util'
 import { processUse } from '../../lab/process-use.ts'
+import { summarizeHeap } from '../../memory/heap-summary.ts'
 import { creates } from '../comparison/loads.ts'
 import { startProbedNode } from './probed-node.ts'
-
-interface HeapSnapshot {
-  snapshot: { meta: { node_fields: string[]; node_types: [string[]] } }
-  /** The fields of all nodes in a row. Each node begins with its type, name, ID and size. */
-  nodes: number[]
-  strings: string[]
-}
-
-function megabytesByClass({ snapshot: { meta }, nodes, strings }: HeapSnapshot): [string, number][] {
-  const sizes = new Map<string, number>()
-  for (let at = 0; at < nodes.length; at += meta.node_fields.length) {
-    const name = meta.node_types[0][nodes[at]!]!.endsWith('string') ? 'string' : strings[nodes[at + 1]!]!
-    sizes.set(name, (sizes.get(name) ?? 0) + nodes[at + 3]! / 2 ** 20)
-  }
-  return [...sizes].sort(([, a], [, b]) => b - a)
-}
 
 const { values } = parseArgs({ options: { out: { type: 'string' } } })
 if (!Bun.which('h2load')) throw new Error('this needs: apt-get install nghttp2-client')
@@ -40,9 +25,9 @@ try {
   const collected = ownMb()
   const snapshot = await (await node.probe('heap')).text()
   if (values.out) await Bun.write(values.out, snapshot)
-  const classes = megabytesByClass(JSON.parse(snapshot))
-  for (const [name, mb] of classes.slice(0, 12)) console.log(`${mb.toFixed(1).padStart(6)} MB  ${name}`)
-  const live = classes.reduce((sum, [, mb]) => sum + mb, 0).toFixed(0)
+  const { liveMb, text } = summarizeHeap(JSON.parse(snapshot))
+  console.log(text)
+  const live = liveMb.toFixed(0)
   console.log(
     `heap: live ${live} MB, at the start ${started}, after the load ${loaded}, after a collection ${collected}`,
   )

@@ -5,17 +5,21 @@ import { runtimeSettings } from '../../../mesh/thread/runtime-settings.ts'
 import type { Contender } from '../comparison/contender.ts'
 import { startSkeinNodes } from '../comparison/skein-nodes.ts'
 
-export interface ProbedNode extends Contender {
-  pid: number
+export interface ProbedExecutable {
+  executable: string
   /** Contains the JIT dump, and is deleted with the node. */
   profileDirectory: string
   probe(request: 'sample' | 'files' | 'collect' | 'heap'): Promise<Response>
 }
 
+export interface ProbedNode extends Contender, ProbedExecutable {
+  pid: number
+}
+
 export const root = join(import.meta.dir, '../../../')
 
-/** Starts a complete node with `probe.ts`. It runs from source, because the executable is minified. */
-export async function startProbedNode({ dumpsJit }: { dumpsJit: boolean }): Promise<ProbedNode> {
+/** Writes a script that runs one node with `probe.ts`. The node runs from source, because the executable is minified. */
+export function probedExecutable({ dumpsJit }: { dumpsJit: boolean }): ProbedExecutable {
   const directory = mkdtempSync(join(tmpdir(), 'skein-profile-'))
   process.on('exit', () => rmSync(directory, { recursive: true, force: true }))
   const environment = {
@@ -32,11 +36,15 @@ export async function startProbedNode({ dumpsJit }: { dumpsJit: boolean }): Prom
   ]
   const executable = join(directory, 'skein')
   writeFileSync(executable, `#!/bin/sh\nexec env ${command.map(Bun.$.escape).join(' ')} "$@"\n`, { mode: 0o755 })
-  const node = await startSkeinNodes('profile', 1, executable)
   return {
-    ...node,
-    pid: node.pids[0]![0]!,
+    executable,
     profileDirectory: directory,
     probe: (request) => fetch(`http://localhost/${request}`, { unix: join(directory, 'probe.sock') }),
   }
+}
+
+export async function startProbedNode(options: { dumpsJit: boolean }): Promise<ProbedNode> {
+  const probed = probedExecutable(options)
+  const node = await startSkeinNodes('profile', 1, probed.executable)
+  return { ...node, ...probed, pid: node.pids[0]![0]! }
 }
