@@ -1,31 +1,35 @@
 import { expect, spyOn, test } from 'bun:test'
 import { Item } from '../../../api/resource/cache/item.ts'
 import { configmaps, secrets } from '../../../api/schema/generated/resources.ts'
+import type { ApiObject } from '../object/meta.ts'
 import type { ResourceRef } from '../object/types.ts'
 import { SimulatedCluster } from '../test/cluster.ts'
 
-test.each<ResourceRef>([configmaps, secrets])('controllers parse no $kind that they do not need', async (ref) => {
-  const cluster = await SimulatedCluster.start()
-  const objects = cluster.client.resource(ref, 'default')
-  await objects.create({ metadata: { name: 'unneeded' } })
-  const owner = await objects.create({ metadata: { name: 'owner' } })
-  const ownerReferences = [{ apiVersion: 'v1', kind: ref.kind, name: 'owner', uid: owner.metadata!.uid! }]
-  await objects.create({ metadata: { name: 'dependent', ownerReferences } })
-  // Written past the API, so that no parsed copy exists.
-  const { registry } = cluster.api
-  const { key, value } = registry.peek(registry.definitionOf(ref), 'default', 'unneeded')!
-  const parse = spyOn(Item.prototype, 'parse')
-  try {
-    const context = { user: { name: 'alice', groups: [] }, warn() {} }
-    await registry.commit({ class: 'durable', preconditions: [], changes: [{ key, value }] }, context, 'update')
-    await cluster.changeLeader()
-    await objects.delete('owner')
-    await cluster.until('the dependent is collected', async () => {
-      return (await objects.list({ fieldSelector: 'metadata.name=dependent' })).items.length === 0
-    })
-    expect((parse.mock.contexts as Item[]).map(({ name }) => name)).not.toContain('unneeded')
-  } finally {
-    parse.mockRestore()
-    await cluster.stop()
-  }
-})
+test.each<ResourceRef<ApiObject>>([configmaps, secrets])(
+  'controllers parse no $kind that they do not need',
+  async (ref) => {
+    const cluster = await SimulatedCluster.start()
+    const objects = cluster.client.resource(ref, 'default')
+    await objects.create({ metadata: { name: 'unneeded' } })
+    const owner = await objects.create({ metadata: { name: 'owner' } })
+    const ownerReferences = [{ apiVersion: 'v1', kind: ref.kind, name: 'owner', uid: owner.metadata!.uid! }]
+    await objects.create({ metadata: { name: 'dependent', ownerReferences } })
+    // Written past the API, so that no parsed copy exists.
+    const { registry } = cluster.api
+    const { key, value } = registry.peek(registry.definitionOf(ref), 'default', 'unneeded')!
+    const parse = spyOn(Item.prototype, 'parse')
+    try {
+      const context = { user: { name: 'alice', groups: [] }, warn() {} }
+      await registry.commit({ class: 'durable', preconditions: [], changes: [{ key, value }] }, context, 'update')
+      await cluster.changeLeader()
+      await objects.delete('owner')
+      await cluster.until('the dependent is collected', async () => {
+        return (await objects.list({ fieldSelector: 'metadata.name=dependent' })).items.length === 0
+      })
+      expect((parse.mock.contexts as Item[]).map(({ name }) => name)).not.toContain('unneeded')
+    } finally {
+      parse.mockRestore()
+      await cluster.stop()
+    }
+  },
+)
