@@ -10,8 +10,19 @@ export interface KeyRange {
   end: ByteString | undefined
 }
 
+export interface Put {
+  kind: 'put'
+  key: ByteString
+  value: Uint8Array
+  /**
+   * Announces that a core's block with this index will end with the last `sizeBytes` of this value. After `upgrade`, the write-ahead
+   * log stores those bytes only once.
+   */
+  payload?: { block: number; sizeBytes: number }
+}
+
 export type Operation =
-  | { kind: 'put'; key: ByteString; value: Uint8Array }
+  | Put
   | { kind: 'delete'; key: ByteString }
   | { kind: 'deleteRange'; start: ByteString; end: ByteString }
 
@@ -41,7 +52,8 @@ export interface Backend {
   /**
    * Applies all operations as one: they are durable, and seen by readers, when the promise resolves. `hint` marks a write
    * that its caller can do without after a crash: it is ordered as any other, but need not be durable when the promise
-   * resolves. The values are copied before the call returns. After a failed write every later one rejects.
+   * resolves. The caller must not change blocks of cores or values with a `payload` afterwards; other values are copied.
+   * After a failed write every later one rejects.
    */
   write(operations: Operation[], hint: boolean): Promise<void>
   get(key: ByteString): Buffer | null | Promise<Buffer | null>
@@ -50,6 +62,8 @@ export interface Backend {
   flush(): Promise<void>
   /** Frees disk space. Afterwards no file contains a value that was deleted or replaced before the call. */
   compact(): Promise<void>
+  /** Switches to format 2, durably and permanently. Releases before feature level 8 then refuse to open the store. */
+  upgrade(): Promise<void>
   /** Ends after a flush. The views and cursors are of no use then. */
   close(): Promise<void>
 }

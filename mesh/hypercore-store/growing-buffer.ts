@@ -2,6 +2,7 @@ import type { ByteString } from './backend.ts'
 
 /** Up to here a loop is quicker than a call of the runtime. */
 const shortText = 32
+const { copy } = Buffer.prototype
 
 /** Bytes written one after the other into a buffer that grows. Integers are little-endian. */
 export class GrowingBuffer {
@@ -63,9 +64,9 @@ export class GrowingBuffer {
   }
 
   /** Part of `bytes`. */
-  copy(bytes: Buffer, from: number, to: number): void {
+  copy(bytes: Uint8Array, from: number, to: number): void {
     this.reserve(to - from)
-    this.length += bytes.copy(this.bytes, this.length, from, to)
+    this.length += copy.call(bytes, this.bytes, this.length, from, to)
   }
 
   written(): Buffer {

@@ -3,14 +3,17 @@ import { checksum } from './record.ts'
 
 /** What the store consists of, beside the log. Replaced as a whole, by a rename. */
 export interface Manifest {
-  format: 1
+  /** In format 2, records may refer to earlier bytes of their segment, and there may be keys that belong to no core. */
+  format: 1 | 2
   /** The last batch that is in tables. */
   sequence: number
   /** The first segment that is not. */
   firstSegment: number
   nextTable: number
-  /** One table for each flushed segment, newest first. */
+  /** The tables of flushed segments, newest first. */
   recent: number[]
+  /** The recent tables that hold only blocks of one core. Earlier releases ignore this field. */
+  blockTables?: number[]
   /** All older: tables in order of keys, no two of which overlap. */
   settled: number[]
 }
@@ -37,7 +40,7 @@ export function decodeManifest(bytes: Buffer, path: string): Manifest {
     throw new DamagedFile(path, 0, 'its checksum does not match')
   }
   const manifest = JSON.parse(text) as Manifest
-  if (manifest.format !== 1)
-    throw new Error(`${path} has format ${manifest.format}, this release reads 1: upgrade this node`)
+  if (manifest.format !== 1 && manifest.format !== 2)
+    throw new Error(`${path} has format ${manifest.format}, this release reads 1 and 2: upgrade this node`)
   return manifest
 }

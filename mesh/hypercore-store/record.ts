@@ -1,6 +1,6 @@
-import type { ByteString, Operation } from './backend.ts'
-import { ByteReader, type GrowingBuffer } from './growing-buffer.ts'
-import type { Memtable } from './memtable.ts'
+import type { ByteString, Operation, Put } from './backend.ts'
+import type { GrowingBuffer } from './growing-buffer.ts'
+import type { LoggedPayloads } from './wal/logged-payloads.ts'
 
 /**
  * The records of the log. One record is one batch, all of it or nothing:
@@ -14,14 +14,15 @@ import type { Memtable } from './memtable.ts'
  *
  * Body: operations, each a kind byte, a key (u32 length, bytes) and what the kind needs:
  * put: u32 length, bytes; delete: nothing; deleteRange: the end key; patch: u32 offset, u32 length, bytes of the value
- * that this segment put before under the key.
+ * that this segment put before under the key; reference (format 2 only): u32 length and bytes of the value's start, then
+ * u32 offset and u32 length of the earlier bytes of this segment that are the rest of the value.
  */
 const headBytes = 26
 
-const kinds = { put: 1, delete: 2, deleteRange: 3, patch: 4 } as const
+export const kinds = { put: 1, delete: 2, deleteRange: 3, patch: 4, reference: 5 } as const
 
 /** Hypercore rewrites a whole bitfield page with every append: of values of this size only the changed span is logged. */
-const patchedValueBytes = 4096
+export const patchedValueBytes = 4096
 
 /** Values of `patchedValueBytes` as the segment has them, by key. */
 export type Pages = Map<ByteString, Uint8Array>
@@ -45,25 +46,39 @@ export function recordBytes(operations: Operation[]): number {
   return total
 }
 
-/** Appends one record to the buffer. Puts' values are taken by reference into `pages`: they must not change. */
-export function encodeRecord(to: GrowingBuffer, head: RecordHead, operations: Operation[], pages: Pages): void {
+/** What the next record of a segment can refer to. Both keep values by reference, so those must not change. */
+export interface SegmentContext {
+  pages: Pages
+  /** Undefined in format 1. */
+  payloads: LoggedPayloads | undefined
+}
+
+/** Appends one record to the buffer. `offset` is where the record will be in its segment. */
+export function encodeRecord(
+  to: GrowingBuffer,
+  head: RecordHead & { offset: number },
+  operations: Operation[],
+  context: SegmentContext,
+): void {
   const start = to.length
   to.u32(0)
   to.u32(0)
   to.u48(head.sequence)
   to.u48(head.durable)
   to.u48(head.first)
-  for (const operation of operations) encodeOperation(to, operation, pages)
+  for (const operation of operations) encodeOperation(to, operation, context, head.offset - start)
   const end = to.length
   while ((to.length - start) % 8 !== 0) to.byte(0)
   to.bytes.writeUInt32LE(end - start - headBytes, start)
   to.bytes.writeUInt32LE(checksum(to.bytes.subarray(start + 8, end), head.segment), start + 4)
 }
 
-function encodeOperation(to: GrowingBuffer, operation: Operation, pages: Pages): void {
+/** `origin` is the segment offset of the buffer's first byte. */
+function encodeOperation(to: GrowingBuffer, operation: Operation, context: SegmentContext, origin: number): void {
+  const { pages, payloads } = context
   switch (operation.kind) {
     case 'put':
-      encodePut(to, operation.key, operation.value, pages)
+      if (!encodeReference(to, operation, context)) encodePut(to, operation, context, origin)
       break
     case 'delete':
       pages.delete(operation.key)
@@ -71,14 +86,30 @@ function encodeOperation(to: GrowingBuffer, operation: Operation, pages: Pages):
       to.string(operation.key)
       break
     case 'deleteRange':
-      pages.clear()
+      // Earlier releases forget all pages here when they replay.
+      if (payloads === undefined) pages.clear()
       to.byte(kinds.deleteRange)
       to.string(operation.start)
       to.string(operation.end)
   }
 }
 
-function encodePut(to: GrowingBuffer, key: ByteString, value: Uint8Array, pages: Pages): void {
+function encodeReference(to: GrowingBuffer, put: Put, { pages, payloads }: SegmentContext): boolean {
+  const rest = payloads?.take(put)
+  if (rest === undefined) return false
+  const startBytes = put.value.byteLength - rest.sizeBytes
+  pages.delete(put.key)
+  to.byte(kinds.reference)
+  to.string(put.key)
+  to.u32(startBytes)
+  to.copy(put.value, 0, startBytes)
+  to.u32(rest.offset)
+  to.u32(rest.sizeBytes)
+  return true
+}
+
+function encodePut(to: GrowingBuffer, put: Put, { pages, payloads }: SegmentContext, origin: number): void {
+  const { key, value } = put
   const page = value.byteLength === patchedValueBytes ? pages.get(key) : undefined
   if (value.byteLength === patchedValueBytes) pages.set(key, value)
   else pages.delete(key)
@@ -97,6 +128,7 @@ function encodePut(to: GrowingBuffer, key: ByteString, value: Uint8Array, pages:
   to.string(key)
   to.u32(value.byteLength)
   to.raw(value)
+  payloads?.add(put, origin + to.length)
 }
 
 function changedSpan(before: Uint8Array, after: Uint8Array): [number, number] {
@@ -135,69 +167,6 @@ export function sequenceAt(bytes: Buffer, offset: number): number {
   const at = offset + 8
   const low = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16)
   return low + (bytes[at + 3]! | (bytes[at + 4]! << 8) | (bytes[at + 5]! << 16)) * 2 ** 24
-}
-
-/** The operations of a record; the puts' values are copies. `pages` as they were when the record was encoded. */
-export function decodeRecord(bytes: Buffer, record: FoundRecord, pages: Pages): Operation[] {
-  const operations: Operation[] = []
-  const reader = new ByteReader(bytes, record.bodyStart)
-  while (reader.at < record.bodyEnd) {
-    const kind = reader.byte()
-    const key = reader.string()
-    if (kind === kinds.put) {
-      const value = Buffer.from(reader.raw(reader.u32()))
-      if (value.byteLength === patchedValueBytes) pages.set(key, value)
-      else pages.delete(key)
-      operations.push({ kind: 'put', key, value })
-    } else if (kind === kinds.patch) {
-      const value = Buffer.from(pages.get(key)!)
-      const start = reader.u32()
-      value.set(reader.raw(reader.u32()), start)
-      pages.set(key, value)
-      operations.push({ kind: 'put', key, value })
-    } else if (kind === kinds.delete) {
-      pages.delete(key)
-      operations.push({ kind: 'delete', key })
-    } else if (kind === kinds.deleteRange) {
-      pages.clear()
-      operations.push({ kind: 'deleteRange', start: key, end: reader.string() })
-    } else throw new Error(`operation of unknown kind ${kind}: written by a later release?`)
-  }
-  return operations
-}
-
-/** The segment offset of a put's key (its u32 length), or the value itself if the log holds only a patch. */
-export type ValueLocation = number | Uint8Array
-
-/** Like decodeRecord, without a copy of what is in the log already. */
-export function indexRecord(bytes: Buffer, record: FoundRecord, pages: Pages, to: Memtable<ValueLocation>): void {
-  const end = record.bodyEnd
-  for (let at = record.bodyStart; at < end; ) {
-    const kind = bytes[at]!
-    const keyAt = at + 5
-    const keyEnd = keyAt + bytes.readUInt32LE(at + 1)
-    const key = bytes.toString('latin1', keyAt, keyEnd)
-    if (kind === kinds.put) {
-      const length = bytes.readUInt32LE(keyEnd)
-      if (length === patchedValueBytes) pages.set(key, bytes.subarray(keyEnd + 4, keyEnd + 4 + length))
-      to.set(key, at + 1)
-      at = keyEnd + 4 + length
-    } else if (kind === kinds.patch) {
-      const value = Buffer.from(pages.get(key)!)
-      const length = bytes.readUInt32LE(keyEnd + 4)
-      bytes.copy(value, bytes.readUInt32LE(keyEnd), keyEnd + 8, keyEnd + 8 + length)
-      pages.set(key, value)
-      to.set(key, value)
-      at = keyEnd + 8 + length
-    } else if (kind === kinds.delete) {
-      to.set(key, null)
-      at = keyEnd
-    } else if (kind === kinds.deleteRange) {
-      const endAt = keyEnd + 4
-      at = endAt + bytes.readUInt32LE(keyEnd)
-      to.deleteRange(key, bytes.toString('latin1', endAt, at))
-    } else throw new Error(`operation of unknown kind ${kind}: written by a later release?`)
-  }
 }
 
 /** CRC-32 that begins from `seed`. */

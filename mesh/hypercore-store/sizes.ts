@@ -20,6 +20,6 @@ export interface StoreSizes {
 export const defaultSizes: StoreSizes = {
   segmentBytes: 4 * 2 ** 20,
   tableBytes: 2 * 2 ** 20,
-  cacheBytes: 16 * 2 ** 20,
+  cacheBytes: 2 * 2 ** 20,
   freeableBytes: 16 * 2 ** 20,
 }

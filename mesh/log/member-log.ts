@@ -28,6 +28,7 @@ import { Timestamps } from './proposal/timestamps.ts'
 import { RaftLog, termAt } from './raft-log/raft-log.ts'
 import { type Disk, openDisk } from './storage.ts'
 import type { Transport } from './transport.ts'
+import { upgradeStorageWhenDue } from './upgrade-storage.ts'
 
 export interface MemberLogOptions {
   /** Directory of the cores; made when absent. */
@@ -368,11 +369,7 @@ export class MemberLog implements CommittedLog, ErasableLog {
           encodeDatagram({ kind: 'raft', message: encodeMessage(message) }),
           isRoutine(message),
         ),
-      durable: () => {
-        // Asked when the log is to be shortened.
-        this.#operations.writeNow()
-        return this.#operations.durableLength
-      },
+      operations: this.#operations,
       apply: (entries) => this.#delivery.apply(entries),
       install: (snapshot) => this.#delivery.install(snapshot.index),
       feedChanged: (source) => (source === 'elsewhere' ? this.feed.offered() : this.feed.end()),
@@ -386,6 +383,7 @@ export class MemberLog implements CommittedLog, ErasableLog {
         this.#options.failed?.(error)
       },
     })
+    upgradeStorageWhenDue(this.#operations, this.#raftLog, (error) => this.#driver.fail(error))
     transport.receive((from, datagram) => this.#receive(from, datagram))
     transport.onLost?.((peer) => this.#driver.disconnected(peer))
     transport.onReachable?.((node) => this.#driver.reachable(node))

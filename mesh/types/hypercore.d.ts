@@ -150,6 +150,8 @@ declare module 'hypercore-storage' {
   }
 
   export interface Database {
+    /** Usable once the storage is ready. */
+    readonly backend: import('../hypercore-store/backend.ts').Backend
     compactRange(): Promise<void>
     iterator(range: { gte: Buffer; lt: Buffer; limit?: number }): AsyncIterable<{ key: Buffer; value: Buffer }>
     write(options: { autoDestroy: boolean }): {
@@ -186,6 +188,7 @@ declare module 'hypercore-storage/lib/keys.js' {
   export const core: {
     /** Where everything of a data pointer begins. */
     data(dataPointer: number): Buffer
+    block(dataPointer: number, index: number): Buffer
   }
 }
 

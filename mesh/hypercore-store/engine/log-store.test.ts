@@ -134,7 +134,7 @@ test('with fsyncs of 200 ms appends are acknowledged in order and the loop goes 
 })
 
 test('a torn tail is cut to the last whole batch and reported; nothing of it comes back later', async () => {
-  const directory = await filled(20)
+  const directory = await filled(10)
   const [name] = await namesOf(directory, '.segment')
   const path = join(directory, name!)
   const bytes = await readFile(path)
@@ -143,19 +143,19 @@ test('a torn tail is cut to the last whole batch and reported; nothing of it com
   await writeFile(path, bytes.fill(0xee, end, end + 4))
   const torn: TornTail[] = []
   const store = await opened(directory, torn)
-  expect(torn).toMatchObject([{ file: path, sequence: 20 }])
+  expect(torn).toMatchObject([{ file: path, sequence: 10 }])
   expect(torn[0]!.droppedBytes).toBeGreaterThan(0)
-  expect(await contentOf(store)).toEqual(contentAfter(19))
-  await store.write(batchOf(20), false)
+  expect(await contentOf(store)).toEqual(contentAfter(9))
+  await store.write(batchOf(10), false)
   await store.close()
   const again = await opened(directory, torn)
   expect(torn.length).toBe(1)
-  expect(await contentOf(again)).toEqual(contentAfter(20))
+  expect(await contentOf(again)).toEqual(contentAfter(10))
   await again.close()
 })
 
 test('damage in the log before its end is an error that names file and offset', async () => {
-  const directory = await filled(20)
+  const directory = await filled(10)
   const [name] = await namesOf(directory, '.segment')
   await spoil(join(directory, name!), 4096 + 40)
   const error = await opened(directory).catch((damaged) => damaged)
@@ -181,11 +181,11 @@ test('damage in a table is met by its readers alone, with file and offset', asyn
   await store.compact()
   await store.close()
   const [name] = await namesOf(directory, '.table')
-  await spoil(join(directory, name!), 5000)
+  await spoil(join(directory, name!), 10)
   const damaged = await opened(directory)
   const error = await contentOf(damaged).catch((met) => met)
   expect(error).toMatchObject({ code: 'EDAMAGED', file: join(directory, name!) })
-  expect(error.offset).toBeLessThanOrEqual(5000)
+  expect(error.offset).toBe(0)
   await damaged.close()
 })
 

@@ -13,6 +13,7 @@ import { type FoundSegment, type LogEnd, replay, type TornTail } from '../wal/re
 import { segmentHeaderBytes, segmentPath } from '../wal/segment.ts'
 import { MergingCursor } from './cursor.ts'
 import { DirectoryLock } from './directory-lock.ts'
+import { owned } from './owned.ts'
 
 export interface LogStoreOptions {
   /** Called when a torn tail was cut while the store was opened. */
@@ -74,6 +75,7 @@ export class LogStore implements Backend, LogListener {
     const end = await this.#replay(found, manifest)
     if (end.torn !== undefined) this.#options.onTornTail?.(end.torn)
     this.#log = new Log(this.#directory, this.#sizes, end, this)
+    if (manifest.format === 2) this.#log.allowReferences()
     // Beside the log's own preparations: the disk takes both at once.
     const synced = end.offset > segmentHeaderBytes ? thread.call('sync', end.segment) : undefined
     const unused = segments.filter((number) => number < manifest.firstSegment || number > end.segment)
@@ -168,6 +170,12 @@ export class LogStore implements Backend, LogListener {
     })
   }
 
+  async upgrade(): Promise<void> {
+    if (this.#log!.failure === undefined) await this.#compaction!.upgrade().catch((error) => this.#log!.poison(error))
+    if (this.#log!.failure !== undefined) throw this.#log!.failure
+    this.#log!.allowReferences()
+  }
+
   /** Resolves when what was removed so far is given back, as far as it is due, and no thread is at work. */
   async settled(): Promise<void> {
     await this.#log!.flush()
@@ -235,22 +243,4 @@ function checkRow(directory: string, found: FoundSegment[], { firstSegment, sequ
     if (found[index]?.segment === firstSegment + index) continue
     throw new DamagedFile(segmentPath(directory, firstSegment + index), 0, 'this log file is missing')
   }
-}
-
-/** With copies of the values, all in one buffer. */
-function owned(operations: Operation[]): Operation[] {
-  let total = 0
-  for (const operation of operations) if (operation.kind === 'put') total += operation.value.byteLength
-  const values = Buffer.allocUnsafeSlow(total)
-  const { buffer } = values
-  let at = 0
-  return operations.map((operation) => {
-    if (operation.kind !== 'put') return operation
-    const { kind, key, value } = operation
-    const { byteLength } = value
-    values.set(value, at)
-    at += byteLength
-    // Quicker than subarray of a Buffer.
-    return { kind, key, value: new Uint8Array(buffer, at - byteLength, byteLength) }
-  })
 }

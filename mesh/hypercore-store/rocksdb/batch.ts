@@ -1,5 +1,6 @@
 import type { ByteString, Operation } from '../backend.ts'
-import { type Bytes, bytesOf, isHintKey, keyOf } from './key.ts'
+import { isHintKey } from '../core-keys.ts'
+import { type Bytes, bytesOf, keyOf } from './key.ts'
 import type { Snapshot, State } from './state.ts'
 
 export interface BatchOptions {

@@ -30,15 +30,3 @@ export function rangeOf({ gt, gte, lt, lte }: RangeOptions): KeyRange {
     end: lt?.length ? keyOf(lt) : lte?.length ? `${keyOf(lte)}\0` : undefined,
   }
 }
-
-/**
- * True for the key of a core's hints in hypercore-storage 3.3: TL_DATA (4), UINT(data pointer), DATA_HINTS (2).
- * A UINT takes one byte up to 0xfb, else 3, 5 or 9 (markers 0xfc, 0xfd, 0xfe). Hypercore awaits a write of the hints alone
- * under its mutex after every append, and repairs them when it opens: they need no sync of their own.
- */
-export function isHintKey(key: ByteString): boolean {
-  if (key.charCodeAt(0) !== 4 || key.charCodeAt(key.length - 1) !== 2) return false
-  const marker = key.charCodeAt(1)
-  const pointerLength = marker <= 0xfb ? 1 : marker === 0xfc ? 3 : marker === 0xfd ? 5 : 9
-  return key.length === 1 + pointerLength + 1
-}

@@ -67,6 +67,11 @@ export class RocksDB {
     return this._state.path
   }
 
+  /** Not part of rocksdb-native: direct access, for data that is stored beside the cores. */
+  get backend(): Backend {
+    return this._state.backend
+  }
+
   get stats(): State['stats'] {
     return this._state.stats
   }

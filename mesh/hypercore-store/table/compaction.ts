@@ -1,4 +1,5 @@
 import type { ByteString } from '../backend.ts'
+import { blockPrefixOf } from '../core-keys.ts'
 import type { DiskThread } from '../disk-thread.ts'
 import type { Manifest } from '../manifest.ts'
 import type { Memtable } from '../memtable.ts'
@@ -25,8 +26,10 @@ interface CompactionListener {
 
 /** Writers wait while more segments than this wait to become tables. */
 const maxFrozen = 3
-/** The number of recent tables that triggers a merge into the compacted (`settled`) tables. */
-const maxRecent = 4
+/** The number of flushed segments that triggers a merge into the compacted (`settled`) tables. */
+const maxRecentSegments = 4
+/** So does this number of recent tables, including those that hold only blocks. */
+const maxRecentTables = 12
 /** More ranges than this make a memtable slow. */
 const maxSpans = 2048
 
@@ -118,6 +121,11 @@ export class Compaction {
     }
   }
 
+  /** Records format 2 in the manifest. */
+  upgrade(): Promise<void> {
+    return this.#thread.call('upgrade')
+  }
+
   /** Resolves when nothing is under way. */
   async idle(): Promise<void> {
     while (this.#working !== undefined) await this.#working
@@ -143,7 +151,7 @@ export class Compaction {
     try {
       while (!this.#stopped) {
         const [oldest] = this.#frozen
-        if (this.#version.recent.length >= maxRecent) await this.#merge()
+        if (isMergeDue(this.#version.recent)) await this.#merge()
         else if (oldest !== undefined) await this.#flush(oldest)
         else if (this.#mergeDue) await this.#merge()
         else break
@@ -182,4 +190,9 @@ export class Compaction {
     this.#version = next
     before.release()
   }
+}
+
+function isMergeDue(recent: readonly Table[]): boolean {
+  const segments = recent.filter(({ first }) => blockPrefixOf(first) === '').length
+  return segments >= maxRecentSegments || recent.length >= maxRecentTables
 }

@@ -13,7 +13,7 @@ class Notes implements MergeOutput {
   readonly lines: string[] = []
   #entries: string[] = []
 
-  get isOpen(): boolean {
+  continuesWith(): boolean {
     return this.#entries.length > 0
   }
 
@@ -31,7 +31,7 @@ class Notes implements MergeOutput {
   }
 
   end(): this {
-    if (this.isOpen) this.lines.push(`[${this.#entries.join(' ')}]`)
+    if (this.continuesWith()) this.lines.push(`[${this.#entries.join(' ')}]`)
     this.#entries = []
     return this
   }
@@ -81,6 +81,10 @@ class Entries implements Run {
 
   skipBlock(): void {
     this.#blocks.shift()
+  }
+
+  skipTable(): void {
+    this.#blocks.length = 0
   }
 
   close(): void {}

@@ -1,4 +1,5 @@
 import type { ByteString } from '../backend.ts'
+import { blockPrefixOf } from '../core-keys.ts'
 import { RangeSet } from '../range-set.ts'
 import type { BlockInfo, BlockReader } from './table-format.ts'
 
@@ -11,11 +12,15 @@ export interface Run {
   readonly isDeleted: boolean
   /** Defined when the run stands at the start of a block that could be copied as it is. */
   readonly wholeBlock: BlockInfo | undefined
+  /** Defined when the run stands at the start of a table that could become a settled table as it is. */
+  readonly wholeTable?: Pick<CompactedTable, 'id' | 'first' | 'last'>
   copyTo(output: RunOutput): void
   copyBlockTo(output: RunOutput): void
   advance(): void
   /** To the first entry of the next block. */
   skipBlock(): void
+  /** To the end. */
+  skipTable(): void
   close(): void
 }
 
@@ -38,16 +43,20 @@ export interface CompactedTable {
 export interface MergeOutput extends RunOutput {
   /** The table stays as it is. */
   keep(id: number): void
-  /** True while a new table is being written. */
-  readonly isOpen: boolean
+  /** Whether a new table is being written that could take this key. */
+  continuesWith(key: ByteString): boolean
   /** New tables are about this long. */
   readonly tableBytes: number
 }
 
+/** A shorter table is joined with its neighbours when they are written. */
+export const minTableBytes = (tableBytes: number): number => tableBytes / 8
+
 /**
  * Merges what is newer (newest first) into the settled tables. Only tables that it changes are written again; a table that
  * is long enough is not, when all that is new comes after it: so a growing log costs hardly more than one write. Very short
- * ones are taken along when their neighbour is written. Blocks whose keys no other run has are copied as they are.
+ * ones are taken along when their neighbour is written. Blocks whose keys no other run has are copied as they are, and
+ * a `wholeTable` whose keys no other run has is not written at all.
  */
 export function merge(newer: Run[], settled: CompactedTable[], output: MergeOutput): void {
   const spans = newer.flatMap(({ deleted }) => deleted.spans)
@@ -70,8 +79,11 @@ function mergeOne(
   const start = firstChange(newer, last, bound)
   const changes = deleted.meets(first, last) || (start !== undefined && start <= last)
   const isGone = deleted.coversAll(first, last)
-  const isLongEnough =
-    start === undefined ? !output.isOpen || sizeBytes >= output.tableBytes / 8 : sizeBytes >= output.tableBytes / 2
+  const grows = start !== undefined && blockPrefixOf(start) === blockPrefixOf(last)
+  const isShort = sizeBytes < minTableBytes(output.tableBytes)
+  // A table of blocks is not rewritten just to make it longer, unless it is very short.
+  const hasRoom = blockPrefixOf(last) === '' ? sizeBytes < output.tableBytes / 2 : isShort
+  const isLongEnough = grows ? !hasRoom : !(isShort && output.continuesWith(first))
   if (isGone || (!changes && isLongEnough)) {
     if (!isGone) output.keep(id)
     copyUntil(newer, bound, output)
@@ -97,11 +109,17 @@ function firstChange(runs: Run[], last: ByteString, bound: ByteString | undefine
 }
 
 /** Copies what counts of the runs (newest first), as far as its keys are below `bound`. */
-function copyUntil(runs: Run[], bound: ByteString | undefined, output: RunOutput): void {
+function copyUntil(runs: Run[], bound: ByteString | undefined, output: MergeOutput): void {
   for (;;) {
     const run = runs[lowest(runs)]
     const key = run?.key
     if (run === undefined || key === undefined || (bound !== undefined && key >= bound)) return
+    const table = run.wholeTable
+    if (table !== undefined && standsAlone(runs, run, table, bound)) {
+      output.keep(table.id)
+      run.skipTable()
+      continue
+    }
     const block = run.wholeBlock
     if (block !== undefined && standsAlone(runs, run, block, bound)) {
       run.copyBlockTo(output)
@@ -139,8 +157,13 @@ function isHidden(runs: Run[], run: Run, key: ByteString): boolean {
   return false
 }
 
-/** True when no other run has, or hides, a key of the block. */
-function standsAlone(runs: Run[], run: Run, { first, last }: BlockInfo, bound: ByteString | undefined): boolean {
+/** True when no other run has, or hides, a key from `first` to `last`. */
+function standsAlone(
+  runs: Run[],
+  run: Run,
+  { first, last }: Pick<BlockInfo, 'first' | 'last'>,
+  bound: ByteString | undefined,
+): boolean {
   if (bound !== undefined && last >= bound) return false
   let isNewer = true
   for (const other of runs) {

@@ -15,7 +15,7 @@ import {
   tableName,
 } from './table-format.ts'
 
-const aheadBytes = 2 ** 19
+const aheadBytes = 2 ** 17
 
 /** A table as a Worker reads it, from its first entry to the last; its calls block. */
 export class TableFile implements CompactedTable {
@@ -49,8 +49,9 @@ export class TableFile implements CompactedTable {
     return this.meta.last
   }
 
-  run(): TableRun {
-    return new TableRun(this.meta, this.#path)
+  /** `mayBeKept`: the table has no deletions, and a merge may keep it as it is. */
+  run(mayBeKept = false): TableRun {
+    return new TableRun(this.meta, this.#path, mayBeKept ? this : undefined)
   }
 }
 
@@ -60,6 +61,7 @@ export class TableRun implements Run {
   readonly #path: string
   readonly #blocks: BlockInfo[]
   readonly #fd: number
+  readonly #table: Run['wholeTable']
   /** Of the block it stands in. */
   #blockIndex = -1
   #block = BlockReader.empty
@@ -69,7 +71,8 @@ export class TableRun implements Run {
   #aheadOffset = 0
   #key: ByteString | undefined
 
-  constructor({ blocks, deleted }: TableIndex, path: string) {
+  constructor({ blocks, deleted }: TableIndex, path: string, table: Run['wholeTable']) {
+    this.#table = table
     this.deleted = deleted
     this.#path = path
     this.#blocks = blocks
@@ -89,6 +92,10 @@ export class TableRun implements Run {
     const info = this.#blocks[this.#blockIndex]
     const fits = this.#index === 0 && info !== undefined && info.sizeBytes >= blockBytes / 2
     return fits && !this.#block.hasDeletions() ? info : undefined
+  }
+
+  get wholeTable(): Run['wholeTable'] {
+    return this.#blockIndex === 0 && this.#index === 0 ? this.#table : undefined
   }
 
   copyTo(output: RunOutput): void {
@@ -117,6 +124,11 @@ export class TableRun implements Run {
     this.#key = info.first
   }
 
+  skipTable(): void {
+    this.#blockIndex = this.#blocks.length
+    this.skipBlock()
+  }
+
   close(): void {
     closeSync(this.#fd)
   }
@@ -138,8 +150,13 @@ export class TableRun implements Run {
   }
 }
 
-function readAt(fd: number, offset: number, sizeBytes: number): Buffer {
-  const bytes = Buffer.allocUnsafe(sizeBytes)
+/** Returns fewer bytes if the file ends first. */
+export function readAt(
+  fd: number,
+  offset: number,
+  sizeBytes: number,
+  bytes: Buffer = Buffer.allocUnsafe(sizeBytes),
+): Buffer {
   let length = 0
   while (length < sizeBytes) {
     const count = readSync(fd, bytes, length, sizeBytes - length, offset + length)

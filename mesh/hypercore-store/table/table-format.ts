@@ -1,9 +1,11 @@
 import type { ByteString } from '../backend.ts'
+import { blockPrefixOf } from '../core-keys.ts'
 import { DamagedFile } from '../damage.ts'
 import { ByteReader, GrowingBuffer } from '../growing-buffer.ts'
 import type { Slot } from '../memtable.ts'
 import { RangeSet } from '../range-set.ts'
 import { checksum } from '../record.ts'
+import { type ValueRanges, valueBytesAt } from '../wal/read-record.ts'
 
 /**
  * A table: sorted keys with their values, in a file that is written once.
@@ -48,6 +50,12 @@ export class BlockBuilder {
     return this.#to.length
   }
 
+  /** A core's blocks are mostly read in order, so they are stored in larger units, which need fewer reads. */
+  get isFull(): boolean {
+    if (this.sizeBytes < blockBytes) return false
+    return this.sizeBytes >= 4 * blockBytes || blockPrefixOf(this.last) === ''
+  }
+
   get isEmpty(): boolean {
     return this.#offsets.length === 0
   }
@@ -66,14 +74,13 @@ export class BlockBuilder {
     this.#to.copy(block.bytes, block.offset(index), block.offset(index + 1))
   }
 
-  /** A put as a record has it, whose key's length is at `from`: an entry but for the one that is added to the value's length. */
-  copyPut(key: ByteString, bytes: Buffer, from: number): void {
+  /** An entry whose value is in a segment of the log. */
+  copyPut(key: ByteString, segment: Buffer, value: ValueRanges): void {
     this.#begin(key)
-    const lengthAt = from + 4 + key.length
-    const length = bytes.readUInt32LE(lengthAt)
-    this.#to.copy(bytes, from, lengthAt)
-    this.#to.u32(length + 1)
-    this.#to.copy(bytes, lengthAt + 4, lengthAt + 4 + length)
+    this.#to.string(key)
+    this.#to.u32(valueBytesAt(value) + 1)
+    this.#to.copy(segment, value.start, value.end)
+    if (value.restEnd > 0) this.#to.copy(segment, value.restStart, value.restEnd)
   }
 
   #begin(key: ByteString): void {

@@ -6,17 +6,10 @@ import { fdatasync, pwriteAll } from '../libc.ts'
 import type { Slot } from '../memtable.ts'
 import { RangeSet } from '../range-set.ts'
 import { checksum } from '../record.ts'
-import {
-  BlockBuilder,
-  type BlockInfo,
-  type BlockReader,
-  blockBytes,
-  encodeFooter,
-  encodeMeta,
-  tableName,
-} from './table-format.ts'
+import type { ValueRanges } from '../wal/read-record.ts'
+import { BlockBuilder, type BlockInfo, type BlockReader, encodeFooter, encodeMeta, tableName } from './table-format.ts'
 
-const writeBytes = 2 ** 20
+const writeBytes = 2 ** 17
 
 /** Writes one table; for Workers, its calls block. */
 export class TableWriter {
@@ -25,7 +18,7 @@ export class TableWriter {
   readonly #fd: number
   readonly #block = new BlockBuilder()
   readonly #blocks: BlockInfo[] = []
-  readonly #unwritten = new GrowingBuffer(writeBytes + 2 * blockBytes)
+  readonly #unwritten = new GrowingBuffer(2 * writeBytes)
   #writtenBytes = 0
 
   constructor(directory: string, id: number) {
@@ -41,19 +34,19 @@ export class TableWriter {
   /** Keys come in order. */
   add(key: ByteString, slot: Slot): void {
     this.#block.add(key, slot)
-    if (this.#block.sizeBytes >= blockBytes) this.#endBlock()
+    if (this.#block.isFull) this.#endBlock()
   }
 
   /** An entry as another block has it. */
   copy(key: ByteString, block: BlockReader, index: number): void {
     this.#block.copy(key, block, index)
-    if (this.#block.sizeBytes >= blockBytes) this.#endBlock()
+    if (this.#block.isFull) this.#endBlock()
   }
 
-  /** A put as a record of the log has it; see BlockBuilder. */
-  copyPut(key: ByteString, bytes: Buffer, from: number): void {
-    this.#block.copyPut(key, bytes, from)
-    if (this.#block.sizeBytes >= blockBytes) this.#endBlock()
+  /** An entry whose value is in a segment of the log. */
+  copyPut(key: ByteString, segment: Buffer, value: ValueRanges): void {
+    this.#block.copyPut(key, segment, value)
+    if (this.#block.isFull) this.#endBlock()
   }
 
   /** A block of another table as it is. */

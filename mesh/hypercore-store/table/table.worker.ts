@@ -1,17 +1,20 @@
-import { closeSync, openSync, readdirSync, readFileSync, unlinkSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, readdirSync, readFileSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { collectAfterMessages } from '../../thread/collect.ts'
 import type { ByteString } from '../backend.ts'
+import { blockPrefixOf } from '../core-keys.ts'
 import { DamagedFile } from '../damage.ts'
 import { serveDisk } from '../disk-thread.ts'
 import { fdatasync, ftruncate, pwriteAll, rename, syncFile } from '../libc.ts'
 import { decodeManifest, emptyManifest, encodeManifest, type Manifest, manifestName } from '../manifest.ts'
+import type { RangeSet } from '../range-set.ts'
 import type { StoreSizes } from '../sizes.ts'
 import { SystemError } from '../system-error.ts'
 import { segmentOf, segmentPath } from '../wal/segment.ts'
 import { indexSegment } from '../wal/segment-index.ts'
-import { type MergeOutput, merge } from './merge.ts'
-import { TableFile, type TableRun } from './table-file.ts'
+import { type MergeOutput, merge, minTableBytes } from './merge.ts'
+import { divideKeys } from './segment-tables.ts'
+import { readAt, TableFile, type TableRun } from './table-file.ts'
 import type { BlockInfo, BlockReader } from './table-format.ts'
 import { TableWriter } from './table-writer.ts'
 
@@ -22,6 +25,8 @@ let tableBytes = 0
 let manifest: Manifest = emptyManifest
 /** The settled tables, as far as a merge needed them. */
 let opened = new Map<number, TableFile>()
+/** Reused until it is collected, so that such buffers do not pile up between collections. */
+let segmentBuffer: WeakRef<Buffer> | undefined
 
 function commit(next: Manifest): void {
   const path = join(directory, manifestName)
@@ -50,14 +55,30 @@ function sweep(): void {
   }
 }
 
+/** The bytes are valid until the next call. */
+function readSegment(path: string): Buffer {
+  const fd = openSync(path, 'r')
+  try {
+    const { size } = fstatSync(fd)
+    const kept = segmentBuffer?.deref()
+    const buffer = kept !== undefined && kept.byteLength >= size ? kept : Buffer.allocUnsafeSlow(size)
+    segmentBuffer = new WeakRef(buffer)
+    return readAt(fd, 0, size, buffer)
+  } finally {
+    closeSync(fd)
+  }
+}
+
 class TableOutput implements MergeOutput {
   readonly tableBytes = tableBytes
   readonly order: number[] = []
   nextTable = manifest.nextTable
   #writer: TableWriter | undefined
+  #prefix: ByteString = ''
 
-  get isOpen(): boolean {
-    return this.#writer !== undefined
+  /** A table ends where a core's blocks begin or end, because the keys around them change often. */
+  continuesWith(key: ByteString): boolean {
+    return this.#writer !== undefined && blockPrefixOf(key) === this.#prefix
   }
 
   keep(id: number): void {
@@ -66,15 +87,16 @@ class TableOutput implements MergeOutput {
   }
 
   copy(key: ByteString, block: BlockReader, index: number): void {
-    this.#open().copy(key, block, index)
+    this.#open(key).copy(key, block, index)
   }
 
   copyBlock(info: BlockInfo, bytes: Buffer): void {
-    this.#open().copyBlock(info, bytes)
+    this.#open(info.first).copyBlock(info, bytes)
   }
 
-  #open(): TableWriter {
-    if (this.#writer !== undefined && this.#writer.sizeBytes >= tableBytes) this.end()
+  #open(key: ByteString): TableWriter {
+    if (!this.continuesWith(key) || this.#writer!.sizeBytes >= tableBytes) this.end()
+    this.#prefix = blockPrefixOf(key)
     this.#writer ??= new TableWriter(directory, this.nextTable++)
     return this.#writer
   }
@@ -117,26 +139,33 @@ const calls = {
     }
   },
 
-  /** Makes a table of the manifest's first segment, which ends with the batch `sequence`. */
+  upgrade(): void {
+    if (manifest.format === 1) commit({ ...manifest, format: 2 })
+  },
+
+  /** Makes tables of the manifest's first segment, which ends with the batch `sequence`. */
   flush(sequence: number): Manifest {
-    const { firstSegment: segment, nextTable } = manifest
+    const { firstSegment: segment } = manifest
+    let { nextTable } = manifest
     const path = segmentPath(directory, segment)
-    const bytes = readFileSync(path)
+    const bytes = readSegment(path)
     const memtable = indexSegment({ segment, path, bytes }, manifest.sequence, sequence)
-    const writer = new TableWriter(directory, nextTable)
-    for (const key of memtable.keys()) {
-      const place = memtable.get(key) ?? null
-      if (typeof place === 'number') writer.copyPut(key, bytes, place)
-      else writer.add(key, place)
+    const write = (keys: ByteString[], deleted?: RangeSet): number => {
+      const writer = new TableWriter(directory, nextTable++)
+      for (const key of keys) {
+        const location = memtable.get(key) ?? null
+        if (location === null || location instanceof Uint8Array) writer.add(key, location)
+        else writer.copyPut(key, bytes, location)
+      }
+      writer.finish(deleted)
+      return writer.id
     }
-    writer.finish(memtable.deleted)
-    commit({
-      ...manifest,
-      sequence,
-      firstSegment: segment + 1,
-      nextTable: nextTable + 1,
-      recent: [nextTable, ...manifest.recent],
-    })
+    const { blocks, others } = divideKeys(memtable, minTableBytes(tableBytes))
+    const added = blocks.map((keys) => write(keys))
+    // The blocks count as newer, so that the segment's range deletions do not hide them.
+    const recent = [...added, write(others, memtable.deleted), ...manifest.recent]
+    const blockTables = [...added, ...(manifest.blockTables ?? [])]
+    commit({ ...manifest, sequence, firstSegment: segment + 1, nextTable, recent, blockTables })
     return manifest
   },
 
@@ -145,7 +174,7 @@ const calls = {
     const newer: TableRun[] = []
     const output = new TableOutput()
     try {
-      for (const id of manifest.recent) newer.push(new TableFile(directory, id).run())
+      for (const id of manifest.recent) newer.push(new TableFile(directory, id).run(manifest.blockTables?.includes(id)))
       const settled = manifest.settled.map((id) => {
         const table = opened.get(id) ?? new TableFile(directory, id)
         opened.set(id, table)
@@ -156,7 +185,7 @@ const calls = {
       for (const run of newer) run.close()
     }
     output.end()
-    commit({ ...manifest, nextTable: output.nextTable, recent: [], settled: output.order })
+    commit({ ...manifest, nextTable: output.nextTable, recent: [], blockTables: [], settled: output.order })
     sweep()
     // At once: what a merge needs is much.
     setTimeout(() => Bun.gc(true))

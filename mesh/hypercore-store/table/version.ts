@@ -6,7 +6,7 @@ import { blockFrom } from './table-format.ts'
 
 /** The tables that make up the store at one time. They stay open while the version is in use. */
 export class Version {
-  /** One for each flushed segment, newest first. */
+  /** The tables of flushed segments, newest first. */
   readonly recent: readonly Table[]
   /** All older; in order of keys, without overlap. */
   readonly settled: readonly Table[]

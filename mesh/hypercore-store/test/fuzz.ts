@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { Random } from '../../../test/random/random.ts'
 import { RocksDB } from '../rocksdb/rocksdb.ts'
 import type { StoreSizes } from '../sizes.ts'
+import { applyTo, blockKey, logOperations } from './batches.ts'
 
 /** Small, so that a short run rotates, flushes and merges often. */
 export const smallSizes: StoreSizes = {
@@ -35,6 +36,7 @@ class FuzzRun {
   readonly #random: Random
   readonly #directory: string
   readonly #model: Model = new Map()
+  #blocks = 0
   #root!: RocksDB
   #db!: RocksDB
   #snapshots: { db: RocksDB; model: Model }[] = []
@@ -58,7 +60,8 @@ class FuzzRun {
 
   async step(): Promise<void> {
     const random = this.#random
-    await this.#write()
+    await Promise.all([this.#write(), random.chance(1 / 30) && this.#db.backend.upgrade()])
+    if (random.chance(1 / 12)) await this.#appendBlocks()
     await this.#check(this.#db, this.#model)
     if (random.chance(1 / 15)) this.#snapshots.push({ db: this.#db.snapshot(), model: new Map(this.#model) })
     const kept = this.#snapshots[random.below(this.#snapshots.length + 1)]
@@ -70,6 +73,16 @@ class FuzzRun {
       await this.open()
       await this.#check(this.#db, this.#model)
     }
+  }
+
+  /** Enough blocks in a row that they get tables of their own. */
+  async #appendBlocks(): Promise<void> {
+    const writes = Array.from({ length: this.#random.below(150) }, () => {
+      const operations = logOperations(++this.#blocks)
+      applyTo(this.#model, operations)
+      return this.#db.backend.write(operations, false)
+    })
+    await Promise.all(writes)
   }
 
   /** One to four batches at once. */
@@ -141,6 +154,7 @@ class FuzzRun {
     }
     same(found, expected(model, options), JSON.stringify(options))
     const keys = [this.#key(), Buffer.from([4, random.below(3), 2]), Buffer.from([5, 0])]
+    keys.push(Buffer.from(blockKey(random.below(this.#blocks + 1)), 'latin1'))
     const batch = db.read({ autoDestroy: true })
     const reads = keys.map((key) => batch.get(key))
     batch.tryFlush()

@@ -1,10 +1,11 @@
 import type { ByteString, Operation } from '../backend.ts'
 import { StorePoisoned } from '../damage.ts'
 import { DiskThread } from '../disk-thread.ts'
-import { encodeRecord, type Pages, recordBytes } from '../record.ts'
+import { encodeRecord, recordBytes, type SegmentContext } from '../record.ts'
 import type { StoreSizes } from '../sizes.ts'
 import type { SystemError } from '../system-error.ts'
 import { type Batch, CommitGroup } from './commit-group.ts'
+import { LoggedPayloads, replacesPayloads } from './logged-payloads.ts'
 import type { LogEnd } from './replay.ts'
 import { segmentHeaderBytes, segmentPath } from './segment.ts'
 
@@ -13,7 +14,10 @@ const groupBytes = 2 ** 20
 /** Batches that wait for the disk hold no more than this; writers wait for room then, in order. */
 const maxQueuedBytes = 32 * 2 ** 20
 /** A hint that nothing else takes along is written after this time. By itself it would cost pages of the disk after each append. */
-const hintDelayMs = 60_000
+const hintDelayMs = 600_000
+
+/** A segment that is this full ends at the next batch that `replacesPayloads`. */
+const earlyEndShare = 7 / 8
 
 /** Buffers that the thread keeps; a group's own changes when it grows. */
 const maxShared = 4
@@ -36,7 +40,9 @@ export class Log {
   readonly #segmentBytes: number
   readonly #listener: LogListener
   readonly #thread = new DiskThread('mesh/hypercore-store/wal/log.worker.ts')
-  #pages: Pages
+  #context: SegmentContext = { pages: new Map(), payloads: undefined }
+  /** Whether the next batch starts a new segment, even if it would fit. */
+  #endsEarly = false
   /** Of the last batch taken in, and the last one that is on the disk. */
   #sequence: number
   #durable: number
@@ -59,14 +65,14 @@ export class Log {
   #failure: StorePoisoned | undefined
   /** Files of segments that are no longer needed. */
   readonly #reusable: string[] = []
-  #preparing: Promise<void> = Promise.resolve()
+  /** Resolves when the next segment's file is ready. Undefined until that file is requested. */
+  #preparing: Promise<void> | undefined = Promise.resolve()
   #scrubs = 0
 
   constructor(directory: string, sizes: StoreSizes, end: LogEnd, listener: LogListener) {
     this.#directory = directory
     this.#segmentBytes = sizes.segmentBytes
     this.#listener = listener
-    this.#pages = end.pages
     this.#sequence = end.sequence
     this.#durable = end.sequence
     this.#segment = end.segment
@@ -95,6 +101,11 @@ export class Log {
     return this.#failure
   }
 
+  /** Call it once the manifest durably says format 2. */
+  allowReferences(): void {
+    this.#context.payloads ??= new LoggedPayloads()
+  }
+
   /** Its file may be written over. */
   reuse(segment: number): void {
     this.#reusable.push(segmentPath(this.#directory, segment))
@@ -109,11 +120,12 @@ export class Log {
     const before = group.length
     const sequence = ++this.#sequence
     if (this.#offset === segmentHeaderBytes) this.#first = sequence
-    const head = { segment: group.segment, sequence, durable: this.#durable, first: this.#first }
-    encodeRecord(group, head, operations, this.#pages)
+    const head = { segment: group.segment, sequence, durable: this.#durable, first: this.#first, offset: this.#offset }
+    encodeRecord(group, head, operations, this.#context)
     group.sequence = sequence
     this.#offset += group.length - before
     this.#queuedBytes += group.length - before
+    this.#endsEarly = this.#offset > this.#segmentBytes * earlyEndShare && replacesPayloads(operations)
     if (hint && !this.#isAwaited(operations)) {
       this.#listener.applied(operations)
       // Once more when its group is saved: the memtable of the segment that its record is in must have it.
@@ -173,7 +185,7 @@ export class Log {
 
   async close(): Promise<void> {
     clearTimeout(this.#hintTimer)
-    await this.#preparing.catch(() => {})
+    await this.#preparing?.catch(() => {})
     this.#thread.terminate()
   }
 
@@ -193,7 +205,8 @@ export class Log {
 
   #groupFor(sizeBytes: number): CommitGroup {
     // A batch larger than a segment makes its segment longer.
-    if (this.#offset + sizeBytes > this.#segmentBytes && this.#offset > segmentHeaderBytes) this.#beginSegment()
+    const isFull = this.#endsEarly || this.#offset + sizeBytes > this.#segmentBytes
+    if (isFull && this.#offset > segmentHeaderBytes) this.#beginSegment()
     const last = this.#queue.at(-1)
     return last?.segment === this.#segment && last.length < groupBytes ? last : this.#openGroup()
   }
@@ -201,7 +214,7 @@ export class Log {
   #beginSegment(): void {
     this.#segment++
     this.#offset = segmentHeaderBytes
-    this.#pages = new Map()
+    this.#context = { pages: new Map(), payloads: this.#context.payloads && new LoggedPayloads() }
   }
 
   #openGroup(): CommitGroup {
@@ -241,20 +254,24 @@ export class Log {
   async #save(group: CommitGroup): Promise<void> {
     const begins = group.segment !== this.#written.segment
     if (begins) {
-      await this.#preparing
+      await this.#prepareNext()
       await this.#listener.segmentBegun(group.segment, this.#durable)
       this.#written = { segment: group.segment, offset: segmentHeaderBytes }
+      this.#preparing = undefined
       for (const { operations, isApplied } of [group, ...this.#queue].flatMap(({ batches }) => batches)) {
         if (isApplied) this.#listener.applied(operations)
       }
     }
     const path = segmentPath(this.#directory, group.segment)
     const saved = this.#append(path, group.shared, group.length, this.#written.offset)
-    if (begins) {
-      this.#preparing = this.#prepare(group.segment + 1)
-      this.#preparing.catch((error) => this.poison(error))
-    }
+    // By now the previous segment is usually in a table, so its file can be reused and no third file is needed.
+    if (this.#written.offset > this.#segmentBytes * 0.75) this.#prepareNext().catch((error) => this.poison(error))
     this.#listener.synced(await saved)
+  }
+
+  #prepareNext(): Promise<void> {
+    this.#preparing ??= this.#prepare(this.#written.segment + 1)
+    return this.#preparing
   }
 
   /** Resolves with how long the fsync took, in ms. */

@@ -51,6 +51,8 @@ const calls = {
     if (used && from !== path) rename(from, path)
     const fd = openSync(path, used ? 'r+' : 'w+', 0o600)
     try {
+      // The power-cut tests cannot record `open`. This call shows them that the file exists before the directory is synced.
+      if (!used) ftruncate(fd, 0, path)
       // The names before the contents: a manifest that still needs what is written over here must not come back.
       syncFile(dirname(path))
       if (!used || scrubs) fillWithZeros(fd, segmentBytes, path)

@@ -1,6 +1,7 @@
 import type { Operation } from '../backend.ts'
 import { DamagedFile } from '../damage.ts'
-import { decodeRecord, type FoundRecord, type Pages, recordAt, sequenceAt } from '../record.ts'
+import { type FoundRecord, type Pages, recordAt, sequenceAt } from '../record.ts'
+import { decodeRecord } from './read-record.ts'
 import { isHeaderOf, segmentHeaderBytes } from './segment.ts'
 
 /** Looked through at once. */
@@ -32,7 +33,6 @@ export interface LogEnd {
   first: number
   /** Of the last whole batch. */
   sequence: number
-  pages: Pages
   torn: TornTail | undefined
 }
 
@@ -48,7 +48,7 @@ interface ReplayedBatch {
  */
 export function* replay(segments: FoundSegment[], sequence: number): Generator<ReplayedBatch | undefined, LogEnd> {
   const [found] = segments
-  let end: LogEnd = { segment: found?.segment ?? 0, offset: 0, first: 0, sequence, pages: new Map(), torn: undefined }
+  let end: LogEnd = { segment: found?.segment ?? 0, offset: 0, first: 0, sequence, torn: undefined }
   for (const [index, { segment, bytes }] of segments.entries()) {
     const hasHeader = isHeaderOf(bytes, segment)
     if (index > 0 && !(hasHeader && recordAt(bytes, segmentHeaderBytes, segment)?.sequence === sequence + 1)) break
@@ -62,7 +62,7 @@ export function* replay(segments: FoundSegment[], sequence: number): Generator<R
       sequence = record.sequence
       offset = record.end
     }
-    end = { segment, offset, first, sequence, pages, torn: undefined }
+    end = { segment, offset, first, sequence, torn: undefined }
   }
   return yield* cutTail(segments, end)
 }
@@ -94,7 +94,7 @@ function* cutTail(segments: FoundSegment[], end: LogEnd): Generator<undefined, L
     if (torn === undefined) continue
     if (segment === end.segment) return { ...end, torn }
     // The first group of this segment was torn; the one before is whole.
-    return { segment, offset: cut, first: sequence + 1, sequence, pages: new Map(), torn }
+    return { segment, offset: cut, first: sequence + 1, sequence, torn }
   }
   return end
 }

@@ -1,6 +1,7 @@
 import { DamagedFile } from '../damage.ts'
 import { Memtable } from '../memtable.ts'
-import { indexRecord, type Pages, recordAt, type ValueLocation } from '../record.ts'
+import { type Pages, recordAt } from '../record.ts'
+import { readRecord, type ValueLocation } from './read-record.ts'
 import { isHeaderOf, segmentHeaderBytes } from './segment.ts'
 
 /** What a full segment says, from the batch after `after` to the batch `last`: where in its bytes each value is. */
@@ -18,7 +19,7 @@ export function indexSegment(
     if (record?.sequence !== reached + 1) {
       throw new DamagedFile(path, offset, `batch ${reached + 1} is not in the log any more`)
     }
-    indexRecord(bytes, record, pages, memtable)
+    readRecord(bytes, record, pages, memtable)
     reached = record.sequence
     offset = record.end
   }

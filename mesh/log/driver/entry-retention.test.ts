@@ -29,3 +29,9 @@ test('what a cluster at rest writes goes a megabyte at a time', () => {
   }
   expect(bases).toEqual([0, 1024, 2048, 3072])
 })
+
+test('the only member of a cluster keeps at most two megabytes', () => {
+  const kept = new EntryRetention()
+  expect(kept.droppableIndex({ ...tail(0, 2047), isAlone: true }, 0)).toBe(0)
+  expect(kept.droppableIndex({ ...tail(0, 2048), isAlone: true }, 1)).toBe(1024)
+})

@@ -11,6 +11,8 @@ interface Tail {
   base: Index
   applied: Index
   logBytes: number
+  /** No other member could need the entries. */
+  isAlone?: boolean
 }
 
 /**
@@ -29,9 +31,9 @@ export class EntryRetention {
    * The index up to which entries can be dropped. Call it after applying entries. It drops many at once, because each
    * compaction costs two writes.
    */
-  droppableIndex({ base, applied, logBytes }: Tail, nowMs: number): Index {
+  droppableIndex({ base, applied, logBytes, isAlone }: Tail, nowMs: number): Index {
     const allBut = (share: number) => applied - Math.floor((applied - base) * share)
-    if (logBytes >= this.#maxBytes) return allBut(1 / 2)
+    if (logBytes >= this.#maxBytes || (isAlone && logBytes >= 2 * restingBytes)) return allBut(1 / 2)
     if (nowMs - this.#mark.atMs < youngMs) return base
     const old = this.#mark.applied
     this.#mark = { applied, atMs: nowMs }

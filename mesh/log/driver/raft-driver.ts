@@ -12,7 +12,7 @@ import { Durations } from '../durations.ts'
 import type { RaftLog } from '../raft-log/raft-log.ts'
 import { pathsOf, type Transport } from '../transport.ts'
 import { afterTimeout } from './after-timeout.ts'
-import { EntryRetention } from './entry-retention.ts'
+import { type DurableOperations, LogCompaction } from './log-compaction.ts'
 import { mergeWrites } from './write-queue.ts'
 
 interface RaftDriverOptions {
@@ -32,8 +32,8 @@ interface RaftDriverOptions {
   /** What it knows about other nodes decides their timing. */
   transport: Transport
   send(message: Message): void
-  /** The log must keep what comes after this index: what was applied since is not durable below yet. */
-  durable(): Index
+  /** The log must keep the entries whose operations are not durable yet. */
+  operations: DurableOperations
   /** Committed entries in order; the next run comes when this one is done. */
   apply(entries: readonly Entry[]): Promise<void>
   /** Makes the state the one after this index, durably, before the log begins anew there. */
@@ -59,7 +59,7 @@ const maxBatchingMs = 5
 export class RaftDriver {
   readonly #options: RaftDriverOptions
   readonly #raft: Raft
-  readonly #kept: EntryRetention
+  readonly #compaction: LogCompaction
   /** Of writes to the Raft log, until they are on the disk. */
   readonly writeDurations = new Durations()
   readonly #timer: DeadlineTimer
@@ -84,7 +84,7 @@ export class RaftDriver {
     const { base, hardState, committed } = log
     const paths = pathsOf(options.transport, tickMs)
     this.#raft = new Raft({ id, base, entries, hardState, applied, committed, random, limits, paths })
-    this.#kept = new EntryRetention(options.maxKeptBytes)
+    this.#compaction = new LogCompaction(this.#raft, options)
     this.#electionTicks = limits?.electionTicks ?? minElectionTicks
     this.#timer = new DeadlineTimer(this.#raft, { clock, tickMs, after: afterTimeout, due: () => this.#tick() })
     // A sole voter elects itself at its first tick, which the start of its node waits for.
@@ -281,6 +281,7 @@ export class RaftDriver {
         const begunMs = this.#options.clock.monotonicMs()
         const isDue = begunMs - this.#toldCommittedMs >= tellCommittedMs
         if (isDue) this.#toldCommittedMs = begunMs
+        write.obsolete = this.#compaction.obsoleteBefore(write, this.#committed)
         await this.#options.log.write(isDue ? { ...write, committed: this.#committed } : write)
         this.writeDurations.add(this.#options.clock.monotonicMs() - begunMs)
         if (this.#stopped !== undefined) return
@@ -303,7 +304,8 @@ export class RaftDriver {
         this.#committed = index
         for (const entry of entries) this.#settle(entry)
         this.#run(() => this.#raft.applied(index))
-        await this.#compact(index)
+        const base = this.#stopped === undefined ? await this.#compaction.compact(index) : undefined
+        if (base !== undefined) this.#run(() => this.#raft.compact(base))
       } catch (error) {
         this.fail(error as Error)
       }
@@ -315,20 +317,6 @@ export class RaftDriver {
     if (proposal === undefined) return
     this.#proposals.delete(index)
     proposal.settle(proposal.term === term ? { index, term } : 'lost')
-  }
-
-  async #compact(applied: Index): Promise<void> {
-    const { base, logBytes } = this.#raft.tail
-    const needless = this.#kept.droppableIndex(
-      { base: base.index, applied, logBytes },
-      this.#options.clock.monotonicMs(),
-    )
-    if (needless <= base.index || this.#stopped !== undefined) return
-    const durable = Math.min(applied, this.#options.durable())
-    const next = this.#raft.snapshotMetadata(Math.min(needless, durable))
-    if (next === undefined || next.index <= base.index) return
-    await this.#options.log.compact(next, this.#raft.snapshotMetadata(durable))
-    this.#run(() => this.#raft.compact(next.index))
   }
 
   #answerReads(ticket: number, index: Index): void {

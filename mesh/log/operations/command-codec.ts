@@ -1,4 +1,4 @@
-import { copyOf } from '../codec/copy-of.ts'
+import { afterHeader } from '../codec/after-header.ts'
 import { Damaged } from '../codec/damaged.ts'
 import { assertKnownLevel, knownFeatureLevel } from '../codec/feature-level.ts'
 import { getFloat64, putFloat64 } from '../codec/float64.ts'
@@ -14,13 +14,13 @@ export interface Command {
 }
 
 /** u8 feature level, f64 time (little endian); the payload follows. */
-const headerBytes = 9
+export const commandHeaderBytes = 9
 
 export function encodeCommand({ featureLevel, timeMs, payload }: Command): Uint8Array {
-  const bytes = new Uint8Array(headerBytes + payload.byteLength)
+  const bytes = new Uint8Array(commandHeaderBytes + payload.byteLength)
   bytes[0] = featureLevel
   putFloat64(bytes, 1, timeMs)
-  bytes.set(payload, headerBytes)
+  bytes.set(payload, commandHeaderBytes)
   return bytes
 }
 
@@ -33,11 +33,11 @@ export const timeAfter = (beforeMs: number, { timeMs }: Pick<Command, 'timeMs'>)
 
 /** Throws Damaged, and UpgradeNeeded when it takes more than `knownLevel`. */
 export function decodeCommand(bytes: Uint8Array, knownLevel = knownFeatureLevel): Command {
-  if (bytes.byteLength < headerBytes) throw new Damaged(`a command of ${bytes.byteLength} bytes is too short`)
+  if (bytes.byteLength < commandHeaderBytes) throw new Damaged(`a command of ${bytes.byteLength} bytes is too short`)
   const featureLevel = bytes[0]!
   assertKnownLevel('a committed entry', featureLevel, knownLevel)
   const timeMs = getFloat64(bytes, 1)
   if (featureLevel === 0 || !Number.isFinite(timeMs))
     throw new Damaged(`a command of level ${featureLevel}, time ${timeMs}`)
-  return { featureLevel, timeMs, payload: copyOf(bytes, headerBytes) }
+  return { featureLevel, timeMs, payload: afterHeader(bytes, commandHeaderBytes) }
 }

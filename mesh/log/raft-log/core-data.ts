@@ -10,6 +10,8 @@ export async function removeOrphans(storage: CoreStorage): Promise<void> {
   const used: number[] = []
   for await (const { core } of storage.createCoreStream()) used.push(core.dataPointer)
   used.sort((a, b) => a - b)
+  // The newest cores may be gone too.
+  used.push(2 ** 32 - 1)
   const gaps = used.map((pointer, at) => ({ from: at === 0 ? 0 : used[at - 1]! + 1, to: pointer }))
   for (const { from, to } of gaps) {
     if (from < to) await removeWithin(storage, keys.data(from), keys.data(to))

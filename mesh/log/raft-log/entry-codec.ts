@@ -1,5 +1,5 @@
 import type { Entry, EntryKind } from '../../raft/entry.ts'
-import { copyOf } from '../codec/copy-of.ts'
+import { afterHeader } from '../codec/after-header.ts'
 import { Damaged } from '../codec/damaged.ts'
 import { UpgradeNeeded } from '../codec/feature-level.ts'
 import { getFloat64, putFloat64 } from '../codec/float64.ts'
@@ -49,7 +49,7 @@ export function decodeEntry(bytes: Uint8Array): Entry {
     throw new Damaged(`an entry of format ${bytes[0]}, kind ${bytes[1]}, index ${index}, term ${term}`)
   }
   // What a release after this one added to the end would be lost.
-  const entry: Encoded = { index, term, kind, data: copyOf(bytes, headerBytes), [encoding]: bytes }
+  const entry: Encoded = { index, term, kind, data: afterHeader(bytes, headerBytes), [encoding]: bytes }
   return entry
 }
 

@@ -1,6 +1,7 @@
 import type { Clock } from '../../clock/clock.ts'
 import type { Logger } from '../../logger/logger.ts'
 import { MemberLog, type MemberLogOptions } from '../member-log.ts'
+import type { Disk } from '../storage.ts'
 import type { Transport } from '../transport.ts'
 
 const noTransport: Transport = { send() {}, receive() {} }
@@ -15,14 +16,17 @@ interface LoneVoterOptions
 }
 
 /** The log of a cluster of one voter: what is on its disk is committed. It may grow by `changeMembers` of a later start. */
-export function openLoneVoter(options: LoneVoterOptions): Promise<MemberLog> {
-  return MemberLog.open({
-    ...options,
-    voters: [options.id],
-    transport: noTransport,
-    random: Math.random,
-    openReplication: () => Promise.reject(new Error('this cluster has no other node to fetch operations from')),
-  })
+export function openLoneVoter(options: LoneVoterOptions, disk?: Disk): Promise<MemberLog> {
+  return MemberLog.open(
+    {
+      ...options,
+      voters: [options.id],
+      transport: noTransport,
+      random: Math.random,
+      openReplication: () => Promise.reject(new Error('this cluster has no other node to fetch operations from')),
+    },
+    disk,
+  )
 }
 
 /** Who a lone voter is in tests. */

@@ -1,20 +1,22 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { Random } from '../../../test/random/random.ts'
-import { decodeRecording, UnsafeDisk } from '../../hypercore-store/test/recording.ts'
+import { type Call, decodeRecording, UnsafeDisk } from '../../hypercore-store/test/recording.ts'
 import { shimLibrary } from '../../hypercore-store/test/shim.ts'
 
 export interface PowerCuts {
   /** Run with the cores' directory and `seed`; after each step it makes `db/ACKNOWLEDGED` there as long as the step's number. */
   program: string
   cuts: number
+  /** Points at which to cut in addition to the random ones. A point is a number of completed calls. */
+  pointsIn?(calls: Call[]): number[]
   seed: number
   /** Opens what is left, and throws when it is not what `acknowledged` steps make, or the one after them. */
   check(directory: string, acknowledged: number): Promise<void>
 }
 
 /** Records what a program does to the disk, cuts the power at some points of it, and has each looked at. */
-export async function cutPower({ program, cuts, seed, check }: PowerCuts): Promise<void> {
+export async function cutPower({ program, cuts, pointsIn, seed, check }: PowerCuts): Promise<void> {
   const root = mkdtempSync('/dev/shm/skein-power-')
   try {
     const directory = join(root, 'recorded')
@@ -29,7 +31,8 @@ export async function cutPower({ program, cuts, seed, check }: PowerCuts): Promi
     const disk = new UnsafeDisk(database)
     let acknowledged = 0
     let done = 0
-    for (const point of Array.from({ length: cuts }, () => random.below(calls.length)).sort((a, b) => a - b)) {
+    const points = [...Array.from({ length: cuts }, () => random.below(calls.length)), ...(pointsIn?.(calls) ?? [])]
+    for (const point of points.sort((a, b) => a - b)) {
       for (; done < point; done++) {
         const call = calls[done]!
         if (basename(call.path) === 'ACKNOWLEDGED') acknowledged = Math.max(acknowledged, call.offset)

@@ -1,19 +1,22 @@
 import type { Random } from '../../../../test/random/random.ts'
 import type { Entry } from '../../../raft/entry.ts'
 import type { SnapshotMetadata } from '../../../raft/message.ts'
-import type { LogWrite, RaftLog } from '../raft-log.ts'
+import type { LogWrite } from '../log-format.ts'
+import type { RaftLog } from '../raft-log.ts'
 
 /** What a Raft log should hold. */
 export interface Model {
   hardState: { term: number; votedFor: string | null }
   base: SnapshotMetadata
   entries: Entry[]
-  /** Where its core begins. */
-  start: number
+  /** Where its core begins. Undefined after the upgrade. */
+  start: number | undefined
 }
 
 /** Few, so that new cores begin often. */
 export const entriesPerCore = 20
+/** Reached after about a hundred steps. */
+const upgradeIndex = 200
 
 function randomWrite(random: Random, { hardState, base, entries }: Model): LogWrite {
   const votes = random.chance(0.3)
@@ -38,7 +41,7 @@ function afterWrite(model: Model, { hardState, snapshot, truncateFrom, entries }
     hardState: hardState ?? model.hardState,
     base: snapshot ?? model.base,
     entries: [...kept, ...entries],
-    start: snapshot?.index ?? model.start,
+    start: model.start === undefined ? undefined : (snapshot?.index ?? model.start),
   }
 }
 
@@ -66,6 +69,8 @@ interface Step {
 /** To be done to a log of `entriesPerCore`. */
 export function randomStep(random: Random, model: Model): Step {
   const last = model.base.index + model.entries.length
+  if (last > upgradeIndex && model.start !== undefined)
+    return { act: (log) => log.upgrade(), after: { ...model, start: undefined } }
   if (random.chance(0.9)) {
     const write = randomWrite(random, model)
     // Entries of its own: what is written carries its encoding along.
@@ -77,8 +82,8 @@ export function randomStep(random: Random, model: Model): Step {
   const furthest = random.integer(index, last)
   const act = (log: RaftLog) => log.compact(baseAt(index, termAt(index)), baseAt(furthest, termAt(furthest)))
   if (index === model.base.index) return { act, after: model }
-  const isNewCore = index - model.start >= entriesPerCore
-  const end = isNewCore ? furthest : index
+  const isNewCore = model.start !== undefined && index - model.start >= entriesPerCore
+  const end = isNewCore || model.start === undefined ? furthest : index
   const entries = model.entries.filter((entry) => entry.index > end)
   return { act, after: { ...model, base: baseAt(end, termAt(end)), entries, start: isNewCore ? end : model.start } }
 }
