@@ -33,6 +33,7 @@ import { type Deadlines, defaultDeadlines } from './request/deadlines.ts'
 import type { HttpVersion } from './request/http-version.ts'
 import type { SiteHints } from './request/server-context.ts'
 import { Uploads } from './request/uploads.ts'
+import { WriteBatches } from './request/write-batches.ts'
 import { serveResourceMetrics } from './resource-metrics/resource-metrics.ts'
 import { Downloads } from './response/downloads.ts'
 import { type StreamSocket, streamSocketHandler } from './stream/session.ts'
@@ -291,6 +292,8 @@ interface Caller {
 }
 
 const callers = new WeakMap<Request, { user: CertificateUser | undefined; address: string }>()
+/** Shared by all servers, as the event loop is. */
+const writeBatches = new WriteBatches()
 
 /** One catch-all: the resolver is our own, since resources come and go at run time. */
 function elysiaApp(handler: Handler, via: HttpVersion) {
@@ -318,6 +321,8 @@ function serveUnix(
     // Of objects `Uploads` knows the bound; to a pod's proxy goes as much as is sent.
     maxRequestBodySize: Number.MAX_SAFE_INTEGER,
     async fetch(request: Request, server: Server<StreamSocket>) {
+      // Before authentication, so that a revocation during the wait applies.
+      if (request.method !== 'GET' && request.method !== 'HEAD') await writeBatches.join()
       const user = handler.serving.authenticator.userOf(certificate, handler.serving.clock.nowMs())
       if (via === 'http1' && request.headers.get('upgrade')?.toLowerCase() === 'websocket')
         return await upgradeRequest(handler, request, { user, address }, server, holds)

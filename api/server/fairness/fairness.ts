@@ -101,6 +101,7 @@ export class Fairness {
     const timer = setTimeout(() => resolve('time-out'), patienceMs)
     const abort = () => resolve('cancelled')
     signal.addEventListener('abort', abort, { once: true })
+    if (signal.aborted) abort()
     place.counts.wait(ticket.seats)
     ticket.flow.pace.wait(this.#clock.monotonicMs())
     const why = await promise

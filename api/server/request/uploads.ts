@@ -65,6 +65,7 @@ export class Uploads {
     else if (declared === 0 || (Number.isNaN(declared) && !request.body)) this.#arrived(upload, new Uint8Array())
     else if (this.#fits(upload)) this.#read(upload)
     else if (this.#waitingOf.of(tenant) >= maxWaiting) upload.arrival.reject(overBudget())
+    else if (request.signal.aborted) upload.arrival.reject(interrupted())
     else {
       this.#waiting.add(upload)
       this.#waitingOf.add(tenant, 1)
