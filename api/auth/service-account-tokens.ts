@@ -1,8 +1,10 @@
 import { decodeProtectedHeader, errors, exportJWK, type JWTPayload, jwtVerify, SignJWT } from 'jose'
 import type { Clock } from '../../mesh/clock/clock.ts'
+import type { ResourceRef } from '../object/resource-ref.ts'
 import { replacedTokenAnnotation, replacementDigest } from '../object/token-secret.ts'
 import type { UserInfo } from '../object/user.ts'
 import type { ClusterView } from '../resource/definition.ts'
+import { nodes, pods, secrets, serviceaccounts } from '../schema/generated/resources.ts'
 import type { Secret } from '../schema/generated/types/core-v1.ts'
 import { type TokenAuthenticator, type TokenUser, unauthorized } from './authenticator.ts'
 import type { TokenKeys } from './token-keys.ts'
@@ -106,7 +108,6 @@ export class ServiceAccountTokens implements TokenAuthenticator {
 
   /** Undefined for a token that is not one of ours; throws 401 for one of ours that is no longer good. */
   async authenticate(token: string, audiences: readonly string[] = [this.#issuer]): Promise<TokenUser | undefined> {
-    if (token.split('.').length !== 3) return undefined
     const hash = Bun.SHA256.hash(token, 'base64')
     let verified = this.#verified.get(hash)
     if (!verified) {
@@ -145,6 +146,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   }
 
   async #verify(token: string): Promise<Verified | undefined> {
+    if (token.split('.').length !== 3) return undefined
     let id: string | undefined
     try {
       id = decodeProtectedHeader(token).kid
@@ -169,10 +171,10 @@ export class ServiceAccountTokens implements TokenAuthenticator {
 
   #requireBound(payload: Verified['payload']): void {
     const { namespace, serviceaccount, pod, secret, node } = payload['kubernetes.io']
-    this.#requireAlive('serviceaccounts', namespace, serviceaccount)
-    if (pod) this.#requireAlive('pods', namespace, pod)
-    if (secret) this.#requireAlive('secrets', namespace, secret)
-    if (node && !pod) this.#requireAlive('nodes', '', node)
+    this.#requireAlive(serviceaccounts, namespace, serviceaccount)
+    if (pod) this.#requireAlive(pods, namespace, pod)
+    if (secret) this.#requireAlive(secrets, namespace, secret)
+    if (node && !pod) this.#requireAlive(nodes, '', node)
   }
 
   #userOf(payload: Verified['payload']): UserInfo {
@@ -194,9 +196,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
    */
   #requireCopy({ iat = 0, exp = 0, 'kubernetes.io': { namespace, secret } }: Verified['payload'], token: string): void {
     if (!secret || exp - iat < longestTokenSeconds) return
-    const found = this.#view.get({ group: '', resource: 'secrets' }, namespace, secret.name)?.object as
-      | Secret
-      | undefined
+    const found = this.#view.get(secrets, namespace, secret.name)?.object as Secret | undefined
     if (found?.type !== 'kubernetes.io/service-account-token') return
     const [shown, stored = ''] = [Buffer.from(token).toString('base64'), found.data?.token]
     if (shown === stored) return
@@ -204,9 +204,9 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     throw unauthorized("service account token does not match the server's copy")
   }
 
-  #requireAlive(resource: string, namespace: string, named: { name: string; uid?: string }): void {
-    const findIn = (view?: ClusterView) => view?.get({ group: '', resource }, namespace, named.name)?.object
-    const found = findIn(this.#view) ?? (resource === 'pods' ? findIn(this.branchView()) : undefined)
+  #requireAlive(resource: ResourceRef, namespace: string, named: { name: string; uid?: string }): void {
+    const findIn = (view?: ClusterView) => view?.get(resource, namespace, named.name)?.object
+    const found = findIn(this.#view) ?? (resource === pods ? findIn(this.branchView()) : undefined)
     const gone = 'service account token has been invalidated'
     if (!found || (named.uid !== undefined && found.metadata.uid !== named.uid)) throw unauthorized(gone)
     const { deletionTimestamp } = found.metadata

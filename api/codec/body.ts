@@ -19,6 +19,8 @@ interface DecodedBody {
 
 export type FieldValidation = 'Ignore' | 'Warn' | 'Strict'
 
+const decoder = new TextDecoder()
+
 /** The media types that `decodeBody` takes. */
 const bodyMediaTypes = ['application/json', 'application/yaml', protobufMediaType] as const
 
@@ -35,8 +37,8 @@ export function decodeBody(
   const mediaType = contentType.split(';')[0]!.trim().toLowerCase()
   try {
     const raw = readValue(bytes, mediaType, expected, also)
-    const decoded = conformValue(raw.value, expected, also)
-    return { ...decoded, strictErrors: raw.strictErrors(decoded.keyCount, decoded.unknownFields) }
+    const { object, schema, keyCount, unknownFields } = conformValue(raw.value, expected, also)
+    return { object, schema, strictErrors: raw.strictErrors(keyCount, unknownFields) }
   } catch (error) {
     if (error instanceof DecodeError || error instanceof WireError) throw badRequest(error.message)
     throw error
@@ -65,7 +67,7 @@ function readValue(bytes: Uint8Array, mediaType: string, expected: GroupVersionK
       `the body of the request was in an unknown format - accepted media types include: ${bodyMediaTypes.join(', ')}`,
     )
   }
-  const text = new TextDecoder().decode(bytes)
+  const text = decoder.decode(bytes)
   const { value, keyCount } = parseJson(text)
   const strictErrors = (parsedCount: number, unknown: string[]) => {
     if (parsedCount === keyCount) return unknown.map(unknownField)
@@ -100,17 +102,16 @@ export function conformValue(value: unknown, expected: GroupVersionKind, also?: 
   const schema = schemaOfKind(expected)
   if (!schema) throw notRegistered(kind, apiVersion)
   try {
-    const conformed = conform(value, schema)
-    conformed.object = { apiVersion: wanted, kind: expected.kind, ...without(conformed.object) }
-    return { ...conformed, schema }
+    const { object: fields, unknownFields, keyCount } = conform(value, schema)
+    // apiVersion and kind come first, and replace those of the body.
+    const object: JsonObject = { apiVersion, kind, ...fields }
+    object.apiVersion = wanted
+    object.kind = expected.kind
+    return { object, unknownFields, keyCount, schema }
   } catch (error) {
     if (!(error instanceof ConformError)) throw error
     throw badRequest(cannotBeHandled(expected, error.message))
   }
-}
-
-function without({ apiVersion: _, kind: __, ...rest }: JsonObject): JsonObject {
-  return rest
 }
 
 /** meta/v1's options may name any group-version. */

@@ -192,11 +192,13 @@ export function trackUpdate(
 function createdBy(created: JsonObject, by: WriteBy): ManagedFieldsEntry[] | undefined {
   const keys = new Set(['apiVersion', 'kind', ...(by.resetFields ?? [])])
   const without = { keys, metadataKeys: neverOwnedMetadata }
-  const text = createdFields(emptyOf(by.schema), withoutManagedFields(created), typeOfSchema(by.schema), without)
+  const text = createdFields(emptyOf(by.schema), created, typeOfSchema(by.schema), without)
   if (text === undefined) return undefined
   const fieldsV1 = new FieldsText(text)
-  const { name: manager, fields: _, subresource, ...entry } = managerOf(by, 'Update')
-  return [{ manager, ...entry, fieldsType: 'FieldsV1', fieldsV1, ...(subresource !== '' && { subresource }) }]
+  const { name: manager, operation, apiVersion, time, subresource } = managerOf(by, 'Update')
+  const entry: ManagedFieldsEntry = { manager, operation, apiVersion, time, fieldsType: 'FieldsV1', fieldsV1 }
+  if (subresource !== '') entry.subresource = subresource
+  return [entry]
 }
 
 const emptyObjects = new WeakMap<Schema, JsonObject>()

@@ -111,11 +111,18 @@ const metaKinds = new Set([
   'APIVersions',
 ])
 
+/** The last successful lookup of each built-in kind. A write looks up its kind several times. */
+const lastLookups = new Map<string, { group: string; version: string; schema: Schema }>()
+
 /** Schema of a kind (also of list kinds, options and subresource kinds); undefined when this build has none. */
 export function schemaFor(group: string, version: string, kind: string): Schema | undefined {
+  const last = lastLookups.get(kind)
+  if (last?.group === group && last.version === version) return last.schema
   const file = metaKinds.has(kind) ? 'meta-v1' : fileOf(group, version)
   const schema = schemaOf(file, kind)
-  return schema?.isKind || file === 'meta-v1' ? schema : undefined
+  if (!schema || (!schema.isKind && file !== 'meta-v1')) return undefined
+  lastLookups.set(schema.name, { group, version, schema })
+  return schema
 }
 
 export interface GroupVersionKind {

@@ -23,11 +23,6 @@ const lookAgainMs = 5000
 const gatheringMs = 2
 const isRotated = (name: string) => /^audit-[0-9TZ.-]+\.log$/.test(name)
 
-interface Waiting {
-  line: string
-  told(isWritten: boolean): void
-}
-
 /**
  * A rotating audit log, whose file names sort from oldest to newest. A line that cannot be written is dropped, so that
  * the request is not blocked, and `warnings` reports the loss.
@@ -39,7 +34,9 @@ export class AuditFiles implements AuditLog {
   readonly #grown = new Signal()
   #file: FileHandle | undefined
   #sizeBytes = 0
-  #waiting: Waiting[] = []
+  #waiting: string[] = []
+  /** Whether the waiting lines were written. */
+  #outcome = Promise.withResolvers<boolean>()
   #writing: Promise<void> | undefined
   #lastMs = 0
   #failure: { message: string; since: string; missing: number } | undefined
@@ -52,10 +49,10 @@ export class AuditFiles implements AuditLog {
   }
 
   write(line: string): Promise<boolean> {
-    return new Promise((told) => {
-      this.#waiting.push({ line, told })
-      this.#writing ??= this.#writeAll()
-    })
+    const { promise } = this.#outcome
+    this.#waiting.push(line)
+    this.#writing ??= this.#writeAll()
+    return promise
   }
 
   get warnings(): Warning[] {
@@ -82,15 +79,18 @@ export class AuditFiles implements AuditLog {
   async #writeAll(): Promise<void> {
     while (this.#waiting.length > 0) {
       const leftMs = this.#lastMs + gatheringMs - performance.now()
-      if (leftMs > 0) await Bun.sleep(leftMs)
+      // Writes that commit together are logged in the same turn of the event loop, and should share a batch.
+      await (leftMs > 0 ? Bun.sleep(leftMs) : new Promise(setImmediate))
       this.#lastMs = performance.now()
       const lines = this.#waiting
+      const outcome = this.#outcome
       this.#waiting = []
-      const isWritten = await this.#append(Buffer.from(lines.map(({ line }) => `${line}\n`).join(''))).then(
+      this.#outcome = Promise.withResolvers()
+      const isWritten = await this.#append(Buffer.from(`${lines.join('\n')}\n`)).then(
         () => this.#succeeded(),
         (error: Error) => this.#failed(error, lines.length),
       )
-      for (const { told } of lines) told(isWritten)
+      outcome.resolve(isWritten)
       this.#grown.notify()
     }
     // Cleared synchronously, because a caller whose line was just written may write the next one.

@@ -67,7 +67,9 @@ function alignNamespace(definition: ResourceDefinition, metadata: ObjectMeta, na
 /** Five of upstream's safe letters (no vowels, nothing that looks like another): k8s.io/apimachinery/pkg/util/rand. */
 function randomSuffix(): string {
   const letters = 'bcdfghjklmnpqrstvwxz2456789'
-  return Array.from(crypto.getRandomValues(new Uint8Array(5)), (byte) => letters[byte % letters.length]).join('')
+  let suffix = ''
+  for (const byte of crypto.getRandomValues(new Uint8Array(5))) suffix += letters[byte % letters.length]
+  return suffix
 }
 
 /** The object's own name and namespace are those of the request, or absent. Throws ApiError 400. */

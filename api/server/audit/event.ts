@@ -48,7 +48,7 @@ const maxAgentLength = 1024
 
 export function eventUser({ name, uid, groups, extra }: UserInfo): EventUser {
   const hasExtra = extra !== undefined && Object.keys(extra).length > 0
-  return { username: name, uid: uid || undefined, groups, ...(hasExtra && { extra }) }
+  return { username: name, uid: uid || undefined, groups, extra: hasExtra ? extra : undefined }
 }
 
 export function userAgentOf(headers: Headers): string | undefined {
@@ -73,10 +73,10 @@ export function referenceOf(info: RequestInfo): ObjectReference | undefined {
 
 /** Who sent it, by proxies' own words, and last the other end of the connection. Upstream: SourceIPs of apimachinery's net. */
 export function sourceIps(headers: Headers, address: string): string[] | undefined {
-  const forwarded = (headers.get('x-forwarded-for') ?? '').split(',').map((text) => text.trim())
-  const sources = forwarded.filter(isAddress)
-  const real = headers.get('x-real-ip')?.trim() ?? ''
-  if (isAddress(real) && !sources.includes(real)) sources.push(real)
+  const forwarded = headers.get('x-forwarded-for')?.split(',') ?? []
+  const sources = forwarded.map((text) => text.trim()).filter(isAddress)
+  const real = headers.get('x-real-ip')?.trim()
+  if (real && isAddress(real) && !sources.includes(real)) sources.push(real)
   if (address !== '' && sources.at(-1) !== address) sources.push(address)
   return sources.length > 0 ? sources : undefined
 }
