@@ -29,7 +29,13 @@ export async function replaceObject(
     }
     return object
   }
-  const options = { subresource, compute, verb: 'update', ...strategy.subresources?.[subresource] }
+  const options = {
+    subresource,
+    compute,
+    ignoresCurrent: true,
+    verb: 'update',
+    ...strategy.subresources?.[subresource],
+  }
   for (let attempt = 1; ; attempt++) {
     try {
       return { item: await updateObject(registry, target, options), created: false }

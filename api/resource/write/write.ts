@@ -129,6 +129,8 @@ interface UpdateOptions extends SubresourceRules {
   subresource: string
   /** The new object from the present one, anew for each attempt. The argument may be changed and returned. */
   compute(current: ApiObject): ApiObject | Promise<ApiObject>
+  /** `compute` does not use its argument, so no copy is parsed for it. */
+  ignoresCurrent?: boolean
   /** The result carries its managedFields already (server-side apply). */
   isApplied?: boolean
   /** What the operation is called in the history. */
@@ -177,8 +179,9 @@ export async function updateObject(registry: Registry, target: Target, options: 
   throw modified(definition, name)
 }
 
-async function computed(definition: ResourceDefinition, current: Item, { compute }: UpdateOptions): Promise<ApiObject> {
-  if (!definition.convertOutside) return await compute(current.parse())
+async function computed(definition: ResourceDefinition, current: Item, options: UpdateOptions): Promise<ApiObject> {
+  const { compute, ignoresCurrent } = options
+  if (!definition.convertOutside) return await compute(ignoresCurrent ? current.object : current.parse())
   const served = await convertedFor(current.parse(), definition, 'served')
   return await convertedFor(await compute(served), definition, 'stored')
 }
