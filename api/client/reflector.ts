@@ -18,6 +18,8 @@ interface InformerOptions {
   isFrugal?: boolean
   /** With `isFrugal`: an object that `get` has returned stays parsed, and keeps its identity, until it changes. */
   keepsRead?: boolean
+  /** Awaited before each retry while the resource is not served. */
+  untilDefined?(): Promise<void>
   log: Logger
   /** [0, 1), for the back-off's jitter. */
   random?: () => number
@@ -143,6 +145,7 @@ class ReflectedInformer<T extends KubernetesObject> implements Informer<T> {
         if (!isExpired) this.#hasBacklog = undefined
         if (isExpired || !isServed) this.#resourceVersion = ''
       }
+      if (!isServed) await this.#options.untilDefined?.()
       delayMs = nextBackoffMs({ firstMs: firstDelayMs, maxMs: isServed ? maxDelayMs : maxUnservedDelayMs }, delayMs)
       await this.#sleep(withJitter(delayMs, equalJitter, (this.#options.random ?? Math.random)()))
     }

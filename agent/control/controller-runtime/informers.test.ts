@@ -1,9 +1,11 @@
-import { expect, spyOn, test } from 'bun:test'
+import { expect, mock, spyOn, test } from 'bun:test'
 import { Item } from '../../../api/resource/cache/item.ts'
-import { configmaps, secrets } from '../../../api/schema/generated/resources.ts'
+import { configmaps, customresourcedefinitions, secrets } from '../../../api/schema/generated/resources.ts'
+import { silentLogger } from '../../../mesh/logger/logger.ts'
 import type { ApiObject } from '../object/meta.ts'
 import type { ResourceRef } from '../object/types.ts'
 import { SimulatedCluster } from '../test/cluster.ts'
+import { Informers } from './informers.ts'
 
 test.each<ResourceRef<ApiObject>>([configmaps, secrets])(
   'controllers parse no $kind that they do not need',
@@ -33,3 +35,34 @@ test.each<ResourceRef<ApiObject>>([configmaps, secrets])(
     }
   },
 )
+
+test('the informer of a custom resource waits for its CRD without polling', async () => {
+  const cluster = await SimulatedCluster.start({ nodes: 0 })
+  const widgets = { group: 'example.com', version: 'v1', resource: 'widgets', kind: 'Widget', namespaced: false }
+  const refused = Promise.withResolvers<void>()
+  // Each retry draws its jitter.
+  const random = mock(() => 0)
+  const informers = new Informers(cluster.client, { ...silentLogger, debug: () => refused.resolve() }, random)
+  try {
+    await informers.of(customresourcedefinitions).synced()
+    const informer = informers.of(widgets)
+    await refused.promise
+    await new Promise(setImmediate)
+    expect(random).not.toHaveBeenCalled()
+    const version = { name: 'v1', served: true, storage: true }
+    await cluster.client.resource(customresourcedefinitions).create({
+      metadata: { name: 'widgets.example.com' },
+      spec: {
+        group: 'example.com',
+        scope: 'Cluster',
+        names: { plural: 'widgets', kind: 'Widget' },
+        versions: [{ ...version, schema: { openAPIV3Schema: { type: 'object' } } }],
+      },
+    })
+    await informer.synced()
+    expect(informers.crdOutlines().find(({ spec }) => spec.group === 'example.com')?.spec.versions).toEqual([version])
+  } finally {
+    informers.stop()
+    await cluster.stop()
+  }
+})

@@ -30,6 +30,8 @@ export class Informers {
   #informers = new Map<string, Informer<KubernetesObject>>()
   #indexes = new Map<string, Set<string>>()
   #crdOutlines = new Map<string, CustomResourceDefinition>()
+  /** By the name of a CRD that does not exist. */
+  #awaitedCrds = new Map<string, PromiseWithResolvers<void>>()
 
   constructor(client: Client, log: Logger, random: () => number) {
     this.#client = client
@@ -42,7 +44,12 @@ export class Informers {
     const name = informerName(ref)
     const known = this.#informers.get(name)
     if (known) return known as unknown as Informer<T>
-    const made = createInformer(this.#client, ref, { log: this.#log, random: this.#random, isFrugal: isBulky(ref) })
+    const made = createInformer(this.#client, ref, {
+      log: this.#log,
+      random: this.#random,
+      isFrugal: isBulky(ref),
+      untilDefined: () => this.#untilDefined(ref),
+    })
     this.#informers.set(name, made as unknown as Informer<KubernetesObject>)
     // The first handler, so that the others see current outlines.
     if (name === informerName(customresourcedefinitions)) this.#followCrds()
@@ -55,8 +62,21 @@ export class Informers {
     return [...this.#crdOutlines.values()]
   }
 
+  /** Keeps the informer of a deleted CRD from polling for the rest of the term. */
+  async #untilDefined({ group, resource }: ResourceRef): Promise<void> {
+    const name = `${resource}.${group}`
+    if (!this.ifStarted(customresourcedefinitions) || this.#crdOutlines.has(name)) return
+    if (!this.#awaitedCrds.has(name)) this.#awaitedCrds.set(name, Promise.withResolvers())
+    await this.#awaitedCrds.get(name)!.promise
+  }
+
   #followCrds(): void {
-    const set = (crd: CustomResourceDefinition) => this.#crdOutlines.set(keyOf(crd), withoutSchemas(crd))
+    const set = (crd: CustomResourceDefinition) => {
+      const name = keyOf(crd)
+      this.#crdOutlines.set(name, withoutSchemas(crd))
+      this.#awaitedCrds.get(name)?.resolve()
+      this.#awaitedCrds.delete(name)
+    }
     this.of(customresourcedefinitions).addHandler({
       added: set,
       updated: (_, crd) => set(crd),

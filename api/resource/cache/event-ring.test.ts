@@ -50,3 +50,14 @@ test('only the newest events keep their serialized frames', () => {
   }
   expect([0, 1000, 1900, 1999].map((at) => ring.at(at)!.frames?.size)).toEqual([undefined, undefined, 1, 1])
 })
+
+test('few expired events are kept if they are large, and none keeps its frames', () => {
+  const ring = new EventRing(0, new RingBudget({ maxEvents: 8192, maxBytes: 1e9 }))
+  for (let revision = 1; revision <= 20; revision++) {
+    const item = new Item('key', '', 'name', new Uint8Array(30_000), revision)
+    ring.push({ type: 'ADDED', revision, item, frames: new Map([['json', item.value]]) })
+  }
+  ring.forgetUntil(10)
+  expect(ring.completeAfter).toBe(8)
+  expect([8, 9, 10].map((at) => ring.at(at)!.frames?.size)).toEqual([undefined, undefined, 1])
+})

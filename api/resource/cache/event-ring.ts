@@ -51,8 +51,11 @@ export class RingBudget {
   }
 }
 
-/** By them a watch of a quiet resource is known to have missed nothing, and goes on without a list. */
-const keptOldEvents = 64
+/**
+ * Limits of the expired events that a ring keeps. They show that a watch with a selector has missed nothing, so that it
+ * can resume without a list.
+ */
+const keptOld = { events: 64, bytes: 64 * 1024 }
 /** Each frame is another copy of its object. A watch that is further behind than this serializes the event again. */
 const eventsWithFrames = 512
 
@@ -97,13 +100,23 @@ export class EventRing {
 
   /** How many events `forgetUntil` would drop. */
   countOld(revision: Revision): number {
-    return Math.max(0, (this.sequenceAfter(revision) ?? this.#first) - this.#first - keptOldEvents)
+    const expired = (this.sequenceAfter(revision) ?? this.#first) - this.#first
+    let count = expired
+    for (let keptBytes = 0; count > 0 && expired - count < keptOld.events; count--) {
+      keptBytes += sizeOf(this.#events[count - 1]!)
+      if (keptBytes > keptOld.bytes) break
+    }
+    return count
   }
 
-  /** Gives back the memory of what no client may ask for any more. */
+  /** Frees the events up to a revision, which clients can no longer request. */
   forgetUntil(revision: Revision): void {
     const old = this.countOld(revision)
     if (old > 0) this.#drop(old)
+    for (const event of this.#events) {
+      if (event.revision > revision) break
+      event.frames &&= undefined
+    }
   }
 
   /** The event of this number; undefined beyond the end, and when it fell off (see `has`). */
