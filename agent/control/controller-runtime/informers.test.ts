@@ -1,5 +1,4 @@
 import { expect, mock, spyOn, test } from 'bun:test'
-import { Item } from '../../../api/resource/cache/item.ts'
 import { configmaps, customresourcedefinitions, secrets } from '../../../api/schema/generated/resources.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import type { ApiObject } from '../object/meta.ts'
@@ -18,8 +17,9 @@ test.each<ResourceRef<ApiObject>>([configmaps, secrets])(
     await objects.create({ metadata: { name: 'dependent', ownerReferences } })
     // Written past the API, so that no parsed copy exists.
     const { registry } = cluster.api
-    const { key, value } = registry.peek(registry.definitionOf(ref), 'default', 'unneeded')!
-    const parse = spyOn(Item.prototype, 'parse')
+    const item = registry.peek(registry.definitionOf(ref), 'default', 'unneeded')!
+  const { key, value } = item
+    const parse = spyOn(Object.getPrototypeOf(item), 'parse')
     try {
       const context = { user: { name: 'alice', groups: [] }, warn() {} }
       await registry.commit({ class: 'durable', preconditions: [], changes: [{ key, value }] }, context, 'update')
@@ -28,7 +28,7 @@ test.each<ResourceRef<ApiObject>>([configmaps, secrets])(
       await cluster.until('the dependent is collected', async () => {
         return (await objects.list({ fieldSelector: 'metadata.name=dependent' })).items.length === 0
       })
-      expect((parse.mock.contexts as Item[]).map(({ name }) => name)).not.toContain('unneeded')
+      expect((parse.mock.contexts as (typeof item)[]).map(({ name }) => name)).not.toContain('unneeded')
     } finally {
       parse.mockRestore()
       await cluster.stop()
