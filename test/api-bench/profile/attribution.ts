@@ -2,6 +2,7 @@ import type { Sample } from './samples.ts'
 
 export const unattributed = 'Not attributed'
 const connections = 'TLS front end (JavaScript)'
+const decoding = 'Decoding and validation'
 
 /** The first match counts. Other files, such as libraries and small helpers, count towards their caller. */
 const componentsByFile: [RegExp, string][] = [
@@ -9,7 +10,7 @@ const componentsByFile: [RegExp, string][] = [
   [/^(api\/server|agent\/feature)\/audit\//, 'Audit log'],
   [/^api\/auth\//, 'Authentication and authorization'],
   [/^api\/server\//, 'Routing, fairness, response'],
-  [/^api\/(codec|schema)\//, 'Decoding and validation'],
+  [/^api\/(codec|schema)\//, decoding],
   [/^api\/patch\//, 'managedFields'],
   [/^api\/(admission|resource\/admission)/, 'Admission'],
   [/^(api\/(client|local|resource\/read)|agent\/(control|worker|network))\//, 'Informers and controllers'],
@@ -33,10 +34,10 @@ const lookUp = (table: [RegExp, string][], name = ''): string | undefined =>
 const isIn = ({ frames }: Sample, call: RegExp): boolean => frames.some(({ symbol }) => call.test(symbol))
 
 /**
- * Bun has no symbols, so its dispatch of socket events is found by position: it is the address at which the stacks of
- * the front end's callbacks most often leave the event loop.
+ * Bun has no symbols, so its dispatch of a type of event is found by position: it is the address at which the stacks of
+ * that event's callbacks most often leave the event loop.
  */
-function socketDispatchAddress(waits: Sample[], callbacks: Sample[]): number | undefined {
+function dispatchAddress(waits: Sample[], callbacks: Sample[]): number | undefined {
   const eventLoop = new Set(waits.flatMap(({ frames }) => frames.map(({ address }) => address)))
   const exits = Map.groupBy(
     callbacks,
@@ -54,13 +55,20 @@ export function attribute(
   const componentOf = ({ frames, seconds }: Sample): string | undefined =>
     frames.map(({ address }) => lookUp(componentsByFile, fileAt(address, seconds))).find(Boolean)
   const main = samples.filter(({ threadId }) => threadId === pid)
-  const dispatch = socketDispatchAddress(
-    main.filter((sample) => isIn(sample, /sys_epoll_pwait/)),
-    main.filter((sample) => componentOf(sample) === connections),
-  )
+  const waits = main.filter((sample) => isIn(sample, /sys_epoll_pwait/))
+  const byComponent = Map.groupBy(main, componentOf)
+  const sockets = dispatchAddress(waits, byComponent.get(connections) ?? [])
+  // Batches of writes start from setImmediate.
+  const immediates = dispatchAddress(waits, byComponent.get(decoding) ?? [])
+  const runtimeComponentOf = (sample: Sample): string => {
+    const isBelow = (dispatch?: number): boolean => sample.frames.some(({ address }) => address === dispatch)
+    if (isIn(sample, /sys_(sendto|recvfrom|epoll_pwait)/) || isBelow(sockets)) {
+      return "Bun's socket events: TLS, HTTP, system calls"
+    }
+    return isBelow(immediates) ? "Bun's dispatch of immediates and their promises" : unattributed
+  }
   return Map.groupBy(samples, (sample) => {
     if (sample.threadId !== pid) return lookUp(componentsByThread, sample.threadName) ?? unattributed
-    const isSocket = isIn(sample, /sys_(sendto|recvfrom)/) || sample.frames.some(({ address }) => address === dispatch)
-    return componentOf(sample) ?? (isSocket ? "Bun's socket events: TLS, HTTP, system calls" : unattributed)
+    return componentOf(sample) ?? runtimeComponentOf(sample)
   })
 }
