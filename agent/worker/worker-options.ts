@@ -103,6 +103,8 @@ export interface WorkerOptions extends LabelsAndTaints {
   clockSkewMs?: () => number | undefined
   /** See NodeRegistration: called every few seconds while this worker works. */
   live?: () => void
+  /** Whether the leader counts this node as alive, but has paused the renewal of Leases. */
+  isRenewalPaused?: () => boolean
   /** Health checks that fail on this node, for its Node's condition. */
   failures?: () => readonly HealthFailure[]
   /** Told what this node knows of a pod before the API is, which may have no majority; undefined once the pod is gone. */

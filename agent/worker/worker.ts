@@ -199,6 +199,7 @@ function nodeWorker({ options, runtime, dataDirectory, stateDirectory, version }
     secondary: options.secondary,
     clockSkewMs: options.clockSkewMs,
     live: options.live,
+    isRenewalPaused: options.isRenewalPaused,
     isEdge: options.isEdge,
     failures: options.failures,
     readiness: () => readiness(parts),

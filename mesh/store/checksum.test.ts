@@ -1,4 +1,4 @@
-import { expect, test } from 'bun:test'
+import { expect, spyOn, test } from 'bun:test'
 import { MemoryLinkNetwork } from '../link/test/memory-links.ts'
 import { silentLogger } from '../logger/logger.ts'
 import { Checkpoints, compareChecksums } from './checksum.ts'
@@ -101,4 +101,33 @@ test('a node whose apply went another way is stopped, the others go on', async (
   }
   expect(await stopped.promise).toContain('so the node stops')
   expect(new Set(wrong)).toEqual(new Set(['3']))
+})
+
+test('sites compare the first checkpoint after a pause', async () => {
+  const network = new MemoryLinkNetwork()
+  const ids = ['1', '2', '3']
+  const stopped = Promise.withResolvers<string>()
+  const exchanges = ids.map((id) => {
+    network.setSite(id, `site-${id}`)
+    const links = network.join(id)
+    const exchange = new ChecksumExchange({
+      links,
+      generation: 1,
+      leader: () => '1',
+      logger: silentLogger,
+      differs: stopped.resolve,
+    })
+    links.setPeers(new Map(ids.map((peer) => [peer, { udp: [], webSocket: [] }])))
+    return exchange
+  })
+  network.settle()
+  const reach = (position: number) => {
+    for (const [at, exchange] of exchanges.entries()) exchange.reached({ position, checksum: at === 2 ? 1 : 0 })
+  }
+  reach(1)
+  const laterMs = performance.now() + 330_000
+  const now = spyOn(performance, 'now').mockReturnValue(laterMs)
+  reach(2)
+  now.mockRestore()
+  expect(await stopped.promise).toStartWith('after 2 operations')
 })

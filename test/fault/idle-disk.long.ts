@@ -4,8 +4,9 @@ import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { output } from '../lab/command.ts'
 import { SmallDisk } from '../lab/small-disk.ts'
 
-const minutes = Number(process.env.MINUTES ?? 10)
-const maxMbPerDay = 100
+/** Two periods of an idle cluster's liveness record. Use 66 to include the hourly work. */
+const minutes = Number(process.env.MINUTES ?? 11)
+const maxMbPerDay = 20
 const sectorBytes = 512
 
 let cluster: ClusterOfThree | undefined
@@ -29,15 +30,15 @@ test(
         disks.set(name, { disk, device })
       },
     })
-    // What joining and starting has written gets to the disk first; ext4 writes its journal every 5 s.
-    await Bun.sleep(30_000)
+    // A new node unpacks its built-in images after a minute, and Lease renewals pause a minute after the last write.
+    await Bun.sleep(120_000)
     await output(['sync'])
     const before = await written()
     await Bun.sleep(minutes * 60_000)
     await output(['sync'])
     const after = await written()
     const perDayMb = [...after].map(([name, bytes]) => ((bytes - before.get(name)!) / 1e6) * ((24 * 60) / minutes))
-    console.log(`MB a day: ${perDayMb.map((each) => each.toFixed(0)).join(', ')}`)
+    console.log(`MB a day: ${perDayMb.map((each) => each.toFixed(1)).join(', ')}`)
     expect(Math.max(...perDayMb)).toBeLessThanOrEqual(maxMbPerDay)
   },
   (minutes + 5) * 60_000,

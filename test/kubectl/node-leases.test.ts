@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { LivenessWriter } from '../../api/local/liveness-writer.ts'
 import { derivedRenewalAnnotation, nodeLeaseNamespace } from '../../api/object/node-lease.ts'
 import { leases } from '../../api/schema/generated/resources.ts'
+import { until } from '../lab/until.ts'
 import { kubectlPath, startTestServer, type TestServer } from './test-server.ts'
 
 let t: TestServer
@@ -57,4 +58,33 @@ test('a derived Lease is served as a table and as protobuf, and can be replaced'
     body,
   })
   expect(await replaced.json()).toMatchObject({ spec: { renewTime: timeAt(4) } })
+})
+
+async function pause(timeMs: number): Promise<LivenessWriter> {
+  const writer = new LivenessWriter(t.api.registry, 1)
+  const alive = new Set(names)
+  while (!writer.maySkip(alive)) await writer.renew(alive, timeMs, { mayPause: true })
+  return writer
+}
+
+test.each([
+  `namespaces/${nodeLeaseNamespace}/leases/s1`,
+  'leases?resourceVersion=0',
+  'leases?watch=1&timeoutSeconds=1',
+])('a read of %s waits for paused renewals to resume', async (path) => {
+  const writer = await pause(Date.parse(timeAt(5)))
+  await t.fetch('/apis/coordination.k8s.io/v1/namespaces/default/leases')
+  expect(writer.isRequested).toBe(false)
+  const response = t.fetch(`/apis/coordination.k8s.io/v1/${path}`)
+  await until('a renewal is requested', async () => writer.isRequested)
+  await renew(6)
+  const text = await (await response).text()
+  expect(text).toContain(timeAt(6))
+  expect(text).not.toContain(timeAt(5))
+})
+
+test('a watch ends a pause that has just begun', async () => {
+  const writer = await pause(Date.now())
+  await (await t.fetch('/apis/coordination.k8s.io/v1/leases?watch=1&timeoutSeconds=1')).text()
+  await until('a renewal is requested', async () => writer.isRequested)
 })

@@ -22,6 +22,8 @@ export interface SimulationOptions {
   heard?: () => ReadonlyMap<string, number>
   /** Whether all members derive Node Leases. Absent: they do not. */
   isQuiet?: () => boolean
+  /** Whether the renewal of Node Leases pauses while the cluster is idle. */
+  mayPause?: () => boolean
   /** See ControlContext. */
   readyForCustomObjects?: () => Promise<string | undefined>
   /** See ControlOptions. */
@@ -107,6 +109,7 @@ export class SimulatedCluster {
       liveness: {
         writer: new LivenessWriter(this.api.registry, this.#term),
         isSupported: () => this.#options.isQuiet?.() ?? false,
+        mayPause: () => this.#options.mayPause?.() ?? false,
       },
       readyForCustomObjects,
       clusterCaPem: 'PEM',

@@ -2,7 +2,7 @@ import { ensureServiceCidr } from '../../../api/kind/service/service-cidr.ts'
 import { LivenessWriter } from '../../../api/local/liveness-writer.ts'
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { LiveKeyring } from '../../../mesh/identity/keys/live-keyring.ts'
-import { customObjectsLevel } from '../../../mesh/log/codec/feature-level.ts'
+import { compactStorageLevel, customObjectsLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { ClusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
 import { bootstrapCluster } from '../../cluster/bootstrap.ts'
@@ -66,6 +66,7 @@ export async function start(node: Needs): Promise<Started> {
         liveness: {
           writer: new LivenessWriter(localApi.registry, term),
           isSupported: () => mesh.membership?.isQuiet === true,
+          mayPause: () => consensus.status.featureLevel >= compactStorageLevel,
         },
         readyForCustomObjects,
         allowsCustomObjects: () => consensus.status.featureLevel >= customObjectsLevel,

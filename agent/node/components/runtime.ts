@@ -1,4 +1,5 @@
 import type { SiteSwitch } from '../../../api/client/site-switch.ts'
+import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { Role } from '../../../mesh/link/links.ts'
 import { timeSetLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { ClusterView } from '../../cluster/cluster.ts'
@@ -24,6 +25,8 @@ interface Needs extends ComponentSources {
   mesh: NodeMesh
   attribution: TrafficAttribution
   siteSwitch: SiteSwitch
+  /** Absent on an edge node. */
+  localApi?: LocalApi
   podStreams: NodePodStreams
   signal: AbortSignal
   imagePeers?: WorkerOptions['imagePeers']
@@ -59,6 +62,8 @@ export async function start(
     // A node with a stopped store cannot mark itself as not ready. It stops its heartbeat, so the leader does.
     // A node on a branch sends none either, so that main treats it as cut off until it has merged.
     live: () => node.cluster.store?.failure === undefined && !node.siteSwitch.isOnBranch && mesh.live(),
+    isRenewalPaused: () =>
+      !node.siteSwitch.isOnBranch && node.localApi?.registry.cache.leases.isPausedFor(nodeName) === true,
     failures: () => node.running.warnings.failures(),
     tellsPrivateApart: () => mesh.featureLevel >= timeSetLevel,
     pageOfNode: (nodeName, path) => node.podStreams.nodePage(nodeName, path),

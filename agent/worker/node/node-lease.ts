@@ -1,6 +1,6 @@
 import type { Client } from '../../../api/client/client.ts'
 import { isReason } from '../../../api/object/api-error.ts'
-import { derivedRenewalAnnotation, nodeLeaseNamespace } from '../../../api/object/node-lease.ts'
+import { derivedRenewalAnnotation, maxPauseMs, nodeLeaseNamespace } from '../../../api/object/node-lease.ts'
 import { microTimestamp } from '../../../api/object/time.ts'
 import { leases, nodes } from '../../../api/schema/generated/resources.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
@@ -11,6 +11,8 @@ interface NodeLeaseOptions {
   clock: Clock
   /** An edge node does not see renewals. Its writes take the same path as its heartbeats, so it leaves them to the leader. */
   isEdge?: boolean
+  /** Whether the leader counts this node as alive, but has paused the renewal of Leases. */
+  isRenewalPaused?: () => boolean
 }
 
 const leaseSeconds = 40
@@ -51,7 +53,8 @@ export class NodeLease {
     }
     const isAnnotated = metadata?.annotations?.[derivedRenewalAnnotation] === 'true'
     if (isAnnotated && isEdge) return
-    if (isAnnotated && this.#last !== undefined && nowMs < this.#last.dueMs) return
+    const pauseMs = this.#options.isRenewalPaused?.() ? maxPauseMs : 0
+    if (isAnnotated && this.#last !== undefined && nowMs < this.#last.dueMs + pauseMs) return
     const renewTime = microTimestamp(clock.nowMs())
     this.#last = { renewTime, dueMs: nowMs + ownIntervalMs }
     // With the resourceVersion, this write cannot replace a later renewal by the leader.

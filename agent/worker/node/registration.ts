@@ -35,6 +35,8 @@ export interface RegistrationOptions {
   log: Logger
   /** Called every few seconds: tells the leader over the mesh that this worker lives, upon which it renews the Lease. */
   live?: () => void
+  /** Whether the leader counts this node as alive, but has paused the renewal of Leases. */
+  isRenewalPaused?: () => boolean
   /** Asked before each status. */
   readiness(): Promise<Readiness>
   /** Health checks that fail on this node; absent where none are run. */

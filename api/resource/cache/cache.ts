@@ -181,7 +181,7 @@ export class Cache {
     return this.#leases.preconditionsOf(key) ?? [{ key, revision }]
   }
 
-  /** Cluster time of the newest event. A running cluster has one at least every 30 s. */
+  /** Cluster time of the newest event. A running cluster has one at least every 330 s. */
   get newestMs(): number {
     return this.#newestMs
   }

@@ -6,7 +6,7 @@ const markEveryMs = 10_000
 
 /**
  * Tracks which revisions are too old for clients to read, however long the store keeps its history. The newest event
- * serves as the current time, because a running cluster renews leases every 30 s.
+ * serves as the current time, because a running cluster writes its liveness record at least every 330 s.
  */
 export class CompactionWindow {
   #marks: { revision: Revision; timeMs: number }[] = []

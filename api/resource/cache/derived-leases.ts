@@ -45,6 +45,15 @@ export class DerivedLeases {
     return new DerivedLeases([...versions.values()])
   }
 
+  get record(): LivenessRecord | undefined {
+    return this.#record
+  }
+
+  /** Whether renewals are paused, and the last one included this node. */
+  isPausedFor(name: string): boolean {
+    return this.#record?.remaining === 0 && !this.#record.silent.has(name)
+  }
+
   /** The revision of the liveness record, or 0 if there is none. */
   get recordRevision(): Revision {
     return this.#record?.revision ?? 0

@@ -18,24 +18,31 @@ export interface Renewal {
   revision: Revision
 }
 
+interface Countdown {
+  /** How many more renewals the leader promises at the usual interval. At 0 they are paused. Absent: they never pause. */
+  remaining?: number
+  /** How many renewals a node has requested during the pause. */
+  requested?: number
+}
+
 /** One write that renews the Leases of all nodes except the silent ones. */
-export interface LivenessRecord extends Renewal {
+export interface LivenessRecord extends Renewal, Countdown {
   /** The last renewal of each node that the leader has not heard. Its revision is 0 if there is none. */
   silent: ReadonlyMap<string, Renewal>
 }
 
-interface StoredRecord {
+interface StoredRecord extends Countdown {
   timeMs: number
   silent?: [name: string, timeMs: number, revision: Revision][]
 }
 
-export function encodeLiveness({ timeMs, silent }: Omit<LivenessRecord, 'revision'>): Uint8Array {
-  const stored: StoredRecord = { timeMs }
+export function encodeLiveness({ timeMs, silent, remaining, requested }: Omit<LivenessRecord, 'revision'>): Uint8Array {
+  const stored: StoredRecord = { timeMs, remaining, requested }
   if (silent.size > 0) stored.silent = [...silent].map(([name, last]) => [name, last.timeMs, last.revision])
   return Buffer.from(JSON.stringify(stored))
 }
 
 export function decodeLiveness(value: Uint8Array, revision: Revision): LivenessRecord {
-  const { timeMs, silent = [] } = JSON.parse(new TextDecoder().decode(value)) as StoredRecord
-  return { timeMs, revision, silent: new Map(silent.map(([name, timeMs, revision]) => [name, { timeMs, revision }])) }
+  const { silent = [], ...rest } = JSON.parse(new TextDecoder().decode(value)) as StoredRecord
+  return { ...rest, revision, silent: new Map(silent.map(([name, timeMs, revision]) => [name, { timeMs, revision }])) }
 }

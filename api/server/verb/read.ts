@@ -1,3 +1,4 @@
+import { LeaseReaders } from '../../local/lease-readers.ts'
 import { ApiError, isReason } from '../../object/api-error.ts'
 import { badRequest, invalid, statusOf } from '../../object/status.ts'
 import type { ResourceDefinition } from '../../resource/definition.ts'
@@ -19,12 +20,15 @@ import { watchStream } from '../response/watch-stream.ts'
 export async function getVerb(registry: Registry, call: Call, definition: ResourceDefinition): Promise<Response> {
   const namespace = namespaceOf(call.info, definition)
   const version = call.query.get('resourceVersion') ?? undefined
+  const leaseReaders = LeaseReaders.of(registry, definition, namespace)
+  if (leaseReaders) await leaseReaders.freshen(version)
   const item = await getObject(registry, definition, namespace, call.info.name, version, call.warnBehind)
   return await itemResponse(call, definition, item)
 }
 
 export async function listVerb(registry: Registry, call: Call, definition: ResourceDefinition): Promise<Response> {
   const query = listQueryOf(call, definition)
+  await LeaseReaders.of(registry, definition, query.namespace)?.freshen(query.resourceVersion)
   return await listResponse(call, definition, await listObjects(registry, definition, query, call))
 }
 
@@ -65,6 +69,8 @@ export async function watchVerb(
   const { name, isOldForm } = call.info
   const filter = filterOf({ ...query, name: isOldForm && name !== '' ? name : undefined }, definition)
   if (name !== '' && filter.name !== name) throw badRequest("fieldSelector metadata.name doesn't match requested name")
+  const leaseReaders = LeaseReaders.of(registry, definition, query.namespace)
+  await leaseReaders?.freshen(query.resourceVersion)
   const start = await watchStart(registry, call, query)
   const bookmarks = isTrue(call.query, 'allowWatchBookmarks')
   const writer = eventWriterFor(call, definition, () => registry.clock.nowMs())
@@ -77,6 +83,7 @@ export async function watchVerb(
   }
   const seconds = integer(call, 'timeoutSeconds') || Math.round(1800 * (1 + Math.random()))
   const { seat } = call
+  const removeWatch = leaseReaders?.addWatch()
   const body = watchStream({
     proceed: seat && (() => seat.proceed(eventsUs)),
     prepare: isConverted ? (events) => convertedEvents(events, definition, filter) : undefined,
@@ -85,7 +92,10 @@ export async function watchVerb(
     bookmarks,
     signal: call.request.signal,
     timeoutMs: seconds * 1000,
-    done: release,
+    done() {
+      removeWatch?.()
+      release()
+    },
     first: call.firstBytes,
     markInitialEnd: start.initialEvents === true,
   })

@@ -22,6 +22,8 @@ interface Statement extends Checkpoint {
 const keptPositions = 10
 /** Outside the local network, one checkpoint in this many is compared. A difference does not go away by itself. */
 const remoteShare = 8
+/** An idle cluster has few checkpoints, so a checkpoint after such a pause is always compared. */
+const pauseMs = 4 * 60_000
 
 /** Tells peers this node's checkpoints and compares theirs, so that a state that went another way is noticed within minutes. */
 export class ChecksumExchange {
@@ -30,6 +32,7 @@ export class ChecksumExchange {
   /** By position, then by peer; the newest positions. */
   readonly #stated = new Map<number, Map<PeerKey, number>>()
   readonly #own = new Map<number, number>()
+  #reachedMs = performance.now()
 
   /** Before the links know any peer. */
   constructor(options: ChecksumExchangeOptions) {
@@ -52,8 +55,10 @@ export class ChecksumExchange {
     const statement: Statement = { format: 1, generation: this.#options.generation, position, checksum }
     this.#own.set(position, checksum)
     forgetOldest(this.#own)
+    const isAfterPause = performance.now() - this.#reachedMs > pauseMs
+    this.#reachedMs = performance.now()
     // Every node selects the same checkpoints. A plain remainder could miss all positions of an idle cluster.
-    const isForAll = Math.imul(position, 0x9e3779b1) >>> 0 < 2 ** 32 / remoteShare
+    const isForAll = isAfterPause || Math.imul(position, 0x9e3779b1) >>> 0 < 2 ** 32 / remoteShare
     const local = new Set(this.#options.links.status().flatMap(({ peer, isLocal }) => (isLocal ? [peer] : [])))
     for (const channel of this.#channels) {
       if (isForAll || local.has(channel.peer)) channel.send(Buffer.from(JSON.stringify(statement)))
