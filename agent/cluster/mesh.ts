@@ -11,6 +11,7 @@ import { createPrivateDirectory } from '../../mesh/identity/private-file.ts'
 import type { JoinService } from '../../mesh/identity/serve-joins.ts'
 import { closeQuietly } from '../../mesh/link/first-to-open.ts'
 import type { PeerKey } from '../../mesh/link/links.ts'
+import { classIn } from '../../mesh/store/operation.ts'
 import { ChecksumExchange } from '../../mesh/store/replicated/checksum-exchange.ts'
 import { LocalState } from '../../mesh/store/replicated/local-state.ts'
 import type { ClusterIdentity } from './join-or-create.ts'
@@ -57,6 +58,7 @@ export class Mesh extends NodeMesh {
       logger: log.child('store'),
       mayWait: isNodeHeartbeat,
       mayDelay: isRenewal,
+      batchClassOf: classIn,
       isSecret: holdsSecret,
       leadershipChanged: (changed) => this.leadership.change(changed),
       failed,

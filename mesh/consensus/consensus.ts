@@ -51,6 +51,8 @@ export interface ConsensusOptions extends Pick<FeedPolicy, 'mayDelay' | 'isSecre
   /** See MemberLogOptions. */
   mayWait?(payload: Uint8Array): boolean
   /** See MemberLogOptions. */
+  batchClassOf?(payload: Uint8Array): string | undefined
+  /** See MemberLogOptions. */
   maxKeptBytes?: number
   /** For tests: what an older or newer build knows. */
   knownFeatureLevel?: number
@@ -177,6 +179,7 @@ export class Consensus {
       openFeed: (from, avoid) => this.tree.feeds.open(from, avoid),
       state: state && {
         applied: () => state.applied(),
+        required: () => state.required(),
         wanted: () => state.wanted(),
         async adopt(leader, has) {
           const chunks = await openState(links, tunnels, identity, leader, has)

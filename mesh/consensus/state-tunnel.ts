@@ -16,6 +16,8 @@ export interface StateImages {
   adopt(chunks: AsyncIterable<Uint8Array>): Promise<number>
   /** Operations that the state here has applied; undefined when there is none. */
   applied(): Promise<number | undefined>
+  /** The blocks that hold its current values. Without one of them the state cannot be opened. */
+  required(): Promise<readonly number[]>
   /** Operations that its history shows, the most wanted first. */
   wanted(): Promise<readonly number[]>
 }

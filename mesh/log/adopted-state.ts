@@ -4,6 +4,8 @@ import type { NodeId } from '../raft/entry.ts'
 export interface AdoptedState {
   /** Operations that it has applied; undefined when there is none, or none that can be read. */
   applied(): Promise<number | undefined>
+  /** The blocks that hold its current values. Without one of them the state cannot be opened. */
+  required(): Promise<readonly number[]>
   /** Blocks before those that its history shows, the most wanted first. */
   wanted(): Promise<readonly number[]>
   /**

@@ -8,7 +8,7 @@ export interface CommittedBlock {
   timeMs: number
   /** What a node must understand to apply it, see feature-level.ts; never decreases. */
   featureLevel: number
-  /** What was proposed; empty for a new leader's own first block. The log never looks inside. */
+  /** One or more proposals, see `payloadsOf`. Empty for a new leader's own first block. */
   payload: Uint8Array
 }
 
@@ -26,6 +26,8 @@ export interface CommittedLog {
   subscribe(from: number, deliver: (blocks: CommittedBlock[]) => Promise<void>): Promise<void>
   /** The number of blocks committed anywhere before the call, confirmed by a majority. */
   readIndex(): Promise<number>
+  /** Resolves when all delivered blocks can be read after a power cut, even without a quorum. */
+  flush(): Promise<void>
   /** A stored block, or undefined when it has been cleared. */
   get(index: number): Promise<CommittedBlock | undefined>
   /** Gives the room of old blocks back, on this node alone. Ranges are `[first, end)`, in order; the newest block stays. */
@@ -45,8 +47,8 @@ export interface CommittedLog {
 
 /** What it takes to remove blocks from this node's files, and not only from the log. */
 export interface ErasableLog {
-  /** The numbers of the stored blocks whose payload matches, in order. Reads every block. */
-  find(matches: (payload: Uint8Array) => boolean): Promise<number[]>
+  /** The numbers of the stored blocks that match, in order. Reads every block. */
+  find(matches: (block: CommittedBlock) => boolean): Promise<number[]>
   /** Rewrites the files without cleared blocks and applied Raft entries. */
   scrub(): Promise<void>
 }

@@ -75,6 +75,8 @@ export interface MemberLogOptions {
   mayWait?(payload: Uint8Array): boolean
   /** Whether nodes that do not wait for the payload may apply it late, although it is committed at once. */
   mayDelay?(payload: Uint8Array): boolean
+  /** Only payloads of one class share a block, so that they can be cleared together. Default: there is one class. */
+  batchClassOf?(payload: Uint8Array): string | undefined
   /** Until then a proposal looks for a leader that commits it. Default 8 s, below the store's own deadline. */
   proposeTimeoutMs?: number
   /** At the leader: undefined when the clock may stamp; else resolves when it may. Default: it always may. */
@@ -132,8 +134,8 @@ export class MemberLog implements CommittedLog, ErasableLog {
     this.#proposals = new Proposals({
       ...options,
       driver: () => this.#driver,
-      append: (payload, mayWait) =>
-        this.#timestamps.propose(payload, undefined, mayWait || options.mayDelay?.(payload)),
+      featureLevel: () => operations.featureLevel,
+      append: (payload, mayWait) => this.#timestamps.propose(payload, undefined, mayWait),
       assertOpen: () => this.#assertOpen(),
     })
     this.#delivery = new Delivery({
@@ -250,7 +252,6 @@ export class MemberLog implements CommittedLog, ErasableLog {
     return this.#read.inTime
   }
 
-  /** Resolves when all delivered blocks would be delivered again after a power cut, even without a quorum. */
   flush(): Promise<void> {
     return this.#operations.flush()
   }
@@ -264,7 +265,7 @@ export class MemberLog implements CommittedLog, ErasableLog {
     return this.#operations.clear(ranges)
   }
 
-  find(matches: (payload: Uint8Array) => boolean): Promise<number[]> {
+  find(matches: (block: CommittedBlock) => boolean): Promise<number[]> {
     return this.#operations.find(matches)
   }
 

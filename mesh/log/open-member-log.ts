@@ -143,7 +143,7 @@ function mustFetch({ isNew, isWhole, length, applied, state }: Found, isFounder:
 type Place = Pick<
   OpenMemberLogOptions,
   'directory' | 'secret' | 'cluster' | 'seed' | 'generation' | 'id' | 'isFounder' | 'logger'
-> & { state?: Pick<AdoptedState, 'applied'> }
+> & { state?: Pick<AdoptedState, 'applied' | 'required'> }
 
 /** Throws when a state was here and is not, and the log lacks what it was made of. */
 export async function assertStateIsHere(place: Place): Promise<void> {
@@ -166,9 +166,12 @@ async function lookInto(storage: CoreStorage, options: Place): Promise<Found> {
   const whole = Math.min(firstMissing(core, floor), core.length)
   // A node that has had a log takes part as far as it is whole; what a feed left behind comes with the next.
   const isWhole = hasLog || whole === core.length
-  await core.close()
   const applied = await options.state?.applied()
-  const state = options.state === undefined ? 'none' : stateOf(applied, floor, generation, isNew && !isFounder)
+  const required = applied === undefined ? [] : await options.state!.required()
+  const lacksValues = required.some((block) => core.core.bitfield.firstSet(block) !== block)
+  await core.close()
+  const isNewcomer = isNew && !isFounder
+  const state = options.state === undefined ? 'none' : stateOf({ applied, lacksValues, floor, generation, isNewcomer })
   const found = { isNew, hasLog, isWhole, length: whole, applied: applied ?? 0, state, isAlone: isNew, isUntold: false }
   if (!hasLog) return found
   const base = { index: 0, term: 0, configuration: emptyConfiguration }
@@ -184,12 +187,21 @@ async function lookInto(storage: CoreStorage, options: Place): Promise<Found> {
   return { ...found, isWhole: isJoined, length, isAlone, isUntold: members?.length === 0 }
 }
 
+interface StateEvidence {
+  applied: number | undefined
+  /** The state refers to blocks that this log does not have. */
+  lacksValues: boolean
+  floor: number
+  generation: number
+  isNewcomer: boolean
+}
+
 /**
  * Operations are cleared only when a state has applied them, and a later generation begins only with one: where those are missing, a
  * state is.
  */
-function stateOf(applied: number | undefined, floor: number, generation: number, isNewcomer: boolean): Found['state'] {
-  if (applied !== undefined && applied >= floor) return 'here'
-  const wasHere = floor > 0 || generation > firstGeneration
+function stateOf({ applied, lacksValues, floor, generation, isNewcomer }: StateEvidence): Found['state'] {
+  if (applied !== undefined && applied >= floor && !lacksValues) return 'here'
+  const wasHere = lacksValues || floor > 0 || generation > firstGeneration
   return wasHere && !isNewcomer ? 'lost' : 'none'
 }

@@ -49,6 +49,7 @@ export async function openStoredLog(
       term: 0,
       featureLevel: tail.at(-1)?.featureLevel ?? operations.featureLevel,
       propose: () => Promise.reject(new StoreError('NoQuorum', 'the log is read-only')),
+      flush: async () => {},
       clear: async () => {},
       async close() {
         await operations.close()

@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { until } from '../../test/lab/until.ts'
+import { compactStorageLevel } from '../log/codec/feature-level.ts'
 import { silentLogger } from '../logger/logger.ts'
 import { encodeImage } from './image/image-file.ts'
 import { importImage, revisionGap } from './image/import-image.ts'
@@ -118,6 +119,25 @@ test('voters that lost their log in turn, the founder too, know who votes: whoev
   const { store } = [...nodes.nodes.values()][0]!
   await store.commit(put('after all', 'x'))
   expect(await values(store)).toHaveLength(15)
+  await nodes.close()
+}, 120_000)
+
+test('in the compact format, a node that lost only its log copies the values and their history from a peer', async () => {
+  const nodes = copyOf(made, '123')
+  const { store, log } = await nodes.start('1')
+  await log.raiseFeatureLevel(compactStorageLevel)
+  for (const id of ['2', '3']) await nodes.start(id)
+  await nodes.voting('123')
+  // Retention moves the first write of d out of its block.
+  for (const keys of ['abcd', 'abc', 'e'])
+    await Promise.all([...keys].map((key) => store.commit(put(key, keys, { class: 'transient' }))))
+  for (const node of nodes.nodes.values()) await node.store.barrier().then(() => node.store.retain())
+  await nodes.stop('3')
+  rmSync(join(nodes.directory, '3'), { recursive: true })
+  const { store: healed } = await nodes.start('3')
+  await healed.barrier()
+  expect(await values(healed)).toEqual(await values(store))
+  for (const key of ['a', 'd', 'k0']) expect(await healed.history(key)).toEqual(await store.history(key))
   await nodes.close()
 }, 120_000)
 

@@ -92,8 +92,8 @@ export function isRoutineBelow(prefixes: readonly string[], bytes: Uint8Array): 
   return cause === undefined && changes.every(({ key }) => prefixes.some((prefix) => key.startsWith(prefix)))
 }
 
-/** The third field, behind the origin and the counter. */
-function classIn(bytes: Uint8Array): TransactionClass | undefined {
+/** Reads only the class of an encoded transaction: the third field, after the origin and the counter. */
+export function classIn(bytes: Uint8Array): TransactionClass | undefined {
   if (bytes[0] !== format) return undefined
   try {
     const reader = new CborReader(bytes, 1)

@@ -120,6 +120,11 @@ export class State {
     return { entries, revision: this.#revision }
   }
 
+  /** All entries in key order. Entries never change, so later writes do not affect the result. */
+  entries(): StateEntry[] {
+    return Array.from(this.#order.keys(''), (key) => this.#entries.get(key)!)
+  }
+
   /** The earliest expiry, in cluster time; undefined when nothing expires. */
   nextExpiryMs(): number | undefined {
     const first = this.#expiries.minKey()

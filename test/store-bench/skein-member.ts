@@ -1,8 +1,11 @@
 /** A voter, or the learner that is read from, in a process of its own, over links; told what to do on standard input. */
+
 import { join } from 'node:path'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { Consensus } from '../../mesh/consensus/consensus.ts'
+import { compactStorageLevel } from '../../mesh/log/codec/feature-level.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
+import { classIn } from '../../mesh/store/operation.ts'
 import { LocalState } from '../../mesh/store/replicated/local-state.ts'
 import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
 import { restartWithRuntimeSettings } from '../../mesh/thread/runtime-settings.ts'
@@ -30,6 +33,7 @@ const consensus = new Consensus({
   clock: systemClock,
   logger: silentLogger,
   leadershipChanged: ({ leader, term }) => say({ leader, term }),
+  batchClassOf: classIn,
   rules: { probationMs: 0 },
 })
 links.connect()
@@ -43,6 +47,7 @@ const store = await ReplicatedStore.open({
     state.store = opening
   },
 })
+if (number === 0 && log.featureLevel < compactStorageLevel) await log.raiseFeatureLevel(compactStorageLevel)
 let memberCount = number === readerNumber ? readerNumber + 1 : voterCount
 const memberListeners = new Set<() => void>()
 consensus.keepVoters({

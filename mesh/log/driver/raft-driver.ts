@@ -67,6 +67,7 @@ export class RaftDriver {
   #isScheduled = false
   /** In this turn of the loop. */
   #hasProposed = false
+  #beforeWrite: (() => void) | undefined
   #writes: Effects[] = []
   #isWriting = false
   /** What is applied here, and when the log was last told. */
@@ -118,6 +119,13 @@ export class RaftDriver {
       })
       if (this.#stopped !== undefined) resolve('unknown')
     })
+  }
+
+  /** Counts as a proposal. Calls `propose` once when proposals stop arriving, so that its entries join the next write. */
+  beforeWrite(propose: () => void): void {
+    this.#beforeWrite = propose
+    this.#hasProposed = true
+    this.#schedule()
   }
 
   /**
@@ -230,6 +238,9 @@ export class RaftDriver {
       setImmediate(this.#endTurn, latestMs)
       return
     }
+    this.#beforeWrite?.()
+    this.#beforeWrite = undefined
+    this.#hasProposed = false
     this.#isScheduled = false
     try {
       this.#timer.pass()

@@ -3,6 +3,7 @@ import type { Clock } from '../../clock/clock.ts'
 import { type IsSecret, MessageCompressor } from '../../compression/message-compressor.ts'
 import { Signal } from '../../concurrency/signal.ts'
 import { send } from '../../tunnel/tunnel-io.ts'
+import { payloadsOf } from '../codec/payload-batch.ts'
 import type { CommittedBlock } from '../committed-log.ts'
 import { encodeBatch, fullBatchBytes, withLength } from './feed-frame.ts'
 import type { Operations } from './operations.ts'
@@ -90,7 +91,8 @@ export class FeedSender {
         if (block === undefined) throw new Error(`operation ${this.#next - 1} is no longer stored here`)
         blocks.push(block)
         sizeBytes += overheadBytes + block.payload.byteLength
-        if (dueMs > nowMs) dueMs = mayDelay?.(block.payload) ? Math.min(dueMs, nowMs + maxDelayMs) : nowMs
+        if (dueMs > nowMs)
+          dueMs = mayDelay && payloadsOf(block).every(mayDelay) ? Math.min(dueMs, nowMs + maxDelayMs) : nowMs
       } else if (blocks.length === 0) await this.#wake.next()
       else if (dueMs <= nowMs || blocks[0]!.index < this.#flushTo || nowMs < this.#hurryUntilMs || isLocal()) break
       else await this.#wake.next(dueMs - nowMs)

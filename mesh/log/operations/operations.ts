@@ -144,14 +144,14 @@ export class Operations {
   }
 
   /** See `ErasableLog`. */
-  async find(matches: (payload: Uint8Array) => boolean): Promise<number[]> {
+  async find(matches: (block: CommittedBlock) => boolean): Promise<number[]> {
     await this.flush()
     const { bitfield } = this.#core.core
     const end = this.#durableLength
     const found: number[] = []
     for (let index = bitfield.firstSet(0), count = 1; index >= 0 && index < end; index = bitfield.firstSet(index + 1)) {
       const block = await this.get(index)
-      if (block !== undefined && matches(block.payload)) found.push(index)
+      if (block !== undefined && matches(block)) found.push(index)
       // Cached blocks are read without a turn of the event loop.
       if (count++ % readPage === 0) await new Promise(setImmediate)
     }

@@ -1,7 +1,9 @@
 import type { Clock } from '../../clock/clock.ts'
 import type { NodeId } from '../../raft/entry.ts'
+import { compactStorageLevel } from '../codec/feature-level.ts'
 import type { ProposalOutcome, RaftDriver } from '../driver/raft-driver.ts'
 import type { Transport } from '../transport.ts'
+import { CommitBatches } from './commit-batches.ts'
 import { type Datagram, encodeDatagram } from './datagram.ts'
 import { DeferredProposals, maxDeferMs } from './deferred-proposals.ts'
 import { ForwardedProposals } from './forwarded-proposals.ts'
@@ -13,7 +15,10 @@ interface ProposalsOptions {
   transport: Transport
   /** See `MemberLogOptions`. */
   mayWait?(payload: Uint8Array): boolean
-  driver(): Pick<RaftDriver, 'setProposing' | 'proposalCommitted'>
+  mayDelay?(payload: Uint8Array): boolean
+  batchClassOf?(payload: Uint8Array): string | undefined
+  featureLevel(): number
+  driver(): Pick<RaftDriver, 'setProposing' | 'proposalCommitted' | 'beforeWrite'>
   /** Adds a timestamp and appends to the log of this node, which is the leader. */
   append(payload: Uint8Array, mayWait: boolean): Promise<ProposalOutcome>
   /** Throws when the log is closed or has failed. */
@@ -25,14 +30,19 @@ export class Proposals {
   readonly #options: ProposalsOptions
   readonly #proposer: Proposer
   readonly #deferred: DeferredProposals
+  readonly #batches: CommitBatches
   readonly #forwarded: ForwardedProposals
   /** The number of proposals that each node waits for. */
   readonly #waiting = new Map<NodeId, number>()
 
   constructor(options: ProposalsOptions) {
-    const { id, clock, transport, driver, append, assertOpen } = options
+    const { id, clock, transport, driver, append, batchClassOf, assertOpen } = options
     this.#options = options
-    this.#deferred = new DeferredProposals({ propose: append, mayWait: (payload) => this.#mayWait(payload) })
+    this.#batches = new CommitBatches({ append, batchClassOf, beforeWrite: (seal) => driver().beforeWrite(seal) })
+    this.#deferred = new DeferredProposals({
+      propose: (payload, mayWait) => this.#append(payload, mayWait),
+      mayWait: (payload) => this.#mayWait(payload),
+    })
     this.#forwarded = new ForwardedProposals({
       propose: (payload, from) => this.#track(from, payload, this.#deferred.propose(payload)),
       answer: (to, number, outcome) => {
@@ -74,6 +84,13 @@ export class Proposals {
   /** Proposes everything that the leader has deferred. */
   release(): void {
     this.#deferred.release()
+    this.#batches.seal()
+  }
+
+  #append(payload: Uint8Array, wasDeferred: boolean): Promise<ProposalOutcome> {
+    const { mayDelay, featureLevel, append } = this.#options
+    const mayWait = wasDeferred || mayDelay?.(payload) === true
+    return featureLevel() < compactStorageLevel ? append(payload, mayWait) : this.#batches.propose(payload, mayWait)
   }
 
   #mayWait(payload: Uint8Array): boolean {

@@ -9,7 +9,7 @@ const noTransport: Transport = { send() {}, receive() {} }
 interface LoneVoterOptions
   extends Pick<
     MemberLogOptions,
-    'directory' | 'seed' | 'generation' | 'secret' | 'cluster' | 'id' | 'leadershipChanged'
+    'directory' | 'seed' | 'generation' | 'secret' | 'cluster' | 'id' | 'leadershipChanged' | 'batchClassOf'
   > {
   clock: Clock
   logger: Logger

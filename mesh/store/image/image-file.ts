@@ -11,7 +11,7 @@ export interface Section {
  * What a section holds; the number is the file format. A reader refuses kinds that it does not know, except from 128 on:
  * those add something that may be left out.
  */
-const kinds = { header: 1, keyring: 2, entries: 3, changes: 4, blocks: 5, recent: 6, expiries: 7 } as const
+const kinds = { header: 1, keyring: 2, entries: 3, changes: 4, blocks: 5, recent: 6, expiries: 7, moved: 8 } as const
 type SectionKind = keyof typeof kinds
 
 const kindOfNumber = new Map<number, SectionKind>(

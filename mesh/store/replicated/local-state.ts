@@ -4,6 +4,7 @@ import { rename, rm } from 'node:fs/promises'
 import type { Logger } from '../../logger/logger.ts'
 import { encodeImage } from '../image/image-file.ts'
 import { importImage } from '../image/import-image.ts'
+import { type Address, blockOf } from '../view/address.ts'
 import { viewVersion } from '../view/database.ts'
 import type { ReplicatedStore } from './replicated.ts'
 
@@ -13,6 +14,7 @@ type Found = { version: number; quick_check: string; applied: number; revision: 
 
 /** History that comes along with an adopted state. */
 const maxWantedBytes = 64 * 1024 * 1024
+const isInLog = 'block NOT IN (SELECT block FROM moved)'
 
 /**
  * This node's state as other nodes take it, and as it takes theirs: before its store is open the view's file alone, then
@@ -63,15 +65,24 @@ export class LocalState {
     return undefined
   }
 
+  /** The blocks that hold current values. */
+  async required(): Promise<number[]> {
+    // A file of an earlier release does not have the table.
+    if (this.#read("SELECT 1 FROM sqlite_schema WHERE name='refs'").length === 0) return []
+    const rows = this.#read<{ address: Address }>(`SELECT block AS address FROM refs WHERE ${isInLog}`)
+    return [...new Set(rows.map(({ address }) => blockOf(address)))]
+  }
+
   /** Blocks that history shows, the newest first, as many as a joining node should wait for. */
   async wanted(): Promise<number[]> {
-    const rows = this.#read<{ block: number; size: number }>(
-      'SELECT block, size FROM blocks WHERE live>0 ORDER BY block DESC LIMIT 200000',
+    const rows = this.#read<{ address: Address; size: number; live: number }>(
+      `SELECT block AS address, size, live FROM blocks WHERE ${isInLog} ORDER BY block DESC LIMIT 200000`,
     )
     const blocks: number[] = []
     let leftBytes = maxWantedBytes
-    for (const { block, size } of rows) {
-      leftBytes -= size
+    for (const [block, transactions] of Map.groupBy(rows, ({ address }) => blockOf(address))) {
+      if (transactions.every(({ live }) => live <= 0)) continue
+      for (const { size } of transactions) leftBytes -= size
       if (leftBytes < 0) break
       blocks.push(block)
     }

@@ -1,9 +1,8 @@
-import type { CommittedLog } from '../../log/committed-log.ts'
-import { decodeTransaction } from '../operation.ts'
 import type { RevisionBatch } from '../state.ts'
 import type { Revision, StoreEvent } from '../store.ts'
-import type { BlockRow, ChangeRow, ExpiryRow } from '../view/rows.ts'
+import type { ChangeRow, ExpiryRow, TransactionRow } from '../view/rows.ts'
 import type { View } from '../view/view.ts'
+import type { TransactionReader } from './transaction-reader.ts'
 
 interface RecentEventsBounds {
   maxOperations: number
@@ -24,7 +23,7 @@ const pageRows = 512
  */
 export async function recentEvents(
   view: View,
-  log: CommittedLog,
+  reader: TransactionReader,
   revision: Revision,
   bounds: RecentEventsBounds,
 ): Promise<RecentEvents> {
@@ -37,8 +36,8 @@ export async function recentEvents(
   const values = new Map<string, Version>()
   let recent: RecentEvents = { after: first - 1, batches: [] }
   let expected = first
-  for await (const { step, changes } of withChanges(steps, view, log)) {
-    const events = changes && (await eventsOf(step.revision, changes, log, values))
+  for await (const { step, changes } of withChanges(steps, view, reader)) {
+    const events = changes && (await eventsOf(step.revision, changes, reader, values))
     if (step.revision !== expected) recent = { after: step.revision - 1, batches: [] }
     if (events === undefined) recent = { after: step.revision, batches: [] }
     else recent.batches.push({ revision: step.revision, events, expiry: 'keys' in step })
@@ -52,11 +51,11 @@ interface Version {
   revision: Revision
 }
 
-async function newestRows(view: View, revision: Revision, bounds: RecentEventsBounds): Promise<BlockRow[]> {
-  const rows: BlockRow[] = []
+async function newestRows(view: View, revision: Revision, bounds: RecentEventsBounds): Promise<TransactionRow[]> {
+  const rows: TransactionRow[] = []
   let sizeBytes = 0
   for (let before = revision + 1; ; ) {
-    const page = await view.newestBlocks(before, pageRows)
+    const page = await view.newestTransactions(before, pageRows)
     for (const row of page) {
       sizeBytes += row.sizeBytes
       if (rows.length >= bounds.maxOperations || sizeBytes > bounds.maxBytes) return rows
@@ -67,7 +66,7 @@ async function newestRows(view: View, revision: Revision, bounds: RecentEventsBo
   }
 }
 
-type Step = BlockRow | ExpiryRow
+type Step = TransactionRow | ExpiryRow
 
 /** What a step did to a key, with the key's newest rows of the history at that step and before it. */
 interface Change {
@@ -81,12 +80,11 @@ interface Change {
 async function* withChanges(
   steps: Step[],
   view: View,
-  log: CommittedLog,
+  reader: TransactionReader,
 ): AsyncGenerator<{ step: Step; changes?: Change[] }> {
   const doneBy = async (step: Step) => {
     if ('keys' in step) return step.keys.map((key) => ({ key, value: null }))
-    const block = await log.get(step.block)
-    return block && decodeTransaction(block.payload).changes
+    return (await reader.read(step.address))?.changes
   }
   for (let first = 0; first < steps.length; first += pageRows) {
     const page = steps.slice(first, first + pageRows)
@@ -112,13 +110,13 @@ async function* withChanges(
 async function eventsOf(
   revision: Revision,
   changes: Change[],
-  log: CommittedLog,
+  reader: TransactionReader,
   values: Map<string, Version>,
 ): Promise<StoreEvent[] | undefined> {
   const events: StoreEvent[] = []
   let isWhole = true
   for (const { key, value, row, rowBefore } of changes) {
-    const before = values.get(key) ?? (await versionOf(key, rowBefore, log))
+    const before = values.get(key) ?? (await versionOf(key, rowBefore, reader))
     if (row?.revision !== revision) {
       // It deleted what was absent, or it has been pruned.
       if (row !== undefined && row.kind === 'pruned') isWhole = false
@@ -135,11 +133,14 @@ async function eventsOf(
 }
 
 /** Undefined when there was one that is no longer kept. */
-async function versionOf(key: string, row: ChangeRow | undefined, log: CommittedLog): Promise<Version | undefined> {
+async function versionOf(
+  key: string,
+  row: ChangeRow | undefined,
+  reader: TransactionReader,
+): Promise<Version | undefined> {
   if (row === undefined) return { value: null, revision: 0 }
   if (row.deleted) return { value: null, revision: row.revision }
-  const block = row.kind === 'pruned' ? undefined : await log.get(row.block)
-  if (block === undefined) return undefined
-  const change = decodeTransaction(block.payload).changes.findLast((one) => one.key === key)
+  const transaction = row.kind === 'pruned' ? undefined : await reader.read(row.address)
+  const change = transaction?.changes.findLast((one) => one.key === key)
   return change && { value: change.value, revision: row.revision }
 }

@@ -2,6 +2,7 @@ import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { compactStorageLevel } from '../../log/codec/feature-level.ts'
 import { openLoneVoter, testVoter } from '../../log/test/lone-voter.ts'
 import { silentLogger } from '../../logger/logger.ts'
 import { storeContract } from '../test/contract.ts'
@@ -31,17 +32,19 @@ async function open(directory: string, clock = virtualClock()) {
 
 const text = (value: Uint8Array | undefined) => value && Buffer.from(value).toString()
 
-storeContract('ReplicatedStore over one voter', async () => {
-  const { log, store, clock } = await open(mkdtempSync(join(root, 'contract-')))
-  return {
-    store,
-    async advance(ms) {
-      clock.advance(ms)
-      await store.expire()
-    },
-    dispose: () => log.close(),
-  }
-})
+for (const level of [1, compactStorageLevel])
+  storeContract(`ReplicatedStore over one voter at feature level ${level}`, async () => {
+    const { log, store, clock } = await open(mkdtempSync(join(root, 'contract-')))
+    await log.raiseFeatureLevel(level)
+    return {
+      store,
+      async advance(ms) {
+        clock.advance(ms)
+        await store.expire()
+      },
+      dispose: () => log.close(),
+    }
+  })
 
 // Bun 1.4.5: `await expect(promise).rejects` runs a loop of its own in which no message of a Worker arrives: it hangs.
 test('after a restart everything is there: values, revisions, history, the ids seen', async () => {

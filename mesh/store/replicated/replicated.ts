@@ -1,6 +1,7 @@
 import type { Clock } from '../../clock/clock.ts'
 import { within } from '../../clock/deadline.ts'
 import { timeSetLevel } from '../../log/codec/feature-level.ts'
+import { payloadsOf } from '../../log/codec/payload-batch.ts'
 import type { CommittedBlock, CommittedLog } from '../../log/committed-log.ts'
 import { Durations } from '../../log/durations.ts'
 import type { Logger } from '../../logger/logger.ts'
@@ -25,12 +26,14 @@ import {
   type Transaction,
 } from '../store.ts'
 import { assertValid } from '../validation.ts'
-import { emptyBatch, recentIdOf, recordApplied } from '../view/batch.ts'
+import { type Address, addressOf } from '../view/address.ts'
 import { View } from '../view/view.ts'
 import { History } from './history.ts'
+import { loadState, mismatchedLog } from './load-state.ts'
 import { recentEvents } from './recent-events.ts'
 import { type RetainedHistory, Retention, type RetentionOptions } from './retention.ts'
 import { TransactionHistory } from './transaction-history.ts'
+import { TransactionReader } from './transaction-reader.ts'
 import { Waiters } from './waiters.ts'
 
 interface ReplicatedStoreOptions {
@@ -82,7 +85,7 @@ export class ReplicatedStore implements Store {
   readonly durations = { commit: new Durations(), apply: new Durations() }
   #retention: Retention
   #retentionTimer: ReturnType<typeof setInterval> | undefined
-  #retained: { operations: number; atMs: number }
+  #retained: { operationsSince: number; atMs: number }
   readonly #waiting = new Map<string, (outcome: Outcome) => void>()
   readonly #waiters = new Waiters(() => this.#failure)
   #expiryTimer: ReturnType<typeof setTimeout> | undefined
@@ -93,17 +96,19 @@ export class ReplicatedStore implements Store {
     this.#view = view
     this.#history = new History(view, options.log)
     this.#retention = this.#newRetention()
-    this.#retained = { operations: 0, atMs: options.clock.monotonicMs() }
+    this.#retained = { operationsSince: 0, atMs: options.clock.monotonicMs() }
   }
 
   static async open(options: ReplicatedStoreOptions): Promise<ReplicatedStore> {
-    const view = await View.open(options.viewFile, options.logger)
+    const view = await View.open(options.viewFile, options.logger, () => options.log.flush())
     const store = new ReplicatedStore(options, view)
     const { applied, revision } = await view.position()
-    store.#assertLogHas(applied)
+    const { storedLength } = options.log
+    if (applied > storedLength)
+      throw mismatchedLog(`the view has applied ${applied} operations, but the log has ${storedLength}`)
     // Both wait for other threads much of their time.
     const [{ after, batches }] = await Promise.all([
-      recentEvents(view, options.log, revision, restoredBounds),
+      recentEvents(view, new TransactionReader(view, options.log), revision, restoredBounds),
       store.#restore(),
     ])
     store.#ring = new EventRing(after, ringBounds)
@@ -185,7 +190,7 @@ export class ReplicatedStore implements Store {
   /** Who did what, and when. */
   get past(): TransactionHistory {
     this.#assertOpen()
-    return new TransactionHistory(this.#view, this.#options.log)
+    return new TransactionHistory(this.#view, new TransactionReader(this.#view, this.#options.log), this.#retention)
   }
 
   kept(): Promise<RetainedHistory> {
@@ -202,7 +207,8 @@ export class ReplicatedStore implements Store {
   /** The state at one moment, and with `history` what was before: see `importImage`. Reading it stops no write. */
   image(history: boolean, about: ImageHeader['about'] = {}): AsyncGenerator<Section> {
     this.#assertOpen()
-    return imageSections(this.#view, this.#options.log, history, about)
+    const now = () => ({ view: this.#view, entries: this.#state.entries(), applied: this.#applied })
+    return imageSections(now, this.#options.log, history, about)
   }
 
   /**
@@ -216,10 +222,9 @@ export class ReplicatedStore implements Store {
     await this.#retention.close()
     await this.#view.close()
     await replaceView(viewFile, adopted)
-    this.#view = await View.open(viewFile, logger)
+    this.#view = await View.open(viewFile, logger, () => log.flush())
     this.#history = new History(this.#view, log)
     this.#retention = this.#newRetention()
-    this.#state = new State()
     this.#checkpoints = new Checkpoints()
     await this.#restore()
     this.#ring.compact(this.#state.revision)
@@ -249,25 +254,13 @@ export class ReplicatedStore implements Store {
   }
 
   async #restore(): Promise<void> {
-    const position = await this.#view.position()
-    const entries = (await Array.fromAsync(this.#view.entries())).flat()
-    const recent = (await this.#view.recent()).map(recentIdOf)
-    this.#state.restore({ entries, recent, ...position })
+    const { state, position } = await loadState(this.#view, this.#options.log)
+    this.#state = state
     this.#applied = position.applied
     this.#timeMs = position.timeMs
     this.#compacted = position.compacted
     this.#durableRevision = position.revision
     this.#options.observer?.changed((key) => this.#state.get(key))
-  }
-
-  #assertLogHas(applied: number): void {
-    const { storedLength } = this.#options.log
-    if (applied <= storedLength) return
-    const message = `the view has applied ${applied} operations, but the log has ${storedLength}`
-    throw new StoreError(
-      'Poisoned',
-      `${message}: operations were lost or the view is another cluster's; put the right directory back, or restore a snapshot`,
-    )
   }
 
   #newRetention(): Retention {
@@ -277,30 +270,32 @@ export class ReplicatedStore implements Store {
 
   #deliver(blocks: CommittedBlock[]): Promise<void> {
     const beginMs = this.#options.clock.monotonicMs()
-    const { observer } = this.#options
-    const batch = emptyBatch()
-    const answers: (() => void)[] = []
     for (const block of blocks) {
-      const transaction = block.payload.length === 0 ? undefined : decodeTransaction(block.payload)
       const checkpoint = this.#checkpoints.before(block.index, block.timeMs, this.#state.checksum)
       if (checkpoint !== undefined) this.#options.checkpointReached?.(checkpoint)
-      const applied = this.#state.apply(block.timeMs, block.term, transaction, block.featureLevel >= timeSetLevel)
+      for (const [slot, payload] of payloadsOf(block).entries()) this.#apply(block, addressOf(block, slot), payload)
       this.#applied = block.index + 1
       this.#timeMs = block.timeMs
-      if (transaction?.class === 'durable') this.#durableRevision = this.#state.revision
-      if (observer && transaction?.changes.some(({ key }) => key.startsWith(observer.prefix)))
-        observer.changed((key) => this.#state.get(key))
-      this.#ring.push(applied.batches)
-      recordApplied(batch, block, applied, this.#state, transaction)
-      if (transaction !== undefined) answers.push(() => this.#waiting.get(idOf(transaction))?.(applied.outcome!))
     }
-    const { revision, term } = this.#state
-    batch.position = { applied: this.#applied, revision, timeMs: this.#timeMs, term }
-    for (const answer of answers) answer()
     this.#waiters.check()
     this.#planExpiry()
     this.durations.apply.add(this.#options.clock.monotonicMs() - beginMs)
-    return this.#view.add(batch).catch((error: Error) => this.#poison(error))
+    const { revision, term } = this.#state
+    const position = { applied: this.#applied, revision, timeMs: this.#timeMs, term }
+    return this.#view.advance(position).catch((error: Error) => this.#poison(error))
+  }
+
+  #apply({ timeMs, term, featureLevel }: CommittedBlock, address: Address, payload: Uint8Array): void {
+    const { observer } = this.#options
+    const transaction = payload.length === 0 ? undefined : decodeTransaction(payload)
+    const applied = this.#state.apply(timeMs, term, transaction, featureLevel >= timeSetLevel)
+    if (transaction?.class === 'durable') this.#durableRevision = this.#state.revision
+    if (observer && transaction?.changes.some(({ key }) => key.startsWith(observer.prefix)))
+      observer.changed((key) => this.#state.get(key))
+    this.#ring.push(applied.batches)
+    this.#view.batch.record({ address, timeMs, sizeBytes: payload.length, transaction, applied }, this.#state)
+    this.#retained.operationsSince++
+    if (transaction && this.#waiting.size > 0) this.#waiting.get(idOf(transaction))?.(applied.outcome!)
   }
 
   /** Nothing is read or written here from now on. */
@@ -343,14 +338,14 @@ export class ReplicatedStore implements Store {
 
   async #retainWhenDue(): Promise<void> {
     this.#ring.age()
-    const { operations, atMs } = this.#retained
+    const { operationsSince, atMs } = this.#retained
     const isLate = this.#options.clock.monotonicMs() - atMs >= maxRetentionPauseMs
-    if (isLate || this.#applied - operations >= retentionOperations) await this.retain()
+    if (isLate || operationsSince >= retentionOperations) await this.retain()
   }
 
   /** Removes history that is past its time; done every minute in which there is enough to do. */
   async retain(): Promise<void> {
-    this.#retained = { operations: this.#applied, atMs: this.#options.clock.monotonicMs() }
+    this.#retained = { operationsSince: 0, atMs: this.#options.clock.monotonicMs() }
     this.#compacted = (await this.#retention.run(this.#timeMs)) ?? this.#compacted
   }
 

@@ -8,8 +8,9 @@ import { openLoneVoter, testVoter } from '../../log/test/lone-voter.ts'
 import { silentLogger } from '../../logger/logger.ts'
 import type { StoreEvent } from '../store.ts'
 import { put } from '../test/put.ts'
+import { rangesOf } from './block-clearing.ts'
 import { ReplicatedStore } from './replicated.ts'
-import { type RetentionOptions, rangesOf } from './retention.ts'
+import type { RetentionOptions } from './retention.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-retention-test-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))

@@ -1,8 +1,11 @@
-import type { CommittedLog } from '../../log/committed-log.ts'
+import type { CommittedLog, ErasableLog } from '../../log/committed-log.ts'
 import type { Logger } from '../../logger/logger.ts'
-import type { Revision } from '../store.ts'
+import type { Revision, Transaction } from '../store.ts'
+import type { Address } from '../view/address.ts'
+import type { ClearingPlan } from '../view/block-usage.ts'
 import type { CompactionCursor } from '../view/compaction.ts'
 import type { View } from '../view/view.ts'
+import { BlockClearing } from './block-clearing.ts'
 
 /** How long what is kept. */
 export interface RetentionOptions {
@@ -35,7 +38,7 @@ const clearedAtOnce = 5000
 /** Takes old history out of the view and out of this node's copy of the operations; each node does so by itself. */
 export class Retention {
   readonly #view: View
-  readonly #log: CommittedLog
+  readonly #clearing: BlockClearing
   readonly #limits: Required<RetentionOptions>
   readonly #logger: Logger
   #running: Promise<void> | undefined
@@ -43,7 +46,7 @@ export class Retention {
 
   constructor(view: View, log: CommittedLog, logger: Logger, options: RetentionOptions = {}) {
     this.#view = view
-    this.#log = log
+    this.#clearing = new BlockClearing(view, log)
     this.#logger = logger
     this.#limits = { ...defaultRetention, ...options }
   }
@@ -56,7 +59,7 @@ export class Retention {
       await this.#view.flush()
       compacted = await this.#compact(nowMs)
       await this.#prune(nowMs - this.#limits.transientMs)
-      await this.#clear(nowMs - this.#limits.transientMs)
+      await this.#clear(nowMs)
     })()
     try {
       await this.#running
@@ -66,6 +69,18 @@ export class Retention {
       this.#running = undefined
     }
     return compacted
+  }
+
+  /** See `TransactionHistory.erase`. It never overlaps with a run, which could move a transaction past the search. */
+  async erase(log: ErasableLog, matches: (transaction: Transaction) => boolean): Promise<void> {
+    // Whoever started the other run reports its failure.
+    while (this.#running !== undefined) await this.#running.catch(() => {})
+    this.#running = this.#clearing.erase(log, matches)
+    try {
+      await this.#running
+    } finally {
+      this.#running = undefined
+    }
   }
 
   /** A walk over all that is kept, in the view's thread. */
@@ -106,30 +121,13 @@ export class Retention {
     await this.#view.dropExpiries(beforeMs)
   }
 
-  /** Only what the view has safely on the disk: it could not be made again. */
-  async #clear(beforeMs: number): Promise<void> {
-    let isSynced = false
-    while (!this.#ending) {
-      const blocks = await this.#view.deadBlocks(beforeMs, clearedAtOnce)
-      if (blocks.length === 0) return
-      if (!isSynced) await this.#view.sync()
-      isSynced = true
-      // The newest block stays in the log, and its row here, until there is a newer one.
-      const cleared = blocks.filter((block) => block < this.#log.length - 1)
-      await this.#log.clear(rangesOf(cleared))
-      await this.#view.forgetBlocks(cleared)
-      if (blocks.length < clearedAtOnce) return
+  async #clear(nowMs: number): Promise<void> {
+    const { transientMs, durableMs } = this.#limits
+    const ages = { transientBeforeMs: nowMs - transientMs, durableBeforeMs: nowMs - durableMs }
+    for (let after: Address | undefined = -1; after !== undefined && !this.#ending; ) {
+      const plan: ClearingPlan & { next?: Address } = await this.#view.usage('planClearing', after, ages, clearedAtOnce)
+      await this.#clearing.clear(plan)
+      after = plan.next
     }
   }
-}
-
-/** Numbers in order as ranges `[first, end)`. */
-export function rangesOf(blocks: readonly number[]): [number, number][] {
-  const ranges: [number, number][] = []
-  for (const block of blocks) {
-    const last = ranges.at(-1)
-    if (last?.[1] === block) last[1]++
-    else ranges.push([block, block + 1])
-  }
-  return ranges
 }

@@ -1,11 +1,11 @@
-import type { CommittedLog, ErasableLog } from '../../log/committed-log.ts'
-import { decodeTransaction } from '../operation.ts'
+import type { ErasableLog } from '../../log/committed-log.ts'
 import type { Revision, Transaction } from '../store.ts'
 import { newestOf } from '../view/newest-changes.ts'
 import type { Version } from '../view/operations.ts'
 import type { KeyRange, OperationPosition } from '../view/rows.ts'
 import type { View } from '../view/view.ts'
-import { rangesOf } from './retention.ts'
+import type { Retention } from './retention.ts'
+import type { TransactionReader } from './transaction-reader.ts'
 
 /** A past transaction, as it was committed. */
 export interface PastOperation extends OperationPosition, Omit<Transaction, 'id' | 'preconditions'> {}
@@ -28,35 +28,30 @@ const recentOperations = 8
  */
 export class TransactionHistory {
   readonly #view: View
-  readonly #log: CommittedLog
+  readonly #reader: TransactionReader
+  readonly #retention: Retention
   readonly #decrypt: Decrypt
-  /** A cache of recently read operations by block: one operation can hold a thousand values. */
+  /** A cache of recently read operations by address: one operation can hold a thousand values. */
   readonly #recent = new Map<number, Promise<PastOperation | undefined>>()
 
-  constructor(view: View, log: CommittedLog, decrypt: Decrypt = (_key, value) => value) {
+  constructor(view: View, reader: TransactionReader, retention: Retention, decrypt: Decrypt = (_key, value) => value) {
     this.#view = view
-    this.#log = log
+    this.#reader = reader
+    this.#retention = retention
     this.#decrypt = decrypt
   }
 
   /** The same history with decrypted values. */
   decryptedBy(decrypt: Decrypt | undefined): TransactionHistory {
-    return new TransactionHistory(this.#view, this.#log, decrypt)
+    return new TransactionHistory(this.#view, this.#reader, this.#retention, decrypt)
   }
 
   /**
    * Removes the matching transactions, including refused ones, and all replaced values from this node's files. The current state
    * stays. It can be repeated after an interruption.
    */
-  async erase(log: ErasableLog, matches: (transaction: Transaction) => boolean): Promise<void> {
-    const blocks = await log.find((payload) => payload.length > 0 && matches(decodeTransaction(payload)))
-    await this.#view.flush()
-    // Otherwise a joining node would wait for these blocks.
-    await this.#view.forgetBlocks(blocks)
-    // The view must be durable first, because it cannot be rebuilt without the blocks.
-    await this.#view.scrub()
-    await this.#log.clear(rangesOf(blocks))
-    await log.scrub()
+  erase(log: ErasableLog, matches: (transaction: Transaction) => boolean): Promise<void> {
+    return this.#retention.erase(log, matches)
   }
 
   /** Writes the batched transactions to the view's file, for a reader that opens the file itself. */
@@ -117,12 +112,12 @@ export class TransactionHistory {
     return this.#view.past('prefixesBelow', prefix, parts)
   }
 
-  async read({ block, revision, timeMs }: OperationPosition): Promise<PastOperation | undefined> {
-    const found = await this.#log.get(block)
+  async read({ address, revision, timeMs }: OperationPosition): Promise<PastOperation | undefined> {
+    const found = await this.#reader.read(address)
     if (found === undefined) return undefined
-    const { id: _id, preconditions: _, ...transaction } = decodeTransaction(found.payload)
+    const { id: _id, preconditions: _, ...transaction } = found
     for (const change of transaction.changes) change.value &&= this.#decrypt(change.key, change.value)
-    return { ...transaction, block, revision, timeMs }
+    return { ...transaction, address, revision, timeMs }
   }
 
   /** Undefined when it is no longer kept. */
@@ -140,9 +135,9 @@ export class TransactionHistory {
     if (version === 'unknown') return undefined
     if (version === 'absent') return { value: null, isWhole: true }
     if ('present' in version) return { value: this.#decrypt(key, version.present), isWhole: true }
-    const reading = this.#recent.get(version.block) ?? this.read(version)
-    this.#recent.delete(version.block)
-    this.#recent.set(version.block, reading)
+    const reading = this.#recent.get(version.address) ?? this.read(version)
+    this.#recent.delete(version.address)
+    this.#recent.set(version.address, reading)
     if (this.#recent.size > recentOperations) this.#recent.delete(this.#recent.keys().next().value!)
     const value = (await reading)?.changes.findLast((one) => one.key === key)?.value
     return value ? { value, isWhole: version.isWhole } : undefined

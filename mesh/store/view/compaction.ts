@@ -1,4 +1,5 @@
 import type { Database, Statement } from 'bun:sqlite'
+import { syncFile } from '../../hypercore-store/libc.ts'
 import type { Revision } from '../store.ts'
 import { setBusyTimeout } from './database.ts'
 import { changeKinds } from './rows.ts'
@@ -48,8 +49,7 @@ interface Row {
 
 /**
  * Removes expired history from the view in short transactions. A version is dropped once a later version of its key has
- * also passed the retention time, so every state since that time stays readable. Also reports the log blocks that no
- * version needs any longer.
+ * also passed the retention time, so every state since that time stays readable.
  */
 export class ViewCompaction {
   readonly #database: Database
@@ -123,26 +123,10 @@ export class ViewCompaction {
     this.#database.query('DELETE FROM expiries WHERE time<?').run(beforeMs)
   }
 
-  /** Blocks before a time that nothing needs, in order. */
-  deadBlocks(beforeMs: number, limit: number): number[] {
-    const rows = this.#database
-      .query('SELECT block FROM blocks WHERE live<=0 AND time<? ORDER BY block LIMIT ?')
-      .all(beforeMs, limit) as { block: number }[]
-    return rows.map(({ block }) => block)
-  }
-
-  /** Removes the rows of blocks that were cleared from the log. */
-  forgetBlocks(blocks: readonly number[]): void {
-    const forget = this.#database.query('DELETE FROM blocks WHERE block=?')
-    this.#database.transaction(() => {
-      for (const block of blocks) forget.run(block)
-    })()
-  }
-
   /** Makes all writes durable. Call it before clearing the blocks that they came from. */
   sync(): void {
-    // A partial checkpoint is enough.
-    this.#checkpoint('FULL')
+    // A checkpoint that a reader holds back may skip the sync of the write-ahead log.
+    if (!this.#checkpoint('FULL')) syncFile(`${this.#database.filename}-wal`)
   }
 
   /** Rewrites the file and empties its write-ahead log, because both keep the bytes of replaced values. */

@@ -1,16 +1,14 @@
-import { Database, type Statement } from 'bun:sqlite'
-import { maxRecentIds } from '../recent-ids.ts'
+import { Database } from 'bun:sqlite'
 import type { Revision } from '../store.ts'
-import { type PackedBatch, unpackBatch } from './packed-batch.ts'
 import {
-  type BlockRow,
   type ChangeRow,
   changeKinds,
   type EntryPage,
   type EntryRow,
   type ExpiryRow,
   type RecentRow,
-  type ViewBatch,
+  type ReferenceRow,
+  type TransactionRow,
   type ViewPosition,
 } from './rows.ts'
 
@@ -23,58 +21,9 @@ export const viewVersion = 3
  */
 export class ViewDatabase {
   readonly #database: Database
-  readonly #statements: Record<
-    'put' | 'delete' | 'change' | 'recent' | 'prune' | 'position' | 'block' | 'expiry' | 'kindOf',
-    Statement
-  >
 
   constructor(file: string) {
     this.#database = open(file)
-    const query = (sql: string) => this.#database.query(sql)
-    this.#statements = {
-      put: query(
-        'INSERT INTO entries(key, value, revision, created, expires) VALUES(?, ?, ?, ?, ?) ON CONFLICT(key) DO UPDATE ' +
-          'SET value=excluded.value, revision=excluded.revision, created=excluded.created, expires=excluded.expires',
-      ),
-      delete: query('DELETE FROM entries WHERE key=?'),
-      change: query(
-        'INSERT OR REPLACE INTO changes(key, revision, created, time, block, deleted, kind) VALUES(?, ?, ?, ?, ?, ?, ?)',
-      ),
-      block: query('INSERT OR REPLACE INTO blocks(block, revision, time, kind, size, live) VALUES(?, ?, ?, ?, ?, ?)'),
-      expiry: query('INSERT OR REPLACE INTO expiries(revision, time, keys) VALUES(?, ?, ?)'),
-      kindOf: query('SELECT kind FROM changes WHERE key=? AND revision<? ORDER BY revision DESC LIMIT 1'),
-      recent: query('INSERT INTO recent(id, revision, time, refusal) VALUES(?, ?, ?, ?)'),
-      prune: query('DELETE FROM recent WHERE position <= (SELECT max(position) FROM recent) - ?'),
-      position: query('UPDATE position SET applied=?, revision=?, time=?, term=?'),
-    }
-  }
-
-  writePacked(batch: PackedBatch): void {
-    this.write(unpackBatch(batch))
-  }
-
-  write(batch: ViewBatch): void {
-    const { put, delete: remove, change, recent, prune, position } = this.#statements
-    this.#database.transaction(() => {
-      for (const [key, row] of batch.entries) {
-        if (row === null) remove.run(key)
-        else put.run(key, row.value, row.revision, row.created, row.expiresMs)
-      }
-      for (const row of batch.changes) {
-        // An expiry has the same class as the change that it expires.
-        const kind = row.block < 0 ? this.#kindBefore(row) : changeKinds.indexOf(row.kind)
-        change.run(row.key, row.revision, row.created, row.timeMs, row.block, row.deleted ? 1 : 0, kind)
-      }
-      for (const { block, revision, timeMs, kind, sizeBytes, live } of batch.blocks) {
-        this.#statements.block.run(block, revision, timeMs, changeKinds.indexOf(kind), sizeBytes, live)
-      }
-      for (const { revision, timeMs, keys } of batch.expiries) {
-        this.#statements.expiry.run(revision, timeMs, JSON.stringify(keys))
-      }
-      for (const row of batch.recent) recent.run(row.id, row.revision, row.timeMs, row.refusal)
-      prune.run(maxRecentIds)
-      position.run(batch.position.applied, batch.position.revision, batch.position.timeMs, batch.position.term)
-    })()
   }
 
   position(): ViewPosition {
@@ -83,7 +32,7 @@ export class ViewDatabase {
       .get() as ViewPosition
   }
 
-  /** Entries after a key, in order; a page at most. */
+  /** A page of the entries whose values are stored here, after a key. */
   entriesAfter(key: string | null, limit: number): EntryPage {
     const columns = 'key, value, revision, created, expires AS expiresMs'
     const where = key === null ? '' : 'WHERE key > ?1'
@@ -91,6 +40,13 @@ export class ViewDatabase {
     const found = (key === null ? statement.all() : statement.all(key)) as EntryRow[]
     const rows = found.map(({ value, ...row }) => ({ ...row, sizeBytes: value.byteLength }))
     return { rows, values: Buffer.concat(found.map(({ value }) => value)) }
+  }
+
+  /** A page of the other entries, after a key. */
+  referencesAfter(key: string | null, limit: number): ReferenceRow[] {
+    const columns = 'key, block AS address, revision, created, expires AS expiresMs'
+    const sql = `SELECT ${columns} FROM refs WHERE key${key === null ? '>=' : '>'}? ORDER BY key LIMIT ?`
+    return this.#database.query(sql).all(key ?? '', limit) as ReferenceRow[]
   }
 
   recent(): RecentRow[] {
@@ -127,12 +83,12 @@ export class ViewDatabase {
     return rows.map(rowToChange) as ChangeRow[]
   }
 
-  /** Blocks with their place in the order, newest first: those that changed something, before a revision. */
-  newestBlocks(before: Revision, limit: number): BlockRow[] {
+  /** The transactions before a revision that changed something, newest first. */
+  newestTransactions(before: Revision, limit: number): TransactionRow[] {
     const sql =
-      'SELECT block, revision, time AS timeMs, kind, size AS sizeBytes, live FROM blocks WHERE revision>0 AND ' +
+      'SELECT block AS address, revision, time AS timeMs, kind, size AS sizeBytes, live FROM blocks WHERE revision>0 AND ' +
       'revision<? ORDER BY block DESC LIMIT ?'
-    const rows = this.#database.query(sql).all(before, limit) as (Omit<BlockRow, 'kind'> & { kind: number })[]
+    const rows = this.#database.query(sql).all(before, limit) as (Omit<TransactionRow, 'kind'> & { kind: number })[]
     return rows.map((row) => ({ ...row, kind: changeKinds[row.kind]! }))
   }
 
@@ -150,14 +106,9 @@ export class ViewDatabase {
   close(): void {
     this.#database.close()
   }
-
-  #kindBefore({ key, revision }: ChangeRow): number {
-    const before = this.#statements.kindOf.get(key, revision) as { kind: number } | null
-    return before === null || before.kind === 0 ? 0 : 1
-  }
 }
 
-const changeColumns = 'key, revision, created, time AS timeMs, block, deleted, kind'
+const changeColumns = 'key, revision, created, time AS timeMs, block AS address, deleted, kind'
 
 function rowToChange(row: unknown): ChangeRow | undefined {
   if (row === null) return undefined
@@ -184,11 +135,23 @@ function open(file: string): Database {
     if (version === 0) create(database)
     else if (version !== viewVersion)
       throw new Error(`the view has version ${version}, this build supports ${viewVersion}`)
+    addCompactTables(database)
     return database
   } catch (error) {
     database.close()
     throw error
   }
+}
+
+/** Both stay empty before `compactStorageLevel`, and earlier releases ignore them. */
+function addCompactTables(database: Database): void {
+  database.transaction(() => {
+    database.run(
+      'CREATE TABLE IF NOT EXISTS refs(key TEXT PRIMARY KEY, block INT NOT NULL, revision INT NOT NULL, ' +
+        'created INT NOT NULL, expires INT NOT NULL) WITHOUT ROWID',
+    )
+    database.run('CREATE TABLE IF NOT EXISTS moved(block INTEGER PRIMARY KEY, payload BLOB NOT NULL)')
+  })()
 }
 
 function create(database: Database): void {

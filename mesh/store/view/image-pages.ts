@@ -9,6 +9,7 @@ const tables = {
   blocks: { columns: 'block, revision, time, kind, size, live', order: ['block'] },
   recent: { columns: 'position, id, revision, time, refusal', order: ['position'] },
   expiries: { columns: 'revision, time, keys', order: ['revision'] },
+  moved: { columns: 'block, payload', order: ['block'] },
 } as const
 export type ImageTable = keyof typeof tables
 export type ImageRow = (string | number | Uint8Array)[]

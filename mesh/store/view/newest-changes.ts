@@ -12,7 +12,7 @@ export interface RevisionRange {
 const stretchRows = 256
 
 const select = (keys: string) =>
-  `SELECT DISTINCT revision, time AS timeMs, block FROM changes WHERE ${keys} AND revision>? AND revision<? ` +
+  `SELECT DISTINCT revision, time AS timeMs, block AS address FROM changes WHERE ${keys} AND revision>? AND revision<? ` +
   `AND kind=${changeKinds.indexOf('durable')} AND block>=0 ORDER BY revision DESC LIMIT ?`
 
 /** Of places that may stand several times, the newest so many, newest first. */

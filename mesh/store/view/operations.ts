@@ -1,10 +1,10 @@
 import type { Database } from 'bun:sqlite'
 import type { Revision } from '../store.ts'
 import { newestChanges, type RevisionRange } from './newest-changes.ts'
-import { changeKinds, type KeyRange, type OperationPosition, type RetainedBytes } from './rows.ts'
+import { changeKinds, type KeyRange, type OperationPosition, type RetainedTotals } from './rows.ts'
 
 const durable = changeKinds.indexOf('durable')
-const place = 'revision, time AS timeMs, block'
+const place = 'revision, time AS timeMs, block AS address'
 
 /**
  * Where a key's value at some revision is stored. `present`: only in the current state, with no operation in the log.
@@ -12,7 +12,7 @@ const place = 'revision, time AS timeMs, block'
 export type Version = (OperationPosition & { isWhole: boolean }) | { present: Uint8Array } | 'absent' | 'unknown'
 
 /**
- * Finds durable transactions by key, revision and time. Blocks are ordered by both revision and time, so lookups use
+ * Finds durable transactions by key, revision and time. Addresses are ordered by both revision and time, so lookups use
  * binary search.
  */
 export class ViewOperations {
@@ -25,8 +25,8 @@ export class ViewOperations {
   /** Newest first: all, or those that changed a key in the range. */
   operationsBetween(between: RevisionRange, limit: number, range?: KeyRange): OperationPosition[] {
     if (range !== undefined) return newestChanges(this.#database, range, between, limit)
-    const first = this.#lastBlock('revision', between.after)
-    const last = this.#lastBlock('revision', between.before - 1)
+    const first = this.#lastAddress('revision', between.after)
+    const last = this.#lastAddress('revision', between.before - 1)
     const sql = `SELECT ${place} FROM blocks WHERE block>? AND block<=? AND revision>0 AND kind=${durable} ORDER BY block DESC LIMIT ?`
     return this.#database.query(sql).all(first, last, limit) as OperationPosition[]
   }
@@ -34,7 +34,7 @@ export class ViewOperations {
   /** Oldest first. */
   operationsAfter(after: Revision, limit: number): OperationPosition[] {
     const sql = `SELECT ${place} FROM blocks WHERE block>? AND revision>0 AND kind=${durable} ORDER BY block LIMIT ?`
-    return this.#database.query(sql).all(this.#lastBlock('revision', after), limit) as OperationPosition[]
+    return this.#database.query(sql).all(this.#lastAddress('revision', after), limit) as OperationPosition[]
   }
 
   versionsAt(keys: readonly string[], revision: Revision): Version[] {
@@ -52,28 +52,28 @@ export class ViewOperations {
   }
 
   /** Scans all blocks. `sinceMs` is the time of the oldest block that is not compacted. */
-  kept(): RetainedBytes & { sinceMs: number | null } {
+  kept(): RetainedTotals {
     const sql =
       `SELECT total(size*(kind=${durable})) AS durable, total(size*(kind<>${durable})) AS transient, min(time) AS sinceMs ` +
       'FROM blocks WHERE revision>(SELECT compacted FROM position)'
-    return this.#database.query(sql).get() as RetainedBytes & { sinceMs: number | null }
+    return this.#database.query(sql).get() as RetainedTotals
   }
 
   /** The one with this revision, transient ones too as long as they are kept. */
   operationAt(revision: Revision): OperationPosition | undefined {
-    const found = this.#placeAt(this.#lastBlock('revision', revision))
+    const found = this.#placeAt(this.#lastAddress('revision', revision))
     return found?.revision === revision ? found : undefined
   }
 
   /** The newest retained transaction at or before this time. If cluster time was set back, any one of the matches. */
   operationUntil(timeMs: number): OperationPosition | undefined {
-    return this.#placeAt(this.#lastBlock('time', timeMs))
+    return this.#placeAt(this.#lastAddress('time', timeMs))
   }
 
   /** The oldest retained transaction at or after this revision. */
   operationFrom(revision: Revision): OperationPosition | undefined {
     const sql = `SELECT ${place} FROM blocks WHERE block>? AND revision>0 ORDER BY block LIMIT 1`
-    const found = this.#database.query(sql).get(this.#lastBlock('revision', revision - 1))
+    const found = this.#database.query(sql).get(this.#lastAddress('revision', revision - 1))
     return (found as OperationPosition | null) ?? undefined
   }
 
@@ -81,7 +81,7 @@ export class ViewOperations {
   operationBehind(key: string, revision: Revision, cause: Revision | undefined): OperationPosition | undefined {
     if (cause !== undefined && cause < revision) {
       const sql = `SELECT ${place} FROM blocks WHERE block=? AND kind=${durable}`
-      const found = this.#database.query(sql).get(this.operationAt(cause)?.block ?? -1)
+      const found = this.#database.query(sql).get(this.operationAt(cause)?.address ?? -1)
       if (found !== null) return found as OperationPosition
     }
     return this.durableChange(key, revision - 1)
@@ -126,13 +126,13 @@ export class ViewOperations {
     return (entry as { present: Uint8Array } | null) ?? 'absent'
   }
 
-  #placeAt(block: number): OperationPosition | undefined {
+  #placeAt(address: number): OperationPosition | undefined {
     const sql = `SELECT ${place} FROM blocks WHERE block<=? AND revision>0 ORDER BY block DESC LIMIT 1`
-    return (this.#database.query(sql).get(block) as OperationPosition | null) ?? undefined
+    return (this.#database.query(sql).get(address) as OperationPosition | null) ?? undefined
   }
 
-  /** The highest block number up to which no block is later than this revision or time. */
-  #lastBlock(column: 'revision' | 'time', value: number): number {
+  /** The highest address up to which no transaction is later than this revision or time. */
+  #lastAddress(column: 'revision' | 'time', value: number): number {
     const sql = `SELECT ${column} AS value FROM blocks WHERE block<=? AND revision>0 ORDER BY block DESC LIMIT 1`
     const before = this.#database.query(sql)
     // With min and max in one SELECT, SQLite would scan all blocks.

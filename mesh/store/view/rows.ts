@@ -1,4 +1,5 @@
 import type { Revision } from '../store.ts'
+import type { Address } from './address.ts'
 
 /** A change as the view keeps it: where to find the value, not the value itself. */
 export interface ChangeRow {
@@ -6,8 +7,8 @@ export interface ChangeRow {
   revision: Revision
   created: Revision
   timeMs: number
-  /** Index of the operation's block; -1 when the key's time to live ended. */
-  block: number
+  /** -1 when the key's time to live ended. */
+  address: Address
   deleted: boolean
   /** Pruned stands for one or more transient changes that are no longer known; its own fields are those of the first. */
   kind: ChangeKind
@@ -17,15 +18,15 @@ export interface ChangeRow {
 export const changeKinds = ['durable', 'transient', 'pruned'] as const
 type ChangeKind = (typeof changeKinds)[number]
 
-/** What is known of each block of the operations that is not cleared. */
-export interface BlockRow {
-  block: number
-  /** That of its transaction; 0 when it changed nothing. */
+/** A row of the table `blocks`, which has one for each transaction that is not deleted. */
+export interface TransactionRow {
+  address: Address
+  /** 0 when it changed nothing. */
   revision: Revision
   timeMs: number
   kind: ChangeKind
   sizeBytes: number
-  /** Changes of this block that history still shows. */
+  /** The number of its changes that the history still shows. */
   live: number
 }
 
@@ -42,6 +43,11 @@ export interface EntryRow {
   revision: Revision
   created: Revision
   expiresMs: number
+}
+
+/** An entry whose value is stored only in its transaction. */
+export interface ReferenceRow extends Omit<EntryRow, 'value'> {
+  address: Address
 }
 
 export interface RecentRow {
@@ -63,17 +69,6 @@ export interface ViewPosition {
   compacted: Revision
 }
 
-/** One write of the view: everything that a run of operations changed, in one transaction. */
-export interface ViewBatch {
-  position: Omit<ViewPosition, 'compacted'>
-  /** Each changed key's newest entry, null when it was deleted. */
-  entries: Map<string, EntryRow | null>
-  changes: ChangeRow[]
-  recent: RecentRow[]
-  blocks: BlockRow[]
-  expiries: ExpiryRow[]
-}
-
 /** Keys from one to another, both included. */
 export interface KeyRange {
   from: string
@@ -84,12 +79,15 @@ export interface KeyRange {
 export interface OperationPosition {
   revision: Revision
   timeMs: number
-  /** Index of its block. */
-  block: number
+  address: Address
 }
 
-/** The total bytes of retained transactions in each class. */
-export type RetainedBytes = Record<'durable' | 'transient', number>
+/** The total bytes of retained transactions in each class, and the time of the oldest. */
+export interface RetainedTotals {
+  durable: number
+  transient: number
+  sinceMs: number | null
+}
 
 /**
  * Entries sent from the view's thread. Their values share one buffer, because postMessage copies each object

@@ -5,31 +5,48 @@ import { ThreadCalls } from '../../thread/calls.ts'
 import { startThread } from '../../thread/thread.ts'
 import type { StateEntry } from '../state-entry.ts'
 import type { Revision } from '../store.ts'
+import { ViewBatch } from './batch.ts'
+import type { BlockUsage } from './block-usage.ts'
 import type { CompactionCursor, CompactionTarget, PruneSlice, RetentionLimits } from './compaction.ts'
 import type { ImagePage, ImageRow, ImageTable, ViewImages } from './image-pages.ts'
 import type { ViewOperations } from './operations.ts'
-import { buffersOf, packBatch } from './packed-batch.ts'
-import type { BlockRow, ChangeRow, EntryPage, ExpiryRow, RecentRow, ViewBatch, ViewPosition } from './rows.ts'
+import { buffersOf, type PackedBatch } from './packed-batch.ts'
+import type {
+  ChangeRow,
+  EntryPage,
+  ExpiryRow,
+  RecentRow,
+  ReferenceRow,
+  RetainedTotals,
+  TransactionRow,
+  ViewPosition,
+} from './rows.ts'
 
 const pageRows = 2000
 /** While one write is under way the next one gathers; beyond this the caller has to wait. */
-const maxBatchedBytes = 32 * 1024 * 1024
+const maxBatchedBytes = 16 * 1024 * 1024
 /** Nobody waits for the view, and a page that many changes touch is written once: this much does not wait. */
-const largeBytes = 2 * 1024 * 1024
-/** About what a change takes in memory beside its key and value. */
-const changeBytes = 300
+const largeBytes = 4 * 1024 * 1024
 
 /** The view database in its Worker: gathers what operations changed and writes it in the background. */
 export class View {
   readonly #calls: ThreadCalls
-  #batched: ViewBatch | undefined
+  readonly #syncLog: () => Promise<void>
+  /** Record applied transactions here, and then call `advance` in the same turn. */
+  batch = new ViewBatch()
+  /** The end of `batch`, and how much of it the batcher knows. Undefined while it is empty. */
+  #advanced: { position: PackedBatch['position']; weightBytes: number } | undefined
+  /** The newest write. Each waits for the one before, and fails if that failed. */
+  #written: Promise<void> = Promise.resolve()
   readonly #batcher = new WriteBatcher({ largeBytes, write: () => this.#write() })
 
-  private constructor(calls: ThreadCalls) {
+  private constructor(calls: ThreadCalls, syncLog: () => Promise<void>) {
+    this.#syncLog = syncLog
     this.#calls = calls
   }
 
-  static async open(file: string, log: Logger): Promise<View> {
+  /** `syncLog` makes the applied blocks durable. It runs before each write, because the view refers to them. */
+  static async open(file: string, log: Logger, syncLog = async (): Promise<void> => {}): Promise<View> {
     const calls = new ThreadCalls(startThread('mesh/store/view/view.worker.ts'), 'view', log)
     try {
       await calls.call('open', file)
@@ -37,13 +54,14 @@ export class View {
       calls.terminate()
       throw error
     }
-    return new View(calls)
+    return new View(calls, syncLog)
   }
 
   position(): Promise<ViewPosition> {
     return this.#calls.call('position')
   }
 
+  /** The entries whose values are stored in the view. */
   async *entries(): AsyncGenerator<StateEntry[]> {
     const pageAfter = (key: string | null) => this.#calls.call<EntryPage>('entriesAfter', key, pageRows)
     for (let coming: Promise<EntryPage> | undefined = pageAfter(null); coming; ) {
@@ -59,18 +77,30 @@ export class View {
     }
   }
 
+  /** The other entries. */
+  async *references(): AsyncGenerator<ReferenceRow[]> {
+    for (let after: string | null = null; ; ) {
+      const rows: ReferenceRow[] = await this.#calls.call('referencesAfter', after, pageRows)
+      yield rows
+      if (rows.length < pageRows) return
+      after = rows.at(-1)!.key
+    }
+  }
+
   recent(): Promise<RecentRow[]> {
     return this.#calls.call('recent')
   }
 
-  /** Queues a batch. Resolves at once while there is room, else when a write has made some. */
-  async add(batch: ViewBatch): Promise<void> {
-    if (this.#batcher.failure !== undefined) throw this.#batcher.failure
-    if (this.#batched === undefined) this.#batched = batch
-    else merge(this.#batched, batch)
-    let bytes = (batch.blocks.length + batch.changes.length) * changeBytes
-    for (const [key, row] of batch.entries) bytes += key.length + (row?.value.byteLength ?? 0)
-    this.#batcher.add(bytes)
+  /** Queues what `batch` has recorded. Resolves at once while there is room, else when a write has made some. */
+  async advance(position: PackedBatch['position']): Promise<void> {
+    if (this.#batcher.failure !== undefined) {
+      this.batch = new ViewBatch()
+      throw this.#batcher.failure
+    }
+    const { weightBytes } = this.batch
+    const addedBytes = weightBytes - (this.#advanced?.weightBytes ?? 0)
+    this.#advanced = { position, weightBytes }
+    this.#batcher.add(addedBytes)
     if (this.#batcher.waitingBytes > maxBatchedBytes) await this.flush()
   }
 
@@ -99,10 +129,10 @@ export class View {
     return this.#calls.call('changesBelow', prefix, from, at, limit)
   }
 
-  /** Blocks that changed something, newest first, before a revision. */
-  async newestBlocks(before: Revision, limit: number): Promise<BlockRow[]> {
+  /** Transactions that changed something, newest first, before a revision. */
+  async newestTransactions(before: Revision, limit: number): Promise<TransactionRow[]> {
     await this.flush()
-    return this.#calls.call('newestBlocks', before, limit)
+    return this.#calls.call('newestTransactions', before, limit)
   }
 
   async expiriesFrom(revision: Revision): Promise<ExpiryRow[]> {
@@ -120,13 +150,10 @@ export class View {
   }
 
   /** Includes the pending batch, without writing it. */
-  async kept(): Promise<ReturnType<ViewOperations['kept']>> {
-    const batched = [...(this.#batched?.blocks ?? [])]
-    const kept: ReturnType<ViewOperations['kept']> = await this.#calls.call('kept')
-    for (const { kind, sizeBytes } of batched) kept[kind === 'durable' ? kind : 'transient'] += sizeBytes
-    // Raft's own entries have no revision, and the first of them has no time.
-    const firstChange = batched.find(({ revision }) => revision > 0)
-    return { ...kept, sinceMs: kept.sinceMs ?? firstChange?.timeMs ?? null }
+  async kept(): Promise<RetainedTotals> {
+    const { durable, transient, sinceMs } = this.batch.totals
+    const kept = await this.#written.then(() => this.#calls.call<RetainedTotals>('kept'))
+    return { durable: kept.durable + durable, transient: kept.transient + transient, sinceMs: kept.sinceMs ?? sinceMs }
   }
 
   compactionTarget(limits: RetentionLimits): Promise<CompactionTarget> {
@@ -149,18 +176,18 @@ export class View {
     return this.#calls.call('dropExpiries', beforeMs)
   }
 
-  deadBlocks(beforeMs: number, limit: number): Promise<number[]> {
-    return this.#calls.call('deadBlocks', beforeMs, limit)
-  }
-
-  forgetBlocks(blocks: readonly number[]): Promise<void> {
-    return this.#calls.call('forgetBlocks', blocks)
+  /** Calls `BlockUsage`, without writing the pending batch. */
+  usage<Name extends keyof BlockUsage>(
+    name: Name,
+    ...args: Parameters<BlockUsage[Name]>
+  ): Promise<ReturnType<BlockUsage[Name]>> {
+    return this.#calls.call(name, ...args)
   }
 
   /** What is here at this moment, to be read by `imagePage` while writes go on; ended by `endImage`. */
-  async beginImage(): Promise<{ image: number; position: ViewPosition }> {
-    await this.flush()
-    return this.#calls.call('beginImage')
+  beginImage(): Promise<{ image: number; position: ViewPosition }> {
+    // Not `flush`, which may also write what is added later.
+    return this.#write().then(() => this.#calls.call('beginImage'))
   }
 
   imagePage(...page: Parameters<ViewImages['imagePage']>): Promise<ImagePage | undefined> {
@@ -197,19 +224,14 @@ export class View {
     this.#calls.terminate()
   }
 
-  async #write(): Promise<void> {
-    const packed = packBatch(this.#batched!)
-    this.#batched = undefined
-    await this.#calls.callGiving(buffersOf(packed), 'writePacked', packed)
+  #write(): Promise<void> {
+    if (this.#advanced === undefined) return this.#written
+    const packed = this.batch.pack(this.#advanced.position)
+    this.batch = new ViewBatch()
+    this.#advanced = undefined
+    this.#written = this.#written
+      .then(this.#syncLog)
+      .then(() => this.#calls.callGiving(buffersOf(packed), 'index', packed))
+    return this.#written
   }
-}
-
-/** Adds a later batch to an earlier one. */
-function merge(into: ViewBatch, batch: ViewBatch): void {
-  for (const [key, row] of batch.entries) into.entries.set(key, row)
-  into.changes.push(...batch.changes)
-  into.recent.push(...batch.recent)
-  into.blocks.push(...batch.blocks)
-  into.expiries.push(...batch.expiries)
-  into.position = batch.position
 }

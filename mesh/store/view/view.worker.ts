@@ -1,7 +1,9 @@
 import { collectAfterMessages } from '../../thread/collect.ts'
+import { BlockUsage } from './block-usage.ts'
 import { ViewCompaction } from './compaction.ts'
 import { ViewDatabase } from './database.ts'
 import { ViewImages, ViewImport } from './image-pages.ts'
+import { ViewIndexer } from './indexer.ts'
 import { ViewOperations } from './operations.ts'
 
 /** One call of a method of one of the classes that work on the view's file, answered in order. */
@@ -31,7 +33,14 @@ function answer({ call, args }: ViewRequest): unknown {
     const view = new ViewDatabase(args[0] as string)
     const { database } = view
     const images = [new ViewImages(args[0] as string), new ViewImport(database)]
-    parts = [view, new ViewCompaction(database), new ViewOperations(database), ...images]
+    parts = [
+      view,
+      new ViewIndexer(database),
+      new BlockUsage(database),
+      new ViewCompaction(database),
+      new ViewOperations(database),
+      ...images,
+    ]
     return undefined
   }
   const part = parts.find((one) => call in one)

@@ -13,7 +13,7 @@ interface Written {
 function pastOf(history: Written[]) {
   const operations = history.map(({ by = 'ann', what = 'update x', key = 'registry/core/x/a', cause }, at) => {
     const changes = [{ key, value: Buffer.from('value') }]
-    const place = { revision: at + 1, block: at, timeMs: (at + 1) * 1000 }
+    const place = { revision: at + 1, address: at, timeMs: (at + 1) * 1000 }
     return {
       ...place,
       class: 'durable',

@@ -17,12 +17,12 @@ export class MemoryPast {
       const committed = await commit(transaction)
       const { revision, timeMs } = committed
       if (transaction.class === 'durable')
-        this.operations.push({ ...transaction, revision, timeMs, block: this.operations.length })
+        this.operations.push({ ...transaction, revision, timeMs, address: this.operations.length })
       return committed
     }
   }
 
-  read = async ({ block }: OperationPosition) => this.operations[block]
+  read = async ({ address }: OperationPosition) => this.operations[address]
   at = async (revision: Revision) => this.operations.find((one) => one.revision === revision)
   first = async (revision: Revision) => this.operations.find((one) => one.revision >= revision)
   after = async (revision: Revision, limit: number) => this.#between(revision, Infinity).slice(0, limit)
