@@ -5,9 +5,11 @@
  *
  *     scripts/bench pauses [KEYS]
  */
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { compactStorageLevel } from '../log/codec/feature-level.ts'
 import { openLoneVoter, testVoter } from '../log/test/lone-voter.ts'
 import { silentLogger } from '../logger/logger.ts'
 import { ReplicatedStore } from './replicated/replicated.ts'
@@ -29,6 +31,7 @@ const store = await ReplicatedStore.open({
   logger: silentLogger,
   retention: { durableMs: 60_000 },
 })
+await log.raiseFeatureLevel(compactStorageLevel)
 
 let counter = 0
 function put(key: string): Transaction {

@@ -2,8 +2,12 @@ import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { compactStorageLevel } from '../log/codec/feature-level.ts'
+import { payloadsOf } from '../log/codec/payload-batch.ts'
+import type { CommittedLog } from '../log/committed-log.ts'
 import { openLoneVoter, testVoter } from '../log/test/lone-voter.ts'
 import { silentLogger } from '../logger/logger.ts'
+import { classIn } from './operation.ts'
 import { ReplicatedStore } from './replicated/replicated.ts'
 import type { Transaction } from './store.ts'
 
@@ -38,13 +42,20 @@ function put(key: string, size: number, kind: Transaction['class'], ttlMs?: numb
 
 test(`${nodes} nodes for ${hours} hours: Leases, status and events shorten no durable history, and what is kept does not grow`, async () => {
   const directory = mkdtempSync(join(root, 'day-'))
-  const log = await openLoneVoter({ directory: join(directory, 'log'), ...testVoter, clock, logger: silentLogger })
+  const log = await openLoneVoter({
+    directory: join(directory, 'log'),
+    ...testVoter,
+    clock,
+    batchClassOf: classIn,
+    logger: silentLogger,
+  })
   const store = await ReplicatedStore.open({
     log,
     viewFile: join(directory, 'view.sqlite'),
     clock,
     logger: silentLogger,
   })
+  await log.raiseFeatureLevel(compactStorageLevel)
   const durable: { key: string; revision: number }[] = []
   const kept: number[] = []
   for (let minute = 0; minute < hours * 60; minute++) {
@@ -64,7 +75,7 @@ test(`${nodes} nodes for ${hours} hours: Leases, status and events shorten no du
     const key = `durable/${minute % durableKeys}`
     durable.push({ key, revision: (await store.commit(put(key, 500, 'durable'))).revision })
     if (minute % retainMinutes === retainMinutes - 1) await store.retain()
-    if (minute % 360 === 359) kept.push(await blocksKept(log))
+    if (minute % 360 === 359) kept.push(await operationsKept(log))
   }
   await store.retain()
   // Every durable write of the day is there, at its revision and in its key's history.
@@ -77,7 +88,7 @@ test(`${nodes} nodes for ${hours} hours: Leases, status and events shorten no du
   expect(store.compacted).toBe(0)
   const last = kept.at(-1)!
   console.log(
-    `${log.length} operations written, ${durable.length} durable ones all readable; kept at the end: ${last} operations`,
+    `${counter} operations written in ${log.length} blocks, ${durable.length} durable ones all readable; kept at the end: ${last} operations`,
   )
   console.log(`kept after each six hours: ${kept.join(' ')}`)
   // Beside the durable ones a few minutes of the others, the newest of each key, and an hour of events.
@@ -87,8 +98,11 @@ test(`${nodes} nodes for ${hours} hours: Leases, status and events shorten no du
   await log.close()
 }, 3_000_000)
 
-async function blocksKept(log: { length: number; get(index: number): Promise<unknown> }): Promise<number> {
+async function operationsKept(log: CommittedLog): Promise<number> {
   let kept = 0
-  for (let index = 0; index < log.length; index++) if ((await log.get(index)) !== undefined) kept++
+  for (let index = 0; index < log.length; index++) {
+    const block = await log.get(index)
+    if (block !== undefined) kept += payloadsOf(block).length
+  }
   return kept
 }

@@ -2,12 +2,14 @@
  * Test program: one node's log and store over WebSocket links, asked by HTTP on a unix socket. While it leads it writes the
  * key `fence` all the time, with the term it was elected in.
  */
+
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import NoiseSecretStream from '@hyperswarm/secret-stream'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { Consensus } from '../../mesh/consensus/consensus.ts'
 import { openLinks } from '../../mesh/link/open-links.ts'
+import { compactStorageLevel } from '../../mesh/log/codec/feature-level.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
 import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
 import { StoreError } from '../../mesh/store/store.ts'
@@ -150,6 +152,10 @@ links.setPeers(
   ),
 )
 const log = await consensus.open(config.number === 1)
+if (log.status.configuration.voters.length === 1 && config.number === 1) {
+  await log.readIndex()
+  await log.raiseFeatureLevel(compactStorageLevel)
+}
 consensus.keepVoters({ members: () => members, onChange: () => () => {} })
 store = await ReplicatedStore.open({
   log,

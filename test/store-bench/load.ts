@@ -6,6 +6,7 @@ export const valueBytes = 256
 export const keyCount = 100_000
 
 export interface RunResult extends Record<string, unknown> {
+  count: number
   perSecond: number
   p50Ms: number
   p99Ms: number
@@ -49,6 +50,7 @@ export async function load(
   const seconds = (performance.now() - beginMs) / 1000
   const { user, system } = process.cpuUsage(before)
   return {
+    count: latencies.length,
     perSecond: latencies.length / seconds,
     p50Ms: quantile(latencies, 0.5),
     p99Ms: quantile(latencies, 0.99),

@@ -39,18 +39,21 @@ const directory = mkdtempSync(join(process.env.BENCH_DIRECTORY ?? tmpdir(), 'ske
 const starts = { skein: startSkein, etcd: startEtcd }
 const targets: Target[] = []
 
+/** With the disk writes per put and member. */
+type PutsResult = RunResult & { writtenKb: number }
+
 async function puts(target: Target, clients: number, limit: { seconds: number } | { count: number }) {
   const cpuBefore = memberCpuSeconds(target)
   const writtenBefore = writtenMb(target)
   const result = await target.load.ask<RunResult>({ what: 'puts', clients, limit })
   const { perSecond, p50Ms, p99Ms, failures, cpuSeconds } = result
-  const wrote = writtenMb(target) - writtenBefore
+  const writtenKb = ((writtenMb(target) - writtenBefore) * 1000) / result.count / target.members.length
   console.log(
     `${target.name}: ${clients} clients: ${Math.round(perSecond)} puts/s, p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms` +
       `${failures > 0 ? `, ${failures} failed` : ''}; cpu ${cpuSeconds.toFixed(1)} s load, ` +
-      `${(memberCpuSeconds(target) - cpuBefore).toFixed(1)} s members; ${wrote.toFixed(0)} MB to disk`,
+      `${(memberCpuSeconds(target) - cpuBefore).toFixed(1)} s members; ${writtenKb.toFixed(2)} kB to disk per put and member`,
   )
-  return result
+  return { ...result, writtenKb }
 }
 
 /** Linearizable and local reads by 64 clients; then half a hundred watches of everything, while 64 clients write. */
@@ -93,7 +96,7 @@ try {
     mkdirSync(join(directory, name))
     targets.push(await start(join(directory, name)))
   }
-  const runs = new Map<string, RunResult[]>(targets.map(({ name }) => [name, []]))
+  const runs = new Map<string, PutsResult[]>(targets.map(({ name }) => [name, []]))
   // From the beginning on: to join later, a learner would have to fetch all that was written.
   const readers = await Promise.all(targets.map((target) => target.startReader()))
   // What is measured is a server that has been up for a while: until here JavaScriptCore's compilers take a tenth of the processor.
@@ -126,9 +129,14 @@ try {
   }
   const ratio = (of: (name: string) => number) => (of('skein') / of('etcd')).toFixed(2)
   const perSecond = (name: string) => median((runs.get(name) ?? []).map((run) => run.perSecond))
+  // Over all runs, because a median could miss the view's few large writes.
+  const written = (name: string) => {
+    const all = runs.get(name) ?? []
+    return all.reduce((sum, run) => sum + run.writtenKb * run.count, 0) / all.reduce((sum, run) => sum + run.count, 0)
+  }
   const p99 = (name: string) => median((runs.get(name) ?? []).map((run) => run.p99Ms))
   console.log(
-    `store: ratio ${ratio(perSecond)}, p99 ${ratio(p99)}, failover ${median(failovers.get('skein') ?? []).toFixed(2)} s, rss ${ratio((name) => rss.get(name) ?? Number.NaN)}`,
+    `store: ratio ${ratio(perSecond)}, p99 ${ratio(p99)}, failover ${median(failovers.get('skein') ?? []).toFixed(2)} s, rss ${ratio((name) => rss.get(name) ?? Number.NaN)}, written ${ratio(written)}`,
   )
 } finally {
   for (const target of targets) await target.stop()

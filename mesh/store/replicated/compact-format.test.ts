@@ -9,7 +9,7 @@ import { openLoneVoter, testVoter } from '../../log/test/lone-voter.ts'
 import { silentLogger } from '../../logger/logger.ts'
 import { decodeRows } from '../image/image.ts'
 import { classIn } from '../operation.ts'
-import type { Listing, Transaction } from '../store.ts'
+import type { Listing, StoreWatch, Transaction } from '../store.ts'
 import { put } from '../test/put.ts'
 import { ReplicatedStore } from './replicated.ts'
 
@@ -21,9 +21,9 @@ const retention = { transientMs: 300_000, durableMs: 3600_000 }
 const text = (value: unknown) => value && Buffer.from(value as Uint8Array).toString()
 const times = <T>(length: number, make: (at: number) => T) => Array.from({ length }, (_, at) => make(at))
 let nowMs = 1_000_000
+const shared = { clock: { nowMs: () => nowMs, monotonicMs: () => nowMs }, logger: silentLogger }
 
 async function open({ directory = mkdtempSync(join(root, 'node-')), level = compactStorageLevel } = {}) {
-  const shared = { clock: { nowMs: () => nowMs, monotonicMs: () => nowMs }, logger: silentLogger }
   const log = await openLoneVoter({ directory: join(directory, 'log'), ...testVoter, ...shared, batchClassOf: classIn })
   const store = await ReplicatedStore.open({ log, viewFile: join(directory, 'view.sqlite'), retention, ...shared })
   await log.raiseFeatureLevel(level)
@@ -56,6 +56,25 @@ test('concurrent writes share one block per class, but only from the feature lev
   expect(await blocksFor(times(6, (at) => put(`k${at}`, 'x'.repeat(30_000))))).toBe(3)
   await close()
 })
+
+test('a watch keeps up when more writes are delivered at once than the store keeps events for', async () => {
+  const { directory, log, commitAll, close } = await open()
+  for (let round = 0; round < 5; round++) await commitAll(times(4000, () => put('k', '')))
+  const count = async (watch: StoreWatch) => {
+    let seen = 0
+    for await (const { events } of watch) seen += events.length
+    return seen
+  }
+  let seen: Promise<number> | undefined
+  const opening = (store: ReplicatedStore) => {
+    seen = count(store.watch('', 0))
+  }
+  const behind = await ReplicatedStore.open({ log, viewFile: join(directory, 'behind.sqlite'), ...shared, opening })
+  await behind.past.flush()
+  await behind.close()
+  expect(await seen).toBe(20_000)
+  await close()
+}, 120_000)
 
 test('the view has no copy of a value', async () => {
   const node = await open()

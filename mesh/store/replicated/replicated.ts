@@ -61,6 +61,8 @@ interface ReplicatedStoreOptions {
 const maxListed = 2 ** 40
 /** Watches are served in this process, by those who keep a cache and events of their own: they are never far behind. */
 const ringBounds = { maxEvents: 16_384, maxBytes: 16 * 1024 * 1024, maxAge: 5 }
+/** A node that catches up lets watches read after this many revisions, before the ring drops their events. */
+const revisionsPerTurn = 1024
 /** Of the events of before a restart. */
 const restoredBounds = { maxOperations: 4096, maxBytes: 8 * 1024 * 1024 }
 const retentionPauseMs = 60_000
@@ -268,9 +270,18 @@ export class ReplicatedStore implements Store {
     return new Retention(this.#view, log, logger, retention)
   }
 
-  #deliver(blocks: CommittedBlock[]): Promise<void> {
+  async #deliver(blocks: CommittedBlock[]): Promise<void> {
+    for (const remaining = blocks.toReversed(); remaining.length > 0; ) {
+      await this.#applySome(remaining)
+      if (remaining.length > 0) await new Promise(setImmediate)
+    }
+  }
+
+  /** Takes blocks from the end of the list. */
+  #applySome(remaining: CommittedBlock[]): Promise<void> {
     const beginMs = this.#options.clock.monotonicMs()
-    for (const block of blocks) {
+    for (const until = this.revision + revisionsPerTurn; remaining.length > 0 && this.revision < until; ) {
+      const block = remaining.pop()!
       const checkpoint = this.#checkpoints.before(block.index, block.timeMs, this.#state.checksum)
       if (checkpoint !== undefined) this.#options.checkpointReached?.(checkpoint)
       for (const [slot, payload] of payloadsOf(block).entries()) this.#apply(block, addressOf(block, slot), payload)
