@@ -122,24 +122,31 @@ test('voters that lost their log in turn, the founder too, know who votes: whoev
   await nodes.close()
 }, 120_000)
 
-test('in the compact format, a node that lost only its log copies the values and their history from a peer', async () => {
-  const nodes = copyOf(made, '123')
-  const { store, log } = await nodes.start('1')
-  await log.raiseFeatureLevel(compactStorageLevel)
-  for (const id of ['2', '3']) await nodes.start(id)
-  await nodes.voting('123')
-  // Retention moves the first write of d out of its block.
-  for (const keys of ['abcd', 'abc', 'e'])
-    await Promise.all([...keys].map((key) => store.commit(put(key, keys, { class: 'transient' }))))
-  for (const node of nodes.nodes.values()) await node.store.barrier().then(() => node.store.retain())
-  await nodes.stop('3')
-  rmSync(join(nodes.directory, '3'), { recursive: true })
-  const { store: healed } = await nodes.start('3')
-  await healed.barrier()
-  expect(await values(healed)).toEqual(await values(store))
-  for (const key of ['a', 'd', 'k0']) expect(await healed.history(key)).toEqual(await store.history(key))
-  await nodes.close()
-}, 120_000)
+test.each([false, true])(
+  'a node that lost only its compact log copies the values and their history from a peer (cleared: %p)',
+  async (isCleared) => {
+    const nodes = copyOf(made, '123')
+    const { store, log } = await nodes.start('1')
+    await log.raiseFeatureLevel(compactStorageLevel)
+    for (const id of ['2', '3']) await nodes.start(id)
+    await nodes.voting('123')
+    // Retention moves the first write of d out of its block.
+    for (const keys of ['abcd', 'abc', 'e'])
+      await Promise.all([...keys].map((key) => store.commit(put(key, keys, { class: 'transient' }))))
+    for (const node of nodes.nodes.values()) {
+      await node.store.barrier()
+      if (isCleared) await node.store.retain()
+    }
+    await nodes.stop('3')
+    rmSync(join(nodes.directory, '3'), { recursive: true })
+    const { store: healed } = await nodes.start('3')
+    await healed.barrier()
+    expect(await values(healed)).toEqual(await values(store))
+    for (const key of ['a', 'd', 'k0']) expect(await healed.history(key)).toEqual(await store.history(key))
+    await nodes.close()
+  },
+  120_000,
+)
 
 test('a voter that lost its log does not help to elect a node that lacks an acknowledged write', async () => {
   const nodes = copyOf(made, '123')

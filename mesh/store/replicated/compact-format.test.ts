@@ -1,4 +1,4 @@
-import { afterAll, expect, test } from 'bun:test'
+import { afterAll, expect, spyOn, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -76,10 +76,13 @@ test('a watch keeps up when more writes are delivered at once than the store kee
   await close()
 }, 120_000)
 
-test('the view has no copy of a value', async () => {
+test('the view has no copy of a value, and therefore flushes the log before it is written', async () => {
   const node = await open()
   await node.commitAll([put('a', 'the-only-copy'), put('b', '')])
   const { directory } = node
+  const flush = spyOn(node.log, 'flush')
+  await node.store.past.flush()
+  expect(flush).toHaveBeenCalled()
   await node.close()
   expect(filesWithMarker(directory, 'the-only-copy').filter((file) => file.includes('view'))).toEqual([])
   const reopened = await open({ directory })
