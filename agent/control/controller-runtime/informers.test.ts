@@ -18,7 +18,7 @@ test.each<ResourceRef<ApiObject>>([configmaps, secrets])(
     // Written past the API, so that no parsed copy exists.
     const { registry } = cluster.api
     const item = registry.peek(registry.definitionOf(ref), 'default', 'unneeded')!
-  const { key, value } = item
+    const { key, value } = item
     const parse = spyOn(Object.getPrototypeOf(item), 'parse')
     try {
       const context = { user: { name: 'alice', groups: [] }, warn() {} }
