@@ -130,7 +130,8 @@ test('a store that has stopped shows in status, at port 10256 and in the Node', 
   await server.end('SIGTERM')
   // Its state now differs from the others', which the next checksum shows.
   const view = new Database(dataDirectoryAt(server.dataDirectory).view)
-  view.run("UPDATE entries SET created = created + 1 WHERE key LIKE '%/namespaces/kube-public'")
+  for (const table of ['entries', 'refs'])
+    view.run(`UPDATE ${table} SET created = created + 1 WHERE key LIKE '%/namespaces/kube-public'`)
   view.close()
   await server.start()
   await until(

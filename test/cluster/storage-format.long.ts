@@ -7,6 +7,7 @@ import { messageOf } from '../lab/failure.ts'
 import { checksumsBelow } from '../lab/file-checksums.ts'
 import { builtExecutable } from '../lab/lab.ts'
 import { leaderOf } from '../lab/leader.ts'
+import { filesWithMarker } from '../lab/marker-search.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { UpgradeScene } from '../lab/sites/upgrade-scene.ts'
@@ -149,15 +150,59 @@ scenario('a managed upgrade switches when it is confirmed', async () => {
   await writes.expectOn(servers)
 })
 
-/** Cuts the power of all servers this long after the snapshot, which is the last step before the level is raised. */
-async function cutDuringSwitch(server: Server, delayMs: number): Promise<boolean> {
-  const taken = Promise.withResolvers<void>()
-  const watcher = watch(
-    join(server.dataDirectory, 'snapshots'),
-    (_event, name) => name?.endsWith('.snapshot') && taken.resolve(),
+test('a switched cluster erases unencrypted Secrets, replaces lost files, and is recovered', async () => {
+  cluster = await SiteCluster.open('format', { nodes: 3, publicMembers: 3, images: [], acceptsOldNodes: true })
+  await cluster.start()
+  const { servers } = cluster
+  const [a, b, c] = servers as [Server, Server, Server]
+  const [writes, marker] = [new WriteBursts(), 'marker-of-a-secret-value']
+  for (const server of servers) await server.writeKubeconfig()
+  await writes.during(servers, () => switchAt(a))
+  // These Secrets may share their blocks with the current values of other objects.
+  await writes.during(servers, async () => {
+    for (let index = 0; index < 10; index++)
+      await a.kubectl(['create', 'secret', 'generic', `pin-${index}`, `--from-literal=pin=${marker}`])
+  })
+  await a.ask('secrets', 'encrypt', '--forget-history')
+  for (const { dataDirectory } of servers)
+    expect(stateFolders.flatMap((name) => filesWithMarker(join(dataDirectory, name), marker))).toEqual([])
+  for (const [server, lost] of [
+    [a, []],
+    [b, ['view']],
+    [c, ['operations']],
+  ] as const) {
+    await server.end('SIGTERM')
+    for (const name of lost) rmSync(join(server.dataDirectory, name), { recursive: true })
+    await server.up()
+    await writes.during([server])
+    await writes.expectOn([server])
+  }
+  for (const server of [a, b]) await server.end('SIGKILL')
+  await c.ask('recover', '--from-this-node', '--cluster-name', (await c.status())!.cluster)
+  await c.end('SIGTERM')
+  await c.up()
+  await untilCompact(c)
+  await writes.expectOn([c])
+})
+
+/** The snapshot is written before the level is raised. Each node replaces its manifest when it reaches the level. */
+const steps = {
+  snapshot: { folder: 'snapshots', file: /\.snapshot$/ },
+  manifest: { folder: 'operations/db', file: /^MANIFEST/ },
+}
+const cuts = [['snapshot', 20], ...[0, 3, 10, 50, 2000].map((delayMs) => ['manifest', delayMs] as const)] as const
+
+/** Cuts the power of all servers this long after the first of them begins the step. Returns whether the command succeeded. */
+async function cutDuringSwitch(server: Server, step: keyof typeof steps, delayMs: number): Promise<boolean> {
+  const { folder, file } = steps[step]
+  const begun = Promise.withResolvers<void>()
+  const watchers = cluster.servers.map(({ dataDirectory }) =>
+    watch(join(dataDirectory, folder), (_event, name) => file.test(name ?? '') && begun.resolve()),
   )
   const switching = switchAt(server)
-  await Promise.race([taken.promise, switching]).finally(() => watcher.close())
+  await Promise.race([begun.promise, switching]).finally(() => {
+    for (const watcher of watchers) watcher.close()
+  })
   await Bun.sleep(delayMs)
   for (const { pid } of cluster.servers) process.kill(pid!, 'SIGKILL')
   for (const { disk } of cluster.servers) disk!.shutDown()
@@ -180,7 +225,7 @@ scenario.each([1, 3])('power cuts during the switch of %i nodes lose no acknowle
     await replace(server, builtExecutable)
     await output(['tar', '-C', server.dataDirectory, '-cf', join(server.directory, 'classic.tar'), ...stateFolders])
   }
-  for (const delayMs of [0, 5, 10, 20, 40, 80, 160, 500, 3000]) {
+  for (const [step, delayMs] of cuts) {
     writes.acknowledged.length = countBefore
     for (const { dataDirectory, directory } of servers) {
       for (const name of stateFolders) rmSync(join(dataDirectory, name), { recursive: true })
@@ -191,14 +236,14 @@ scenario.each([1, 3])('power cuts during the switch of %i nodes lose no acknowle
     await untilHint(first)
     let wasAcknowledged = false
     await writes.during(servers, async () => {
-      wasAcknowledged = await cutDuringSwitch(first, delayMs)
+      wasAcknowledged = await cutDuringSwitch(first, step, delayMs)
     })
     await startAll()
     await writes.during(servers)
     await writes.expectOn(servers)
     const { format } = (await formatOf(first))!
-    console.log(JSON.stringify({ delayMs, wasAcknowledged, format, writes: writes.acknowledged.length }))
-    if (wasAcknowledged) expect(format).toBe('compact')
+    console.log(JSON.stringify({ step, delayMs, wasAcknowledged, format, writes: writes.acknowledged.length }))
+    if (wasAcknowledged || step === 'manifest') expect(format).toBe('compact')
     for (const server of servers) await server.end('SIGKILL')
   }
 })
