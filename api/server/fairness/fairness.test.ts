@@ -85,9 +85,10 @@ test('256 that create at once are all served', async () => {
   expect(answers.filter(({ status }) => status !== 201)).toEqual([])
 })
 
-test('a level without queues refuses who finds no seat, and says when to ask again', async () => {
+/** Gives the user `greedy` a priority level with one seat. Returns the UID of its FlowSchema. */
+async function limitToOneSeat(limitResponse: { type: string; queuing?: object }): Promise<string> {
   const limited = (shares: number) => {
-    return { type: 'Limited', limited: { nominalConcurrencyShares: shares, limitResponse: { type: 'Reject' } } }
+    return { type: 'Limited', limited: { nominalConcurrencyShares: shares, limitResponse } }
   }
   const levels = t.client.resource(prioritylevelconfigurations)
   // Beside one that has all the rest, and lends nothing.
@@ -107,11 +108,21 @@ test('a level without queues refuses who finds no seat, and says when to ask aga
       rules: [{ subjects, resourceRules }],
     },
   })
+  return metadata!.uid!
+}
+
+async function removeLimit(): Promise<void> {
+  for (const name of ['small', 'large']) await t.client.resource(prioritylevelconfigurations).delete(name)
+  await t.client.resource(flowschemas).delete('small')
+}
+
+test('a level without queues refuses who finds no seat, and says when to ask again', async () => {
+  const uid = await limitToOneSeat({ type: 'Reject' })
   // What is not read yet keeps its seat.
   const first = await ask('greedy', manyMaps)
   const second = await ask('greedy', manyMaps)
   expect([first.status, second.status, second.headers.get('retry-after')]).toEqual([200, 429, '1'])
-  expect(second.headers.get('x-kubernetes-pf-flowschema-uid')).toBe(metadata!.uid!)
+  expect(second.headers.get('x-kubernetes-pf-flowschema-uid')).toBe(uid)
   const page = async (name: string) => await (await ask('modest', `/debug/api_priority_and_fairness/${name}`)).text()
   expect(await page('dump_priority_levels')).toMatch(/\nsmall, +0, +false, +false, +0, +1, +1, +1, +0, +0\n/)
   expect(await page('dump_requests?includeRequestDetails=1')).toMatch(/\nsmall, +small, +-1, .*greedy, +list, +\/api/)
@@ -124,9 +135,19 @@ test('a level without queues refuses who finds no seat, and says when to ask aga
   const third = await ask('greedy', manyMaps)
   expect(third.status).toBe(200)
   await third.body?.cancel()
-  for (const name of ['small', 'large']) await levels.delete(name)
-  await t.client.resource(flowschemas).delete('small')
+  await removeLimit()
 })
+
+test('a request whose client has already disconnected does not wait in a queue', async () => {
+  await limitToOneSeat({ type: 'Queue', queuing: {} })
+  const seated = await ask('greedy', manyMaps)
+  const { status } = await ask('greedy', `${manyMaps}/map-1`, { method: 'DELETE', signal: AbortSignal.abort() })
+  const samples = await (await ask('modest', '/metrics')).text()
+  await seated.arrayBuffer()
+  await removeLimit()
+  expect(status).toBe(429)
+  expect(samples).toContain('{flow_schema="small",priority_level="small",reason="cancelled"} 1\n')
+}, 60_000)
 
 test('each request comes to the place that kube-apiserver gives it', async () => {
   await makeSchemas(line, [])
