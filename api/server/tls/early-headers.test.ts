@@ -108,3 +108,9 @@ test('over HTTP/2 the byte before a body is padding, and no other frame changes,
     expect(Buffer.concat(sent).equals(Buffer.concat(expected))).toBe(true)
   }
 })
+
+test('no marker is kept for a client that left before its response began', () => {
+  const pending = new PendingHeaders()
+  pending.announce(new Response(), AbortSignal.abort())
+  expect(pending.size).toBe(0)
+})

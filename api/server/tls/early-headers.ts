@@ -28,6 +28,7 @@ export class PendingHeaders {
 
   /** Marks the headers of a response whose body may stay idle for a long time. */
   announce(response: Response, signal: AbortSignal): void {
+    if (signal.aborted) return
     const sign = crypto.randomUUID()
     this.#signs.add(sign)
     signal.addEventListener('abort', () => this.#signs.delete(sign), { once: true })
