@@ -37,7 +37,7 @@ import { WriteBatches } from './request/write-batches.ts'
 import { serveResourceMetrics } from './resource-metrics/resource-metrics.ts'
 import { Downloads } from './response/downloads.ts'
 import { type StreamSocket, streamSocketHandler } from './stream/session.ts'
-import { Backends } from './tls/backends.ts'
+import { Backends, type BackendUsage } from './tls/backends.ts'
 import { InputBackpressure } from './tls/backpressure.ts'
 import { PendingHeaders } from './tls/early-headers.ts'
 import { type ServingCertificate, TlsTerminator, type TlsTerminatorOptions } from './tls/terminator.ts'
@@ -119,8 +119,8 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   const { awaitedHeads, aggregation, authenticator } = handler.serving
   const apps = { http1: elysiaApp(handler, 'http1'), http2: elysiaApp(handler, 'http2') }
   const holds = new InputBackpressure()
-  const makeServer: ConstructorParameters<typeof Backends>[2] = (path, certificate, via, address) =>
-    serveUnix(apps[via], handler, holds, path, { certificate, via, address })
+  const makeServer: ConstructorParameters<typeof Backends>[2] = (path, certificate, via, address, usage) =>
+    serveUnix(apps[via], handler, holds, path, { certificate, via, address, usage })
   const backends = new Backends(options.socketDirectory, maxBackends, makeServer)
   const monitoring = new ApiMonitoring(handler.serving, { ...options, deadlines })
   let fronts: TlsTerminator[] = []
@@ -289,6 +289,7 @@ interface Caller {
   certificate: ClientCertificate | undefined
   via: HttpVersion
   address: string
+  usage: Readonly<BackendUsage>
 }
 
 const callers = new WeakMap<Request, { user: CertificateUser | undefined; address: string }>()
@@ -309,7 +310,7 @@ function serveUnix(
   handler: Handler,
   holds: InputBackpressure,
   path: string,
-  { certificate, via, address }: Caller,
+  { certificate, via, address, usage }: Caller,
 ): Server<StreamSocket> {
   const options = {
     unix: path,
@@ -321,8 +322,10 @@ function serveUnix(
     // Of objects `Uploads` knows the bound; to a pod's proxy goes as much as is sent.
     maxRequestBodySize: Number.MAX_SAFE_INTEGER,
     async fetch(request: Request, server: Server<StreamSocket>) {
+      // Bun 1.4.5 closes a connection if it reads a request while the previous one has no response.
+      const isBatched = request.method !== 'GET' && request.method !== 'HEAD' && !usage.hasPipelined
       // Before authentication, so that a revocation during the wait applies.
-      if (request.method !== 'GET' && request.method !== 'HEAD') await writeBatches.join()
+      if (isBatched) await writeBatches.join()
       const user = handler.serving.authenticator.userOf(certificate, handler.serving.clock.nowMs())
       if (via === 'http1' && request.headers.get('upgrade')?.toLowerCase() === 'websocket')
         return await upgradeRequest(handler, request, { user, address }, server, holds)

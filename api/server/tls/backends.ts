@@ -11,12 +11,26 @@ type MakeServer = (
   certificate: ClientCertificate | undefined,
   via: HttpVersion,
   address: string,
+  usage: Readonly<BackendUsage>,
 ) => Server<unknown>
+
+export interface BackendUsage {
+  /** Whether the caller has ever pipelined HTTP/1.1 requests. */
+  hasPipelined: boolean
+}
+
+export interface AcquiredBackend {
+  path: string
+  release(): void
+  /** Call it before a pipelined request is forwarded. */
+  onPipelined(): void
+}
 
 interface Backend {
   path: string
   server: Server<unknown>
   connections: number
+  usage: BackendUsage
 }
 
 /**
@@ -39,18 +53,15 @@ export class Backends {
   }
 
   /** `release` when the connection is over. */
-  acquire(
-    certificate: ClientCertificate | undefined,
-    via: HttpVersion,
-    address: string,
-  ): { path: string; release(): void } {
+  acquire(certificate: ClientCertificate | undefined, via: HttpVersion, address: string): AcquiredBackend {
     const key = `${via} ${address} ${certificate ? JSON.stringify(certificate) : ''}`
     let backend = this.#backends.get(key)
     if (backend) this.#backends.delete(key)
     else {
       // A unix socket's path holds at most 107 bytes: the name is short and random.
       const path = join(this.#directory, randomBytes(6).toString('hex'))
-      backend = { path, server: this.#make(path, certificate, via, address), connections: 0 }
+      const usage = { hasPipelined: false }
+      backend = { path, server: this.#make(path, certificate, via, address, usage), connections: 0, usage }
     }
     this.#backends.set(key, backend)
     backend.connections++
@@ -60,6 +71,9 @@ export class Backends {
       path: backend.path,
       release() {
         taken.connections--
+      },
+      onPipelined() {
+        taken.usage.hasPipelined = true
       },
     }
   }

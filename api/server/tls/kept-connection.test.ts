@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
+import { connect as connectTcp } from 'node:net'
 import { connect } from 'node:tls'
 import { hostPodStreams } from '../../../test/kubectl/host-pod-streams.ts'
 import { startTestServer, type TestServer } from '../../../test/kubectl/test-server.ts'
@@ -52,3 +53,25 @@ test('a WebSocket that is a later request of its connection waits for a process 
   expect(said).toContain('\x0160000000\n')
   socket.destroy()
 }, 60_000)
+
+test.each([0, 1])('pipelined POSTs are answered in order, after %i earlier requests', async (earlier) => {
+  const { certificatePem: ca } = t.authority
+  // Each case is a caller of its own.
+  const localAddress = `127.0.0.${2 + earlier}`
+  const tcp = connectTcp({ port: t.server.ports[0]!, host: '127.0.0.1', localAddress })
+  const socket = connect({ socket: tcp, host: '127.0.0.1', ca, ...t.adminTls })
+  const post = (path: string) =>
+    `POST ${path} HTTP/1.1\r\nHost: api\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}`
+  const review = post('/apis/authentication.k8s.io/v1/selfsubjectreviews')
+  const pipelined = review + post('/api/v1/namespaces/default/configmaps') + review
+  const writes = earlier > 0 ? [review, pipelined] : [pipelined]
+  let received = ''
+  const statuses = (): string[] => received.match(/(?<=HTTP\/1.1 )\d{3}/g)?.slice(earlier) ?? []
+  socket.write(writes.shift()!)
+  for await (const chunk of socket) {
+    received += chunk
+    if (writes.length > 0) socket.write(writes.shift()!)
+    if (statuses().length === 3) break
+  }
+  expect(statuses()).toEqual(['201', '422', '201'])
+})

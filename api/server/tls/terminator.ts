@@ -13,6 +13,7 @@ import { releaseBuffer } from '../stream/release-buffer.ts'
 import { SocketTransport } from '../stream/spdy/socket-transport.ts'
 import type { ClientTransport, UpgradedConnection } from '../stream/upgraded-connection.ts'
 import type { Activity } from './activity.ts'
+import type { AcquiredBackend } from './backends.ts'
 import { type InputBackpressure, SharedPause } from './backpressure.ts'
 import { Http1Responses, Http2Responses, type PendingHeaders } from './early-headers.ts'
 import { Http1Activity } from './http1-activity.ts'
@@ -36,11 +37,7 @@ export interface TlsTerminatorOptions {
    * The unix socket of the HTTP server for this caller. `certificate` is undefined if the client has no trusted
    * certificate.
    */
-  backendFor(
-    certificate: ClientCertificate | undefined,
-    httpVersion: HttpVersion,
-    address: string,
-  ): { path: string; release(): void }
+  backendFor(certificate: ClientCertificate | undefined, httpVersion: HttpVersion, address: string): AcquiredBackend
   /** Takes over a connection that upgrades from HTTP, to SPDY or to a protocol that is proxied to a pod. */
   upgrade(
     head: RequestHead,
@@ -263,10 +260,10 @@ export class TlsTerminator {
   #connectBackend(socket: Socket<Connection>, httpVersion: HttpVersion): void {
     const { data } = socket
     data.state = 'backend'
-    const activity = httpVersion === 'http2' ? new Http2Activity() : new Http1Activity()
+    const { path, release, onPipelined } = this.#options.backendFor(data.certificate, httpVersion, data.address)
+    const activity = httpVersion === 'http2' ? new Http2Activity() : new Http1Activity(onPipelined)
     data.activity = activity
     for (const chunk of data.early) activity.fromClient(chunk)
-    const { path, release } = this.#options.backendFor(data.certificate, httpVersion, data.address)
     data.release = release
     const answers = httpVersion === 'http2' ? new Http2Responses() : new Http1Responses(this.#options.awaitedHeads)
     const write = (bytes: Buffer) => data.toClient?.write(bytes)
