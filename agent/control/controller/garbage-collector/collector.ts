@@ -30,6 +30,7 @@ export class GarbageCollector implements Runnable {
   readonly #refs = new Map<string, ResourceRef>()
   /** By `group/resource`, the version that a CRD serves now: not always the one in which an object was first seen. */
   readonly #served = new Map<string, ResourceRef>()
+  /** The UIDs of deleted objects, and the references whose lookup found no owner. */
   readonly #absent = new Set<string>()
   /** When each CRD was established, by its resource. */
   readonly #servedSince = new WeakMap<ResourceRef, number>()
@@ -99,8 +100,8 @@ export class GarbageCollector implements Runnable {
     for (const uid of uids) this.#queue?.add(uid)
   }
 
-  #remember(uid: string): void {
-    this.#absent.add(uid)
+  #remember(key: string): void {
+    this.#absent.add(key)
     if (this.#absent.size > maxAbsent) this.#absent.delete(this.#absent.values().next().value!)
   }
 
@@ -177,7 +178,9 @@ export class GarbageCollector implements Runnable {
       if (known.namespace !== '' && known.namespace !== item.namespace) return 'absent'
       return known.isForeground ? 'waiting' : 'solid'
     }
-    if (this.#absent.has(owner.uid)) return 'absent'
+    // A reference can combine a live object's UID with a wrong kind, namespace or name, so a lookup proves nothing about the UID.
+    const reference = JSON.stringify([owner.uid, owner.apiVersion, owner.kind, item.namespace, owner.name])
+    if (this.#absent.has(owner.uid) || this.#absent.has(reference)) return 'absent'
     const ref = this.#refs.get(kindOf(owner.apiVersion, owner.kind)) ?? this.#otherVersion(owner)
     if (!ref) {
       // Nobody can say whether it is gone.
@@ -198,7 +201,7 @@ export class GarbageCollector implements Runnable {
     }
     if (await this.#isOlderThanKind(item, ref)) return 'solid'
     // Not cached for CRDs, where the result depends on whether the dependent is older than the CRD.
-    if (!this.#servedSince.has(ref)) this.#remember(owner.uid)
+    if (!this.#servedSince.has(ref)) this.#remember(reference)
     return 'absent'
   }
 

@@ -1,5 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
-import { configmaps, customresourcedefinitions, events } from '../../../../api/schema/generated/resources.ts'
+import {
+  configmaps,
+  customresourcedefinitions,
+  events,
+  namespaces,
+} from '../../../../api/schema/generated/resources.ts'
 import type { ApiObject } from '../../object/meta.ts'
 import type { ResourceRef } from '../../object/types.ts'
 import { SimulatedCluster } from '../../test/cluster.ts'
@@ -89,4 +94,21 @@ test('objects are orphaned in the version that their CRD serves now', async () =
   await maps().delete('app', { propagationPolicy: 'Orphan' })
   await pass()
   expect([await hasMap('app'), await ownersOfWidgets({ ...widgets, version: 'v2' })]).toEqual([false, orphans])
+})
+
+test('a wrong owner reference in another namespace does not make a live owner count as deleted', async () => {
+  const { client } = cluster
+  const { uid = '' } = (await client.resource(widgets, 'default').get('w0')).metadata!
+  const owner = { apiVersion: 'example.com/v1', kind: 'Widget', name: 'w0', uid }
+  await maps().create({ metadata: { name: 'owned', ownerReferences: [owner] } })
+  await serve(version('v1', false, true))
+  await cluster.changeLeader()
+  await client.resource(namespaces).create({ metadata: { name: 'other' } })
+  const ownerReferences = [{ ...owner, apiVersion: 'v1', kind: 'ConfigMap' }]
+  await client.resource(configmaps, 'other').create({ metadata: { name: 'wrong', ownerReferences } })
+  await pass()
+  await maps().create({ metadata: { name: 'later', ownerReferences: [owner] } })
+  await pass()
+  await serve(version('v1', true, true))
+  expect([await hasMap('owned'), await hasMap('later')]).toEqual([true, true])
 })
