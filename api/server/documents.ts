@@ -152,6 +152,9 @@ class OpenApiDocuments {
     const known = this.#made.get(path)
     if (known?.hash === hash && members.length > 0) return known
     this.#made.delete(path)
+    // Drops the documents of deleted CRDs, which nobody requests again.
+    const served = new Set(resources.map((r) => openApiPath(r.group, r.version)))
+    for (const other of this.#made.keys()) if (!served.has(other)) this.#made.delete(other)
     const document = openApiDocument(resources, group, version)
     if (!document) return undefined
     const made = { hash, compressed: gzip(JSON.stringify(document)) }
