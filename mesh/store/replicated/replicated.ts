@@ -272,7 +272,15 @@ export class ReplicatedStore implements Store {
 
   async #deliver(blocks: CommittedBlock[]): Promise<void> {
     for (const remaining = blocks.toReversed(); remaining.length > 0; ) {
-      await this.#applySome(remaining)
+      let hasRoom: Promise<void>
+      try {
+        hasRoom = this.#applySome(remaining)
+      } catch (error) {
+        this.#view.discardBatch()
+        this.stop(`operation ${this.#applied} cannot be applied: ${(error as Error).message}`)
+        throw error
+      }
+      await hasRoom
       if (remaining.length > 0) await new Promise(setImmediate)
     }
   }

@@ -89,11 +89,12 @@ export class ViewCompaction {
     const sum = `SELECT coalesce(sum(size), 0) AS total FROM blocks WHERE kind=${durable} AND block>?`
     let { total } = this.#database.query(sum).get(compactedBlock) as { total: number }
     let target = { revision: compacted, block: compactedBlock }
-    const next = `SELECT block, revision, time, size FROM blocks WHERE kind=${durable} AND block>? AND revision>0 ORDER BY block LIMIT ${maxCompactedBlocks}`
+    const next = `SELECT block, revision, time, size FROM blocks WHERE kind=${durable} AND block>? ORDER BY block LIMIT ${maxCompactedBlocks}`
     for (const row of this.#database.query(next).iterate(compactedBlock) as Iterable<Row & { size: number }>) {
       if (row.time >= durableBeforeMs && total <= durableBytes) break
       total -= row.size
-      target = { revision: row.revision, block: row.block }
+      // A refused transaction has no revision, but takes space for as long as its block is kept.
+      if (row.revision > 0) target = { revision: row.revision, block: row.block }
     }
     if (target.revision <= compacted) return { compacted, isNew: false }
     this.#database.query('UPDATE position SET compacted=?, compactedBlock=?').run(target.revision, target.block)

@@ -94,7 +94,7 @@ export class View {
   /** Queues what `batch` has recorded. Resolves at once while there is room, else when a write has made some. */
   async advance(position: PackedBatch['position']): Promise<void> {
     if (this.#batcher.failure !== undefined) {
-      this.batch = new ViewBatch()
+      this.discardBatch()
       throw this.#batcher.failure
     }
     const { weightBytes } = this.batch
@@ -102,6 +102,12 @@ export class View {
     this.#advanced = { position, weightBytes }
     this.#batcher.add(addedBytes)
     if (this.#batcher.waitingBytes > maxBatchedBytes) await this.flush()
+  }
+
+  /** Call it if recording fails before `advance`, and record no more. Otherwise the file would get rows beyond its position. */
+  discardBatch(): void {
+    this.batch = new ViewBatch()
+    this.#advanced = undefined
   }
 
   /** Resolves when all that was added before is written, whatever is added meanwhile. */
@@ -227,8 +233,7 @@ export class View {
   #write(): Promise<void> {
     if (this.#advanced === undefined) return this.#written
     const packed = this.batch.pack(this.#advanced.position)
-    this.batch = new ViewBatch()
-    this.#advanced = undefined
+    this.discardBatch()
     this.#written = this.#written
       .then(this.#syncLog)
       .then(() => this.#calls.callGiving(buffersOf(packed), 'index', packed))
