@@ -40,4 +40,9 @@ test('a follower names old nodes, and has the level raised only after a snapshot
   expect(await outcome()).toMatch(/the snapshot before it failed: the disk is full/)
   gate.takeSnapshot = async () => `at level ${status.featureLevel}`
   expect([await outcome(), gate.has(6), await outcome()]).toEqual([{ snapshot: 'at level 5' }, true, {}])
+
+  // Another command raises the level first, so the previous release could not restore this snapshot.
+  status.featureLevel = 5
+  gate.takeSnapshot = async () => `at level ${++status.featureLevel}`
+  expect(await outcome()).toEqual({})
 })

@@ -54,6 +54,8 @@ export class LevelGate {
     const snapshot = await this.takeSnapshot().catch(({ message }: Error) => {
       throw new AdminRefusal(`${what} prevents a downgrade, and the snapshot before it failed: ${message}`)
     })
+    // Another caller was faster. This snapshot may already have the new level, and would be of no use for a downgrade.
+    if (this.has(level)) return {}
     await ask(false)
     await barrier()
     return { snapshot }
