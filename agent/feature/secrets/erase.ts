@@ -20,7 +20,7 @@ interface EraserOptions {
   operations: ErasableLog
   writer: EncryptionWriter
   nodeKey: string
-  directory: Pick<DataDirectory, 'view' | 'branch'>
+  directory: Pick<DataDirectory, 'view' | 'branch' | 'stateCopy'>
   isStopped(): boolean
 }
 
@@ -53,9 +53,12 @@ function isExposed({ key, value }: Change): boolean {
   return value !== null && isSensitive(key) && keyNumberOf(value) === 0
 }
 
-/** Files that were set aside after damage or a recovery. They may be the only copy of something, so they are not deleted. */
-function leftoversIn({ view, branch }: EraserOptions['directory']): string[] {
+/**
+ * Files that were set aside after damage or a recovery, or copied for a support bundle. They may be in use or the only copy of something,
+ * so they are not deleted.
+ */
+export function leftoversIn({ view, branch, stateCopy }: EraserOptions['directory']): string[] {
   const pathsIn = (folder: string) => (existsSync(folder) ? readdirSync(folder).map((name) => join(folder, name)) : [])
   const copies = [dirname(view), branch].flatMap(pathsIn).filter((path) => /\.(damaged|adopted)/.test(basename(path)))
-  return [...copies, ...pathsIn(join(dirname(view), 'before'))]
+  return [...copies, ...pathsIn(join(dirname(view), 'before')), ...(existsSync(stateCopy) ? [stateCopy] : [])]
 }

@@ -3,6 +3,7 @@
  * so this module opens a temporary copy.
  */
 
+import { Database } from 'bun:sqlite'
 import { constants, existsSync } from 'node:fs'
 import { cp, mkdir, readdir, readFile, stat, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -42,7 +43,8 @@ export async function readStateCopy(directory: DataDirectory): Promise<Entry[]> 
   const options = { ...identity, directory: join(stateCopy, 'operations'), logger }
   const how = { recursive: true, dereference: true, mode: constants.COPYFILE_FICLONE }
   // The view comes first, so that the log is not behind it if an agent is writing.
-  for (const suffix of suffixes) await cp(view + suffix, viewFile + suffix, how)
+  if (existsSync(`${view}-shm`)) copyOpenView(view, viewFile)
+  else for (const suffix of suffixes) await cp(view + suffix, viewFile + suffix, how)
   await cp(operationsLog, options.directory, how)
 
   await assertStateIsHere({ ...options, isFounder: true, state: new LocalState(viewFile, logger) })
@@ -52,6 +54,13 @@ export async function readStateCopy(directory: DataDirectory): Promise<Entry[]> 
   if (store.revision === 0) throw new Error('this node has no cluster state')
   const listings = await Promise.all(statePrefixes.map((prefix) => store.list(prefix)))
   return listings.flatMap(({ entries }) => entries)
+}
+
+/** This may run in the agent. Closing the file outside SQLite would release all locks that the process holds on it. */
+function copyOpenView(view: string, copy: string): void {
+  using database = new Database(view, { readonly: true })
+  database.run('PRAGMA busy_timeout=5000')
+  database.run('VACUUM INTO ?', [copy])
 }
 
 /** Removes the copy of a command that was interrupted. A copy that is in use stays. */

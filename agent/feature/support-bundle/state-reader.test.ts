@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test'
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { readdir, readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { compactStorageLevel } from '../../../mesh/log/codec/feature-level.ts'
@@ -56,6 +57,15 @@ test('a running agent supplies the state', async () => {
 
 test('the state is read while an agent that does not respond has the log locked', async () => {
   expect(await collect().finally(node.close)).toMatchObject(complete)
+})
+
+test('reading the files within the agent keeps its lock on the view', async () => {
+  await collect()
+  // Without the lock, an operator's sqlite3 deletes the write-ahead log when it exits. Other threads may close files meanwhile.
+  const infoOf = (fd: string) => readFile(`/proc/self/fdinfo/${fd}`, 'utf8').catch(() => '')
+  const infos = await Promise.all((await readdir('/proc/self/fdinfo')).map(infoOf))
+  await node.close()
+  expect(infos.join('')).toMatch(new RegExp(`POSIX.*:${statSync(node.directory.view).ino} `))
 })
 
 test('the files of a stopped node stay unchanged, and the copy of an interrupted command is removed', async () => {
