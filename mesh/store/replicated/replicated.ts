@@ -28,6 +28,7 @@ import {
 import { assertValid } from '../validation.ts'
 import { type Address, addressOf } from '../view/address.ts'
 import { View } from '../view/view.ts'
+import { ExpiryTimer } from './expiry-timer.ts'
 import { History } from './history.ts'
 import { loadState, mismatchedLog } from './load-state.ts'
 import { recentEvents } from './recent-events.ts'
@@ -90,7 +91,7 @@ export class ReplicatedStore implements Store {
   #retained: { operationsSince: number; atMs: number }
   readonly #waiting = new Map<string, (outcome: Outcome) => void>()
   readonly #waiters = new Waiters(() => this.#failure)
-  #expiryTimer: ReturnType<typeof setTimeout> | undefined
+  readonly #expiry: ExpiryTimer
   #failure: StoreError | undefined
 
   private constructor(options: ReplicatedStoreOptions, view: View) {
@@ -99,6 +100,12 @@ export class ReplicatedStore implements Store {
     this.#history = new History(view, options.log)
     this.#retention = this.#newRetention()
     this.#retained = { operationsSince: 0, atMs: options.clock.monotonicMs() }
+    this.#expiry = new ExpiryTimer({
+      ...options,
+      nextMs: () => (this.#failure ? undefined : this.#state.nextExpiryMs()),
+      applied: () => this.#applied,
+      waiters: this.#waiters,
+    })
   }
 
   static async open(options: ReplicatedStoreOptions): Promise<ReplicatedStore> {
@@ -237,7 +244,7 @@ export class ReplicatedStore implements Store {
   async close(): Promise<void> {
     if (this.#failure?.code === 'Closed') return
     this.#failure = new StoreError('Closed', 'the store is closed')
-    clearTimeout(this.#expiryTimer)
+    this.#expiry.update()
     clearInterval(this.#retentionTimer)
     this.#waiters.check()
     this.#ring.close()
@@ -272,15 +279,13 @@ export class ReplicatedStore implements Store {
 
   async #deliver(blocks: CommittedBlock[]): Promise<void> {
     for (const remaining = blocks.toReversed(); remaining.length > 0; ) {
-      let hasRoom: Promise<void>
       try {
-        hasRoom = this.#applySome(remaining)
+        await this.#applySome(remaining)
       } catch (error) {
         this.#view.discardBatch()
         this.stop(`operation ${this.#applied} cannot be applied: ${(error as Error).message}`)
         throw error
       }
-      await hasRoom
       if (remaining.length > 0) await new Promise(setImmediate)
     }
   }
@@ -297,7 +302,7 @@ export class ReplicatedStore implements Store {
       this.#timeMs = block.timeMs
     }
     this.#waiters.check()
-    this.#planExpiry()
+    this.#expiry.update()
     this.durations.apply.add(this.#options.clock.monotonicMs() - beginMs)
     const { revision, term } = this.#state
     const position = { applied: this.#applied, revision, timeMs: this.#timeMs, term }
@@ -333,26 +338,9 @@ export class ReplicatedStore implements Store {
     this.#options.failed?.(this.#failure!)
   }
 
-  /** An empty operation makes the log's time move on, and with it what is due expires on every node alike. */
-  #planExpiry(): void {
-    clearTimeout(this.#expiryTimer)
-    const nextMs = this.#state.nextExpiryMs()
-    if (nextMs === undefined || this.#failure !== undefined) return
-    const delayMs = Math.min(Math.max(nextMs - this.#options.clock.nowMs(), 0) + 1, 3600_000)
-    this.#expiryTimer = setTimeout(() => this.expire(), delayMs)
-    this.#expiryTimer.unref?.()
-  }
-
   /** Lets keys that are due go now. Failures are left to the next commit or timer. */
-  async expire(): Promise<void> {
-    const nextMs = this.#state.nextExpiryMs()
-    if (this.#failure !== undefined || nextMs === undefined) return
-    if (nextMs > this.#options.clock.nowMs()) return this.#planExpiry()
-    const before = this.#applied
-    await this.#options.log.propose(new Uint8Array()).then(
-      () => this.#waiters.until(() => this.#applied > before),
-      (error: Error) => this.#options.logger.warn('keys could not be expired', { error: error.message }),
-    )
+  expire(): Promise<void> {
+    return this.#expiry.expire()
   }
 
   async #retainWhenDue(): Promise<void> {
