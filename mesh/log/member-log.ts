@@ -3,29 +3,27 @@ import type { Duplex } from 'streamx'
 import type { Clock } from '../clock/clock.ts'
 import { within } from '../clock/deadline.ts'
 import type { Logger } from '../logger/logger.ts'
-import { type ConfigurationTarget, emptyConfiguration } from '../raft/configuration.ts'
+import type { ConfigurationTarget } from '../raft/configuration.ts'
 import type { Leadership } from '../raft/effects.ts'
 import type { NodeId } from '../raft/entry.ts'
-import { isRoutine, type Message } from '../raft/message.ts'
 import type { RaftStatus } from '../raft/raft.ts'
 import { Refusal } from '../raft/refusal.ts'
 import { StoreError } from '../store/store.ts'
 import type { AdoptedState } from './adopted-state.ts'
-import { decodeMessage, encodeMessage } from './codec/message-codec.ts'
 import type { CommittedBlock, CommittedLog, ErasableLog } from './committed-log.ts'
 import { Delivery } from './delivery.ts'
 import { RaftDriver } from './driver/raft-driver.ts'
 import type { Durations } from './durations.ts'
 import { handOverLeadership } from './leadership-transfer.ts'
+import { listenToPeers, sendRaftMessage } from './member-datagrams.ts'
+import { openLogs } from './open-logs.ts'
 import { type FeedPolicy, FeedSender } from './operations/feed-sender.ts'
 import { type FeedStream, LearnerFeed } from './operations/learner-feed.ts'
-import { Operations } from './operations/operations.ts'
-import { openOperationsCoreIn } from './operations/operations-core.ts'
-import { decodeDatagram, encodeDatagram } from './proposal/datagram.ts'
+import type { Operations } from './operations/operations.ts'
 import { Proposals } from './proposal/proposals.ts'
 import { outcomeOf } from './proposal/proposer.ts'
 import { Timestamps } from './proposal/timestamps.ts'
-import { RaftLog, termAt } from './raft-log/raft-log.ts'
+import type { RaftLog } from './raft-log/raft-log.ts'
 import { type Disk, openDisk } from './storage.ts'
 import type { Transport } from './transport.ts'
 import { upgradeStorageWhenDue } from './upgrade-storage.ts'
@@ -163,30 +161,14 @@ export class MemberLog implements CommittedLog, ErasableLog {
   /** Throws when the log here is another cluster's, damaged or newer than this build. */
   static async open(options: MemberLogOptions, disk = openDisk(options)): Promise<MemberLog> {
     try {
-      return await MemberLog.#openIn(disk, options)
+      const { operations, raftLog } = await openLogs(disk.storage, options)
+      const log = new MemberLog(options, disk, operations, raftLog)
+      await log.#start()
+      return log
     } catch (error) {
       await disk.storage.close()
       throw error
     }
-  }
-
-  static async #openIn(disk: Disk, options: MemberLogOptions): Promise<MemberLog> {
-    const { storage } = disk
-    const { seed, generation, secret, cluster, voters } = options
-    const core = await openOperationsCoreIn(storage, seed, generation)
-    core.core.autoClose = false
-    const operations = await Operations.open(core, options.knownFeatureLevel)
-    const configuration = { voters: [...voters], outgoing: [], learners: [] }
-    const base = { index: operations.length, term: operations.lastTerm, configuration }
-    const raftLog = await RaftLog.open({ storage, secret, cluster, base })
-    // It lagged, and has fetched operations that its own log does not have: the log goes on there. Who the voters are by now it is
-    // told by the leader; what it knew could elect it with the votes of removed ones.
-    if ((await termAt(raftLog, operations.length)) !== operations.lastTerm) {
-      await raftLog.write({ snapshot: { ...base, configuration: emptyConfiguration }, entries: [] })
-    }
-    const log = new MemberLog(options, disk, operations, raftLog)
-    await log.#start()
-    return log
   }
 
   get length(): number {
@@ -364,12 +346,7 @@ export class MemberLog implements CommittedLog, ErasableLog {
       maxKeptBytes,
       transport,
       limits: { maxEntryBytes },
-      send: (message: Message) =>
-        transport.send(
-          message.to,
-          encodeDatagram({ kind: 'raft', message: encodeMessage(message) }),
-          isRoutine(message),
-        ),
+      send: (message) => sendRaftMessage(transport, message),
       operations: this.#operations,
       apply: (entries) => this.#delivery.apply(entries),
       install: (snapshot) => this.#delivery.install(snapshot.index),
@@ -385,24 +362,8 @@ export class MemberLog implements CommittedLog, ErasableLog {
       },
     })
     upgradeStorageWhenDue(this.#operations, this.#raftLog, (error) => this.#driver.fail(error))
-    transport.receive((from, datagram) => this.#receive(from, datagram))
-    transport.onLost?.((peer) => this.#driver.disconnected(peer))
-    transport.onReachable?.((node) => this.#driver.reachable(node))
+    listenToPeers(this.#options, this.#driver, this.#proposals)
     if (this.#options.leaderHint) this.#driver.reachable(this.#options.leaderHint)
-  }
-
-  /** A peer's damaged datagram is dropped and said; it must not stop this node. */
-  #receive(from: NodeId, bytes: Uint8Array): void {
-    try {
-      const datagram = decodeDatagram(bytes)
-      if (datagram.kind === 'raft') {
-        this.#driver.receive(decodeMessage(datagram.message, from, this.#options.id))
-      } else {
-        this.#proposals.receive(from, datagram)
-      }
-    } catch (error) {
-      this.#options.logger.warn('a datagram is dropped', { from, error: (error as Error).message })
-    }
   }
 
   #assertOpen(): void {
