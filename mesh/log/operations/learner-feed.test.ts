@@ -134,13 +134,14 @@ test('a crash amid a feed, and then entries from the leader: what the feed began
   const whole = logs.logs.get(await logs.leader())!
   await leaveHalfFed(join(logs.directory, '4'), whole.replicate(true))
   for (const id of logs.ids) logs.silent.add(id)
-  const { length } = await logs.start('4', [])
-  expect(length).toBeLessThan(whole.length)
+  const learner = await logs.start('4', [])
+  expect(learner.length).toBeLessThan(whole.length)
   await write(logs, '1', 'q', 20)
   const expected = await logs.caughtUp('1')
   expect(await logs.caughtUp('4')).toEqual(expected)
   await logs.stop('4')
-  expect(await storedIn(join(logs.directory, '4'))).toEqual({ length: whole.length, isWhole: true })
+  // Not the leader's length, which an election can still increase.
+  expect(await storedIn(join(logs.directory, '4'))).toEqual({ length: learner.length, isWhole: true })
   await logs.start('4', [])
   expect(await logs.caughtUp('4')).toEqual(expected)
   await logs.close()
