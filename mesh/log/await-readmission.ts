@@ -1,7 +1,7 @@
 import type { Index, NodeId } from '../raft/entry.ts'
 import { Readmission } from '../raft/readmission.ts'
 import { decodeMessage, encodeMessage } from './codec/message-codec.ts'
-import type { MemberLogOptions } from './member-log.ts'
+import type { MemberLogOptions } from './member-log-options.ts'
 import { decodeDatagram, encodeDatagram } from './proposal/datagram.ts'
 
 interface ReadmissionOptions extends Pick<MemberLogOptions, 'id' | 'transport' | 'random' | 'logger'> {

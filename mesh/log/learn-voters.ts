@@ -1,6 +1,6 @@
 import { type Configuration, isVoter, membersOf } from '../raft/configuration.ts'
 import type { Index, Term } from '../raft/entry.ts'
-import type { MemberLogOptions } from './member-log.ts'
+import type { MemberLogOptions } from './member-log-options.ts'
 import { Operations } from './operations/operations.ts'
 import { openOperationsCoreIn } from './operations/operations-core.ts'
 import { newestConfiguration } from './raft-log/newest-configuration.ts'

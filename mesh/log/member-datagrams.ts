@@ -1,7 +1,7 @@
 import { isRoutine, type Message } from '../raft/message.ts'
 import { decodeMessage, encodeMessage } from './codec/message-codec.ts'
 import type { RaftDriver } from './driver/raft-driver.ts'
-import type { MemberLogOptions } from './member-log.ts'
+import type { MemberLogOptions } from './member-log-options.ts'
 import { decodeDatagram, encodeDatagram } from './proposal/datagram.ts'
 import type { Proposals } from './proposal/proposals.ts'
 import type { Transport } from './transport.ts'

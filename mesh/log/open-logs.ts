@@ -1,6 +1,6 @@
 import type CoreStorage from 'hypercore-storage'
 import { emptyConfiguration } from '../raft/configuration.ts'
-import type { MemberLogOptions } from './member-log.ts'
+import type { MemberLogOptions } from './member-log-options.ts'
 import { Operations } from './operations/operations.ts'
 import { openOperationsCoreIn } from './operations/operations-core.ts'
 import { RaftLog, termAt } from './raft-log/raft-log.ts'

@@ -1,7 +1,7 @@
 import { type Configuration, emptyConfiguration } from '../raft/configuration.ts'
 import { StoreError } from '../store/store.ts'
 import type { CommittedBlock, CommittedLog } from './committed-log.ts'
-import type { MemberLogOptions } from './member-log.ts'
+import type { MemberLogOptions } from './member-log-options.ts'
 import { decodeCommand, timeAfter } from './operations/command-codec.ts'
 import { Operations } from './operations/operations.ts'
 import { openOperationsCoreIn } from './operations/operations-core.ts'

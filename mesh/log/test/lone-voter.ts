@@ -1,6 +1,7 @@
 import type { Clock } from '../../clock/clock.ts'
 import type { Logger } from '../../logger/logger.ts'
-import { MemberLog, type MemberLogOptions } from '../member-log.ts'
+import { MemberLog } from '../member-log.ts'
+import type { MemberLogOptions } from '../member-log-options.ts'
 import type { Disk } from '../storage.ts'
 import type { Transport } from '../transport.ts'
 

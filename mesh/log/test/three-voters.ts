@@ -1,6 +1,7 @@
 import { systemClock } from '../../clock/clock.ts'
 import { silentLogger } from '../../logger/logger.ts'
-import { MemberLog, type MemberLogOptions } from '../member-log.ts'
+import { MemberLog } from '../member-log.ts'
+import type { MemberLogOptions } from '../member-log-options.ts'
 import type { MemoryNetwork } from './memory-transport.ts'
 
 export const voterIds = ['1', '2', '3']
