@@ -24,6 +24,8 @@ export interface TestNodeOptions {
   /** Default: only node 1. */
   isFounder?: boolean
   knownFeatureLevel?: number
+  /** Set before the log opens, as the agent does, so that no report announces a higher level. */
+  heldLevel?: number
   /** How wrong the machine's clock is. */
   aheadMs?: number
 }
@@ -60,6 +62,7 @@ export class TestCluster {
       rules,
       knownFeatureLevel,
     })
+    consensus.heldLevel = options.heldLevel
     this.#opening.set(id, consensus)
     this.links.heal(id)
     links.setPeers(this.#peers)
