@@ -10,5 +10,6 @@ export const storageFormat = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
+  warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
 })

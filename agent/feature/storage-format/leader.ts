@@ -15,6 +15,8 @@ export interface LeaderOptions {
   /** Whether every member is reachable and announces the compact format. Causes no traffic. */
   isSupported(): Promise<boolean>
   isUpgradeFinal(): Promise<boolean>
+  /** Called with the error of a failed switch, and without one when no switch is due. */
+  setFailure(message: string | undefined): void
   log: Logger
 }
 
@@ -46,8 +48,14 @@ export async function reconcileFormat(options: LeaderOptions): Promise<Requeue> 
       changes: [{ key: hintKey, value: isSupported ? Buffer.from(String(term)) : null }],
     })
   }
-  if (!isSupported || !(await options.isUpgradeFinal())) return checkIntervalMs
-  const { snapshot } = await levels.require(compactStorageLevel, switchSubject)
+  if (!isSupported || !(await options.isUpgradeFinal())) {
+    options.setFailure(undefined)
+    return checkIntervalMs
+  }
+  const { snapshot } = await levels.require(compactStorageLevel, switchSubject).catch((error: Error) => {
+    options.setFailure(error.message)
+    throw error
+  })
   log.info('the upgrade is confirmed, so the cluster has switched to the compact storage format', { snapshot })
   return undefined
 }

@@ -11,10 +11,11 @@ import { counter, gauge } from '../../framework/metrics.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
 import type { LeaderTask } from '../../framework/runnable.ts'
 import { diskUsage, writtenBytes } from './disk-usage.ts'
-import { checkIntervalMs, hasHint, reconcileFormat, switchSubject } from './leader.ts'
+import { checkIntervalMs, hasHint, type LeaderOptions, reconcileFormat, switchSubject } from './leader.ts'
 import { nodeStorageCall, type OwnStorage, queryNodes } from './peer-rpc.ts'
 import { overviewCall, switchCall } from './rpc.ts'
 import { type StorageFormat, stepsBeforeSwitch } from './shared/overview.ts'
+import { switchFailed } from './warnings.ts'
 
 interface Needs {
   assignment: NodeAssignment
@@ -38,8 +39,14 @@ export async function start(node: Needs): Promise<Started> {
   const nodes = () => queryNodes({ links, tunnels, members: () => membership.admitted }, own)
   nodeStorageCall.serve(tunnels, own)
   const client = node.localApi.client('system:skein:storage-format')
+  let failure: string | undefined
+  const setFailure = (message: string | undefined): void => {
+    failure = message
+  }
   return {
-    runnables: [{ runsOn: 'leader', client, log, start: ({ term }) => lead({ ...node, log }, term) }],
+    runnables: [{ runsOn: 'leader', client, log, start: ({ term }) => lead({ ...node, log }, term, setFailure) }],
+    warnings: () =>
+      failure && format() === 'classic' && consensus.leadership.role === 'leader' ? [switchFailed(failure)] : [],
     async status() {
       // A store that has stopped is reported by its own component.
       const canSwitch = format() === 'classic' && (await hasHint(store, consensus.status.term).catch(() => false))
@@ -73,7 +80,11 @@ export async function start(node: Needs): Promise<Started> {
   }
 }
 
-function lead({ mesh, cluster, assignment, isUpgradeFinal, log }: Needs, term: number): LeaderTask {
+function lead(
+  { mesh, cluster, assignment, isUpgradeFinal, log }: Needs,
+  term: number,
+  setFailure: LeaderOptions['setFailure'],
+): LeaderTask {
   const { store, levels, membership } = cluster
   const isSupported = async (): Promise<boolean> => {
     const { reached } = mesh.consensus.tree
@@ -82,7 +93,16 @@ function lead({ mesh, cluster, assignment, isUpgradeFinal, log }: Needs, term: n
   }
   const reconciler = new Reconciler({
     reconcile: () =>
-      reconcileFormat({ store, levels, nodeName: assignment.nodeName, term, isSupported, isUpgradeFinal, log }),
+      reconcileFormat({
+        store,
+        levels,
+        nodeName: assignment.nodeName,
+        term,
+        isSupported,
+        isUpgradeFinal,
+        setFailure,
+        log,
+      }),
     failed: ({ message }) =>
       log.warn('the storage format could not be checked or switched; trying again', { error: message }),
     retry: { firstMs: checkIntervalMs, maxMs: 3600_000 },

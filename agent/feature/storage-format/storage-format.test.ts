@@ -1,4 +1,4 @@
-import { expect, test } from 'bun:test'
+import { expect, mock, test } from 'bun:test'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../mesh/store/test/memory.ts'
@@ -9,18 +9,20 @@ import { queryNodes } from './peer-rpc.ts'
 import { stepsBeforeSwitch } from './shared/overview.ts'
 
 function leader() {
-  const cluster = { level: 7, store: new MemoryStore({ clock: systemClock }) }
+  const cluster = { level: 7, isDiskFull: false, store: new MemoryStore({ clock: systemClock }) }
   const levels = {
     has: (level: number) => cluster.level >= level,
     async require(level: number) {
+      if (cluster.isDiskFull) throw new Error('no space for the snapshot')
       cluster.level = level
       return {}
     },
   }
-  const options = { store: cluster.store, levels, nodeName: 's1', term: 3, log: silentLogger }
+  const setFailure = mock()
+  const options = { setFailure, store: cluster.store, levels, nodeName: 's1', term: 3, log: silentLogger }
   const run = (isSupported: boolean, isFinal: boolean) =>
     reconcileFormat({ ...options, isSupported: async () => isSupported, isUpgradeFinal: async () => isFinal })
-  return { cluster, run }
+  return { cluster, run, setFailure }
 }
 
 test.each([
@@ -31,6 +33,14 @@ test.each([
   const { cluster, run } = leader()
   const requeueMs = await run(isSupported, isFinal)
   expect([cluster.level, requeueMs === undefined]).toEqual([level, level === 8])
+})
+
+test('a failed switch is reported until it is no longer due', async () => {
+  const { cluster, run, setFailure } = leader()
+  cluster.isDiskFull = true
+  await expect(run(true, true)).rejects.toThrow('no space')
+  await run(false, true)
+  expect(setFailure.mock.calls).toEqual([['no space for the snapshot'], [undefined]])
 })
 
 test('the hint is written once, holds for one term, and is withdrawn after a downgrade', async () => {
