@@ -2,7 +2,7 @@ import type { RevisionBatch } from '../state.ts'
 import type { Revision, StoreEvent } from '../store.ts'
 import type { ChangeRow, ExpiryRow, TransactionRow } from '../view/rows.ts'
 import type { View } from '../view/view.ts'
-import type { TransactionReader } from './transaction-reader.ts'
+import { type TransactionReader, valueIn } from './transaction-reader.ts'
 
 interface RecentEventsBounds {
   maxOperations: number
@@ -141,6 +141,6 @@ async function versionOf(
   if (row === undefined) return { value: null, revision: 0 }
   if (row.deleted) return { value: null, revision: row.revision }
   const transaction = row.kind === 'pruned' ? undefined : await reader.read(row.address)
-  const change = transaction?.changes.findLast((one) => one.key === key)
-  return change && { value: change.value, revision: row.revision }
+  const value = transaction && valueIn(transaction, key)
+  return value ? { value, revision: row.revision } : undefined
 }

@@ -5,7 +5,7 @@ import type { Version } from '../view/operations.ts'
 import type { KeyRange, OperationPosition } from '../view/rows.ts'
 import type { View } from '../view/view.ts'
 import type { Retention } from './retention.ts'
-import type { TransactionReader } from './transaction-reader.ts'
+import { type TransactionReader, valueIn } from './transaction-reader.ts'
 
 /** A past transaction, as it was committed. */
 export interface PastOperation extends OperationPosition, Omit<Transaction, 'id' | 'preconditions'> {}
@@ -139,7 +139,8 @@ export class TransactionHistory {
     this.#recent.delete(version.address)
     this.#recent.set(version.address, reading)
     if (this.#recent.size > recentOperations) this.#recent.delete(this.#recent.keys().next().value!)
-    const value = (await reading)?.changes.findLast((one) => one.key === key)?.value
+    const operation = await reading
+    const value = operation && valueIn(operation, key)
     return value ? { value, isWhole: version.isWhole } : undefined
   }
 }

@@ -68,6 +68,6 @@ export class TransactionReader {
 }
 
 /** If a transaction changes a key several times, the last change counts. */
-export function valueIn({ changes }: Transaction, key: string): Uint8Array | null {
+export function valueIn({ changes }: Pick<Transaction, 'changes'>, key: string): Uint8Array | null {
   return changes.findLast((change) => change.key === key)?.value ?? null
 }
