@@ -165,6 +165,8 @@ declare module 'hypercore-storage' {
     onTornTail?(report: { file: string; offset: number; droppedBytes: number; sequence: number }): void
     /** Called after each fsync of the store's log. */
     onSynced?: ((durationMs: number) => void) | undefined
+    /** Called when a damaged block of a table is found. */
+    onDamage?: ((damage: import('../hypercore-store/damage.ts').Damage) => void) | undefined
     /** For tests, see mesh/hypercore-store/sizes.ts. */
     sizes?: { segmentBytes: number; tableBytes: number; cacheBytes: number; freeableBytes: number }
   }

@@ -165,6 +165,10 @@ class TablesSource implements Source {
     for (let table = this.#tables[this.#table]; table !== undefined; table = this.#tables[this.#table]) {
       const { blocks } = table.meta
       if (this.#blockIndex >= 0 && this.#blockIndex < blocks.length) {
+        const { first, last } = blocks[this.#blockIndex]!
+        const { start, end } = this.#range
+        // Damage outside the range must not fail the scan.
+        if (this.#reverse ? last < start : end !== undefined && first >= end) return
         const block = await table.block(this.#blockIndex)
         this.#index = this.#reverse ? block.count - 1 : 0
         this.#block = block

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import type { Backend, ByteString, Cursor, KeyRange, Operation, View } from '../backend.ts'
-import { DamagedFile, type StorePoisoned } from '../damage.ts'
+import { type Damage, DamagedFile, isDamagedFile, type StorePoisoned } from '../damage.ts'
 import { DiskThread } from '../disk-thread.ts'
 import type { Manifest } from '../manifest.ts'
 import { Memtable, type Slot } from '../memtable.ts'
@@ -20,6 +20,8 @@ export interface LogStoreOptions {
   onTornTail?: (torn: TornTail) => void
   /** Called after each write of the log with how long its fsync took. */
   onSynced?: ((durationMs: number) => void) | undefined
+  /** Called whenever a `get` or a merge finds a damaged block in a table. */
+  onDamage?: ((damage: Damage) => void) | undefined
   /** For tests. */
   sizes?: StoreSizes
 }
@@ -53,6 +55,7 @@ export class LogStore implements Backend, LogListener {
       const found = await thread.call<{ manifest: Manifest; segments: number[] }>('open', this.#directory, this.#sizes)
       this.#compaction = await Compaction.open(this.#directory, thread, this.#sizes, found.manifest, {
         reuse: (segment) => this.#log?.reuse(segment),
+        damaged: (damage) => this.#options.onDamage?.(damage),
         failed: (error) => this.#log?.poison(error),
       })
       await this.#openLog(found.manifest, found.segments, thread)
@@ -151,11 +154,11 @@ export class LogStore implements Backend, LogListener {
   }
 
   get(key: ByteString): Buffer | null | Promise<Buffer | null> {
-    return read(this.#memtable, this.#compaction!, key)
+    return read(this.#memtable, this.#compaction!, key, this.#options)
   }
 
   view(): View {
-    return new LogView(this.#memtable.snapshot(), this.#compaction!)
+    return new LogView(this.#memtable.snapshot(), this.#compaction!, this.#options)
   }
 
   async flush(): Promise<void> {
@@ -198,6 +201,7 @@ function read(
   memtable: Memtable,
   { frozen, version }: Pick<Compaction, 'frozen' | 'version'>,
   key: ByteString,
+  options: LogStoreOptions,
 ): Buffer | null | Promise<Buffer | null> {
   let slot = memtable.get(key)
   for (let index = frozen.length - 1; slot === undefined && index >= 0; index--) slot = frozen[index]!.memtable.get(key)
@@ -205,7 +209,11 @@ function read(
   const found = version.get(key)
   if (!(found instanceof Promise)) return own(found)
   version.retain()
-  return found.then(own).finally(() => version.release())
+  const report = (error: unknown): never => {
+    if (isDamagedFile(error)) options.onDamage?.(error)
+    throw error
+  }
+  return found.then(own, report).finally(() => version.release())
 }
 
 function own(slot: Slot): Buffer | null {
@@ -215,14 +223,16 @@ function own(slot: Slot): Buffer | null {
 class LogView implements View {
   readonly #memtable: Memtable
   readonly #older: Pick<Compaction, 'frozen' | 'version'>
+  readonly #options: LogStoreOptions
 
-  constructor(memtable: Memtable, { frozen, version }: Compaction) {
+  constructor(memtable: Memtable, { frozen, version }: Compaction, options: LogStoreOptions) {
+    this.#options = options
     this.#memtable = memtable
     this.#older = { frozen, version: version.retain() }
   }
 
   get(key: ByteString): Buffer | null | Promise<Buffer | null> {
-    return read(this.#memtable, this.#older, key)
+    return read(this.#memtable, this.#older, key, this.#options)
   }
 
   scan(range: KeyRange, reverse: boolean): Cursor {

@@ -1,5 +1,6 @@
 import type { ByteString } from '../backend.ts'
 import { blockPrefixOf } from '../core-keys.ts'
+import type { Damage } from '../damage.ts'
 import type { DiskThread } from '../disk-thread.ts'
 import type { Manifest } from '../manifest.ts'
 import type { Memtable } from '../memtable.ts'
@@ -21,6 +22,8 @@ interface Frozen {
 interface CompactionListener {
   /** The segment is in a table: its file may be written over. */
   reuse(segment: number): void
+  /** A merge found a damaged block, and kept it. */
+  damaged(damage: Damage): void
   failed(error: SystemError): void
 }
 
@@ -178,7 +181,9 @@ export class Compaction {
     // The deletions that made the merge due may still be in a frozen segment.
     this.#mergeDue &&= this.#frozen.length > 0
     this.#freeableBytes = 0
-    await this.#adopt(await this.#thread.call<Manifest>('merge'))
+    const { manifest, damage } = await this.#thread.call<{ manifest: Manifest; damage: Damage[] }>('merge')
+    await this.#adopt(manifest)
+    for (const found of damage) this.#listener.damaged(found)
   }
 
   /** Opens the tables that are new. */

@@ -1,5 +1,6 @@
 import type { ByteString } from '../backend.ts'
 import { blockPrefixOf } from '../core-keys.ts'
+import type { DamagedFile } from '../damage.ts'
 import { RangeSet } from '../range-set.ts'
 import type { BlockInfo, BlockReader } from './table-format.ts'
 
@@ -14,6 +15,8 @@ export interface Run {
   readonly wholeBlock: BlockInfo | undefined
   /** Defined when the run stands at the start of a table that could become a settled table as it is. */
   readonly wholeTable?: Pick<CompactedTable, 'id' | 'first' | 'last'>
+  /** Defined when the run stands at a damaged block, which can only be copied or skipped as a whole. */
+  readonly damage?: DamagedFile | undefined
   copyTo(output: RunOutput): void
   copyBlockTo(output: RunOutput): void
   advance(): void
@@ -43,6 +46,8 @@ export interface CompactedTable {
 export interface MergeOutput extends RunOutput {
   /** The table stays as it is. */
   keep(id: number): void
+  /** A damaged block was copied as it is. */
+  copiedDamage?(damage: DamagedFile): void
   /** Whether a new table is being written that could take this key. */
   continuesWith(key: ByteString): boolean
   /** New tables are about this long. */
@@ -59,8 +64,7 @@ export const minTableBytes = (tableBytes: number): number => tableBytes / 8
  * a `wholeTable` whose keys no other run has is not written at all.
  */
 export function merge(newer: Run[], settled: CompactedTable[], output: MergeOutput): void {
-  const spans = newer.flatMap(({ deleted }) => deleted.spans)
-  const deleted = spans.reduce((set, { start, end }) => set.with(start, end), RangeSet.empty)
+  const deleted = deletedBy(newer)
   for (const [index, table] of settled.entries()) {
     mergeOne(newer, deleted, table, settled[index + 1]?.first, output)
   }
@@ -103,7 +107,7 @@ function firstChange(runs: Run[], last: ByteString, bound: ByteString | undefine
     const run = runs[lowest(runs)]
     const key = run?.key
     if (run === undefined || key === undefined || (bound !== undefined && key >= bound)) return undefined
-    if (key <= last || !(run.isDeleted || isHidden(runs, run, key))) return key
+    if (key <= last || damagedAt(runs, key) || !(run.isDeleted || isHidden(runs, run, key))) return key
     passBy(runs, key)
   }
 }
@@ -114,6 +118,11 @@ function copyUntil(runs: Run[], bound: ByteString | undefined, output: MergeOutp
     const run = runs[lowest(runs)]
     const key = run?.key
     if (run === undefined || key === undefined || (bound !== undefined && key >= bound)) return
+    const damaged = damagedAt(runs, key)
+    if (damaged !== undefined) {
+      passDamage(runs, damaged, bound, output)
+      continue
+    }
     const table = run.wholeTable
     if (table !== undefined && standsAlone(runs, run, table, bound)) {
       output.keep(table.id)
@@ -129,6 +138,34 @@ function copyUntil(runs: Run[], bound: ByteString | undefined, output: MergeOutp
     if (!run.isDeleted && !isHidden(runs, run, key)) run.copyTo(output)
     passBy(runs, key)
   }
+}
+
+function deletedBy(runs: Run[]): RangeSet {
+  const spans = runs.flatMap(({ deleted }) => deleted.spans)
+  return spans.reduce((set, { start, end }) => set.with(start, end), RangeSet.empty)
+}
+
+function damagedAt(runs: Run[], key: ByteString): Run | undefined {
+  for (const run of runs) if (run.damage !== undefined && run.key === key) return run
+  return undefined
+}
+
+/** Drops a damaged block if all its keys are deleted or replaced, and otherwise copies it. Throws if the copy would hide a value. */
+function passDamage(runs: Run[], run: Run, bound: ByteString | undefined, output: MergeOutput): void {
+  const damage = run.damage!
+  const { first, last } = damage.keys!
+  const newer = runs.slice(0, runs.indexOf(run))
+  const isReplaced = first === last && newer.some(({ key }) => key === first)
+  if (!isReplaced && !deletedBy(newer).coversAll(first, last)) {
+    if (bound !== undefined && last >= bound) throw damage
+    for (const other of runs) {
+      for (; other !== run && other.key !== undefined && other.key <= last; other.advance())
+        if (other.damage !== undefined || !(other.isDeleted || isHidden(runs, other, other.key))) throw damage
+    }
+    run.copyBlockTo(output)
+    output.copiedDamage?.(damage)
+  }
+  run.skipBlock()
 }
 
 /** Index of the run with the lowest key; the newest of those with the same. */

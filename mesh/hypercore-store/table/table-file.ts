@@ -1,14 +1,16 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ByteString } from '../backend.ts'
+import { blockPrefixOf } from '../core-keys.ts'
+import type { DamagedFile } from '../damage.ts'
 import type { RangeSet } from '../range-set.ts'
 import type { CompactedTable, Run, RunOutput } from './merge.ts'
 import {
   type BlockInfo,
   BlockReader,
   blockBytes,
-  checkBlock,
   checkedMeta,
+  damageOf,
   decodeFooter,
   footerBytes,
   type TableIndex,
@@ -58,6 +60,7 @@ export class TableFile implements CompactedTable {
 /** The entries of a table file, from the first to the last. Reads several blocks at once. */
 export class TableRun implements Run {
   readonly deleted: RangeSet
+  damage: DamagedFile | undefined
   readonly #path: string
   readonly #blocks: BlockInfo[]
   readonly #fd: number
@@ -103,7 +106,8 @@ export class TableRun implements Run {
   }
 
   copyBlockTo(output: RunOutput): void {
-    output.copyBlock(this.#blocks[this.#blockIndex]!, this.#block.bytes)
+    const info = this.#blocks[this.#blockIndex]!
+    output.copyBlock(info, this.#read(info))
   }
 
   advance(): void {
@@ -115,12 +119,17 @@ export class TableRun implements Run {
   skipBlock(): void {
     const info = this.#blocks[++this.#blockIndex]
     this.#index = 0
+    this.damage = undefined
     if (info === undefined) {
       this.#key = undefined
       this.#block = BlockReader.empty
       return
     }
-    this.#block = new BlockReader(this.#read(info))
+    const bytes = this.#read(info)
+    this.damage = damageOf(bytes, this.#path, info)
+    // Only a core's blocks can be cleared and fetched again.
+    if (this.damage !== undefined && !holdsOnlyBlocks(info)) throw this.damage
+    this.#block = this.damage === undefined ? new BlockReader(bytes) : BlockReader.empty
     this.#key = info.first
   }
 
@@ -144,10 +153,12 @@ export class TableRun implements Run {
       this.#aheadOffset = info.offset
     }
     const start = info.offset - this.#aheadOffset
-    const bytes = this.#ahead.subarray(start, start + info.sizeBytes)
-    checkBlock(bytes, this.#path, info)
-    return bytes
+    return this.#ahead.subarray(start, start + info.sizeBytes)
   }
+}
+
+function holdsOnlyBlocks({ first, last }: BlockInfo): boolean {
+  return blockPrefixOf(first) !== '' && blockPrefixOf(first) === blockPrefixOf(last)
 }
 
 /** Returns fewer bytes if the file ends first. */

@@ -255,9 +255,9 @@ export function checkedMeta(
   return new TableIndex(bytes)
 }
 
-export function checkBlock(bytes: Buffer, path: string, block: BlockInfo): void {
-  if (bytes.byteLength === block.sizeBytes && checksum(bytes, 0) === block.checksum) return
-  throw new DamagedFile(path, block.offset, 'a table block is corrupt')
+export function damageOf(bytes: Buffer, path: string, block: BlockInfo): DamagedFile | undefined {
+  if (bytes.byteLength === block.sizeBytes && checksum(bytes, 0) === block.checksum) return undefined
+  return new DamagedFile(path, block.offset, 'a table block is corrupt', { first: block.first, last: block.last })
 }
 
 /** Index of the block that may hold the key, or -1. */

@@ -7,8 +7,8 @@ import type { BlockCache } from './block-cache.ts'
 import {
   BlockReader,
   blockFor,
-  checkBlock,
   checkedMeta,
+  damageOf,
   decodeFooter,
   footerBytes,
   type TableIndex,
@@ -93,7 +93,8 @@ export class Table {
   async #load(index: number): Promise<BlockReader> {
     const block = this.meta.blocks[index]!
     const bytes = await readAt(this.#fd, block.offset, block.sizeBytes)
-    checkBlock(bytes, this.#path, block)
+    const damage = damageOf(bytes, this.#path, block)
+    if (damage !== undefined) throw damage
     const reader = new BlockReader(bytes)
     this.#cache.set(this.id, index, reader, bytes.byteLength)
     return reader

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { collectAfterMessages } from '../../thread/collect.ts'
 import type { ByteString } from '../backend.ts'
 import { blockPrefixOf } from '../core-keys.ts'
-import { DamagedFile } from '../damage.ts'
+import { type Damage, DamagedFile } from '../damage.ts'
 import { serveDisk } from '../disk-thread.ts'
 import { fdatasync, ftruncate, pwriteAll, rename, syncFile } from '../libc.ts'
 import { decodeManifest, emptyManifest, encodeManifest, type Manifest, manifestName } from '../manifest.ts'
@@ -72,6 +72,7 @@ function readSegment(path: string): Buffer {
 class TableOutput implements MergeOutput {
   readonly tableBytes = tableBytes
   readonly order: number[] = []
+  readonly damage: Damage[] = []
   nextTable = manifest.nextTable
   #writer: TableWriter | undefined
   #prefix: ByteString = ''
@@ -92,6 +93,10 @@ class TableOutput implements MergeOutput {
 
   copyBlock(info: BlockInfo, bytes: Buffer): void {
     this.#open(info.first).copyBlock(info, bytes)
+  }
+
+  copiedDamage({ file, offset, keys }: Damage): void {
+    this.damage.push({ file, offset, keys })
   }
 
   #open(key: ByteString): TableWriter {
@@ -170,7 +175,7 @@ const calls = {
   },
 
   /** Merges the recent tables into the settled ones. */
-  merge(): Manifest {
+  merge(): { manifest: Manifest; damage: Damage[] } {
     const newer: TableRun[] = []
     const output = new TableOutput()
     try {
@@ -189,7 +194,7 @@ const calls = {
     sweep()
     // At once: what a merge needs is much.
     setTimeout(() => Bun.gc(true))
-    return manifest
+    return { manifest, damage: output.damage }
   },
 }
 
