@@ -6,6 +6,7 @@ import { timeSetLevel } from '../log/codec/feature-level.ts'
 import type { LogDurations, MemberLog } from '../log/member-log.ts'
 import { openMemberLog } from '../log/open-member-log.ts'
 import type { FeedPolicy } from '../log/operations/feed-sender.ts'
+import { StoredDamage } from '../log/operations/stored-damage.ts'
 import type { Logger } from '../logger/logger.ts'
 import { type Configuration, membersOf } from '../raft/configuration.ts'
 import type { Leadership } from '../raft/effects.ts'
@@ -98,6 +99,8 @@ export class Consensus {
   /** Cluster time, for everything above. */
   readonly clock: ClusterClock
   readonly tree: Tree
+  /** The damage found in the log's files. Available while the log is still opening. */
+  readonly damage: StoredDamage
   readonly #options: ConsensusOptions
   readonly #own: OwnReport
   readonly #channel: RaftChannel
@@ -119,6 +122,7 @@ export class Consensus {
   constructor(options: ConsensusOptions) {
     const { links, tunnels, clock, tickMs = 100 } = options
     this.#options = options
+    this.damage = new StoredDamage(options)
     this.clock = new ClusterClock(clock)
     this.#leaderHeardMs = clock.monotonicMs()
     this.tree = new Tree({ ...options, clock: this.clock, tickMs }, () => this.#log)
@@ -168,6 +172,7 @@ export class Consensus {
       id: links.self,
       isFounder,
       hadLog,
+      damage: this.damage,
       transport: this.#channel,
       random: Math.random,
       signal: this.#stopping.signal,
@@ -181,9 +186,9 @@ export class Consensus {
         applied: () => state.applied(),
         required: () => state.required(),
         wanted: () => state.wanted(),
-        async adopt(leader, has) {
+        async adopt(leader, has, minApplied) {
           const chunks = await openState(links, tunnels, identity, leader, has)
-          return chunks && state.adopt(chunks)
+          return chunks && state.adopt(chunks, minApplied)
         },
       },
       leadershipChanged: (leadership) => this.#leadershipChanged(leadership),

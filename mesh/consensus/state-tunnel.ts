@@ -12,8 +12,8 @@ const maxServed = 2
 export interface StateImages {
   /** This node's, as bytes; undefined while there is none. */
   image(): AsyncIterable<Uint8Array> | undefined
-  /** Makes a peer's this node's own, durably. Resolves with the number of operations that it has applied. */
-  adopt(chunks: AsyncIterable<Uint8Array>): Promise<number>
+  /** Makes a peer's this node's own, durably. Resolves with the number of operations that it has applied, at least `minApplied`. */
+  adopt(chunks: AsyncIterable<Uint8Array>, minApplied?: number): Promise<number>
   /** Operations that the state here has applied; undefined when there is none. */
   applied(): Promise<number | undefined>
   /** The blocks that hold its current values. Without one of them the state cannot be opened. */

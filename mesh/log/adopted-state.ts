@@ -11,6 +11,7 @@ export interface AdoptedState {
   /**
    * Makes a peer's state this node's own, the subscriber's too, durably, and says how many operations it has applied;
    * undefined when a peer has all operations from `has` on, which are enough. `has` undefined: there is no state here.
+   * Throws, and changes nothing, if the peer's state has applied fewer operations than `minApplied`.
    */
-  adopt(leader: NodeId | null, has: number | undefined): Promise<number | undefined>
+  adopt(leader: NodeId | null, has: number | undefined, minApplied?: number): Promise<number | undefined>
 }

@@ -1,3 +1,5 @@
+import type { StoredDamage } from './operations/stored-damage.ts'
+
 /** One committed block of the operations log, in the one order all nodes agree on. */
 export interface CommittedBlock {
   /** Position in the operations log, from 0. */
@@ -28,10 +30,12 @@ export interface CommittedLog {
   readIndex(): Promise<number>
   /** Resolves when all delivered blocks can be read after a power cut, even without a quorum. */
   flush(): Promise<void>
-  /** A stored block, or undefined when it has been cleared. */
+  /** A stored block, or undefined when it has been cleared or is damaged. */
   get(index: number): Promise<CommittedBlock | undefined>
   /** Gives the room of old blocks back, on this node alone. Ranges are `[first, end)`, in order; the newest block stays. */
   clear(ranges: readonly (readonly [number, number])[]): Promise<void>
+  /** The damage that was found in the log's files. Absent if the log does not track it. */
+  readonly damage?: StoredDamage | undefined
   /** From here on every block is kept. */
   readonly floor: number
   /** Blocks committed so far, as far as this node knows. */

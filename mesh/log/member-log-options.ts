@@ -5,6 +5,7 @@ import type { Leadership } from '../raft/effects.ts'
 import type { NodeId } from '../raft/entry.ts'
 import type { AdoptedState } from './adopted-state.ts'
 import type { FeedStream } from './operations/learner-feed.ts'
+import type { StoredDamage } from './operations/stored-damage.ts'
 import type { Transport } from './transport.ts'
 
 export interface MemberLogOptions {
@@ -38,6 +39,8 @@ export interface MemberLogOptions {
   openFeed?(from: number, avoid: readonly NodeId[]): Promise<FeedStream>
   /** The state above, for a node that lags further behind than others keep operations. Absent: they keep all. */
   state?: AdoptedState
+  /** Collects the damage found in the log's files, so that the store can repair it. */
+  damage?: StoredDamage
   /** Told at each change, from the first election on. */
   leadershipChanged?(leadership: Leadership): void
   /** Told once: this node takes no further part until it is started again (its disk failed, or its build is too old). */

@@ -18,6 +18,7 @@ import { openLogs } from './open-logs.ts'
 import { type FeedPolicy, FeedSender } from './operations/feed-sender.ts'
 import { LearnerFeed } from './operations/learner-feed.ts'
 import type { Operations } from './operations/operations.ts'
+import type { StoredDamage } from './operations/stored-damage.ts'
 import { Proposals } from './proposal/proposals.ts'
 import { outcomeOf } from './proposal/proposer.ts'
 import { Timestamps } from './proposal/timestamps.ts'
@@ -125,6 +126,10 @@ export class MemberLog implements CommittedLog, ErasableLog {
 
   get floor(): number {
     return this.#operations.floor
+  }
+
+  get damage(): StoredDamage | undefined {
+    return this.#options.damage
   }
 
   get term(): number {

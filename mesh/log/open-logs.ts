@@ -13,6 +13,7 @@ export async function openLogs(
   const { seed, generation, secret, cluster, voters } = options
   const core = await openOperationsCoreIn(storage, seed, generation)
   core.core.autoClose = false
+  options.damage?.attach(core)
   const operations = await Operations.open(core, options.knownFeatureLevel)
   const configuration = { voters: [...voters], outgoing: [], learners: [] }
   const base = { index: operations.length, term: operations.lastTerm, configuration }

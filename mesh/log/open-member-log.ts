@@ -1,4 +1,6 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import type CoreStorage from 'hypercore-storage'
+import { Backoff } from '../clock/backoff.ts'
 import { emptyConfiguration, membersOf } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
 import type { AdoptedState } from './adopted-state.ts'
@@ -8,9 +10,10 @@ import { MemberLog } from './member-log.ts'
 import type { MemberLogOptions } from './member-log-options.ts'
 import { fetchOperations } from './operations/fetch-operations.ts'
 import { firstMissing, floorOf, openOperationsCoreIn } from './operations/operations-core.ts'
+import { type DamagedOperations, findDamage } from './operations/stored-damage.ts'
 import { newestConfiguration } from './raft-log/newest-configuration.ts'
 import { RaftLog } from './raft-log/raft-log.ts'
-import { type Disk, openDisk, openStorage } from './storage.ts'
+import { type Disk, openDisk } from './storage.ts'
 
 interface OpenMemberLogOptions extends Omit<MemberLogOptions, 'voters'> {
   /**
@@ -37,6 +40,8 @@ const onlyLogIsLost = (directory: string) =>
 
 /** Between two tries to fetch operations. */
 const fetchPauseMs = 500
+/** With damaged operations, each try reads all current values again, and may start a transfer that is then refused. */
+const repairBackoff = { firstMs: fetchPauseMs, maxMs: 30_000 }
 /** For who votes: of a node whose log does not say it, and of one that has just got operations, whose peers may be a little behind. */
 const maxAsks = 10
 const asksAfterFetch = 3
@@ -73,26 +78,35 @@ export async function openMemberLog(options: OpenMemberLogOptions): Promise<Memb
   const { index, leader } = mustBeReadmitted ? await readmit(options) : { index: 0, leader: null }
   // Its peers may be on their way to it, when all start at once.
   let asksLeft = found.isUntold ? maxAsks : 0
+  const backoff = new Backoff(repairBackoff)
   for (let isSaid = false; found.length < index || mustFetch(found, isFounder); found = await lookAt(options)) {
     signal?.throwIfAborted()
-    if (found.state === 'lost' && found.isAlone) throw new Error(onlyStateIsLost)
+    if (found.state === 'lost' && found.isAlone) throw new Error(withCause(found, onlyStateIsLost))
+    const { damaged, minApplied } = found
     try {
-      const adopted = await state?.adopt(leader, found.state === 'here' ? found.length : undefined)
+      const adopted = await state?.adopt(leader, found.state === 'here' ? found.length : undefined, minApplied)
+      if (adopted === undefined && damaged.length > 0) throw new Error('the peer sent no state')
       const stream = await options.openReplication(leader)
       const wanted = adopted === undefined ? [] : await state?.wanted()
-      const length = await fetchOperations({ ...options, stream, applied: adopted ?? found.applied, wanted })
+      const length = await fetchOperations({ ...options, stream, applied: adopted ?? found.applied, wanted, damaged })
+      for (const operations of damaged) options.damage?.repaired(operations)
       logger.info('operations are fetched', { length })
       asksLeft = Math.max(asksLeft, asksAfterFetch)
     } catch (error) {
       const detail = { error: (error as Error).message }
-      if (!isSaid && found.state === 'lost') logger.error(stateIsLost, detail)
+      if (!isSaid && found.state === 'lost') logger.error(withCause(found, stateIsLost), detail)
       else if (!isSaid) logger.warn('waiting to fetch operations from a peer', detail)
       isSaid = true
-      await new Promise((resolve) => setTimeout(resolve, fetchPauseMs))
+      // An abort is thrown at the start of the next round.
+      await sleep(damaged.length > 0 ? backoff.nextMs() : fetchPauseMs, undefined, { signal }).catch(() => {})
     }
   }
   await askWhoVotes(options, asksLeft)
   return open(openDisk(options), leader)
+}
+
+function withCause({ damaged: [first] }: Found, message: string): string {
+  return first === undefined ? message : `${first.file} is damaged: ${message}`
 }
 
 /** No Raft log is created until the operations reach the index that this gives, so an interrupted start waits again. */
@@ -130,6 +144,10 @@ interface Found {
   applied: number
   /** `none`: the log makes it, or it comes with the first operations. `lost`: what was here is not in the log. */
   state: 'here' | 'none' | 'lost'
+  /** Damaged operations that the state needs. It is lost if there are any. */
+  damaged: DamagedOperations[]
+  /** The operations here cannot continue a peer's state that has applied fewer than these. */
+  minApplied: number
   /** The log does not say who takes part. */
   isUntold: boolean
   /** With a lost state: nobody else takes part, as far as the log knows. */
@@ -143,16 +161,17 @@ function mustFetch({ isNew, isWhole, length, applied, state }: Found, isFounder:
 
 type Place = Pick<
   OpenMemberLogOptions,
-  'directory' | 'secret' | 'cluster' | 'seed' | 'generation' | 'id' | 'isFounder' | 'logger'
+  'directory' | 'secret' | 'cluster' | 'seed' | 'generation' | 'id' | 'isFounder' | 'logger' | 'damage'
 > & { state?: Pick<AdoptedState, 'applied' | 'required'> }
 
 /** Throws when a state was here and is not, and the log lacks what it was made of. */
 export async function assertStateIsHere(place: Place): Promise<void> {
-  if ((await lookAt(place)).state === 'lost') throw new Error(onlyStateIsLost)
+  const found = await lookAt(place)
+  if (found.state === 'lost') throw new Error(withCause(found, onlyStateIsLost))
 }
 
 async function lookAt(options: Place): Promise<Found> {
-  const storage = openStorage(options.directory, options.logger)
+  const { storage } = openDisk(options)
   return await lookInto(storage, options).finally(() => storage.close())
 }
 
@@ -161,6 +180,7 @@ async function lookInto(storage: CoreStorage, options: Place): Promise<Found> {
   await storage.ready()
   const core = await openOperationsCoreIn(storage, seed, generation)
   core.core.autoClose = false
+  options.damage?.attach(core)
   const hasLog = await RaftLog.exists(storage, secret)
   const isNew = core.length === 0 && !hasLog
   const floor = await floorOf(core)
@@ -169,11 +189,27 @@ async function lookInto(storage: CoreStorage, options: Place): Promise<Found> {
   const isWhole = hasLog || whole === core.length
   const applied = await options.state?.applied()
   const required = applied === undefined ? [] : await options.state!.required()
-  const lacksValues = required.some((block) => core.core.bitfield.firstSet(block) !== block)
+  // The newest operation is read at every start.
+  const replayFrom = Math.max(floor, Math.min(applied ?? 0, whole - 1))
+  const replayed = Array.from({ length: whole - replayFrom }, (_, at) => replayFrom + at)
+  const damaged = options.state === undefined ? [] : await findDamage(core, [...required, ...replayed])
+  const minApplied = Math.max(floor, ...damaged.map(({ end }) => end + 1))
+  const lacksValues = damaged.length > 0 || required.some((block) => core.core.bitfield.firstSet(block) !== block)
   await core.close()
   const isNewcomer = isNew && !isFounder
   const state = options.state === undefined ? 'none' : stateOf({ applied, lacksValues, floor, generation, isNewcomer })
-  const found = { isNew, hasLog, isWhole, length: whole, applied: applied ?? 0, state, isAlone: isNew, isUntold: false }
+  const found = {
+    isNew,
+    hasLog,
+    isWhole,
+    length: whole,
+    applied: applied ?? 0,
+    state,
+    damaged,
+    minApplied,
+    isAlone: isNew,
+    isUntold: false,
+  }
   if (!hasLog) return found
   const base = { index: 0, term: 0, configuration: emptyConfiguration }
   const log = await RaftLog.open({ storage, secret, cluster, base })
@@ -190,7 +226,7 @@ async function lookInto(storage: CoreStorage, options: Place): Promise<Found> {
 
 interface StateEvidence {
   applied: number | undefined
-  /** The state refers to blocks that this log does not have. */
+  /** The state needs blocks that this log does not have, or cannot read. */
   lacksValues: boolean
   floor: number
   generation: number

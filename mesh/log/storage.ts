@@ -1,11 +1,16 @@
-import CoreStorage from 'hypercore-storage'
+import CoreStorage, { type CoreStorageOptions } from 'hypercore-storage'
 import type { Logger } from '../logger/logger.ts'
 import { Durations } from './durations.ts'
+import type { StoredDamage } from './operations/stored-damage.ts'
 
-/** Opens what holds the cores of a directory; a torn tail that had to be cut is told to the log. `synced`: how long each fsync took. */
-export function openStorage(directory: string, logger: Logger, synced?: (durationMs: number) => void): CoreStorage {
+/** Opens what holds the cores of a directory; a torn tail that had to be cut is told to the log. */
+export function openStorage(
+  directory: string,
+  logger: Logger,
+  listeners?: Pick<CoreStorageOptions, 'onSynced' | 'onDamage'>,
+): CoreStorage {
   return new CoreStorage(directory, {
-    onSynced: synced,
+    ...listeners,
     onTornTail({ file, offset, droppedBytes, sequence }) {
       // Not an error: it was never acknowledged. But on a machine that did not crash it asks for a look at the disk.
       logger.warn('an incomplete write at the end of the log was discarded: no acknowledged write is lost', {
@@ -24,7 +29,11 @@ export interface Disk {
   fsync: Durations
 }
 
-export function openDisk({ directory, logger }: { directory: string; logger: Logger }): Disk {
+export function openDisk(options: { directory: string; logger: Logger; damage?: StoredDamage }): Disk {
   const fsync = new Durations()
-  return { fsync, storage: openStorage(directory, logger, (durationMs) => fsync.add(durationMs)) }
+  const storage = openStorage(options.directory, options.logger, {
+    onSynced: (durationMs) => fsync.add(durationMs),
+    onDamage: (found) => options.damage?.report(found),
+  })
+  return { fsync, storage }
 }

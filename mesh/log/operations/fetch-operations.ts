@@ -3,6 +3,7 @@ import type { Duplex } from 'streamx'
 import type { Logger } from '../../logger/logger.ts'
 import { openStorage } from '../storage.ts'
 import { firstMissing, floorOf, openOperationsCoreIn, raiseFloor } from './operations-core.ts'
+import type { DamagedOperations } from './stored-damage.ts'
 
 interface FetchOptions {
   /** Directory of the cores; no log may be open on it. */
@@ -16,6 +17,8 @@ interface FetchOptions {
   applied?: number
   /** Blocks before those that history asks for, the most wanted first; what the peer does not have is left out. */
   wanted?: readonly number[]
+  /** These are cleared first, so that they can be fetched again. They must end before the last applied operation. */
+  damaged?: readonly DamagedOperations[]
 }
 
 /**
@@ -23,11 +26,13 @@ interface FetchOptions {
  * that lags behind what the others keep in their Raft logs. Returns its new length.
  */
 export async function fetchOperations(options: FetchOptions): Promise<number> {
-  const { directory, seed, generation, stream, logger, applied = 0, wanted = [] } = options
+  const { directory, seed, generation, stream, logger, applied = 0, wanted = [], damaged = [] } = options
   const storage = openStorage(directory, logger)
   const core = await openOperationsCoreIn(storage, seed, generation)
   try {
     if (applied - 1 > (await floorOf(core))) await raiseFloor(core, applied - 1)
+    // A shorter core is emptied anyway, and needs its last block until then.
+    if (core.length >= applied) for (const { first, end } of damaged) await core.clear(first, end)
     await fetchBlocks(core, stream, wanted)
     if (firstMissing(core, await floorOf(core)) < core.length)
       throw new Error('some operations are still missing: fetch again')

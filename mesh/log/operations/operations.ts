@@ -9,6 +9,7 @@ import { type Command, decodeCommand, timeAfter } from './command-codec.ts'
 import { fetchBlocks } from './fetch-operations.ts'
 import { decodeOperation, encodeOperation } from './operation-block.ts'
 import { firstMissing, floorOf, raiseFloor } from './operations-core.ts'
+import { damagedOperationsOf } from './stored-damage.ts'
 import { TreePruning } from './tree-pruning.ts'
 
 const readPage = 256
@@ -136,10 +137,14 @@ export class Operations {
     return this.#batcher.flush()
   }
 
+  /** Undefined for a block that is cleared or damaged. The storage engine reports the damage. */
   async get(index: number): Promise<CommittedBlock | undefined> {
     const pending = this.#pending[index - this.#durableLength]
     if (pending !== undefined) return pending
-    const bytes = await this.#core.get(index, { wait: false })
+    const bytes = await this.#core.get(index, { wait: false }).catch((error: unknown) => {
+      if (damagedOperationsOf(this.#core, error) === undefined) throw error
+      return null
+    })
     return bytes === null ? undefined : decodeOperation(index, bytes, this.#knownLevel)
   }
 

@@ -20,6 +20,8 @@ interface ImportOptions {
    * operations from the image's position on.
    */
   as: 'anew' | 'here'
+  /** An image that has applied fewer operations is refused. */
+  minApplied?: number
   /** Keys that do not come along. */
   drops?(key: string): boolean
 }
@@ -29,7 +31,7 @@ interface ImportOptions {
  * changed.
  */
 export async function importImage(chunks: AsyncIterable<Uint8Array>, options: ImportOptions): Promise<ImageHeader> {
-  const { viewFile, logger } = options
+  const { viewFile, logger, minApplied = 0 } = options
   const temporary = `${viewFile}.new`
   await removeView(temporary)
   const view = await View.open(temporary, logger)
@@ -38,6 +40,9 @@ export async function importImage(chunks: AsyncIterable<Uint8Array>, options: Im
     for await (const section of decodeImage(chunks)) {
       if (header === undefined) header = decodeHeader(section)
       else await importSection(view, section, options)
+      const { applied } = header.position
+      if (applied < minApplied)
+        throw new Error(`the peer's state is too old: it has ${applied} of ${minApplied} operations`)
     }
     if (header === undefined) throw new Damaged('the snapshot has no header')
     if (options.as === 'here' && !header.history) throw new Damaged('the image has no history: it is a snapshot')

@@ -1,21 +1,26 @@
 import { payloadsOf } from '../../log/codec/payload-batch.ts'
 import type { CommittedLog, ErasableLog } from '../../log/committed-log.ts'
 import { decodeTransaction } from '../operation.ts'
-import type { Transaction } from '../store.ts'
-import { type Address, addressOf, blockOf } from '../view/address.ts'
+import type { Entry, Transaction } from '../store.ts'
+import { type Address, addressOf, blockOf, isCompact } from '../view/address.ts'
 import type { ClearingPlan, MovedTransaction } from '../view/block-usage.ts'
 import type { View } from '../view/view.ts'
-import { TransactionReader, valueIn } from './transaction-reader.ts'
+import { TransactionReader } from './transaction-reader.ts'
 
 /** Transactions in one message to or from the view's thread. Each is part of a batch, so it has at most 64 KiB. */
 const pageRows = 128
+
+/** Reads a key's current entry from memory. */
+export type CurrentEntry = (key: string) => Entry | undefined
 
 /** Deletes transactions from this node's log, and first saves in the view what their blocks hold besides. One call at a time. */
 export class BlockClearing {
   readonly #view: View
   readonly #log: CommittedLog
+  readonly #current: CurrentEntry
 
-  constructor(view: View, log: CommittedLog) {
+  constructor(view: View, log: CommittedLog, current: CurrentEntry) {
+    this.#current = current
     this.#view = view
     this.#log = log
   }
@@ -52,6 +57,25 @@ export class BlockClearing {
     await this.#view.scrub()
     await this.#log.clear(rangesOf(blocks))
     await log.scrub()
+    if (this.#log.damage?.operations.length) throw new Error('damaged data cannot be erased until it is repaired')
+  }
+
+  /** Clears damaged blocks. Their current values are kept, and their history is lost on this node unless it can be read again. */
+  async repair(): Promise<void> {
+    const { damage } = this.#log
+    for (const damaged of damage?.operations ?? []) {
+      const { first, end } = damaged
+      await this.#view.flush()
+      const isClearable = end <= Math.min((await this.#view.position()).applied, this.#log.length - 1)
+      const addresses = await this.#view.usage('storedIn', first, end)
+      await this.#save({ dropped: [], survivors: addresses.filter(isCompact) })
+      // Otherwise a joining node would wait for these blocks.
+      await this.#view.usage('forget', await this.#view.usage('storedIn', first, end))
+      await this.#view.sync()
+      if (!isClearable) continue
+      await this.#log.clear([[first, end]])
+      damage?.repaired(damaged)
+    }
   }
 
   async #findMoved(matches: (payload: Uint8Array) => boolean): Promise<Address[]> {
@@ -64,24 +88,34 @@ export class BlockClearing {
     }
   }
 
-  /** Copies the surviving transactions, and any current values of the dropped ones, into the view. */
+  /** Copies the surviving transactions, and any current values of dropped or unreadable ones, into the view. */
   async #save({ dropped, survivors }: ClearingPlan): Promise<void> {
     const reader = new TransactionReader(this.#view, this.#log)
+    const lost = [...dropped]
     for (let first = 0; first < survivors.length; first += pageRows) {
       const moved: MovedTransaction[] = []
       for (const address of survivors.slice(first, first + pageRows)) {
         const payload = await reader.payload(address)
-        // A node that joined later has only part of the history.
-        if (payload !== undefined) moved.push({ address, payload })
+        // The block is damaged, or this node joined later and has only part of the history.
+        if (payload === undefined) lost.push(address)
+        else moved.push({ address, payload })
       }
       await this.#view.usage('storeMoved', moved)
     }
-    for (const { key, address } of await this.#view.usage('referencesTo', dropped)) {
-      const transaction = await reader.read(address)
-      const value = transaction && valueIn(transaction, key)
-      if (!value) throw new Error(`the log does not have the value of ${key}`)
-      await this.#view.usage('storeValue', key, address, value)
+    await this.#saveValues(lost)
+  }
+
+  async #saveValues(addresses: readonly Address[]): Promise<void> {
+    const references = await this.#view.usage('referencesTo', addresses)
+    if (references.length === 0) return
+    for (const { key, revision, address } of references) {
+      const entry = this.#current(key)
+      if (entry?.revision === revision) await this.#view.usage('storeValue', key, address, entry.value)
     }
+    // The other keys have changed since, and writing those changes removes their references.
+    await this.#view.flush()
+    const [unsaved] = await this.#view.usage('referencesTo', addresses)
+    if (unsaved !== undefined) throw new Error(`the value of ${unsaved.key} could not be saved`)
   }
 }
 

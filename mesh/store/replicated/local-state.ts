@@ -38,9 +38,14 @@ export class LocalState {
   }
 
   /** Resolves with the number of operations that the state has applied, once it is this node's own, durably. */
-  async adopt(chunks: AsyncIterable<Uint8Array>): Promise<number> {
+  async adopt(chunks: AsyncIterable<Uint8Array>, minApplied?: number): Promise<number> {
     if (this.store !== undefined) return this.store.adopt(chunks)
-    const { position } = await importImage(chunks, { viewFile: this.#viewFile, logger: this.#logger, as: 'here' })
+    const { position } = await importImage(chunks, {
+      viewFile: this.#viewFile,
+      logger: this.#logger,
+      as: 'here',
+      minApplied,
+    })
     return position.applied
   }
 

@@ -139,6 +139,11 @@ export class ReplicatedStore implements Store {
     return this.#failure?.code === 'Poisoned' ? this.#failure.message : undefined
   }
 
+  /** Why old history could not be removed at the last attempt. */
+  get retentionFailure(): string | undefined {
+    return this.#retention.failure
+  }
+
   get compacted(): Revision {
     return this.#compacted
   }
@@ -269,12 +274,13 @@ export class ReplicatedStore implements Store {
     this.#timeMs = position.timeMs
     this.#compacted = position.compacted
     this.#durableRevision = position.revision
+    this.#retention.watchDamage()
     this.#options.observer?.changed((key) => this.#state.get(key))
   }
 
   #newRetention(): Retention {
     const { log, logger, retention } = this.#options
-    return new Retention(this.#view, log, logger, retention)
+    return new Retention(this.#view, log, (key) => this.#state.get(key), logger, retention)
   }
 
   async #deliver(blocks: CommittedBlock[]): Promise<void> {

@@ -5,7 +5,7 @@ import type { Address } from '../view/address.ts'
 import type { ClearingPlan } from '../view/block-usage.ts'
 import type { CompactionCursor } from '../view/compaction.ts'
 import type { View } from '../view/view.ts'
-import { BlockClearing } from './block-clearing.ts'
+import { BlockClearing, type CurrentEntry } from './block-clearing.ts'
 
 /** How long what is kept. */
 export interface RetentionOptions {
@@ -37,16 +37,20 @@ const clearedAtOnce = 5000
 
 /** Takes old history out of the view and out of this node's copy of the operations; each node does so by itself. */
 export class Retention {
+  /** Why the last run failed. Undefined if it succeeded. */
+  failure: string | undefined
   readonly #view: View
+  readonly #log: CommittedLog
   readonly #clearing: BlockClearing
   readonly #limits: Required<RetentionOptions>
   readonly #logger: Logger
   #running: Promise<void> | undefined
   #ending = false
 
-  constructor(view: View, log: CommittedLog, logger: Logger, options: RetentionOptions = {}) {
+  constructor(view: View, log: CommittedLog, current: CurrentEntry, logger: Logger, options: RetentionOptions = {}) {
     this.#view = view
-    this.#clearing = new BlockClearing(view, log)
+    this.#log = log
+    this.#clearing = new BlockClearing(view, log, current)
     this.#logger = logger
     this.#limits = { ...defaultRetention, ...options }
   }
@@ -60,11 +64,14 @@ export class Retention {
       compacted = await this.#compact(nowMs)
       await this.#prune(nowMs - this.#limits.transientMs)
       await this.#clear(nowMs)
+      await this.#clearing.repair()
     })()
     try {
       await this.#running
+      this.failure = undefined
     } catch (error) {
-      if (!this.#ending) this.#logger.warn('old history could not be removed', { error: (error as Error).message })
+      this.failure = (error as Error).message
+      if (!this.#ending) this.#logger.warn('old history could not be removed', { error: this.failure })
     } finally {
       this.#running = undefined
     }
@@ -72,10 +79,26 @@ export class Retention {
   }
 
   /** See `TransactionHistory.erase`. It never overlaps with a run, which could move a transaction past the search. */
-  async erase(log: ErasableLog, matches: (transaction: Transaction) => boolean): Promise<void> {
+  erase(log: ErasableLog, matches: (transaction: Transaction) => boolean): Promise<void> {
+    return this.#exclusively(() => this.#clearing.erase(log, matches))
+  }
+
+  /** From now on, repairs damage as soon as it is found. Call it once the state is in memory. Each run retries what is left. */
+  watchDamage(): void {
+    const { damage } = this.#log
+    if (damage === undefined) return
+    damage.onFound = () => {
+      this.#exclusively(async () => {
+        if (!this.#ending) await this.#clearing.repair()
+      }).catch(({ message }: Error) => this.#logger.warn('damaged data could not be repaired', { error: message }))
+    }
+    if (damage.operations.length > 0) damage.onFound()
+  }
+
+  async #exclusively(task: () => Promise<void>): Promise<void> {
     // Whoever started the other run reports its failure.
     while (this.#running !== undefined) await this.#running.catch(() => {})
-    this.#running = this.#clearing.erase(log, matches)
+    this.#running = task()
     try {
       await this.#running
     } finally {

@@ -11,7 +11,10 @@ export type Address = number
 
 const firstCompact = 2 ** 40
 
-export function addressOf({ index, featureLevel }: CommittedBlock, slot: number): Address {
+export function addressOf(
+  { index, featureLevel }: Pick<CommittedBlock, 'index' | 'featureLevel'>,
+  slot: number,
+): Address {
   return featureLevel < compactStorageLevel ? index : firstCompact + index * maxBatchPayloads + slot
 }
 

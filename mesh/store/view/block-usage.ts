@@ -1,6 +1,7 @@
 import type { Database } from 'bun:sqlite'
-import { type Address, blockRangeOf } from './address.ts'
-import { changeKinds } from './rows.ts'
+import { compactStorageLevel } from '../../log/codec/feature-level.ts'
+import { type Address, addressOf, blockRangeOf } from './address.ts'
+import { changeKinds, type ReferenceRow } from './rows.ts'
 
 /** The transactions of some blocks that are to be cleared. */
 export interface ClearingPlan {
@@ -14,6 +15,8 @@ export interface MovedTransaction {
   address: Address
   payload: Uint8Array
 }
+
+type Reference = Pick<ReferenceRow, 'key' | 'revision' | 'address'>
 
 interface Usage {
   address: Address
@@ -77,6 +80,17 @@ export class BlockUsage {
     return { dropped, survivors: survivors.map(({ address }) => address).filter((address) => !erased.has(address)) }
   }
 
+  /** The transactions that are stored only in the blocks `[first, end)`, in order. */
+  storedIn(first: number, end: number): Address[] {
+    const compact = [first, end].map((index) => addressOf({ index, featureLevel: compactStorageLevel }, 0))
+    const within = 'WHERE (block>=?1 AND block<?2) OR (block>=?3 AND block<?4)'
+    const sql = `SELECT block FROM blocks ${within} UNION SELECT block FROM refs ${within} EXCEPT SELECT block FROM moved ORDER BY 1`
+    return this.#database
+      .query(sql)
+      .values(first, end, ...compact)
+      .flat() as Address[]
+  }
+
   storeMoved(transactions: readonly MovedTransaction[]): void {
     const insert = this.#database.query('INSERT OR IGNORE INTO moved(block, payload) VALUES(?, ?)')
     this.#database.transaction(() => {
@@ -90,9 +104,10 @@ export class BlockUsage {
   }
 
   /** The keys whose current value is in one of these transactions. Scans all references. */
-  referencesTo(addresses: readonly Address[]): { key: string; address: Address }[] {
-    const sql = 'SELECT key, block AS address FROM refs WHERE block IN (SELECT value FROM json_each(?)) ORDER BY block'
-    return this.#database.query(sql).all(JSON.stringify(addresses)) as { key: string; address: Address }[]
+  referencesTo(addresses: readonly Address[]): Reference[] {
+    const sql =
+      'SELECT key, revision, block AS address FROM refs WHERE block IN (SELECT value FROM json_each(?)) ORDER BY block'
+    return this.#database.query(sql).all(JSON.stringify(addresses)) as Reference[]
   }
 
   /** Replaces a reference with the value itself, unless the key has changed meanwhile. */
