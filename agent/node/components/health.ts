@@ -7,6 +7,7 @@ import { gauge } from '../../framework/metrics.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
 import type { RunningFeatures } from '../../framework/running-features.ts'
 import { StoreHealth, storeCheckIntervalMs } from '../status/store-health.ts'
+import { retentionFailing } from '../status/warnings.ts'
 
 /** A trial read is the costly part of a check, so a healthy store gets fewer. */
 const checksPerRead = 4
@@ -51,7 +52,10 @@ export async function start({
   return {
     // A read from a failing disk may never end, so it is not waited for.
     stop: async () => void reconciler.stop(),
-    warnings: () => storeHealth.warnings,
+    warnings: () => [
+      ...storeHealth.warnings,
+      ...(store.retentionFailure === undefined ? [] : [retentionFailing(store.retentionFailure)]),
+    ],
     hasHealthChecks: true,
     metrics() {
       const failures = running.warnings.failures()

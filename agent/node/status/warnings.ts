@@ -186,3 +186,47 @@ export const auditPolicyInvalid = defineWarning(
   },
   (problem: string) => ({ text: problem }),
 )
+
+export const dataDamaged = defineWarning(
+  {
+    code: 'data-damaged',
+    severity: 'critical',
+    scope: 'node',
+    summary: "A file of the node's cluster state is damaged, and is not repaired yet.",
+    remedy:
+      'Start the other servers. If the warning stays, run skein snapshot take on a running server, then replace this node.',
+  },
+  (file: string) => ({
+    text: `${file} is damaged, and is not repaired yet`,
+    remedy:
+      'start the other servers; if this stays, run skein snapshot take on a running server, then replace this node',
+  }),
+)
+
+export const dataRepaired = defineWarning(
+  {
+    code: 'data-repaired',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'The node found damage in its cluster state in the last 24 hours, and repaired it.',
+    remedy: 'Check the disk, and replace it if this happens again.',
+  },
+  (file: string) => ({
+    text: `damage in ${file} was repaired, but some history may be missing on this node`,
+    remedy: 'check the disk, and replace it if this happens again',
+  }),
+)
+
+export const retentionFailing = defineWarning(
+  {
+    code: 'retention-failing',
+    severity: 'warning',
+    scope: 'node',
+    summary: 'The node cannot remove old history, so its disk usage grows.',
+    remedy: "Check the disk and the agent's log. The node tries again at least once an hour.",
+  },
+  (error: string) => ({
+    text: `old history cannot be removed (${error})`,
+    remedy: "check the disk and the agent's log",
+  }),
+)
