@@ -5,6 +5,7 @@ import { emptyConfiguration, membersOf } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
 import type { AdoptedState } from './adopted-state.ts'
 import { awaitReadmission, type Readmitted } from './await-readmission.ts'
+import { UpgradeNeeded } from './codec/feature-level.ts'
 import { type KnownConfiguration, learnVoters } from './learn-voters.ts'
 import { MemberLog } from './member-log.ts'
 import type { MemberLogOptions } from './member-log-options.ts'
@@ -93,6 +94,7 @@ export async function openMemberLog(options: OpenMemberLogOptions): Promise<Memb
       logger.info('operations are fetched', { length })
       asksLeft = Math.max(asksLeft, asksAfterFetch)
     } catch (error) {
+      if (error instanceof UpgradeNeeded) throw error
       const detail = { error: (error as Error).message }
       if (!isSaid && found.state === 'lost') logger.error(withCause(found, stateIsLost), detail)
       else if (!isSaid) logger.warn('waiting to fetch operations from a peer', detail)
