@@ -4,7 +4,7 @@ import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { output } from '../lab/command.ts'
 import { SmallDisk } from '../lab/small-disk.ts'
 
-/** Two periods of an idle cluster's liveness record. Use 66 to include the hourly work. */
+/** Two periods of an idle cluster's liveness record. Use 66 to include the hourly work, and 360 to include retention. */
 const minutes = Number(process.env.MINUTES ?? 11)
 const maxMbPerDay = 20
 const sectorBytes = 512

@@ -33,6 +33,7 @@ import { History } from './history.ts'
 import { loadState, mismatchedLog } from './load-state.ts'
 import { recentEvents } from './recent-events.ts'
 import { type RetainedHistory, Retention, type RetentionOptions } from './retention.ts'
+import { isRetentionDue } from './retention-schedule.ts'
 import { TransactionHistory } from './transaction-history.ts'
 import { TransactionReader } from './transaction-reader.ts'
 import { Waiters } from './waiters.ts'
@@ -67,9 +68,6 @@ const revisionsPerTurn = 1024
 /** Of the events of before a restart. */
 const restoredBounds = { maxOperations: 4096, maxBytes: 8 * 1024 * 1024 }
 const retentionPauseMs = 60_000
-/** Looking for old history, and taking it out, writes some pages: with fewer new operations than these it waits for an hour. */
-const retentionOperations = 1000
-const maxRetentionPauseMs = 3600_000
 
 /** The Store over a CommittedLog: applies its blocks in order to the state, and keeps a view of it on disk. */
 export class ReplicatedStore implements Store {
@@ -352,8 +350,8 @@ export class ReplicatedStore implements Store {
   async #retainWhenDue(): Promise<void> {
     this.#ring.age()
     const { operationsSince, atMs } = this.#retained
-    const isLate = this.#options.clock.monotonicMs() - atMs >= maxRetentionPauseMs
-    if (isLate || operationsSince >= retentionOperations) await this.retain()
+    const elapsedMs = this.#options.clock.monotonicMs() - atMs
+    if (isRetentionDue(operationsSince, elapsedMs, this.#retention.needsRetry)) await this.retain()
   }
 
   /** Removes history that is past its time; done every minute in which there is enough to do. */

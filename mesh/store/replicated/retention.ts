@@ -55,6 +55,10 @@ export class Retention {
     this.#limits = { ...defaultRetention, ...options }
   }
 
+  get needsRetry(): boolean {
+    return this.failure !== undefined || (this.#log.damage?.operations.length ?? 0) > 0
+  }
+
   /** One run at a cluster time; says up to which revision durable history is compacted. A run under way goes on instead. */
   async run(nowMs: number): Promise<Revision | undefined> {
     if (this.#running !== undefined || this.#ending) return undefined
