@@ -69,8 +69,7 @@ export class BlockClearing {
       const isClearable = end <= Math.min((await this.#view.position()).applied, this.#log.length - 1)
       const addresses = await this.#view.usage('storedIn', first, end)
       await this.#save({ dropped: [], survivors: addresses.filter(isCompact) })
-      // Otherwise a joining node would wait for these blocks.
-      await this.#view.usage('forget', await this.#view.usage('storedIn', first, end))
+      await this.#view.usage('markLost', await this.#view.usage('storedIn', first, end))
       await this.#view.sync()
       if (!isClearable) continue
       await this.#log.clear([[first, end]])

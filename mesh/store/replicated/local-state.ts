@@ -86,7 +86,8 @@ export class LocalState {
     const blocks: number[] = []
     let leftBytes = maxWantedBytes
     for (const [block, transactions] of Map.groupBy(rows, ({ address }) => blockOf(address))) {
-      if (transactions.every(({ live }) => live <= 0)) continue
+      // A size of 0 means that the peer has lost the transaction.
+      if (transactions.every(({ live, size }) => live <= 0 || size === 0)) continue
       for (const { size } of transactions) leftBytes -= size
       if (leftBytes < 0) break
       blocks.push(block)

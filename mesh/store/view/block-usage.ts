@@ -123,6 +123,12 @@ export class BlockUsage {
     })()
   }
 
+  /** Sets their size to 0. The rows stay, so that a query by time or for the newest change does not find an earlier transaction instead. */
+  markLost(addresses: readonly Address[]): void {
+    const sql = 'UPDATE blocks SET size=0 WHERE block IN (SELECT value FROM json_each(?))'
+    this.#database.query(sql).run(JSON.stringify(addresses))
+  }
+
   /** Removes the rows of deleted transactions. */
   forget(addresses: readonly Address[]): void {
     const deletions = ['blocks', 'moved'].map((table) => this.#database.query(`DELETE FROM ${table} WHERE block=?`))

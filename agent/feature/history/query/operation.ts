@@ -25,7 +25,9 @@ export async function operationAt(inquiry: QueryContext, revision: Revision): Pr
   if (!inquiry.rights.seesAll)
     throw new AdminRefusal(`revision ${revision} did not change any object that you may list`)
   if (place !== undefined)
-    throw new AdminRefusal(`revision ${revision} is not on this node: use a node that joined earlier`)
+    throw new AdminRefusal(
+      `revision ${revision} is not on this node: use a node that joined earlier and has had no damaged files`,
+    )
   throw new AdminRefusal(
     `revision ${revision} is not kept: it was a transient update, such as a lease or a pod's status`,
   )

@@ -14,20 +14,31 @@ import { nameOf } from '../model/stored-object.ts'
 const maxPauseMs = 60_000
 const maxOthers = 2000
 
-/** Reads the operations at these positions, in order, and skips those that this node lacks. */
+/** Reads the operations at these positions, in order. Throws AdminRefusal at a retained operation that this node lacks, if it `needsAll`. */
 export async function* outlinesAt(
-  { past }: QueryContext,
+  { past, store }: QueryContext,
   places: readonly OperationPosition[],
+  { needsAll } = { needsAll: true },
 ): AsyncGenerator<Outline> {
   for (const slice of slicesOf(places)) {
-    for (const operation of await Promise.all(slice.map((place) => past.read(place)))) {
+    const operations = await Promise.all(slice.map((place) => past.read(place)))
+    for (const [at, operation] of operations.entries()) {
+      const { revision } = slice[at]!
       if (operation !== undefined) yield outlineOf(operation)
+      else if (needsAll && revision > store.compacted && (await past.at(revision)) !== undefined)
+        throw new AdminRefusal(
+          `revision ${revision} is not on this node, and may affect what to undo: use another node, or skein restore`,
+        )
     }
   }
 }
 
 /** The other operations of the command that made this one: the earlier ones, nearest first, then the later ones. */
-export async function* othersOfCommand(inquiry: QueryContext, operation: Outline): AsyncGenerator<Outline> {
+export async function* othersOfCommand(
+  inquiry: QueryContext,
+  operation: Outline,
+  needsAll: boolean,
+): AsyncGenerator<Outline> {
   const { past } = inquiry
   const { session } = parseMessage(operation.message)
   if (session === undefined) return
@@ -41,7 +52,7 @@ export async function* othersOfCommand(inquiry: QueryContext, operation: Outline
       if (places.length === 0) break
       from = places.at(-1)!.revision
       others += places.length
-      for await (const one of outlinesAt(inquiry, places)) {
+      for await (const one of outlinesAt(inquiry, places, { needsAll })) {
         if (!isOfIt(one)) continue
         others = 0
         lastMs = one.timeMs

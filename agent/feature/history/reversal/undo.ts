@@ -35,8 +35,8 @@ export async function planUndo(inquiry: QueryContext, spec: ReversalSpec): Promi
     spec.revision === undefined
       ? await lastChange(inquiry, spec.namespace)
       : outlineOf(await operationAt(inquiry, spec.revision))
-  const others = othersOfCommand(inquiry, named)
   const isWhole = spec.command || spec.last || isReversal(named)
+  const others = othersOfCommand(inquiry, named, isWhole)
   const operations = [named, ...(isWhole ? await Array.fromAsync(others) : [])].sort((a, b) => a.revision - b.revision)
   const more = operations.length > 1 ? ` and ${operations.length - 1} more of its command` : ''
   const command = `skein undo ${named.revision}${more && ' --command'}`

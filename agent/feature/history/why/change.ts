@@ -61,7 +61,7 @@ export async function* objectChangesOf(
   isWanted = (_operation: Outline) => true,
 ): AsyncGenerator<ObjectChange> {
   const places = await inquiry.past.before(before, maxReadOperations, [{ from: key, to: key }])
-  for await (const operation of outlinesAt(inquiry, places)) {
+  for await (const operation of outlinesAt(inquiry, places, { needsAll: false })) {
     if (!(await inquiry.rights.mayRead(key, operation.revision))) return
     const deed = isWanted(operation) ? await changeOf(inquiry, operation, key) : undefined
     if (deed) yield deed
