@@ -7,6 +7,7 @@ import type { NodeId } from '../raft/entry.ts'
 import type { RaftStatus } from '../raft/raft.ts'
 import { Refusal } from '../raft/refusal.ts'
 import { StoreError } from '../store/store.ts'
+import { compactStorageLevel } from './codec/feature-level.ts'
 import type { CommittedBlock, CommittedLog, ErasableLog } from './committed-log.ts'
 import { Delivery } from './delivery.ts'
 import { RaftDriver } from './driver/raft-driver.ts'
@@ -192,8 +193,10 @@ export class MemberLog implements CommittedLog, ErasableLog {
   }
 
   /** Gives the room of old blocks back, on this node alone. Ranges are `[first, end)`, in order. */
-  clear(ranges: readonly (readonly [number, number])[]): Promise<void> {
-    return this.#operations.clear(ranges)
+  async clear(ranges: readonly (readonly [number, number])[]): Promise<void> {
+    await this.#operations.clear(ranges)
+    // After a downgrade, a merge would fail at damaged bytes even though they are cleared.
+    if (this.featureLevel < compactStorageLevel && this.damage?.operations.length) await this.#storage.db.compactRange()
   }
 
   find(matches: (block: CommittedBlock) => boolean): Promise<number[]> {

@@ -13,6 +13,7 @@ import { LocalState } from './replicated/local-state.ts'
 import type { ReplicatedStore } from './replicated/replicated.ts'
 import { TestNodes } from './test/nodes.ts'
 import { put } from './test/put.ts'
+import { blockOf } from './view/address.ts'
 
 const timeoutMs = 120_000
 const root = mkdtempSync(join(tmpdir(), 'skein-damaged-log-'))
@@ -88,12 +89,14 @@ async function expectValues(store: ReplicatedStore, expected = keys): Promise<vo
   expect(entries.map(({ value }) => Buffer.from(value).toString())).toEqual(expected.map(textOf))
 }
 
+/** The flipped bit turned a dot into a slash. */
+const damagedFiles = (id: string): string[] => filesWithMarker(join(nodes.directory, id), '......../........')
+
 async function expectRepaired(id: string, expected = keys): Promise<void> {
   const { damage } = node(id).consensus
   await until('the damage is repaired', async () => damage.status.found > 0 && damage.status.unrepaired === 0)
   await rewriteTable(id)
-  // The flipped bit turned a dot into a slash.
-  expect(filesWithMarker(join(nodes.directory, id), '......../........')).toEqual([])
+  expect(damagedFiles(id)).toEqual([])
   await nodes.stop(id)
   await expectValues((await nodes.start(id)).store, expected)
   expect(node(id).consensus.damage.status.found).toBe(0)
@@ -108,6 +111,7 @@ scenario('two nodes that are damaged in different places start together, and cop
   await start('123')
   for (const id of '12') {
     await expectValues(node(id).store)
+    expect(damagedFiles(id)).toEqual([])
     await expectRepaired(id)
     for (const key of keys) expect(await node(id).store.history(key)).toHaveLength(1)
   }
@@ -185,6 +189,33 @@ for (const [way, discover] of Object.entries(discoveries)) {
     )
   })
 }
+
+scenario('a repair in the classic format leaves no damage for the previous release to find', async () => {
+  nodes = new TestNodes(mkdtempSync(join(root, 'classic-')))
+  nodes.setMembers('1')
+  const { store, consensus } = await nodes.start('1')
+  for (const key of keys) await store.commit(put(key, textOf(key)))
+  await rewriteTable('1')
+  flipBit('1', 'k24')
+  expect(await failureOf(store.history('k24'))).toMatchObject({ code: 'Compacted' })
+  await until('the damage is repaired', async () => consensus.damage.status.unrepaired === 0)
+  expect(damagedFiles('1')).toEqual([])
+  await expectRepaired('1')
+})
+
+scenario('a lost transaction keeps its revision and time, and a joining node does not wait for it', async () => {
+  useCluster('1')
+  const { store, consensus } = await nodes.start('1')
+  const position = (await store.past.at((await store.get('k24'))!.revision))!
+  const atThatTime = await store.past.until(position.timeMs)
+  await rewriteTable('1')
+  flipBit('1', 'k24')
+  expect(await store.past.read(position)).toBeUndefined()
+  await until('the damage is repaired', async () => consensus.damage.status.unrepaired === 0)
+  expect(await store.past.at(position.revision)).toEqual(position)
+  expect(await store.past.until(position.timeMs)).toEqual(atThatTime)
+  expect(await new LocalState(nodes.viewFile('1'), silentLogger).wanted()).not.toContain(blockOf(position.address))
+})
 
 scenario('a lagging node catches up from a peer that finds damage while it serves', async () => {
   useCluster('123')

@@ -36,6 +36,8 @@ export async function fetchOperations(options: FetchOptions): Promise<number> {
     await fetchBlocks(core, stream, wanted)
     if (firstMissing(core, await floorOf(core)) < core.length)
       throw new Error('some operations are still missing: fetch again')
+    // After a downgrade, a merge would fail at damaged bytes even though they are cleared.
+    if (damaged.length > 0) await storage.db.compactRange()
     return core.length
   } finally {
     await core.close()
