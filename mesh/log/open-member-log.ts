@@ -98,6 +98,7 @@ export async function openMemberLog(options: OpenMemberLogOptions): Promise<Memb
       const detail = { error: (error as Error).message }
       if (!isSaid && found.state === 'lost') logger.error(withCause(found, stateIsLost), detail)
       else if (!isSaid) logger.warn('waiting to fetch operations from a peer', detail)
+      else if (damaged.length > 0) logger.warn('the damaged data is not repaired yet', detail)
       isSaid = true
       // An abort is thrown at the start of the next round.
       await sleep(damaged.length > 0 ? backoff.nextMs() : fetchPauseMs, undefined, { signal }).catch(() => {})

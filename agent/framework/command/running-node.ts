@@ -9,7 +9,8 @@ import {
 } from '../admin-rpc.ts'
 import { askAdmin, linesOf, NoNodeRuns, streamAdmin, streamAdminItems } from '../admin-socket/client.ts'
 import { CommandError } from '../command.ts'
-import { dataDirectoryAt, defaultDataDirectory } from '../data-directory.ts'
+import { dataDirectoryAt, defaultDataDirectory, isLocked } from '../data-directory.ts'
+import { readStatus } from '../status.ts'
 import { noNodeText } from './no-node.ts'
 
 export interface RunningNodeFlags {
@@ -31,7 +32,7 @@ export async function askNode<Request, Response>(
   try {
     return await askAdmin(adminSocket, call, ...request)
   } catch (error) {
-    throw commandErrorOf(error, root)
+    throw await commandErrorOf(error, root)
   }
 }
 
@@ -61,11 +62,14 @@ async function* streamOfNode<Item>(
   try {
     yield* open(adminSocket)
   } catch (error) {
-    throw commandErrorOf(error, root)
+    throw await commandErrorOf(error, root)
   }
 }
 
-function commandErrorOf(error: unknown, root: string): unknown {
-  if (error instanceof NoNodeRuns) return new CommandError(noNodeText(root))
-  return error instanceof AdminRefusal ? new CommandError(error.message) : error
+async function commandErrorOf(error: unknown, root: string): Promise<unknown> {
+  if (!(error instanceof NoNodeRuns)) return error instanceof AdminRefusal ? new CommandError(error.message) : error
+  // A node that waits for a peer's state serves only its status.
+  const status = await readStatus(dataDirectoryAt(root).statusSocket).catch(() => undefined)
+  if (status === undefined || isLocked(root)) return new CommandError(noNodeText(root))
+  return new CommandError(`the node on ${root} is not ready for commands: skein status shows what it is waiting for`)
 }
