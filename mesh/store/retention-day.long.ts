@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'bun:test'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { compactStorageLevel } from '../log/codec/feature-level.ts'
@@ -25,6 +25,8 @@ const eventTtlMs = 3600_000
 /** What history must still show at the end: a durable write a minute. */
 const durableKeys = 10
 const retainMinutes = 10
+/** The log's storage may take 64 MB besides its live data. In a day, 50 nodes write about 125 MB of values. */
+const maxDiskBytes = 80e6
 
 let nowMs = 1_800_000_000_000
 const clock = { nowMs: () => nowMs, monotonicMs: () => nowMs }
@@ -58,6 +60,7 @@ test(`${nodes} nodes for ${hours} hours: Leases, status and events shorten no du
   await log.raiseFeatureLevel(compactStorageLevel)
   const durable: { key: string; revision: number }[] = []
   const kept: number[] = []
+  const hourlyBytes: number[] = []
   for (let minute = 0; minute < hours * 60; minute++) {
     for (let atMs = 0; atMs < minuteMs; atMs += leaseMs) {
       nowMs += leaseMs
@@ -75,6 +78,7 @@ test(`${nodes} nodes for ${hours} hours: Leases, status and events shorten no du
     const key = `durable/${minute % durableKeys}`
     durable.push({ key, revision: (await store.commit(put(key, 500, 'durable'))).revision })
     if (minute % retainMinutes === retainMinutes - 1) await store.retain()
+    if (minute % 60 === 59) hourlyBytes.push(diskBytes(directory))
     if (minute % 360 === 359) kept.push(await operationsKept(log))
   }
   await store.retain()
@@ -91,12 +95,21 @@ test(`${nodes} nodes for ${hours} hours: Leases, status and events shorten no du
     `${counter} operations written in ${log.length} blocks, ${durable.length} durable ones all readable; kept at the end: ${last} operations`,
   )
   console.log(`kept after each six hours: ${kept.join(' ')}`)
+  console.log(`MB on disk after each hour: ${hourlyBytes.map((bytes) => Math.round(bytes / 1e6)).join(' ')}`)
+  expect(Math.max(...hourlyBytes)).toBeLessThan(maxDiskBytes)
   // Beside the durable ones a few minutes of the others, the newest of each key, and an hour of events.
   const perRetention = nodes * ((2 * retainMinutes * minuteMs) / leaseMs) + 4 * nodes
   expect(last).toBeLessThan(durable.length + perRetention + 75 * eventsPerMinute)
   await store.close()
   await log.close()
 }, 3_000_000)
+
+/** A merge may delete a file while the directory is being read. */
+function diskBytes(directory: string): number {
+  return readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    .map((name) => statSync(join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0)
+    .reduce((total, blocks) => total + blocks * 512, 0)
+}
 
 async function operationsKept(log: CommittedLog): Promise<number> {
   let kept = 0

@@ -2,14 +2,16 @@ import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { compactStorageLevel } from '../../mesh/log/codec/feature-level.ts'
 import { openLoneVoter, testVoter } from '../../mesh/log/test/lone-voter.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
+import { decodeTransaction } from '../../mesh/store/operation.ts'
 import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
 import type { Transaction } from '../../mesh/store/store.ts'
 
 /**
  * Ten years of a cluster on one voter's disk, by its operations and a clock of its own; nobody waits for the time to pass. `DAYS` runs a
- * share of them and reckons the rest: once the tree of the newest million operations is full, a day adds what the last ones did.
+ * share of them and reckons the rest: once the tree of the newest million blocks is full, a day adds what the last ones did.
  */
 const years = 10
 const days = Number(process.env.DAYS ?? years * 365)
@@ -31,12 +33,19 @@ const root = mkdtempSync(join(process.env.DISK ?? tmpdir(), 'skein-ten-years-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 let counter = 0
+let moment = 0
+
+/** Moments that are written together must not share a block, so the author tells them apart. */
+function batchClassOf(payload: Uint8Array): string {
+  const transaction = decodeTransaction(payload)
+  return `${transaction.class} ${transaction.author.user}`
+}
 
 function put(key: string, size: number, kind: Transaction['class']): Transaction {
   return {
     id: { origin: 'years', counter: ++counter },
     class: kind,
-    author: { user: 'alice', peer: 'peer-1' },
+    author: { user: `user-${moment % together}`, peer: 'peer-1' },
     preconditions: [],
     changes: [{ key, value: Buffer.alloc(size, `${counter} `) }],
   }
@@ -58,7 +67,11 @@ function writesAt(ms: number, operators: number): Transaction[] {
 const diskBytes = (directory: string): number =>
   readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
-    .reduce((total, { parentPath, name }) => total + statSync(join(parentPath, name)).blocks * 512, 0)
+    .reduce(
+      (total, { parentPath, name }) =>
+        total + (statSync(join(parentPath, name), { throwIfNoEntry: false })?.blocks ?? 0) * 512,
+      0,
+    )
 
 const writtenBytes = (): number => Number(readFileSync('/proc/self/io', 'utf8').match(/^write_bytes: (\d+)/m)![1])
 
@@ -71,7 +84,13 @@ test.each([0, 5])(
     let nowMs = Date.parse('2027-01-01T00:00:00Z')
     const clock = { nowMs: () => nowMs, monotonicMs: () => nowMs }
     const open = async () => {
-      const log = await openLoneVoter({ directory: join(directory, 'log'), ...testVoter, clock, logger: silentLogger })
+      const log = await openLoneVoter({
+        directory: join(directory, 'log'),
+        ...testVoter,
+        clock,
+        batchClassOf,
+        logger: silentLogger,
+      })
       return {
         log,
         store: await ReplicatedStore.open({
@@ -83,14 +102,15 @@ test.each([0, 5])(
       }
     }
     const { log, store } = await open()
+    await log.raiseFeatureLevel(compactStorageLevel)
     const writtenBefore = writtenBytes()
     const kept: { day: number; bytes: number; written: number }[] = []
     const startMs = nowMs
     const endMs = startMs + days * dayMs
     const stepMs = operators > 0 ? operatorMs : leaseMs
-    let retained = 0
+    let retained = counter
     let commits: Promise<unknown>[] = []
-    for (let moment = 0; nowMs < endMs; moment++) {
+    for (moment = 0; nowMs < endMs; moment++) {
       nowMs += stepMs
       commits.push(...writesAt(nowMs, operators).map((transaction) => store.commit(transaction)))
       if (moment % together === 0) {
@@ -98,8 +118,8 @@ test.each([0, 5])(
         commits = []
       }
       const isMinute = nowMs % 60_000 === 0
-      if (nowMs % hourMs === 0 || (isMinute && log.length - retained >= retainOperations)) {
-        retained = log.length
+      if (nowMs % hourMs === 0 || (isMinute && counter - retained >= retainOperations)) {
+        retained = counter
         await store.retain()
       }
       if (nowMs - startMs >= ((kept.length + 1) * days * dayMs) / samples) {
@@ -108,7 +128,7 @@ test.each([0, 5])(
       }
     }
     await Promise.all(commits)
-    const operations = log.length
+    const blocks = log.length
     await store.close()
     await log.close()
     const beginMs = performance.now()
@@ -121,11 +141,12 @@ test.each([0, 5])(
     const writtenADay = (last.written - middle.written) / (last.day - middle.day)
     const reckoned = last.bytes + growthADay * (years * 365 - last.day)
     console.log(
-      `measured: ${operations} operations; at the end ${mb(writtenADay)} written a day; opened in ${openedMs.toFixed(0)} ms`,
+      `measured: ${blocks} blocks; at the end ${mb(writtenADay)} written a day; opened in ${openedMs.toFixed(0)} ms`,
     )
     console.log(`on the disk: ${kept.map(({ day, bytes }) => `${mb(bytes)} on day ${day.toFixed(0)}`).join(', ')}`)
     console.log(`${days < years * 365 ? 'reckoned' : 'measured'} after ${years} years: ${mb(reckoned)}`)
-    if (operations > 1.5 * 2 ** 20) expect(reckoned).toBeLessThan(cardBytes / 2)
+    // With operators, the growth can be extrapolated only once the tree is being pruned.
+    if (operators === 0 || blocks > 1.5 * 2 ** 20) expect(reckoned).toBeLessThan(cardBytes / 2)
   },
   2 ** 31 - 1,
 )
