@@ -31,7 +31,8 @@ test("a namespace's usage comes from all nodes, and only its own users see it", 
   await first.kubectl(['create', 'rolebinding', 'pods', '--role=pods', '--user=ann'])
   const get = (...target: string[]) => first.kubectl(['get', ...target, '--as=ann', '-o', 'json'])
   const { values, missingNodes } = JSON.parse(await get('namespaceusage', 'default'))
-  expect(missingNodes).toBe(previous ? 1 : 0)
+  const reportsUsage = !previous || (await second.skein(['usage', '--help'])).exitCode === 0
+  expect(missingNodes).toBe(reportsUsage ? 0 : 1)
   for (const name of ['cpu', 'memory', 'received', 'sent']) expect(Math.max(...values[name])).toBeGreaterThan(0)
   expect(await messageOf(get('namespaceusage', 'kube-system'))).toContain('cannot list resource "pods"')
   expect(await messageOf(get('nodeusage', 'first'))).toContain('cannot get resource "nodes"')
