@@ -152,7 +152,7 @@ export class Consensus {
       serveState(
         tunnels,
         options,
-        () => this.#openLog.floor,
+        () => this.#openLog,
         () => state.image(),
       )
   }

@@ -1,5 +1,6 @@
 import { pipeline, Readable } from 'streamx'
 import type { Links, PeerKey } from '../link/links.ts'
+import { compactStorageLevel, knownFeatureLevel } from '../log/codec/feature-level.ts'
 import type { Tunnels } from '../tunnel/tunnels.ts'
 import type { LogIdentity } from './handshake.ts'
 import { assertSameLog, metadataOf, openAtAny, preferring } from './operations-tunnel.ts'
@@ -29,7 +30,7 @@ export interface StateImages {
 export function serveState(
   tunnels: Tunnels,
   identity: LogIdentity,
-  floor: () => number,
+  log: () => { readonly floor: number; readonly featureLevel: number },
   image: () => AsyncIterable<Uint8Array> | undefined,
 ): void {
   let served = 0
@@ -37,10 +38,13 @@ export function serveState(
     assertSameLog(identity, metadata)
     const has = metadata?.has
     tunnel.on('error', () => {})
-    if (has !== undefined && Number(has) >= floor()) {
+    if (has !== undefined && Number(has) >= log().floor) {
       tunnel.end(undefined)
       return
     }
+    // Releases before level 8 send no level. They would request the unreadable image again and again, and leave each tunnel open.
+    if (metadata?.level === undefined && log().featureLevel >= compactStorageLevel)
+      throw new Error(`the cluster's state needs feature level ${log().featureLevel}: upgrade this node`)
     if (served >= maxServed)
       throw new Error(`${served} peers are already fetching the state from this node: try another node`)
     const chunks = image()
@@ -62,7 +66,11 @@ export async function openState(
   preferred: PeerKey | null,
   has: number | undefined,
 ): Promise<AsyncIterable<Uint8Array> | undefined> {
-  const metadata = { ...metadataOf(identity), ...(has !== undefined && { has: `${has}` }) }
+  const metadata = {
+    ...metadataOf(identity),
+    level: `${knownFeatureLevel}`,
+    ...(has !== undefined && { has: `${has}` }),
+  }
   const { stream: tunnel } = await openAtAny(links, tunnels, { purpose, metadata }, preferring(preferred))
   tunnel.end(undefined)
   const chunks = tunnel[Symbol.asyncIterator]() as AsyncIterator<Uint8Array>

@@ -2,6 +2,7 @@ import type { Duplex } from 'streamx'
 import type { Logger } from '../logger/logger.ts'
 import type { Entry, LogPosition, NodeId } from '../raft/entry.ts'
 import type { AdoptedState } from './adopted-state.ts'
+import { UpgradeNeeded } from './codec/feature-level.ts'
 import type { CommittedBlock } from './committed-log.ts'
 import type { Operations } from './operations/operations.ts'
 
@@ -55,7 +56,7 @@ export class Delivery {
     })
   }
 
-  /** Fetches operations up to at least this length and delivers them; tries again while no peer gives them. */
+  /** Fetches operations up to at least this length and delivers them; tries again while no peer gives them. Throws UpgradeNeeded. */
   install(length: number): Promise<void> {
     return this.#next(async () => {
       await this.#finishFetch()
@@ -128,6 +129,7 @@ export class Delivery {
         // Its disk may be behind what it has committed: asked again at once, it would have no time to get there.
         if (fetched < length) throw new Error(`the peer has ${fetched} of ${length} operations`)
       } catch (error) {
+        if (error instanceof UpgradeNeeded) throw error
         logger.warn('operations could not be fetched', { error: (error as Error).message })
         await new Promise((resolve) => setTimeout(resolve, fetchPauseMs))
       }

@@ -135,6 +135,61 @@ scenario(
   },
 )
 
+/** Starts the node twice, as a service manager does. */
+async function expectExitForUpgrade(server: Server): Promise<void> {
+  for (let starts = 0; starts < 2; starts++) {
+    await server.start()
+    expect(await server.ended()).not.toBe(0)
+    const lastLine = (await server.logTail()).trimEnd().split('\n').at(-1)
+    console.log(`${server.name}: ${lastLine}`)
+    expect(lastLine).toContain('upgrade this node')
+  }
+}
+
+scenario('nodes that miss the switch on the previous release ask for an upgrade, and then catch up', async () => {
+  const servers = await startOld(5)
+  const writes = new WriteBursts()
+  const voters = async () => (await servers[0]!.status())!.quorum!.voters
+  await cluster.until('there are three voters', async () => (await voters()).length === 3)
+  const names = await voters()
+  const [a, b, voter] = servers.filter(({ name }) => names.includes(name)) as [Server, Server, Server]
+  const [early, late] = servers.filter(({ name }) => !names.includes(name)) as [Server, Server]
+  const upgrade = async (server: Server): Promise<void> => {
+    await install(server, builtExecutable)
+    await untilCompact(server)
+    await writes.during([server])
+    await writes.expectOn([a, b, server])
+    expect(await server.ask('log', 'namespace/from-the-old-release')).toContain('from-the-old-release')
+    expect(await Bun.file(join(server.directory, 'agent.log')).text()).not.toMatch(/is damaged|differs from/)
+  }
+  await a.kubectl(['create', 'namespace', 'from-the-old-release'])
+  await writes.during(servers)
+  for (const server of [a, b]) await install(server, builtExecutable)
+  for (const server of [voter, early, late]) await server.powerOff()
+  expect(await messageOf(switchAt(a, '--ignore-unreachable'))).toContain(voter.name)
+  // The leader waits ten minutes for an absent node of an earlier release.
+  await Bun.sleep(600_000)
+  await cluster.until('the switch is accepted', () => switchAt(a, '--ignore-unreachable').then(Boolean))
+  await writes.during([a, b])
+
+  // The first node receives Raft entries.
+  await expectExitForUpgrade(early)
+  // Restarted peers have no old Raft entries, so the second node fetches blocks.
+  for (const server of [a, b]) await server.end('SIGKILL')
+  await Promise.all([a.up(), b.up()])
+  await writes.during([a, b])
+  await expectExitForUpgrade(voter)
+  await upgrade(voter)
+  // Peers clear old blocks within a minute of 1,000 writes, so the third node needs a copy of the state.
+  const count = writes.acknowledged.length + 1000
+  await writes.during([a, b], () => until('enough is written', () => writes.acknowledged.length > count))
+  await Bun.sleep(70_000)
+  // The previous release does not exit in this case, but keeps asking.
+  await late.start()
+  await until('the peers refuse', async () => /no peer provides state.*upgrade this node/.test(await late.logTail()))
+  for (const server of [late, early]) await upgrade(server)
+})
+
 scenario('a managed upgrade switches when it is confirmed', async () => {
   const servers = await startOld(2)
   const [scene, writes] = [new UpgradeScene(cluster), new WriteBursts()]
