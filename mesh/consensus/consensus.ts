@@ -20,7 +20,7 @@ import { OwnReport } from './own-report.ts'
 import { RaftChannel } from './raft-channel.ts'
 import type { Report } from './report.ts'
 import { Reports } from './reports.ts'
-import { openState, type StateImages, serveState } from './state-tunnel.ts'
+import { fetchState, type StateImages, serveState } from './state-tunnel.ts'
 import { pulseTicks, Tree } from './tree.ts'
 import { type Lagging, medianRttMs, VoterController } from './voter-controller.ts'
 import type { VoterRules } from './voter-selection.ts'
@@ -186,10 +186,8 @@ export class Consensus {
         applied: () => state.applied(),
         required: () => state.required(),
         wanted: () => state.wanted(),
-        async adopt(leader, has, minApplied) {
-          const chunks = await openState(links, tunnels, identity, leader, has)
-          return chunks && state.adopt(chunks, minApplied)
-        },
+        adopt: (leader, has, minApplied) =>
+          fetchState(links, tunnels, identity, leader, has, (chunks) => state.adopt(chunks, minApplied)),
       },
       leadershipChanged: (leadership) => this.#leadershipChanged(leadership),
       agreedOnTime: () => this.#agreedOnTime(),

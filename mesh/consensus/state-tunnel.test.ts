@@ -5,15 +5,13 @@ import { compactStorageLevel } from '../log/codec/feature-level.ts'
 import { silentLogger } from '../logger/logger.ts'
 import { openTunnels } from '../tunnel/open-tunnels.ts'
 import { metadataOf, openAtFirst } from './operations-tunnel.ts'
-import { openState, serveState } from './state-tunnel.ts'
+import { fetchState, serveState } from './state-tunnel.ts'
 
 const identity = { cluster: 'k', generation: 1 }
 
-async function* image(): AsyncIterable<Uint8Array> {
-  yield Buffer.from('image')
-}
+const textOf = async (chunks: AsyncIterable<Uint8Array>) => Buffer.concat(await Array.fromAsync(chunks)).toString()
 
-test('a release from before the compact format gets an image only until the switch', async () => {
+function connect(image: () => AsyncIterable<Uint8Array>) {
   const network = new MemoryLinkNetwork()
   const [client, server] = [network.join('client'), network.join('server')]
   const tunnels = openTunnels(client, silentLogger)
@@ -22,11 +20,18 @@ test('a release from before the compact format gets an image only until the swit
   for (const links of [client, server])
     links.setPeers(new Map(['client', 'server'].map((key) => [key, { udp: [], webSocket: [] }])))
   network.settle()
+  return { client, tunnels, log }
+}
+
+test('a release from before the compact format gets an image only until the switch', async () => {
+  const { client, tunnels, log } = connect(async function* () {
+    yield Buffer.from('image')
+  })
   const requestAsOldRelease = async (has: string): Promise<string> => {
     const metadata = { ...metadataOf(identity), has }
     const { stream } = await openAtFirst(['server'], tunnels, { purpose: 'state', metadata })
     stream.end(undefined)
-    return Buffer.concat(await Array.fromAsync(stream as AsyncIterable<Uint8Array>)).toString()
+    return textOf(stream as AsyncIterable<Uint8Array>)
   }
   expect(await requestAsOldRelease('9')).toBe('image')
 
@@ -34,6 +39,19 @@ test('a release from before the compact format gets an image only until the swit
   expect(await messageOf(requestAsOldRelease('9'))).toContain('needs feature level 8: upgrade this node')
   // This node needs only blocks, and stops when it reads them.
   expect(await requestAsOldRelease('10')).toBe('')
-  const chunks = await openState(client, tunnels, identity, null, 9)
-  expect(Buffer.concat(await Array.fromAsync(chunks!)).toString()).toBe('image')
+  expect(await fetchState(client, tunnels, identity, null, 9, textOf)).toBe('image')
+})
+
+test('the peer releases an image whose import fails', async () => {
+  const released = Promise.withResolvers<void>()
+  const { client, tunnels } = connect(async function* () {
+    try {
+      for (;;) yield new Uint8Array(65_536)
+    } finally {
+      released.resolve()
+    }
+  })
+  const fail = () => Promise.reject(new Error('the disk is full'))
+  expect(await messageOf(fetchState(client, tunnels, identity, null, 9, fail))).toBe('the disk is full')
+  await released.promise
 })

@@ -56,16 +56,17 @@ export function serveState(
 }
 
 /**
- * The state of a peer; undefined when operations are all that this node needs. `has`: how many it has, undefined for a
- * node that has no state at all.
+ * Passes a peer's image to `read`. Resolves with undefined when operations are all that this node needs. `has`: how many it has,
+ * undefined for a node that has no state at all.
  */
-export async function openState(
+export async function fetchState<Result>(
   links: Links,
   tunnels: Tunnels,
   identity: LogIdentity,
   preferred: PeerKey | null,
   has: number | undefined,
-): Promise<AsyncIterable<Uint8Array> | undefined> {
+  read: (chunks: AsyncIterable<Uint8Array>) => Promise<Result>,
+): Promise<Result | undefined> {
   const metadata = {
     ...metadataOf(identity),
     level: `${knownFeatureLevel}`,
@@ -74,14 +75,16 @@ export async function openState(
   const { stream: tunnel } = await openAtAny(links, tunnels, { purpose, metadata }, preferring(preferred))
   tunnel.end(undefined)
   const chunks = tunnel[Symbol.asyncIterator]() as AsyncIterator<Uint8Array>
-  const first = await chunks.next()
-  if (first.done) return undefined
-  return (async function* () {
-    try {
-      yield first.value
-      for (let next = await chunks.next(); !next.done; next = await chunks.next()) yield next.value
-    } finally {
-      tunnel.destroy()
-    }
-  })()
+  try {
+    const first = await chunks.next()
+    return first.done ? undefined : await read(startingWith(first.value, chunks))
+  } finally {
+    // An image that is left unread would count against the peer's limit for as long as the link lasts.
+    tunnel.destroy()
+  }
+}
+
+async function* startingWith(first: Uint8Array, rest: AsyncIterator<Uint8Array>): AsyncIterable<Uint8Array> {
+  yield first
+  for (let next = await rest.next(); !next.done; next = await rest.next()) yield next.value
 }
