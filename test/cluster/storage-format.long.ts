@@ -174,10 +174,10 @@ scenario('nodes that miss the switch on the previous release ask for an upgrade,
 
   // The first node receives Raft entries.
   await expectExitForUpgrade(early)
-  // Restarted peers have no old Raft entries, so the second node fetches blocks.
-  for (const server of [a, b]) await server.end('SIGKILL')
-  await Promise.all([a.up(), b.up()])
-  await writes.during([a, b])
+  // Peers keep at most 16 MiB of Raft entries, so the second node fetches blocks.
+  const metadata = { generateName: 'large-', namespace: 'kube-public' }
+  const stdin = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { text: 'x'.repeat(1e6) } })
+  for (let index = 0; index < 24; index++) await a.kubectl(['create', '-f', '-'], { stdin })
   await expectExitForUpgrade(voter)
   await upgrade(voter)
   // Peers clear old blocks within a minute of 1,000 writes, so the third node needs a copy of the state.
