@@ -78,7 +78,8 @@ test('a chart comes from a private OCI registry, in the pod network and in the h
   await apply(helmChart('kube-system', 'host', { ...spec, authSecret: { name: 'basic' }, bootstrap: true }))
   await untilReady('-n kube-system pod host')
   await kubectl('-n kube-system get configmap sh.helm.release.v1.pod.v1')
-  expect(await kubectl('get nodes -l !skein.local/helm -o name')).toBe(oldRelease ? 'node/s3\n' : '')
+  const hasHelm = !oldRelease || /^ +helm /m.test((await servers[2]!.skein(['--help'])).stdout)
+  expect(await kubectl('get nodes -l !skein.local/helm -o name')).toBe(hasHelm ? '' : 'node/s3\n')
 })
 
 test('an installation finishes once, although the leader is killed meanwhile', async () => {
