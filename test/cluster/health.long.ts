@@ -128,16 +128,17 @@ test('a store that has stopped shows in status, at port 10256 and in the Node', 
     server.host.output(['curl', '-so', '/dev/null', '-w', '%{http_code}', 'http://127.0.0.1:10256/healthz'])
   expect(await healthz()).toBe('200')
   await server.end('SIGTERM')
-  // Its state now differs from the others', which the next checksum shows.
+  // Its state now differs from the others', which a later checksum shows.
   const view = new Database(dataDirectoryAt(server.dataDirectory).view)
   for (const table of ['entries', 'refs'])
     view.run(`UPDATE ${table} SET created = created + 1 WHERE key LIKE '%/namespaces/kube-public'`)
   view.close()
   await server.start()
+  // Sites compare one checkpoint in eight, and every checkpoint once the idle cluster has paused its Lease renewals.
   await until(
     'the store stops',
     async () => (await failingOn(server).catch((): string[] => [])).includes('store'),
-    200_000,
+    1_200_000,
   )
   expect((await server.status())!.parts).toContainEqual(expect.objectContaining({ name: 'store', state: 'failed' }))
   expect([await exitCodeOf(server, 'status'), await healthz()]).toEqual([1, '503'])
@@ -145,7 +146,7 @@ test('a store that has stopped shows in status, at port 10256 and in the Node', 
     'the Node is not Ready',
     async () => (await conditionOf(leader, 'Ready', server.name))?.status === 'Unknown',
   )
-})
+}, 1_500_000)
 
 test('an agent that is killed leaves no device of its probes', async () => {
   const devices = async () => (await s1.host.output(['ip', '-o', 'link'])).match(/vethsk/g)?.length ?? 0
