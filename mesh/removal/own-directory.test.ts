@@ -6,14 +6,17 @@ import {
   mkdtempSync,
   readdirSync,
   renameSync,
+  rmdirSync,
   rmSync,
   symlinkSync,
+  unlinkSync,
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { hasRoot } from '../../test/lab/root.ts'
 import { OwnDirectory } from './own-directory.ts'
+import { removal } from './removal.ts'
 
 let root: string
 let own: OwnDirectory
@@ -113,6 +116,26 @@ test('a folder swapped for a link again and again leads nowhere', async () => {
   await swapper.exited
   expect(existsSync(tree)).toBe(false)
   expect(readdirSync(join(root, 'others'))).toEqual(['kept'])
+})
+
+test('a file that is renamed between the listing and its removal is still removed', () => {
+  const tree = join(own.path, 'tree')
+  mkdirSync(tree)
+  writeFileSync(join(tree, 'old'), '')
+  const steps = removal(own.path, ['tree'])
+  for (let step = steps.next(); !step.done; ) {
+    const remove = step.value.kind === 'folder' ? rmdirSync : unlinkSync
+    const codes = step.value.paths.map((path) => {
+      if (path.toString().endsWith('/old')) renameSync(path, join(tree, 'new'))
+      try {
+        return void remove(path)
+      } catch (error) {
+        return error.code
+      }
+    })
+    step = steps.next(codes)
+  }
+  expect(existsSync(tree)).toBe(false)
 })
 
 /** In a mount namespace of its own, which ends with it. */

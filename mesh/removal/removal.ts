@@ -27,6 +27,8 @@ export class RemovalError extends Error {
 const deepest = 32
 /** Looks at one folder: if somebody goes on writing in it, it is given up after the last. */
 const mostPasses = 100
+/** A walk misses an entry that is renamed or created during its last pass, and is then repeated. */
+const maxWalks = 10
 
 /**
  * Removes one path below `root`, if it is there. Each folder is opened below its open parent and never through a link, so
@@ -44,9 +46,12 @@ export function* removal(root: string, names: string[]): Steps {
       opened.push(fd)
       if (mountIdOf(fd) !== mountId) throw mounted(pathOf(fd))
     }
-    const walk = new Walk(mountId)
-    yield* walk.remove(opened.at(-1)!, Buffer.from(names.at(-1)!).toString('latin1'))
-    if (walk.failure) throw walk.failure
+    for (let attempt = 1; ; attempt++) {
+      const walk = new Walk(mountId)
+      yield* walk.remove(opened.at(-1)!, Buffer.from(names.at(-1)!).toString('latin1'))
+      if (walk.failure === undefined) return
+      if (walk.failure.code !== 'ENOTEMPTY' || attempt === maxWalks) throw walk.failure
+    }
   } catch (error) {
     // The whole directory is gone.
     if (opened.length > 0 || codeOf(error) !== 'ENOENT') throw error
