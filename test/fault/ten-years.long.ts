@@ -7,6 +7,7 @@ import { openLoneVoter, testVoter } from '../../mesh/log/test/lone-voter.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
 import { decodeTransaction } from '../../mesh/store/operation.ts'
 import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
+import { isRetentionDue } from '../../mesh/store/replicated/retention-schedule.ts'
 import type { Transaction } from '../../mesh/store/store.ts'
 
 /**
@@ -25,8 +26,6 @@ const leaseMs = 30_000
 const statusMs = 5 * 60_000
 const operatorMs = 2000
 const hourMs = 3_600_000
-/** As the store does: each minute in which there is enough to do, else each hour. */
-const retainOperations = 1000
 const samples = 8
 
 const root = mkdtempSync(join(process.env.DISK ?? tmpdir(), 'skein-ten-years-'))
@@ -108,7 +107,7 @@ test.each([0, 5])(
     const startMs = nowMs
     const endMs = startMs + days * dayMs
     const stepMs = operators > 0 ? operatorMs : leaseMs
-    let retained = counter
+    let retained = { counter, atMs: nowMs }
     let commits: Promise<unknown>[] = []
     for (moment = 0; nowMs < endMs; moment++) {
       nowMs += stepMs
@@ -118,8 +117,8 @@ test.each([0, 5])(
         commits = []
       }
       const isMinute = nowMs % 60_000 === 0
-      if (nowMs % hourMs === 0 || (isMinute && counter - retained >= retainOperations)) {
-        retained = counter
+      if (isMinute && isRetentionDue(counter - retained.counter, nowMs - retained.atMs, false)) {
+        retained = { counter, atMs: nowMs }
         await store.retain()
       }
       if (nowMs - startMs >= ((kept.length + 1) * days * dayMs) / samples) {
