@@ -130,7 +130,7 @@ test('a file that is renamed between the listing and its removal is still remove
       try {
         return void remove(path)
       } catch (error) {
-        return error.code
+        return (error as NodeJS.ErrnoException).code
       }
     })
     step = steps.next(codes)
