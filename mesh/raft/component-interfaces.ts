@@ -1,4 +1,4 @@
-import type { Entry, EntryKind, NodeId, Term } from './entry.ts'
+import type { Entry, EntryKind, Index, NodeId, Term } from './entry.ts'
 import type { Announcement, PreVote } from './message.ts'
 import type { Progress } from './progress.ts'
 import type { State } from './state.ts'
@@ -38,6 +38,7 @@ export interface ComponentInterfaces {
     hurryCommit(id: NodeId): void
   }
   readonly follower: {
+    acknowledge(to: NodeId, match: Index): void
     hears(leader: NodeId, isRoutine?: boolean): void
     advanceCommit(commit: number): void
   }
@@ -50,7 +51,7 @@ export interface ComponentInterfaces {
     onCommit(): void
     onConfirmation(progress: Progress, round: number): void
   }
-  readonly changes: { onCommit(): void }
+  readonly changes: { onCommit(): void; repeatIfMissed(id: NodeId, match: Index): void }
   readonly snapshots: { start(to: NodeId, progress: Progress): void }
   readonly transfer: {
     readonly isUnderWay: boolean

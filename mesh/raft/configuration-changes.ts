@@ -8,7 +8,7 @@ import {
   isVoter,
   leaveJoint,
 } from './configuration.ts'
-import type { Entry } from './entry.ts'
+import type { Entry, Index, NodeId } from './entry.ts'
 import { Refusal } from './refusal.ts'
 
 /** Changes of who takes part, one at a time, voters by way of a joint configuration (section 6). */
@@ -50,6 +50,15 @@ export class ConfigurationChanges {
       transfer.handOver()
       election.becomeFollower(state.term, null)
     }
+  }
+
+  /**
+   * Called by a leader for a member that has the log up to `match` and does not consider itself a voter. If it is one, it got the
+   * configuration's index from a peer, without the configuration, and would never campaign.
+   */
+  repeatIfMissed(id: NodeId, match: Index): void {
+    const { current, index } = this.#components.state.membership
+    if (match >= index && isVoter(current, id)) this.#append(current)
   }
 
   #append(configuration: Configuration): Entry {

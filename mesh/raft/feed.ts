@@ -48,6 +48,8 @@ export class Feed {
   /** Leader: one that is to have a vote gets its entries from here again. */
   recall(id: NodeId, progress: Progress): void {
     this.supply(id, progress)
+    // Even if it has all entries, its acceptance has to show whether it knows of its promotion.
+    progress.mustVerify = true
     this.tell(id, progress, false)
   }
 

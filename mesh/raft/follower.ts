@@ -1,5 +1,6 @@
 import type { ComponentInterfaces } from './component-interfaces.ts'
-import type { Entry, NodeId } from './entry.ts'
+import { isVoter } from './configuration.ts'
+import type { Entry, Index, NodeId } from './entry.ts'
 import { type Append, type Heartbeat, routineIf } from './message.ts'
 
 /** How a node takes what its term's leader sends (AppendEntries, receiver, in figure 2). */
@@ -26,7 +27,7 @@ export class Follower {
     const { from, previous, entries } = message
     this.hears(from)
     if (previous.index < state.log.base.index) {
-      state.promise({ type: 'append-accepted', to: from, match: state.commit })
+      this.acknowledge(from, state.commit)
       return
     }
     if (!state.log.matches(previous)) {
@@ -41,7 +42,14 @@ export class Follower {
     this.accept(entries)
     const match = previous.index + entries.length
     this.advanceCommit(Math.min(message.commit, match))
-    state.promise({ type: 'append-accepted', to: from, match, ...(this.#mayLag(from) ? { mayLag: true } : {}) })
+    this.acknowledge(from, match, this.#mayLag(from))
+  }
+
+  /** Tells the leader that this node's log matches up to `match`, once that is durable. */
+  acknowledge(to: NodeId, match: Index, mayLag = false): void {
+    const { state } = this.#components
+    const isNonVoter = !isVoter(state.membership.current, state.id)
+    state.promise({ type: 'append-accepted', to, match, ...(mayLag && { mayLag }), ...(isNonVoter && { isNonVoter }) })
   }
 
   /** See `Raft.hurry`. The leader responds to a probe with everything that it has deferred. */

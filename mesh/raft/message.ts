@@ -153,6 +153,8 @@ export interface AppendAccepted extends Envelope {
   readonly match: Index
   /** No learner waits for this node, so the leader may inform it late of entries that may wait. */
   readonly mayLag?: boolean
+  /** The sender's own configuration does not list it as a voter. */
+  readonly isNonVoter?: boolean
 }
 
 /** Messages that promise nothing that would have to be on the sender's disk. */

@@ -85,12 +85,13 @@ export class Replication {
     }
   }
 
-  onAccepted({ from, match, mayLag = false }: AppendAccepted): void {
-    const { state, transfer } = this.#components
+  onAccepted({ from, match, mayLag = false, isNonVoter }: AppendAccepted): void {
+    const { state, transfer, changes } = this.#components
     const progress = state.progress.get(from)
     if (progress === undefined) return
     progress.responded(state.now)
     progress.isPaused = false
+    if (isNonVoter) changes.repeatIfMissed(from, match)
     if (match > progress.match) {
       // An acceptance waits for the disk, so a later request to hurry can overtake it.
       progress.mayLag = mayLag && match > progress.wantedCommit

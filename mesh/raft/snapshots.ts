@@ -37,7 +37,7 @@ export class Snapshots {
     follower.hears(from)
     if (snapshot.index <= state.commit || state.log.matches(snapshot)) follower.advanceCommit(snapshot.index)
     else state.install(snapshot)
-    state.promise({ type: 'append-accepted', to: from, match: snapshot.index })
+    follower.acknowledge(from, snapshot.index)
   }
 
   #send(to: NodeId, progress: Progress, snapshot: SnapshotMetadata): void {

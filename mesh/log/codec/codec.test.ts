@@ -60,6 +60,7 @@ function randomMessages(): Message[] {
     { ...envelope, type: 'heartbeat', commit: number, round: 0, nextTicks: 50, response: 'none' },
     { ...envelope, type: 'feed', elsewhere: true, commit: 1, configuration: null, nextTicks: 200, response: 'routine' },
     { ...envelope, type: 'append-accepted', match: number, mayLag: true },
+    { ...envelope, type: 'append-accepted', match: number, isNonVoter: true },
     { ...envelope, type: 'alarm' },
     { ...envelope, type: 'probe' },
     { ...envelope, type: 'not-leader' },

@@ -48,7 +48,7 @@ const layouts: Layouts = {
   'request-vote': { last: position, transfer: flag },
   vote: { granted: flag },
   append: { previous: position, entries: entries, commit: count },
-  'append-accepted': { match: count, mayLag: optional(flag) },
+  'append-accepted': { match: count, mayLag: optional(flag), isNonVoter: optional(flag) },
   'append-rejected': { rejected: count, hint: position },
   'stale-term': {},
   heartbeat: { commit: count, round: count, ...announcement },

@@ -159,6 +159,7 @@ export class Simulation implements Cluster {
     if (leader === undefined || status === undefined || status.isChangingConfiguration) return false
     if (leader.applied !== status.last.index) return false
     const { voters, learners } = status.configuration
+    if (!voters.every((id) => this.node(id).raft?.status.configuration.voters.includes(id))) return false
     const state = leader.registers.encode().toString()
     return [...voters, ...learners]
       .map((id) => this.node(id))
