@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { Random } from '../../../test/random/random.ts'
 import { LogStore } from '../engine/log-store.ts'
+import { segmentOf } from '../wal/segment.ts'
 import { batchOf, contentAfter } from './batches.ts'
 import { contentOf } from './content.ts'
 import { smallSizes } from './fuzz.ts'
@@ -13,6 +14,10 @@ const furtherBatches = 60
 
 /** Of each life that ends by a kill. */
 const maxSyncs = 60
+
+/** For this many random cuts, there is one more in the middle of a write to the log. */
+const cutsPerTear = 4
+const sectorBytes = 512
 
 interface PowerCuts {
   /** Written in all lives together. */
@@ -59,8 +64,8 @@ async function recordLives(directory: string, options: PowerCuts, random: Random
 }
 
 /**
- * Records runs of batch-writer.ts, cuts the power at `cuts` points of them, and opens what is left each time; throws when
- * an acknowledged batch is lost, or half of one is there. Gives the number of torn tails met.
+ * Records runs of batch-writer.ts, cuts the power at `cuts` points of them and within some writes, and opens what is left each
+ * time; throws when an acknowledged batch is lost, or half of one is there. Gives the number of torn tails met.
  */
 export async function cutPower(options: PowerCuts): Promise<number> {
   const { cuts, seed } = options
@@ -74,7 +79,10 @@ export async function cutPower(options: PowerCuts): Promise<number> {
     const answered = starts.map((start) => calls.findIndex(({ path }, at) => at >= start && isAnswer(path)) + 1)
     const pointOf = (_: unknown, index: number) =>
       index < cuts / 2 && starts.length > 1 ? answered[index % answered.length]! : random.below(calls.length)
-    const points = Array.from({ length: cuts }, pointOf).sort((a, b) => a - b)
+    // Threads interleave differently in each recording, and few random cuts tear a record, so some cuts aim at one.
+    const logWrites = calls.flatMap((call, at) => (isLongLogWrite(call) ? [at] : []))
+    const tears = Array.from({ length: cuts / cutsPerTear }, () => random.pick(logWrites))
+    const points = [...Array.from({ length: cuts }, pointOf), ...tears].sort((a, b) => a - b)
     const disk = new UnsafeDisk(directory)
     let acknowledged = 0
     let done = 0
@@ -87,6 +95,7 @@ export async function cutPower(options: PowerCuts): Promise<number> {
       }
       const copy = join(root, `cut-${index}`)
       const files = disk.afterPowerCut(random)
+      if (tears.includes(point)) writeFirstSectors(files, calls[point]!)
       await mkdir(copy)
       for (const [path, bytes] of files) await writeFile(join(copy, basename(path)), bytes)
       torn += await check(copy, acknowledged, `seed ${seed}, cut ${index} at call ${point} of ${calls.length}`)
@@ -96,6 +105,16 @@ export async function cutPower(options: PowerCuts): Promise<number> {
   } finally {
     await rm(root, { recursive: true })
   }
+}
+
+function isLongLogWrite({ kind, path, data }: Call): boolean {
+  const isSegment = segmentOf(basename(path)) !== undefined
+  return kind === 'write' && isSegment && data.subarray(2 * sectorBytes).some((byte) => byte !== 0)
+}
+
+/** The power fails when this write has reached the end of its second sector. */
+function writeFirstSectors(files: Map<string, Buffer>, { path, offset, data }: Call): void {
+  data.copy(files.get(path)!, offset, 0, 2 * sectorBytes - (offset % sectorBytes))
 }
 
 function isAnswer(path: string): boolean {
