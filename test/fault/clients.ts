@@ -1,4 +1,5 @@
 import type { Operation } from '../../mesh/raft/test/simulator/linearizability.ts'
+import { until } from '../lab/until.ts'
 import type { FaultNode } from './fault-node.ts'
 
 /** Each register lives so long; then others follow, so that the check of each stays small. */
@@ -35,7 +36,7 @@ export class Clients {
     const sinceMs = performance.now()
     const isNew = ({ kind, callMs, returnMs }: Operation) =>
       kind !== 'get' && callMs >= sinceMs && returnMs !== Number.POSITIVE_INFINITY
-    while (!this.history.slice(-100).some(isNew)) await Bun.sleep(5)
+    await until('a new write is acknowledged', () => this.history.slice(-100).some(isNew))
   }
 
   async stop(): Promise<void> {

@@ -1,10 +1,11 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { shimLibrary } from '../../mesh/hypercore-store/test/shim.ts'
 import { output } from '../lab/command.ts'
 import type { Host } from '../lab/host.ts'
 import { NatLab } from '../lab/nat-lab.ts'
+import { until } from '../lab/until.ts'
 import type { FaultLab, FaultNode } from './fault-node.ts'
 
 /** What consensus-node.ts is started with. */
@@ -17,7 +18,6 @@ export interface NodeConfig {
   address: string
   port: number
   members: { number: number; address: string }[]
-  isVerbose: boolean
 }
 
 export interface NodeStatus {
@@ -38,6 +38,7 @@ export interface LabNodeOptions {
 
 const port = 4001
 const askTimeoutMs = 12_000
+const shownLogLines = 40
 
 /** One node: a network namespace, a disk and, while it runs, a process of its own. */
 export class LabNode implements FaultNode {
@@ -72,11 +73,13 @@ export class LabNode implements FaultNode {
     const program = join(import.meta.dir, 'consensus-node.ts')
     const { slowSyncMs } = this.options
     const shim = slowSyncMs === undefined ? {} : await this.#shim(slowSyncMs)
+    const log = openSync(this.#logFile, 'a')
     this.#child = Bun.spawn(this.host.command([process.execPath, program, JSON.stringify(this.config)]), {
       env: { ...process.env, ...shim },
       stdout: 'ignore',
-      stderr: this.config.isVerbose ? 'inherit' : 'ignore',
+      stderr: process.env.VERBOSE === undefined ? log : 'inherit',
     })
+    closeSync(log)
   }
 
   async kill(signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
@@ -128,9 +131,20 @@ export class LabNode implements FaultNode {
     return this.status()
   }
 
+  /** Its status and the end of its log, for the message of a failed test. */
+  async describe(): Promise<string> {
+    const status = await this.ask('status').catch(String)
+    const lines = readFileSync(this.#logFile, 'utf8').split('\n').slice(-shownLogLines)
+    return [`node ${this.config.number}: ${JSON.stringify(status)}`, ...lines].join('\n')
+  }
+
   async remove(): Promise<void> {
     await this.kill()
     await output(['umount', this.config.directory]).catch(() => {})
+  }
+
+  get #logFile(): string {
+    return `${this.config.directory}.log`
   }
 
   async #shim(slowSyncMs: number): Promise<Record<string, string>> {
@@ -170,7 +184,6 @@ export class ConsensusLab implements FaultLab {
           members,
           directory: join(directory, `${number}`),
           socket: join(directory, `${number}.sock`),
-          isVerbose: process.env.VERBOSE !== undefined,
         }
         const node = new LabNode(config, host, options[at]!)
         lab.nodes.push(node)
@@ -186,26 +199,38 @@ export class ConsensusLab implements FaultLab {
   }
 
   /** Waits until every running node is open and all agree on a leader and three voters. */
-  async settled(): Promise<LabNode> {
-    for (;;) {
+  settled(): Promise<LabNode> {
+    return this.#find('all nodes are open and agree on a leader and three voters', async () => {
       const running = this.nodes.filter((node) => node.isRunning && !node.isStopped)
       const found = await Promise.all(running.map((node) => node.status()))
       const leaders = new Set(found.map((status) => `${status?.leader} ${status?.term}`))
       const at = found.findIndex((status) => status?.role === 'leader')
       // While the old voters count too, nobody can be elected without the founder.
       const isWhole = found.every((status) => status?.isOpen && areThree(status.configuration))
-      if (leaders.size === 1 && at >= 0 && isWhole) return running[at]!
-      await Bun.sleep(50)
-    }
+      return leaders.size === 1 && isWhole ? running[at] : undefined
+    })
   }
 
-  async leader(): Promise<LabNode> {
-    for (;;) {
+  leader(): Promise<LabNode> {
+    return this.#find('there is a leader', async () => {
       for (const node of this.nodes) {
         if (node.isRunning && !node.isStopped && (await node.status())?.role === 'leader') return node
       }
-      await Bun.sleep(20)
-    }
+      return undefined
+    })
+  }
+
+  /** Waits until `look` gives a node. On a timeout, the error describes every node. */
+  async #find(what: string, look: () => Promise<LabNode | undefined>): Promise<LabNode> {
+    let found: LabNode | undefined
+    await until(what, async () => {
+      found = await look()
+      return found !== undefined
+    }).catch(async (error: Error) => {
+      const nodes = await Promise.all(this.nodes.map((node) => node.describe()))
+      throw new Error([error.message, ...nodes].join('\n'))
+    })
+    return found!
   }
 
   async close(): Promise<void> {

@@ -20,18 +20,9 @@ import type { NodeConfig } from './consensus-lab.ts'
 const config = JSON.parse(process.argv[2]!) as NodeConfig
 const keyPairOf = (number: number) => NoiseSecretStream.keyPair(Buffer.alloc(32, number))
 const keyOf = (number: number) => keyPairOf(number).publicKey.toString('hex')
-const logger = config.isVerbose
-  ? {
-      ...silentLogger,
-      ...Object.fromEntries(
-        ['info', 'warn', 'error'].map((level) => [
-          level,
-          (message: string, fields?: object) =>
-            console.error(config.number, level, message, JSON.stringify(fields ?? {})),
-        ]),
-      ),
-    }
-  : silentLogger
+const print = (level: string) => (message: string, fields?: object) =>
+  console.error(new Date().toISOString(), config.number, level, message, JSON.stringify(fields ?? {}))
+const logger = { ...silentLogger, info: print('info'), warn: print('warn'), error: print('error') }
 const self = keyOf(config.number)
 const transport = new WebSocketTransport({
   keyPair: keyPairOf(config.number),
