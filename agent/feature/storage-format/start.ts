@@ -107,6 +107,8 @@ function lead(
       log.warn('the storage format could not be checked or switched; trying again', { error: message }),
     retry: { firstMs: checkIntervalMs, maxMs: 3600_000 },
   })
+  // A failure from an earlier term may no longer apply.
+  setFailure(undefined)
   reconciler.wake()
   // A run may be waiting for a snapshot or for quorum, and can safely be interrupted.
   return { stop: async () => void reconciler.stop() }
