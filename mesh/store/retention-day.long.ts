@@ -1,7 +1,8 @@
 import { afterAll, expect, test } from 'bun:test'
-import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { diskBytes } from '../hypercore-store/test/disk-bytes.ts'
 import { compactStorageLevel } from '../log/codec/feature-level.ts'
 import { payloadsOf } from '../log/codec/payload-batch.ts'
 import type { CommittedLog } from '../log/committed-log.ts'
@@ -103,13 +104,6 @@ test(`${nodes} nodes for ${hours} hours: Leases, status and events shorten no du
   await store.close()
   await log.close()
 }, 3_000_000)
-
-/** A merge may delete a file while the directory is being read. */
-function diskBytes(directory: string): number {
-  return readdirSync(directory, { recursive: true, encoding: 'utf8' })
-    .map((name) => statSync(join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0)
-    .reduce((total, blocks) => total + blocks * 512, 0)
-}
 
 async function operationsKept(log: CommittedLog): Promise<number> {
   let kept = 0

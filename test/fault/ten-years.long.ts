@@ -1,7 +1,8 @@
 import { afterAll, expect, test } from 'bun:test'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { diskBytes } from '../../mesh/hypercore-store/test/disk-bytes.ts'
 import { compactStorageLevel } from '../../mesh/log/codec/feature-level.ts'
 import { openLoneVoter, testVoter } from '../../mesh/log/test/lone-voter.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
@@ -62,15 +63,6 @@ function writesAt(ms: number, operators: number): Transaction[] {
     ...(ms % hourMs === 0 ? [put(`durable/${(ms / hourMs) % 50}`, 2000, 'durable')] : []),
   ]
 }
-
-const diskBytes = (directory: string): number =>
-  readdirSync(directory, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .reduce(
-      (total, { parentPath, name }) =>
-        total + (statSync(join(parentPath, name), { throwIfNoEntry: false })?.blocks ?? 0) * 512,
-      0,
-    )
 
 const writtenBytes = (): number => Number(readFileSync('/proc/self/io', 'utf8').match(/^write_bytes: (\d+)/m)![1])
 

@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import CoreStorage from 'hypercore-storage'
@@ -6,6 +6,7 @@ import type { LogStore } from '../engine/log-store.ts'
 import type { RocksDB } from '../rocksdb/rocksdb.ts'
 import type { StoreSizes } from '../sizes.ts'
 import { openCore } from './crash.ts'
+import { diskBytes } from './disk-bytes.ts'
 
 const batchBlocks = 250
 
@@ -27,7 +28,7 @@ export async function spaceRun(entries: number, sizes?: StoreSizes): Promise<Spa
     const store = (storage as unknown as { rocks: RocksDB }).rocks._state.backend as LogStore
     const sample = async (): Promise<void> => {
       const liveBytes = await liveBytesOf(store)
-      report.samples.push({ entries: core.length, liveBytes, diskBytes: await diskBytesOf(join(directory, 'db')) })
+      report.samples.push({ entries: core.length, liveBytes, diskBytes: diskBytes(join(directory, 'db')) })
     }
     const block = Buffer.alloc(512, 1)
     const every = Math.ceil(entries / 20 / batchBlocks) * batchBlocks
@@ -59,15 +60,5 @@ async function liveBytesOf(store: LogStore): Promise<number> {
     for (const { key, value } of entries) total += key.length + value.byteLength
   }
   view.release()
-  return total
-}
-
-/** As the file system has it, not as long as the files are. */
-async function diskBytesOf(directory: string): Promise<number> {
-  let total = 0
-  for (const name of await readdir(directory)) {
-    // A merge may have removed it meanwhile.
-    total += (await stat(join(directory, name)).catch(() => ({ blocks: 0 }))).blocks * 512
-  }
   return total
 }
