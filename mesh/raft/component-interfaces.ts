@@ -55,6 +55,7 @@ export interface ComponentInterfaces {
   readonly snapshots: { start(to: NodeId, progress: Progress): void }
   readonly transfer: {
     readonly isUnderWay: boolean
+    readonly target: NodeId | undefined
     abort(): void
     onProgress(id: NodeId): void
     handOver(): void

@@ -57,7 +57,10 @@ export class ConfigurationChanges {
    * configuration's index from a peer, without the configuration, and would never campaign.
    */
   repeatIfMissed(id: NodeId, match: Index): void {
-    const { current, index } = this.#components.state.membership
+    const { state, transfer } = this.#components
+    // A new entry would cost the transfer's target its election. The next leader repeats the configuration instead.
+    if (transfer.isUnderWay && transfer.target !== id) return
+    const { current, index } = state.membership
     if (match >= index && isVoter(current, id)) this.#append(current)
   }
 

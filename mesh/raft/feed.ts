@@ -48,8 +48,6 @@ export class Feed {
   /** Leader: one that is to have a vote gets its entries from here again. */
   recall(id: NodeId, progress: Progress): void {
     this.supply(id, progress)
-    // Even if it has all entries, its acceptance has to show whether it knows of its promotion.
-    progress.mustVerify = true
     this.tell(id, progress, false)
   }
 
@@ -73,6 +71,7 @@ export class Feed {
     progress.feed(match, configurationIndex)
     state.supplied.delete(from)
     if (isVoter(state.membership.current, from)) this.recall(from, progress)
+    this.#components.changes.repeatIfMissed(from, match)
   }
 
   onFeed(message: FeedMessage): void {

@@ -66,3 +66,34 @@ test('a voter that only lags behind its promotion causes no extra entry', () => 
   group.settle()
   expect(group.raft('3').status).toMatchObject({ last, configuration: { voters } })
 })
+
+test.each(['append', 'append-accepted'])('an idle leader checks the voter again after a lost %s', (lostType) => {
+  const { group, last } = promotedWhileFed()
+  group.run('1', (raft) => raft.tick())
+  group.settle(({ type }) => type === 'fed')
+  // The node's report is older than the operations that it was fed.
+  const report = { type: 'fed', from: '3', to: '1', term: 1, isFed: true, match: 2, configurationIndex: 2 } as const
+  group.run('1', (raft) => raft.step(report))
+  group.settle(({ type }) => type === lostType)
+  group.run('1', (raft) => raft.tick())
+  group.settle()
+  expect(group.raft('3').status).toMatchObject({ last: { index: last.index + 1 }, configuration: { voters } })
+})
+
+test('the first append to a recalled voter carries the configuration, in case the leader dies right after it', () => {
+  const { group } = promotedWhileFed()
+  group.run('1', (raft) => raft.propose(bytesOf('x')))
+  group.run('1', (raft) => raft.tick())
+  group.settle(({ to, type }) => to === '2' || type === 'append-accepted')
+  expect(group.raft('3').status.configuration.voters).toEqual(voters)
+})
+
+test.each(['2', '3'])('a leadership transfer to node %s succeeds while node 3 is unaware of its vote', (target) => {
+  const { group } = promotedWhileFed()
+  group.run('1', (raft) => raft.tick())
+  group.deliver()
+  group.run('1', (raft) => raft.transferLeadership(target))
+  group.settle()
+  expect(group.raft(target).status.role).toBe('leader')
+  expect(group.raft('3').status.configuration.voters).toEqual(voters)
+})

@@ -16,6 +16,10 @@ export class Transfer {
     return this.#to !== undefined
   }
 
+  get target(): NodeId | undefined {
+    return this.#to
+  }
+
   /** Proposals are refused until the target leads, or an election timeout has passed. */
   begin(to: NodeId): Refusal | undefined {
     const { state } = this.#components
