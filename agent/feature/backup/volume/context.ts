@@ -3,7 +3,7 @@ import { basename, dirname } from 'node:path'
 import type { Client } from '../../../../api/client/client.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import type { Peers } from '../../../framework/peer-rpc.ts'
+import type { Peer, Peers } from '../../../framework/peer-rpc.ts'
 import type { RunTransfer } from '../../../framework/traffic-attribution.ts'
 import type { Payload } from '../../../payload/payload.ts'
 import { isMarked } from '../../../worker/volume/local-path/node-path.ts'
@@ -21,6 +21,8 @@ export interface BackupContext extends Omit<CaptureOptions, 'restic'> {
   socketDirectory: string
   client: Client
   peers: Peers
+  /** All members of the cluster. `peers` leaves out the edge nodes. */
+  nodes(): readonly Peer[]
   liveKeyring: LiveKeyring
   payload: Pick<Payload, 'path'> | undefined
   snapshots: SnapshotFeed

@@ -22,7 +22,7 @@ export function warningsOf(context: BackupContext, engine: Engine | undefined, s
   })
   const coverage = coverageWarnings({
     volumes: context.volumes(),
-    members: context.peers.members().map(({ name }) => name),
+    members: context.nodes().map(({ name }) => name),
     enabled,
     sinceMs,
     everyMs: context.snapshots.status()?.everyMs,

@@ -127,8 +127,8 @@ function assertClaim(claim: string | undefined): void {
   if (claim !== undefined && !isRepositoryPath(claim, 2)) throw new AdminRefusal('expected a PVC as NAMESPACE/NAME')
 }
 
-function keyOf({ peers }: BackupContext, node: string): string {
-  const member = peers.members().find(({ name }) => name === node)
+function keyOf({ nodes }: BackupContext, node: string): string {
+  const member = nodes().find(({ name }) => name === node)
   if (!member) throw new Error('this node is not a member of the cluster')
   return member.key
 }

@@ -53,9 +53,9 @@ export class Restores {
 
   /** Whether the volume's node has left the cluster, or is this node and lacks the data. */
   isLost(volume: LocalVolume): boolean {
-    const { nodeName, peers } = this.#context
+    const { nodeName, nodes } = this.#context
     const { node } = volume
-    return node === nodeName ? !hasData(this.#context, volume) : !peers.members().some(({ name }) => name === node)
+    return node === nodeName ? !hasData(this.#context, volume) : !nodes().some(({ name }) => name === node)
   }
 
   /** Restores into a new PVC in the namespace of the original, which need not exist any more. */

@@ -30,7 +30,7 @@ interface Needs extends Pick<BackupContext, 'liveKeyring' | 'payload' | 'snapsho
   directory: DataDirectory
   assignment: { nodeName: string }
   mesh: Omit<Peers, 'members'> & { consensus: { clock: Clock } }
-  cluster: { membership: { members: readonly Peer[] } }
+  cluster: { membership: Record<'members' | 'nodes', readonly Peer[]> }
   attribution: TrafficAttribution
   localApi: LocalApi
   podStreams: Pick<PodStreams, 'exec'>
@@ -135,6 +135,7 @@ function partsOf({
       tunnels: attribution.tunnels(mesh.tunnels, 'backups'),
       members: () => cluster.membership.members,
     },
+    nodes: () => cluster.membership.nodes,
     runTransfer: attribution.transfers('backups'),
     isInHours: () => attribution.bulk.isInHours,
     replicatedData: node.replicatedData,

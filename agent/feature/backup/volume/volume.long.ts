@@ -100,6 +100,9 @@ test("a lost node's volume moves to another node, from an inconsistent backup on
   const [, consistent] = await listed()
   rmSync(folder, { recursive: true })
   lab.membership.members.splice(1, 1)
+  // An edge node is a member too.
+  expect(await s1.run(restoreCall, {})).toEqual([])
+  lab.membership.nodes.splice(1, 1)
   expect((await s1.run(restoreCall, { claim }))[0]!.problem).toContain('is inconsistent')
   expect((await s1.run(restoreCall, { claim, id: consistent!.id }))[0]!.problem).toBeUndefined()
   expect(await lab.folderOf('data')).toStartWith(join(lab.root, 's1'))

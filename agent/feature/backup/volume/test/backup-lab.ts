@@ -45,7 +45,7 @@ export async function backupLab() {
   const keyring = await createKeyring('test', Date.now())
   const liveKeyring = new LiveKeyring(keyring)
   const { all, calls } = linkedPeers(3, 0)
-  const membership = { members: [...all[0]!.members()] }
+  const membership = { members: [...all[0]!.members()], nodes: [...all[0]!.members()] }
   const time = { aheadMs: 0 }
   const users: VolumeUser[] = []
   const running: Started[] = []
