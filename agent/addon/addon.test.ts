@@ -13,7 +13,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { hasRoot } from '../../test/lab/root.ts'
+import { testAsRoot } from '../../test/lab/as-root.ts'
 import { addonDirectories, placeAddon } from './addon.ts'
 
 let scratch: string
@@ -67,7 +67,7 @@ test('a directory that others may write is refused, and so is damage inside the 
   expect(() => placeAddon(directory, 'tool', { ...embed('bytes'), sha256: '00' })).toThrow('is damaged')
 })
 
-test.if(hasRoot)('a file of another user is refused', () => {
+testAsRoot('a file of another user is refused', () => {
   const file = placeAddon(directory, 'tool', embed('bytes'))
   chownSync(file, 12345, 12345)
   expect(() => placeAddon(directory, 'tool', embed('bytes'))).toThrow(`${file} belongs to user 12345`)

@@ -95,7 +95,7 @@ describe('help and version', () => {
 
   test('version tells version, commit, bun and target, for people and for scripts', async () => {
     expect((await skein(['version'])).out).toMatch(
-      /^skein \d+\.\d+\.\d+ \(commit \S+, bun \d\S+, linux-(x64|arm64)\)\n$/,
+      /^skein \d+\.\d+\.\d+(-\w+)? \(commit \S+, bun \d\S+, linux-(x64|arm64)\)\n$/,
     )
     for (const argv of [
       ['version', '-o', 'json'],

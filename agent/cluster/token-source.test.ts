@@ -3,7 +3,7 @@ import { chmodSync, chownSync, mkdtempSync, rmSync, symlinkSync, truncateSync, w
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseToken } from '../../mesh/identity/token.ts'
-import { hasRoot } from '../../test/lab/root.ts'
+import { testAsRoot } from '../../test/lab/as-root.ts'
 import { tokenTail } from '../payload/packed-token.ts'
 import { findToken, type TokenSources } from './token-source.ts'
 
@@ -43,7 +43,7 @@ test('--join may name a file, which others cannot read as they can a command lin
   expect(await findToken({ ...sources, flag: beside })).toEqual({ text: 'in a file', from: '--join' })
 })
 
-test.if(hasRoot)('a token that another user wrote is not believed', async () => {
+testAsRoot('a token that another user wrote is not believed', async () => {
   writeFileSync(beside, 'foreign', { mode: 0o600 })
   chownSync(beside, 12345, 12345)
   expect(await refusal()).toStartWith(`${beside} belongs to user 12345, not to 0: remove it`)

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { testAsRoot } from '../../test/lab/as-root.ts'
 import { output } from '../../test/lab/command.ts'
 import { hasRoot } from '../../test/lab/root.ts'
 import { assertFreeSpace } from './disk-space.ts'
@@ -17,7 +18,7 @@ afterAll(async () => {
   await rm(disk, { recursive: true })
 })
 
-test.if(hasRoot)('a disk that is too small for a new node is named, with what is needed', async () => {
+testAsRoot('a disk that is too small for a new node is named, with what is needed', async () => {
   await expect(assertFreeSpace(disk)).rejects.toThrow(`20 MB are free at ${disk}, and a new node needs 268 MB`)
 })
 

@@ -1,8 +1,9 @@
-import { afterAll, expect, test } from 'bun:test'
+import { afterAll, expect } from 'bun:test'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { silentLogger } from '../../mesh/logger/logger.ts'
+import { testIf } from '../../test/lab/conditional.ts'
 import { failureOf } from '../../test/lab/failure.ts'
 import { embeddedPayload } from './embedded.ts'
 import { openPayloadInThread } from './payload-thread.ts'
@@ -10,7 +11,7 @@ import { openPayloadInThread } from './payload-thread.ts'
 const directory = mkdtempSync(join(tmpdir(), 'skein-payload-thread-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
-test.if(embeddedPayload() !== undefined)(
+testIf(embeddedPayload() !== undefined, 'needs scripts/build')(
   'the runtime is opened on a thread of its own, and given up when the node stops',
   async () => {
     const stopping = new AbortController()

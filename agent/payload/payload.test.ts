@@ -21,7 +21,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
-import { hasRoot } from '../../test/lab/root.ts'
+import { testAsRoot } from '../../test/lab/as-root.ts'
 import { findAppended, writeTrailer } from './appended.ts'
 import type { EmbeddedPayload } from './embedded.ts'
 import type { PayloadManifest } from './manifest.ts'
@@ -244,14 +244,14 @@ describe('a full disk', () => {
     }
   }
 
-  test.if(hasRoot)('is noticed before unpacking, in one clear error', async () => {
+  testAsRoot('is noticed before unpacking, in one clear error', async () => {
     const error = await openOnSmallDisk(makeSource('two'))
     expect(error.message).toMatch(
       /^cannot unpack the container runtime to .*: the disk is full \(4 MB needed, 2 MB free\)/,
     )
   })
 
-  test.if(hasRoot)('is noticed while unpacking too, and leaves the last good copy', async () => {
+  testAsRoot('is noticed while unpacking too, and leaves the last good copy', async () => {
     const error = await openOnSmallDisk({ ...makeSource('two'), unpackedBytes: 1 })
     expect(error).toBeInstanceOf(PayloadError)
     expect(error.message).toContain('the disk is full')
@@ -259,7 +259,7 @@ describe('a full disk', () => {
 })
 
 describe('ownership', () => {
-  test.if(hasRoot)('a file of another user is refused, by name', async () => {
+  testAsRoot('a file of another user is refused, by name', async () => {
     const source = makeSource('one')
     await open(source)
     const foreign = join(realpathSync(join(directory, 'current')), 'bin/tool')

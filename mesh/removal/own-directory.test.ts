@@ -14,6 +14,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { testAsRoot } from '../../test/lab/as-root.ts'
 import { hasRoot } from '../../test/lab/root.ts'
 import { OwnDirectory } from './own-directory.ts'
 import { removal } from './removal.ts'
@@ -156,7 +157,7 @@ touch "$1/own/tree/memory/kept"
 ' "$1"
 ls "$1/own/tree/memory"`
 
-test.if(hasRoot)('what is mounted stays, also of the same file system', async () => {
+testAsRoot('what is mounted stays, also of the same file system', async () => {
   for (const folder of ['a/bound', 'memory', 'c']) mkdirSync(join(own.path, 'tree', folder), { recursive: true })
   for (const file of ['a/file', 'a/other', 'c/other']) writeFileSync(join(own.path, 'tree', file), 'x')
   const command = [

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { networkInterfaces } from 'node:os'
 import NoiseSecretStream from '@hyperswarm/secret-stream'
+import { testIf } from '../../test/lab/conditional.ts'
 import { systemClock } from '../clock/clock.ts'
 import type { Links, PeerAddresses, PeerKey } from '../link/links.ts'
 import { openLinks } from '../link/open-links.ts'
@@ -61,7 +62,9 @@ test('a datagram is read as it was written, and anything else is none', () => {
   for (const other of [...others, wrongKind]) expect(decodeIpv6Datagram(other)).toBeUndefined()
 })
 
-test.skipIf(!hasSix)('two nodes that know each other by key and address are linked over IPv6', async () => {
+const ipv6Test = testIf(hasSix, 'needs IPv6')
+
+ipv6Test('two nodes that know each other by key and address are linked over IPv6', async () => {
   const [a, b] = [await node(), await node()]
   // IPv4 addresses and one where nobody is are no hindrance.
   a.links.setPeers(new Map([at(b.key, '127.0.0.1:1', '[::1]:9', b.endpoint)]))
@@ -70,14 +73,14 @@ test.skipIf(!hasSix)('two nodes that know each other by key and address are link
   expect(a.links.status()[0]).toMatchObject({ state: 'connected', way: 'udp', via: b.endpoint })
 })
 
-test.skipIf(!hasSix)('two that dial each other at once keep one connection', async () => {
+ipv6Test('two that dial each other at once keep one connection', async () => {
   const [a, b] = [await node(), await node()]
   a.links.setPeers(new Map([at(b.key, b.endpoint)]))
   b.links.setPeers(new Map([at(a.key, a.endpoint)]))
   expect(await Promise.all([a.heard, b.heard])).toEqual([`from ${b.key}`, `from ${a.key}`])
 })
 
-test.skipIf(!hasSix)('unknown keys, garbage and a key that is not at that address get no answer', async () => {
+ipv6Test('unknown keys, garbage and a key that is not at that address get no answer', async () => {
   const [a, b, stranger] = [await node(), await node(), await node()]
   a.links.setPeers(new Map([at(b.key)]))
   stranger.links.setPeers(new Map([at(a.key, a.endpoint)]))
@@ -107,7 +110,7 @@ test.skipIf(!hasSix)('unknown keys, garbage and a key that is not at that addres
   expect(b.links.status()[0]).toMatchObject({ state: 'connecting' })
 })
 
-test.skipIf(!hasSix)('a port that is taken: one sentence', async () => {
+ipv6Test('a port that is taken: one sentence', async () => {
   const { endpoint } = await node()
   const port = Number(endpoint.split(':').at(-1))
   const other = new Ipv6Transport({ keyPair: NoiseSecretStream.keyPair(), host: '::1', port, log: silentLogger })

@@ -8,38 +8,26 @@ import { type FieldType, typeOfSchema } from '../../api/patch/field-type.ts'
 import { tables } from '../../api/schema/generated/tables.ts'
 import { messageNames, type Schema, schemaOf } from '../../api/schema/schema.ts'
 import { generate } from './generate.ts'
-import { fetchSources, type Sources } from './packages.ts'
-
-/** Where the packages cannot be had (offline, and never fetched before), there is nothing to compare with. */
-let sources: Sources | undefined
-try {
-  sources = fetchSources()
-} catch (error) {
-  console.warn(`the Kubernetes API types cannot be had, generated files are not checked: ${(error as Error).message}`)
-}
+import { fetchSources } from './packages.ts'
 
 const committed = join(import.meta.dir, '../../api/schema/generated')
 
-test.if(sources !== undefined)(
-  'the committed files are what the generator makes',
-  () => {
-    const folder = mkdtempSync(join(tmpdir(), 'skein-generate-'))
-    try {
-      generate(folder)
-      const files = readdirSync(folder, { recursive: true }).map(String).sort()
-      expect(readdirSync(committed, { recursive: true }).map(String).sort()).toEqual(files)
-      for (const file of files.filter((name) => name.includes('.'))) {
-        expect({ file, same: readFileSync(join(folder, file)).equals(readFileSync(join(committed, file))) }).toEqual({
-          file,
-          same: true,
-        })
-      }
-    } finally {
-      rmSync(folder, { recursive: true })
+test('the committed files are what the generator makes', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'skein-generate-'))
+  try {
+    generate(folder)
+    const files = readdirSync(folder, { recursive: true }).map(String).sort()
+    expect(readdirSync(committed, { recursive: true }).map(String).sort()).toEqual(files)
+    for (const file of files.filter((name) => name.includes('.'))) {
+      expect({ file, same: readFileSync(join(folder, file)).equals(readFileSync(join(committed, file))) }).toEqual({
+        file,
+        same: true,
+      })
     }
-  },
-  120_000,
-)
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}, 120_000)
 
 interface TheirType {
   namedType?: string
@@ -53,8 +41,8 @@ interface TheirType {
   elementRelationship?: string
 }
 
-test.if(sources !== undefined)('server-side apply sees every field as upstream does', () => {
-  const text = readFileSync(sources!('client-go/applyconfigurations/internal/internal.go'), 'utf8')
+test('server-side apply sees every field as upstream does', () => {
+  const text = readFileSync(fetchSources()('client-go/applyconfigurations/internal/internal.go'), 'utf8')
   const start = text.indexOf('YAMLObject(`') + 'YAMLObject(`'.length
   const { types } = parse(text.slice(start, text.lastIndexOf('`)'))) as { types: (TheirType & { name: string })[] }
   const theirs = new Map(types.map((type) => [type.name, type]))

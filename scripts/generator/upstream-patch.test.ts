@@ -7,13 +7,6 @@ import { strategicMergePatch } from '../../api/patch/strategic.ts'
 import type { Field, Schema } from '../../api/schema/schema.ts'
 import { fetchSources } from './packages.ts'
 
-let source: string | undefined
-try {
-  source = readFileSync(fetchSources()('apimachinery/pkg/util/strategicpatch/patch_test.go'), 'utf8')
-} catch (error) {
-  console.warn(`upstream's tests cannot be had, patches are not compared: ${(error as Error).message}`)
-}
-
 /** `name shape strategy mergeKey`, as the fields of upstream's MergeItem and RetainKeysMergeItem are declared. */
 const itemFields = `name value other
 mergingList list merge name
@@ -64,10 +57,11 @@ function readCases(text: string): Case[] {
     })
 }
 
-test.if(source !== undefined)('strategic merge patches give what upstream expects', () => {
+test('strategic merge patches give what upstream expects', () => {
+  const source = readFileSync(fetchSources()('apimachinery/pkg/util/strategicpatch/patch_test.go'), 'utf8')
   const schema = makeSchema()
   let compared = 0
-  for (const { description, parts } of readCases(source!)) {
+  for (const { description, parts } of readCases(source)) {
     const { Original, Current, Modified, TwoWay, ThreeWay, TwoWayResult, Result } = parts
     const runs = [
       [Original, TwoWay, TwoWayResult ?? Modified],

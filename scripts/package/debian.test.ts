@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { commandTable } from '../../agent/cli/table.ts'
 import { unitText } from '../../agent/host/systemd/unit.ts'
+import { version } from '../../package.json'
+import { testIf } from '../../test/lab/conditional.ts'
 import { run } from '../debian/suite.ts'
 import { makeDebianPackage } from './debian.ts'
 
@@ -41,19 +43,28 @@ test('holds what Debian expects, where it expects it, owned by root', () => {
   expect(unit).toBe(unitText({ executable: '/usr/bin/skein', flags: [], mounts: ['/var/lib/skein'] }))
 })
 
+test('dpkg takes the next release for an upgrade of a development version', () => {
+  const packaged = run(['dpkg-deb', '--field', file, 'Version']).trim()
+  const [release = '', suffix] = version.split('-')
+  run(['dpkg', '--compare-versions', packaged, suffix ? 'lt' : 'eq', release])
+})
+
 test('the same executable and commit give the same package', async () => {
   const before = readFileSync(file)
   expect(readFileSync(await make()).equals(before)).toBe(true)
 }, 120_000)
 
-test.if(Bun.which('groff') !== null)('the manual page has every command, and groff finds no fault with it', () => {
-  const page = Bun.gunzipSync(readFileSync(join(unpacked, 'usr/share/man/man8/skein.8.gz')))
-  const { stdout, stderr } = Bun.spawnSync(['groff', '-man', '-Tascii', '-ww', '-P-cbou'], { stdin: page })
-  expect(stderr.toString()).toBe('')
-  const text = stdout.toString()
-  for (const { name } of commandTable) expect(text).toContain(`   skein ${name}`)
-  expect(text).toMatch(
-    /skein token remove id\n\s+Revoke a join token\.[^$]+?Alias: revoke\.[^$]+?skein token remove 3f9a/,
-  )
-  expect(text).toContain('-o, --output <format>')
-})
+testIf(Bun.which('groff') !== null, 'needs groff')(
+  'the manual page has every command, and groff finds no fault with it',
+  () => {
+    const page = Bun.gunzipSync(readFileSync(join(unpacked, 'usr/share/man/man8/skein.8.gz')))
+    const { stdout, stderr } = Bun.spawnSync(['groff', '-man', '-Tascii', '-ww', '-P-cbou'], { stdin: page })
+    expect(stderr.toString()).toBe('')
+    const text = stdout.toString()
+    for (const { name } of commandTable) expect(text).toContain(`   skein ${name}`)
+    expect(text).toMatch(
+      /skein token remove id\n\s+Revoke a join token\.[^$]+?Alias: revoke\.[^$]+?skein token remove 3f9a/,
+    )
+    expect(text).toContain('-o, --output <format>')
+  },
+)

@@ -25,6 +25,8 @@ import { manualPage } from './manual-page.ts'
 
 const root = join(import.meta.dir, '../..')
 const maintainer = 'The Skein contributors <contributors@skein.invalid>'
+/** For dpkg, 0.4.0-dev is a revision of 0.4.0 and thus newer, whereas 0.4.0~dev is older. */
+const debianVersion = version.replaceAll('-', '~')
 const maintainerScripts = ['preinst', 'postinst', 'prerm', 'postrm']
 
 export interface DebianOrder {
@@ -85,7 +87,7 @@ async function files(seconds: number): Promise<Record<string, string | Uint8Arra
 
 function control(architecture: string, kilobytes: number): string {
   return `Package: skein
-Version: ${version}
+Version: ${debianVersion}
 Architecture: ${architecture}
 Maintainer: ${maintainer}
 Installed-Size: ${kilobytes}
@@ -118,7 +120,7 @@ License: Apache-2.0
 
 function changelog(seconds: number): string {
   const date = new Date(seconds * 1000).toUTCString().replace('GMT', '+0000')
-  return `skein (${version}) unstable; urgency=medium\n\n  * Built from its repository, whose history lists the changes.\n\n -- ${maintainer}  ${date}\n`
+  return `skein (${debianVersion}) unstable; urgency=medium\n\n  * Built from its repository, whose history lists the changes.\n\n -- ${maintainer}  ${date}\n`
 }
 
 /** The time that the package's files get: that of the commit, or what reproducible builds agree on. */

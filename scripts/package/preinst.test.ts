@@ -7,6 +7,8 @@ test.each([
   ['0.5.0', '0.4.0', 1],
   ['0.5.0', '0.5.0', 0],
   ['0.5.0-rc1', '0.5.0', 0],
+  ['0.4.0-dev', '0.4.0~dev', 0],
+  ['0.4.0', '0.4.0~dev', 1],
   ['0.3.0', '0.2.0', 0],
 ])('with package 0.3.0 and executable %s, installing %s exits with %d', (executable, offered, status) => {
   const root = mkdtempSync(join(tmpdir(), 'skein-preinst-'))

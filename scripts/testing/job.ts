@@ -18,7 +18,7 @@ export interface Outcome extends Count {
 type Output = 'live' | 'afterwards' | 'on-failure'
 
 const rootHint =
-  'These files ran without root. If a test needs root, import test/lab/needs-root.ts or use hasRoot of test/lab/root.ts.'
+  'These files ran without root. If a test needs root, import test/lab/needs-root.ts or use testAsRoot of test/lab/as-root.ts.'
 
 async function runJob({ part, files, keepsRoot }: Job, report: string, output: Output): Promise<Outcome> {
   const startedMs = performance.now()

@@ -1,20 +1,18 @@
-/**
- * Failover on real agents: three voters in an office, and a shop with two servers. SKEIN_OLD_RELEASE names an executable
- * without failover that can open this release's data. Without it, the mixed-version scene is skipped.
- */
+/** Failover on real agents: three voters in an office, and a shop with two servers. Release 0.2.0 has no failover. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { copyFile, rm } from 'node:fs/promises'
 import { failoverStatusCall } from '../../agent/feature/failover/rpc.ts'
 import { askNode } from '../../agent/framework/command/running-node.ts'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import { leaderOf } from '../lab/leader.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import { manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { until } from '../lab/until.ts'
 
 setDefaultTimeout(400_000)
-const oldRelease = process.env.SKEIN_OLD_RELEASE
+const oldRelease = await releaseExecutable('0.2.0')
 let cluster: SiteCluster
 let office: Server
 let left: Server
@@ -77,7 +75,7 @@ beforeAll(async () => {
   cluster = await SiteCluster.open('failover', {
     nodes: 5,
     perSite: 3,
-    acceptsOldNodes: Boolean(oldRelease),
+    acceptsOldNodes: true,
     flags: ['--eviction-hard', 'none'],
   })
   await cluster.start()
@@ -138,10 +136,10 @@ test('the leader loses power', async () => {
   await powerOn(leader)
 })
 
-test.skipIf(!oldRelease)('a server with an earlier release loses power', async () => {
+test('a server with an earlier release loses power', async () => {
   await right.end('SIGTERM')
   await rm(right.executable)
-  await copyFile(oldRelease!, right.executable)
+  await copyFile(oldRelease, right.executable)
   await right.up()
   await failOver('old-release', right, left)
 })

@@ -1,4 +1,4 @@
-/** HelmCharts on three servers. With SKEIN_OLD_RELEASE, the third runs that executable. */
+/** HelmCharts on three servers. The third runs the last release. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,12 +6,13 @@ import { chartArchive, helmChart, hookJob } from '../fixtures/helm-chart.ts'
 import { credentials, pullSecret, unpackRegistry } from '../fixtures/registry/registry.ts'
 import { Lab } from '../lab/lab.ts'
 import { leaderOf } from '../lab/leader.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { until, untilEqual } from '../lab/until.ts'
 
 setDefaultTimeout(300_000)
 
-const oldRelease = process.env.SKEIN_OLD_RELEASE
+const oldRelease = await releaseExecutable()
 const servers: Server[] = []
 let lab: Lab
 
@@ -31,9 +32,7 @@ beforeAll(async () => {
       images: ['busybox'],
       flags: ['--dht', 'none'],
     })
-    await server.up(
-      servers[0] ? ['--join', await servers[0].token()] : oldRelease ? ['--disable-secrets-encryption'] : [],
-    )
+    await server.up(servers[0] ? ['--join', await servers[0].token()] : [])
     servers.push(server)
   }
 })
@@ -78,8 +77,7 @@ test('a chart comes from a private OCI registry, in the pod network and in the h
   await apply(helmChart('kube-system', 'host', { ...spec, authSecret: { name: 'basic' }, bootstrap: true }))
   await untilReady('-n kube-system pod host')
   await kubectl('-n kube-system get configmap sh.helm.release.v1.pod.v1')
-  const hasHelm = !oldRelease || /^ +helm /m.test((await servers[2]!.skein(['--help'])).stdout)
-  expect(await kubectl('get nodes -l !skein.local/helm -o name')).toBe(hasHelm ? '' : 'node/s3\n')
+  expect(await kubectl('get nodes -l !skein.local/helm -o name')).toBe('')
 })
 
 test('an installation finishes once, although the leader is killed meanwhile', async () => {
@@ -93,7 +91,5 @@ test('an installation finishes once, although the leader is killed meanwhile', a
   await until('another node leads', () => leaderOf(others).then(Boolean, () => false))
   await leader.up()
   await untilEqual('the revisions', () => kubectl('get secrets -l name=slow -o jsonpath={..labels.status}'), 'deployed')
-  // A leader of an earlier release does not update the status.
-  if (oldRelease) await servers[2]!.end('SIGTERM')
   await untilReady('slow')
 })

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { getPriority } from 'node:os'
+import { testIf } from '../lab/conditional.ts'
 import { Lab } from '../lab/lab.ts'
 import { containerdPid } from '../lab/process-use.ts'
 import { readRuntime } from '../lab/runtime-view.ts'
@@ -21,9 +22,12 @@ afterAll(async () => {
   await lab.close()
 }, 300_000)
 
-test.if(getPriority() === 0)('the agent goes before others, and the container runtime has not inherited that', () => {
-  expect([server.pid!, containerdPid(server)].map((pid) => getPriority(pid))).toEqual([-10, 0])
-})
+testIf(getPriority() === 0, 'needs nice 0')(
+  'the agent goes before others, and the container runtime has not inherited that',
+  () => {
+    expect([server.pid!, containerdPid(server)].map((pid) => getPriority(pid))).toEqual([-10, 0])
+  },
+)
 
 /** Creates numbered objects until told to end; gives the names of those that were acknowledged. */
 function startWriter(): { end(): Promise<string[]> } {

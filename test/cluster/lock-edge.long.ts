@@ -1,8 +1,9 @@
 /** Encrypted edge nodes whose router blocks UDP, and a public full peer. */
 import '../lab/needs-root.ts'
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from 'bun:test'
+import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { describeIf } from '../lab/conditional.ts'
 import { countOnDisk, hasFscrypt } from '../lab/encrypted-disk.ts'
 import { LockedSite, markerManifest, markers, untilLines } from '../lab/locked-site.ts'
 import type { Server } from '../lab/server.ts'
@@ -10,7 +11,7 @@ import { until } from '../lab/until.ts'
 
 setDefaultTimeout(600_000)
 
-describe.if(hasFscrypt)('encrypted edge nodes', () => {
+describeIf(hasFscrypt, 'needs fscrypt')('encrypted edge nodes', () => {
   let site: LockedSite
   let [office, a, b, peer] = [] as unknown as [Server, Server, Server, Server]
 

@@ -1,7 +1,8 @@
 /** Two encrypted servers in a shop, and an office behind another NAT router. Prints the measurements. */
 import '../lab/needs-root.ts'
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from 'bun:test'
+import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
+import { describeIf } from '../lab/conditional.ts'
 import { countOnDisk, hasFscrypt, mountEncryptable, unmountUnlocked } from '../lab/encrypted-disk.ts'
 import type { Host } from '../lab/host.ts'
 import { LockedSite, markerManifest, markers, untilLines, untilStatus } from '../lab/locked-site.ts'
@@ -27,7 +28,7 @@ async function startUnlocked(server: Server): Promise<void> {
   )
 }
 
-describe.if(hasFscrypt)('an encrypted site', () => {
+describeIf(hasFscrypt, 'needs fscrypt')('an encrypted site', () => {
   let site: LockedSite
   let [office, a, b] = [] as unknown as [Server, Server, Server]
   let [secondPath, stickPath] = ['', '']

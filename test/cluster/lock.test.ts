@@ -1,14 +1,15 @@
 import '../lab/needs-root.ts'
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from 'bun:test'
+import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { readdirSync, rmSync } from 'node:fs'
 import { createRecoveryKey } from '../../mesh/identity/recovery-key.ts'
+import { describeIf } from '../lab/conditional.ts'
 import { countOnDisk, hasFscrypt } from '../lab/encrypted-disk.ts'
 import { LockedSite, markerManifest, markers, untilLines, untilStatus } from '../lab/locked-site.ts'
 import type { Server } from '../lab/server.ts'
 
 setDefaultTimeout(400_000)
 
-describe.if(hasFscrypt)('two encrypted servers without an uplink', () => {
+describeIf(hasFscrypt, 'needs fscrypt')('two encrypted servers without an uplink', () => {
   let site: LockedSite
   let a: Server
   let b: Server

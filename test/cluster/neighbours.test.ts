@@ -1,4 +1,4 @@
-/** Two servers in one private network. SKEIN_OLD_RELEASE names an older executable for the second one. */
+/** Two servers in one private network. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { messageOf } from '../lab/failure.ts'
 import { Lab } from '../lab/lab.ts'
@@ -8,7 +8,6 @@ import { until } from '../lab/until.ts'
 
 setDefaultTimeout(300_000)
 
-const previous = process.env.SKEIN_OLD_RELEASE
 let lab: Lab
 let first: Server
 let second: Server
@@ -18,8 +17,8 @@ beforeAll(async () => {
   const { router } = await (await lab.segment()).network('shop', 7, 'plain')
   const flags = ['--dht', 'none']
   first = await lab.networkServer('first', router, 7, 11, { flags, images: ['busybox'] })
-  second = await lab.networkServer('second', router, 7, 12, { flags, images: ['busybox'], executable: previous })
-  await first.up(previous ? ['--disable-secrets-encryption'] : [])
+  second = await lab.networkServer('second', router, 7, 12, { flags, images: ['busybox'] })
+  await first.up()
   await second.up(['--join', await first.token()])
   await deployEverywhere(first)
   await untilAllReach([first, second])
@@ -31,8 +30,7 @@ test("a namespace's usage comes from all nodes, and only its own users see it", 
   await first.kubectl(['create', 'rolebinding', 'pods', '--role=pods', '--user=ann'])
   const get = (...target: string[]) => first.kubectl(['get', ...target, '--as=ann', '-o', 'json'])
   const { values, missingNodes } = JSON.parse(await get('namespaceusage', 'default'))
-  const reportsUsage = !previous || (await second.skein(['usage', '--help'])).exitCode === 0
-  expect(missingNodes).toBe(reportsUsage ? 0 : 1)
+  expect(missingNodes).toBe(0)
   for (const name of ['cpu', 'memory', 'received', 'sent']) expect(Math.max(...values[name])).toBeGreaterThan(0)
   expect(await messageOf(get('namespaceusage', 'kube-system'))).toContain('cannot list resource "pods"')
   expect(await messageOf(get('nodeusage', 'first'))).toContain('cannot get resource "nodes"')

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from '
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { output } from '../lab/command.ts'
+import { testIf } from '../lab/conditional.ts'
 import { hasFscrypt, mountEncryptable, unmountUnlocked } from '../lab/encrypted-disk.ts'
 import { Lab } from '../lab/lab.ts'
 import { filesWithMarker } from '../lab/marker-search.ts'
@@ -88,7 +89,7 @@ describe.each([
     expect(await secretsOn(server)).toBe(secretsBefore)
   })
 
-  test.if(hasFscrypt)('the disk is locked, and opens after a power cut', async () => {
+  testIf(hasFscrypt, 'needs fscrypt')('the disk is locked, and opens after a power cut', async () => {
     const command = ['lock', 'enable', 'file', '--key-file', pathOf('disk-key'), '--data-dir', server.dataDirectory]
     const stdin = readFileSync(pathOf('recovery-key'), 'utf8')
     expect(await server.skein(command, { stdin, timeoutMs: 240_000 })).toMatchObject({ exitCode: 0 })
@@ -110,7 +111,8 @@ describe.each([
     expect(await secretsOn(peer)).toBe(secretsBefore)
   })
 
-  test.if(hasPod === true)('the pod still has its volume', async () => {
+  if (!hasPod) return
+  test('the pod still has its volume', async () => {
     const read = () => server.kubectl(['exec', 'keeper', '--', 'cat', '/data/file']).catch(() => '')
     await until('the pod reads its file', async () => (await read()) === 'kept\n')
   })

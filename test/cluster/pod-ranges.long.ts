@@ -1,9 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
-import { copyFile, mkdtemp, rename, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { copyFile, rename } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { Lab } from '../lab/lab.ts'
-import { buildRelease } from '../lab/other-release.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import {
   askAcross,
   deployEverywhere,
@@ -111,9 +110,7 @@ describe('pods reach each other when member numbers change', () => {
   }, 900_000)
 })
 
-/** SKEIN_RELEASE_WITH_OLD_RANGES names an executable of that commit that is built already. */
 describe('a cluster that an earlier release has left with wrong ranges', () => {
-  let folder: string
   let lab: Lab
   let servers: [Server, Server, Server]
   const upgrade = async (server: Server) => {
@@ -124,9 +121,7 @@ describe('a cluster that an earlier release has left with wrong ranges', () => {
   }
 
   beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'skein-releases-'))
-    const old =
-      process.env.SKEIN_RELEASE_WITH_OLD_RANGES ?? (await buildRelease(join(folder, 'old'), { commit: '1f97460b' }))
+    const old = await releaseExecutable('0.2.0')
     lab = await Lab.forTest('mended')
     servers = await threeServers(lab, old)
     await startAnew(servers[0])
@@ -138,7 +133,6 @@ describe('a cluster that an earlier release has left with wrong ranges', () => {
 
   afterAll(async () => {
     await lab.close()
-    await rm(folder, { recursive: true, force: true })
   }, 300_000)
 
   test('repairs itself in a rolling upgrade, and keeps its Nodes and pods', async () => {

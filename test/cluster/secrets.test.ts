@@ -1,6 +1,6 @@
-/** Encryption of Secrets on real nodes. SKEIN_OLD_RELEASE names an executable of feature level 5, for the tests of a mixed cluster. */
+/** Encryption of Secrets on real nodes. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { copyFileSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { decryptSnapshot } from '../../agent/feature/backup/archive/encryption.ts'
 import { loadRedactor } from '../../agent/feature/support-bundle/known-secrets.ts'
@@ -12,7 +12,6 @@ import type { Server } from '../lab/server.ts'
 
 setDefaultTimeout(300_000)
 
-const old = process.env.SKEIN_OLD_RELEASE
 const marker = 'marker-of-a-secret-value'
 const equipment = { flags: ['--dht', 'none'], images: [] }
 let lab: Lab
@@ -23,7 +22,7 @@ let recoveryKeyFile: string
 beforeAll(async () => {
   lab = await Lab.forTest('secrets')
   first = await lab.publicServer('first', 1, equipment)
-  second = await lab.publicServer('second', 2, { ...equipment, executable: old })
+  second = await lab.publicServer('second', 2, equipment)
   recoveryKeyFile = join(first.directory, 'recovery-key')
   await first.up(['--disable-secrets-encryption', '--recovery-key-file', recoveryKeyFile])
   await second.up(['--join', await first.token()])
@@ -37,15 +36,6 @@ const read = async (server: Server, name: string) =>
 const exposed = ({ dataDirectory }: Server) =>
   ['operations', 'view', 'audit'].flatMap((folder) => filesWithMarker(join(dataDirectory, folder), marker))
 const metricsOf = (server: Server) => server.kubectl(['get', '--raw', '/metrics'])
-
-test.if(old !== undefined)('encryption is refused while a node runs the previous release', async () => {
-  await create(second, 'mixed')
-  await expect(first.ask('secrets', 'encrypt')).rejects.toThrow('needs this release on every node: upgrade second')
-  await second.end('SIGTERM')
-  rmSync(second.executable)
-  copyFileSync(first.executable, second.executable)
-  await second.up()
-})
 
 test('one command encrypts the Secrets of an existing cluster, and another erases their past', async () => {
   for (const name of ['kept', 'deleted']) await create(first, name)
@@ -101,24 +91,4 @@ test('new snapshots contain no Secret, and restore a cluster that encrypts', asy
   await create(first, 'restored')
   expect([await read(first, 'kept'), exposed(first)]).toEqual([`${marker}-kept`, []])
   expect(await metricsOf(first)).toContain('skein_feature_level 6')
-})
-
-// Takes most of a minute, so it runs only with the mixed cluster.
-test.if(old !== undefined)('a recovered cluster encrypts', async () => {
-  await first.end('SIGTERM')
-  const { clusterName } = await Bun.file(dataDirectoryAt(second.dataDirectory).assignment).json()
-  await second.ask('recover', '--from-this-node', '--cluster-name', clusterName)
-  await second.end('SIGTERM')
-  await second.up()
-  await create(second, 'recovered')
-  expect([await read(second, 'kept'), exposed(second)]).toEqual([`${marker}-kept`, []])
-  expect(await metricsOf(second)).toContain('skein_feature_level 6')
-})
-
-test.if(old !== undefined)('a node of the previous release is refused before it becomes a member', async () => {
-  const third = await lab.publicServer('third', 3, { ...equipment, executable: old })
-  await third.start(['--join', await second.token()])
-  expect(await third.ended()).not.toBe(0)
-  expect(await third.logTail()).toContain('too old for the cluster')
-  expect(await second.nodeNames()).toEqual(['second'])
 })

@@ -1,15 +1,16 @@
-/** Measures image transfers at a site's router. With SKEIN_OLD_RELEASE, the site's first node runs that executable. */
+/** Measures image transfers at a site's router. The site's first node runs the last release. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { copyFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Host } from '../lab/host.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { ImageScene, registryHost } from '../lab/sites/image-scene.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { readUplinkMeter, resetUplinkMeter } from '../lab/sites/uplink-meter.ts'
 import { until } from '../lab/until.ts'
 
-const older = process.env.SKEIN_OLD_RELEASE
+const older = await releaseExecutable()
 let cluster: SiteCluster
 let scene: ImageScene
 let router: Host
@@ -25,17 +26,15 @@ beforeAll(async () => {
     perSite: 4,
     siteNames: ['shop', 'office'],
     flags,
-    acceptsOldNodes: Boolean(older),
   })
   scene = new ImageScene(cluster)
   outsider = cluster.servers[0]!
   shop = cluster.servers.slice(1, 4) as typeof shop
   remote = cluster.servers[4]!
   router = cluster.siteOf(outsider).uplink
-  if (older) {
-    rmSync(outsider.executable)
-    copyFileSync(older, outsider.executable)
-  } else await Bun.write(join(outsider.configDirectory, 'config.yaml'), 'disable-image-sharing: true\n')
+  rmSync(outsider.executable)
+  copyFileSync(older, outsider.executable)
+  await Bun.write(join(outsider.configDirectory, 'config.yaml'), 'disable-image-sharing: true\n')
   await cluster.start()
   await scene.open()
 }, 600_000)
@@ -135,7 +134,7 @@ test('a mirror works, and so does a node that does not share', async () => {
   expect(await scene.run(outsider, image)).toStartWith('running')
   expect(await scene.run(shop[0], 'mirrored.test/mirrored:1')).toStartWith('running')
   const listing = await shop[0].ask('images', 'list', '--node', outsider.name).catch(String)
-  expect(listing).toContain(older ? 'older release' : image)
+  expect(listing).toContain(image)
 }, 600_000)
 
 test('an outage is recognised through the pacing proxy', async () => {

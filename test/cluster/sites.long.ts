@@ -1,14 +1,16 @@
-/** Sites on real nodes: an office and a shop behind NAT. With SKEIN_OLD_RELEASE, one node runs that executable. */
+/** Sites on real nodes: an office and a shop behind NAT. One node runs the last release. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { copyFile, rm } from 'node:fs/promises'
 import type { SiteList } from '../../agent/feature/sites/rpc.ts'
 import { pageLink, Visit } from '../dashboard/visit.ts'
 import { openBrowser } from '../lab/browser.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 
 setDefaultTimeout(600_000)
 
+const lastRelease = await releaseExecutable()
 let cluster: SiteCluster
 let office: Server
 let shop: Server
@@ -17,15 +19,12 @@ beforeAll(async () => {
   cluster = await SiteCluster.open('sites', {
     nodes: 4,
     perSite: 2,
-    acceptsOldNodes: Boolean(process.env.SKEIN_OLD_RELEASE),
   })
   office = cluster.servers[0]!
   shop = cluster.servers[2]!
-  if (process.env.SKEIN_OLD_RELEASE) {
-    const { executable } = cluster.servers[3]!
-    await rm(executable)
-    await copyFile(process.env.SKEIN_OLD_RELEASE, executable)
-  }
+  const { executable } = cluster.servers[3]!
+  await rm(executable)
+  await copyFile(lastRelease, executable)
   await cluster.start()
 })
 
@@ -68,7 +67,7 @@ test('a cut-off site is shown, can still list the sites, and can be given up', a
   await cluster.siteOf(shop).uplink.output(['ip', 'link', 'set', 'wan', 'down'])
   await untilListed(/shop +CutOff +0\/2/)
   // One is a voter and one a learner, which still remembers its leader.
-  for (const server of process.env.SKEIN_OLD_RELEASE ? [shop] : cluster.siteOf(shop).servers) {
+  for (const server of cluster.siteOf(shop).servers) {
     await cluster.until(`${server.name} has no quorum`, async () => !(await listOf(server)).current)
   }
   await using browser = await openBrowser(office.host)

@@ -1,4 +1,4 @@
-/** The switch to the compact format in clusters that the previous release created. SKEIN_OLD_RELEASE names an executable of feature level 7. */
+/** The switch to the compact format in clusters that the last commit of feature level 7 created. */
 import { afterEach, expect, setDefaultTimeout, test } from 'bun:test'
 import { copyFileSync, rmSync, watch } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -8,6 +8,7 @@ import { checksumsBelow } from '../lab/file-checksums.ts'
 import { builtExecutable } from '../lab/lab.ts'
 import { leaderOf } from '../lab/leader.ts'
 import { filesWithMarker } from '../lab/marker-search.ts'
+import { commitExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { UpgradeScene } from '../lab/sites/upgrade-scene.ts'
@@ -16,8 +17,7 @@ import { WriteBursts } from '../lab/write-bursts.ts'
 
 setDefaultTimeout(1_800_000)
 
-const old = process.env.SKEIN_OLD_RELEASE ?? ''
-const scenario = test.if(old !== '')
+const old = await commitExecutable('17578e94a3e0')
 const stateFolders = ['operations', 'view']
 let cluster: SiteCluster
 afterEach(() => cluster?.close())
@@ -58,7 +58,7 @@ async function elect(...wanted: Server[]): Promise<void> {
   })
 }
 
-scenario('an upgrade by hand can be undone until the switch', async () => {
+test('an upgrade by hand can be undone until the switch', async () => {
   const servers = await startOld(3)
   const [a, b, c] = servers as [Server, Server, Server]
   const writes = new WriteBursts()
@@ -101,39 +101,36 @@ scenario('an upgrade by hand can be undone until the switch', async () => {
     expect(await server.ask('log', 'namespace/from-the-old-release')).toContain('from-the-old-release')
 })
 
-scenario(
-  'the previous release refuses a switched directory, and restores the snapshot from before the switch',
-  async () => {
-    const [server] = (await startOld(1)) as [Server]
-    const writes = new WriteBursts()
-    const recoveryKey = join(server.directory, 'recovery-key')
-    await server.ask('keys', 'rotate', '--recovery-key-file', recoveryKey)
-    await install(server, builtExecutable)
+test('the previous release refuses a switched directory, and restores the snapshot from before the switch', async () => {
+  const [server] = (await startOld(1)) as [Server]
+  const writes = new WriteBursts()
+  const recoveryKey = join(server.directory, 'recovery-key')
+  await server.ask('keys', 'rotate', '--recovery-key-file', recoveryKey)
+  await install(server, builtExecutable)
+  await writes.during([server])
+  const countBefore = writes.acknowledged.length
+  const { snapshot } = JSON.parse(await switchAt(server, '--output', 'json'))
+  for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
     await writes.during([server])
-    const countBefore = writes.acknowledged.length
-    const { snapshot } = JSON.parse(await switchAt(server, '--output', 'json'))
-    for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
-      await writes.during([server])
-      await server.end(signal)
-      await replace(server, old)
-      const checksums = () => checksumsBelow(...stateFolders.map((name) => join(server.dataDirectory, name)))
-      const before = checksums()
-      await server.start()
-      expect(await server.ended()).not.toBe(0)
-      console.log((await server.logTail()).split('\n').slice(-3).join('\n'))
-      expect(checksums()).toEqual(before)
-      await install(server, builtExecutable)
-      await writes.expectOn([server])
-    }
+    await server.end(signal)
     await replace(server, old)
-    await server.uninstall('--state')
-    const file = join(server.dataDirectory, 'snapshots', snapshot)
-    await server.ask('snapshot', 'restore', file, '--recovery-key-file', recoveryKey, '--name', server.name)
-    await server.up()
-    writes.acknowledged.length = countBefore
+    const checksums = () => checksumsBelow(...stateFolders.map((name) => join(server.dataDirectory, name)))
+    const before = checksums()
+    await server.start()
+    expect(await server.ended()).not.toBe(0)
+    console.log((await server.logTail()).split('\n').slice(-3).join('\n'))
+    expect(checksums()).toEqual(before)
+    await install(server, builtExecutable)
     await writes.expectOn([server])
-  },
-)
+  }
+  await replace(server, old)
+  await server.uninstall('--state')
+  const file = join(server.dataDirectory, 'snapshots', snapshot)
+  await server.ask('snapshot', 'restore', file, '--recovery-key-file', recoveryKey, '--name', server.name)
+  await server.up()
+  writes.acknowledged.length = countBefore
+  await writes.expectOn([server])
+})
 
 /** Starts the node twice, as a service manager does. */
 async function expectExitForUpgrade(server: Server): Promise<void> {
@@ -146,7 +143,7 @@ async function expectExitForUpgrade(server: Server): Promise<void> {
   }
 }
 
-scenario('nodes that miss the switch on the previous release ask for an upgrade, and then catch up', async () => {
+test('nodes that miss the switch on the previous release ask for an upgrade, and then catch up', async () => {
   const servers = await startOld(5)
   const writes = new WriteBursts()
   const voters = async () => (await servers[0]!.status())!.quorum!.voters
@@ -190,7 +187,7 @@ scenario('nodes that miss the switch on the previous release ask for an upgrade,
   for (const server of [late, early]) await upgrade(server)
 })
 
-scenario('a managed upgrade switches when it is confirmed', async () => {
+test('a managed upgrade switches when it is confirmed', async () => {
   const servers = await startOld(2)
   const [scene, writes] = [new UpgradeScene(cluster), new WriteBursts()]
   await writes.during(servers)
@@ -268,7 +265,7 @@ async function cutDuringSwitch(server: Server, step: keyof typeof steps, delayMs
   )
 }
 
-scenario.each([1, 3])('power cuts during the switch of %i nodes lose no acknowledged write', async (count) => {
+test.each([1, 3])('power cuts during the switch of %i nodes lose no acknowledged write', async (count) => {
   const servers = await startOld(count, 1500)
   const [first, writes] = [servers[0]!, new WriteBursts()]
   const startAll = () => Promise.all(servers.map((server) => server.up()))

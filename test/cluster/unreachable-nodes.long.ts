@@ -1,11 +1,12 @@
 /**
  * Head office (n1 to n3) and a shop (n4, n5) behind NAT, with a pod of one Service on each node. Prints for how long
- * requests fail on each side. SKEIN_OLD_RELEASE names an executable for n3, and SKEIN_BAD_LINE=1 degrades the shop's line.
+ * requests fail on each side. n3 runs the last release, and SKEIN_BAD_LINE=1 degrades the shop's line.
  * SKEIN_CUT_SECONDS prolongs the long cut; 200 outlasts the links' sessions and their memory of failed dials.
  */
 import '../lab/needs-root.ts'
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { copyFile, rm } from 'node:fs/promises'
+import { releaseExecutable } from '../lab/other-release.ts'
 import { manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { RequestStream } from '../lab/sites/request-stream.ts'
@@ -17,6 +18,7 @@ const pace = isBadLine ? { intervalMs: 1000, timeoutMs: 10_000 } : { intervalMs:
 const [clusterIp, confined, zoned] = ['http://10.43.0.101', 'http://10.43.0.102', 'http://10.43.0.103']
 const [nodePort, ingress, confinedIngress] = ['http://127.0.0.1:30080', 'http://127.0.0.1/', 'http://127.0.0.1/site/']
 const [officeBalancer, shopBalancer] = ['http://192.168.1.3:8080', 'http://192.168.2.3:8080']
+const lastRelease = await releaseExecutable()
 let cluster: SiteCluster
 let office: Server
 let shop: Server
@@ -59,14 +61,11 @@ beforeAll(async () => {
   cluster = await SiteCluster.open('unreach', {
     nodes: 5,
     perSite: 3,
-    acceptsOldNodes: Boolean(process.env.SKEIN_OLD_RELEASE),
   })
   const [first, second, third, fourth, fifth] = cluster.servers as [Server, Server, Server, Server, Server]
   ;[office, neighbour, shop] = [second, fourth, fifth]
-  if (process.env.SKEIN_OLD_RELEASE) {
-    await rm(third.executable)
-    await copyFile(process.env.SKEIN_OLD_RELEASE, third.executable)
-  }
+  await rm(third.executable)
+  await copyFile(lastRelease, third.executable)
   const line = { roundTripMs: 600, lossPercent: 2, bitsPerSecond: 256_000 }
   if (isBadLine) await (await cluster.lab.segment()).degradeUplink(cluster.siteOf(shop).uplink, 2, line)
   await cluster.start()
@@ -142,30 +141,32 @@ test('a confined Service stays in the site, also behind an Ingress', async () =>
   expect(await annotate.catch(String)).toContain('expected "site" or "cluster"')
 })
 
-test.if(isBadLine)('a bad line is not taken for a cut, even while idle paths open', async () => {
-  using inOffice = new RequestStream(office.host, [clusterIp], pace)
-  using inShop = new RequestStream(shop.host, [clusterIp], pace)
-  const beganMs = Date.now()
-  const reasons = new Set<string>()
-  await cluster.until('enough requests were made', async () => {
-    for (const server of [office, shop]) {
-      for (const { node, reason } of (await server.status())!.avoidedNodes!) {
-        console.log(`${(Date.now() - beganMs) / 1000} s: ${server.name} avoids ${node}: ${reason}`)
-        reasons.add(reason)
+if (isBadLine) {
+  test('a bad line is not taken for a cut, even while idle paths open', async () => {
+    using inOffice = new RequestStream(office.host, [clusterIp], pace)
+    using inShop = new RequestStream(shop.host, [clusterIp], pace)
+    const beganMs = Date.now()
+    const reasons = new Set<string>()
+    await cluster.until('enough requests were made', async () => {
+      for (const server of [office, shop]) {
+        for (const { node, reason } of (await server.status())!.avoidedNodes!) {
+          console.log(`${(Date.now() - beganMs) / 1000} s: ${server.name} avoids ${node}: ${reason}`)
+          reasons.add(reason)
+        }
       }
-    }
-    return inShop.since(beganMs).length > 60
+      return inShop.since(beganMs).length > 60
+    })
+    expect(report('bad line, office', inOffice, beganMs) + report('bad line, shop', inShop, beganMs)).toBe(0)
+    expect(reasons).not.toContain('silent')
   })
-  expect(report('bad line, office', inOffice, beganMs) + report('bad line, shop', inShop, beganMs)).toBe(0)
-  expect(reasons).not.toContain('silent')
-})
-
-test.if(!isBadLine)('a cut is noticed on idle paths', async () => {
-  const cutMs = await setLine(false)
-  using inOffice = new RequestStream(office.host, [clusterIp, nodePort, officeBalancer, ingress], pace)
-  using inShop = new RequestStream(shop.host, [clusterIp, nodePort, shopBalancer, ingress], pace)
-  await observeCut('idle cut', cutMs, inOffice, inShop)
-})
+} else {
+  test('a cut is noticed on idle paths', async () => {
+    const cutMs = await setLine(false)
+    using inOffice = new RequestStream(office.host, [clusterIp, nodePort, officeBalancer, ingress], pace)
+    using inShop = new RequestStream(shop.host, [clusterIp, nodePort, shopBalancer, ingress], pace)
+    await observeCut('idle cut', cutMs, inOffice, inShop)
+  })
+}
 
 test('a long cut under traffic, in which head office marks the shop’s pods as not ready', async () => {
   using inOffice = new RequestStream(office.host, [clusterIp, nodePort, officeBalancer, ingress], pace)

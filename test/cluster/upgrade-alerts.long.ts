@@ -1,28 +1,19 @@
 /**
  * Alerts that are open while three servers are upgraded from a release without warning codes, and acknowledgements afterwards.
- * SKEIN_OLD_RELEASE names an executable of that release that is already built.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Notification } from '../../agent/feature/alerts/notification.ts'
-import { releases } from '../fixtures/older-node/objects.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { messageOf } from '../lab/failure.ts'
-import { buildRelease } from '../lab/other-release.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 import { OutsideHost } from '../outside/outside-host.ts'
 
 const today = resolve(import.meta.dir, '../../dist/skein')
-const folder = mkdtempSync(join(tmpdir(), 'skein-releases-'))
-let old: string
-
-beforeAll(async () => {
-  old = process.env.SKEIN_OLD_RELEASE ?? (await buildRelease(join(folder, 'old'), { commit: releases['0.2'] }))
-}, 1_200_000)
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+const old = await releaseExecutable('0.2.0')
 
 const webhook = `Bun.serve({ hostname: process.env.HOST, port: 8080, async fetch(request) {
   require('node:fs').appendFileSync(process.env.FILE, (await request.text()) + '\\n')
@@ -102,28 +93,25 @@ describe.each([
     expect(alerts('over').map(({ code }) => code)).toEqual(broken.map(() => 'manifest-invalid'))
   }, 1_800_000)
 
-  test.if(when === 'last')(
-    'an acknowledgement silences an alert through a restart, ends when it clears, and needs quorum',
-    async () => {
-      const [s1, s2, s3] = cluster.servers as [Server, Server, Server]
-      breakManifest(s2, 'known')
-      await until('it is active', async () =>
-        ((await s2.status())?.warnings ?? []).some(({ code }) => code === 'manifest-invalid'),
-      )
-      await s3.ask('status', '--acknowledge', 'manifest-invalid')
-      await s1.end('SIGKILL')
-      await s1.start()
-      await s1.ready()
-      await openAlert(s2, 'other')
-      expect(alerts('wrong', 'known')).toEqual([])
-      expect(await s1.ask('status')).toMatch(/^- acknowledged: \[manifest-invalid \S+known.yaml on s2\]$/m)
-      rmSync(manifestOf(s2, 'known'))
-      await until('it has ended', async () => (await s2.status())?.acknowledgements?.length === 0, 300_000)
-      await openAlert(s2, 'known')
-      await Promise.all([s1, s3].map((server) => server.end('SIGKILL')))
-      await until('the quorum is lost', async () => (await s2.status())?.quorum?.hasQuorum === false)
-      expect(await messageOf(s2.ask('status', '--acknowledge', 'manifest-invalid'))).toContain('has no quorum')
-    },
-    1_800_000,
-  )
+  if (when !== 'last') return
+  test('an acknowledgement silences an alert through a restart, ends when it clears, and needs quorum', async () => {
+    const [s1, s2, s3] = cluster.servers as [Server, Server, Server]
+    breakManifest(s2, 'known')
+    await until('it is active', async () =>
+      ((await s2.status())?.warnings ?? []).some(({ code }) => code === 'manifest-invalid'),
+    )
+    await s3.ask('status', '--acknowledge', 'manifest-invalid')
+    await s1.end('SIGKILL')
+    await s1.start()
+    await s1.ready()
+    await openAlert(s2, 'other')
+    expect(alerts('wrong', 'known')).toEqual([])
+    expect(await s1.ask('status')).toMatch(/^- acknowledged: \[manifest-invalid \S+known.yaml on s2\]$/m)
+    rmSync(manifestOf(s2, 'known'))
+    await until('it has ended', async () => (await s2.status())?.acknowledgements?.length === 0, 300_000)
+    await openAlert(s2, 'known')
+    await Promise.all([s1, s3].map((server) => server.end('SIGKILL')))
+    await until('the quorum is lost', async () => (await s2.status())?.quorum?.hasQuorum === false)
+    expect(await messageOf(s2.ask('status', '--acknowledge', 'manifest-invalid'))).toContain('has no quorum')
+  }, 1_800_000)
 })

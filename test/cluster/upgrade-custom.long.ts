@@ -1,14 +1,13 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
-import { copyFile, mkdtemp, rename, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { copyFile, rename } from 'node:fs/promises'
+import { resolve } from 'node:path'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
-import { buildRelease } from '../lab/other-release.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 
 /** The state of this repository that was release 0.1. */
-const before = '6e789dc'
+const old = await releaseExecutable('0.1.0')
 const today = resolve(import.meta.dir, '../../dist/skein')
 
 const definitionOf = (plural: string, kind: string) => ({
@@ -24,20 +23,15 @@ const definitionOf = (plural: string, kind: string) => ({
 })
 
 /**
- * The leader of release 0.1 deletes what custom objects own, since it does not know them. SKEIN_OLD_RELEASE names an executable of
- * it that is built already.
+ * The leader of release 0.1 deletes what custom objects own, since it does not know them.
  */
 describe('custom resources while a cluster is upgraded', () => {
-  let folder: string
-  let old: string
   let cluster: ClusterOfThree
   let s1: Server
   let s2: Server
   let s3: Server
 
   beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'skein-releases-'))
-    old = process.env.SKEIN_OLD_RELEASE ?? (await buildRelease(join(folder, 'old'), { commit: before }))
     cluster = await ClusterOfThree.open('upgrade-custom', { executable: old })
     ;[s1, s2, s3] = cluster.servers as [Server, Server, Server]
     await apply(s1, definitionOf('gadgets', 'Gadget'))
@@ -45,7 +39,6 @@ describe('custom resources while a cluster is upgraded', () => {
 
   afterAll(async () => {
     await cluster?.close()
-    await rm(folder, { recursive: true, force: true })
   }, 180_000)
 
   test('a definition waits for the last server, whoever leads, and says so', async () => {

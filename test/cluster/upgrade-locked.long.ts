@@ -1,4 +1,5 @@
-import { afterAll, expect, test } from 'bun:test'
+import { afterAll, expect } from 'bun:test'
+import { testIf } from '../lab/conditional.ts'
 import { hasFscrypt } from '../lab/encrypted-disk.ts'
 import { LockedSite } from '../lab/locked-site.ts'
 import { checksumOf, UpgradeScene } from '../lab/sites/upgrade-scene.ts'
@@ -6,7 +7,7 @@ import { checksumOf, UpgradeScene } from '../lab/sites/upgrade-scene.ts'
 let site: LockedSite
 afterAll(() => site?.close(), 300_000)
 
-test.if(hasFscrypt)(
+testIf(hasFscrypt, 'needs fscrypt')(
   'an encrypted node and an edge node are upgraded, within the transfer hours and without unlocking',
   async () => {
     site = await LockedSite.open('uplock')

@@ -1,26 +1,21 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { copyFile, mkdtemp, rename, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { copyFile, rename, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { runtimeProcesses } from '../../agent/worker/runtime/runtime-processes.ts'
 import { Lab } from '../lab/lab.ts'
-import { buildRelease } from '../lab/other-release.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import { crashContainers, runningSince } from '../lab/runtime-view.ts'
 import { manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 
-/** A commit with containerd 1.7. SKEIN_OLD_RELEASE names an executable of it that is already built. */
-const commit = 'be71086c7aca'
+/** It has containerd 1.7. */
+const old = await releaseExecutable('0.2.0')
 const current = resolve(import.meta.dir, '../../dist/skein')
-let folder: string
-let old: string
 let lab: Lab
 let server: Server
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'skein-releases-'))
-  old = process.env.SKEIN_OLD_RELEASE ?? (await buildRelease(join(folder, 'old'), { commit }))
   lab = await Lab.forTest('runtime')
   server = await lab.server('one', { executable: old, images: ['busybox'], flags: ['--dht', 'none'] })
   await server.up()
@@ -31,7 +26,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await lab?.close()
-  await rm(folder, { recursive: true, force: true })
 }, 180_000)
 
 async function start(...names: string[]): Promise<void> {

@@ -1,23 +1,17 @@
-/** Five sites behind NATs that mix this release with 0.2. SKEIN_OLD_RELEASE names an executable of 0.2 that is built already. */
+/** Five sites behind NATs that mix this release with 0.2. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { copyFile, mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { releases } from '../fixtures/older-node/objects.ts'
+import { copyFile, rm } from 'node:fs/promises'
 import { builtExecutable } from '../lab/lab.ts'
-import { buildRelease } from '../lab/other-release.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { SitePods } from '../lab/sites/site-pods.ts'
 
-let folder: string
-let old: string
+const old = await releaseExecutable('0.2.0')
 let cluster: SiteCluster
 let pods: SitePods
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'skein-releases-'))
-  old = process.env.SKEIN_OLD_RELEASE ?? (await buildRelease(join(folder, 'old'), { commit: releases['0.2'] }))
   cluster = await SiteCluster.open('mixed', { nodes: 5, executable: old })
   await cluster.start()
   pods = await SitePods.start(cluster)
@@ -25,7 +19,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await cluster?.close()
-  await rm(folder, { recursive: true, force: true })
 }, 300_000)
 
 async function roles(): Promise<{ voters: Server[]; learners: Server[] }> {

@@ -4,17 +4,16 @@ import { copyFile, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { generalFeatureLevel, knownFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
-import { type Release, releases } from '../fixtures/older-node/objects.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { NumberedWriter } from '../lab/numbered-writer.ts'
-import { buildRelease } from '../lab/other-release.ts'
+import { buildRelease, releaseExecutable } from '../lab/other-release.ts'
 import { runningSince } from '../lab/runtime-view.ts'
 import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 import { deployWebDaemon } from '../lab/web-daemon.ts'
 
-const before = releases[(process.env.SKEIN_FROM ?? '0.2') as Release]
+const old = await releaseExecutable(process.env.SKEIN_FROM)
 const today = resolve(import.meta.dir, '../../dist/skein')
 
 /** Writes into its volume, whole and by subPath. */
@@ -33,11 +32,10 @@ const keeper = manifest(
 
 /**
  * One server after the other gets a newer executable, while pods run and a client writes. SKEIN_FROM names the release to start
- * from (default 0.2), and SKEIN_OLD_RELEASE an executable of it that is built already.
+ * from, such as 0.2.0; by default the last one.
  */
 describe('a rolling upgrade', () => {
   let folder: string
-  let old: string
   let future: string
   let cluster: ClusterOfThree
   let writer: NumberedWriter
@@ -45,7 +43,6 @@ describe('a rolling upgrade', () => {
 
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'skein-releases-'))
-    old = process.env.SKEIN_OLD_RELEASE ?? (await buildRelease(join(folder, 'old'), { commit: before }))
     cluster = await ClusterOfThree.open('upgrade', { executable: old })
     await deployWebDaemon(cluster.servers[0]!)
     await cluster.servers[0]!.kubectl(['apply', '-f', '-'], { stdin: keeper })

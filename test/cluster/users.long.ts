@@ -1,4 +1,4 @@
-/** Revocation in a cut-off site, and across an upgrade. SKEIN_OLD_RELEASE is an executable of feature level 5. */
+/** Revocation in a cut-off site, and across an upgrade from release 0.2.0. */
 import { expect, setDefaultTimeout, test } from 'bun:test'
 import { copyFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -6,6 +6,7 @@ import { openStream } from '../kubectl/open-stream.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { messageOf } from '../lab/failure.ts'
 import { builtExecutable } from '../lab/lab.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { playAutonomyScene } from '../lab/sites/autonomy-scene.ts'
 import { Shop } from '../lab/sites/shop.ts'
@@ -13,7 +14,7 @@ import { until } from '../lab/until.ts'
 
 setDefaultTimeout(900_000)
 
-const previous = process.env.SKEIN_OLD_RELEASE
+const previous = await releaseExecutable('0.2.0')
 
 test("a revocation in a cut-off site ends a watch on the site's branch, and is committed after the merge", async () => {
   const shop = await Shop.open('userssite')
@@ -37,7 +38,7 @@ test("a revocation in a cut-off site ends a watch on the site's branch, and is c
   }
 })
 
-test.skipIf(!previous)('old kubeconfigs work across an upgrade, and can be revoked once it is complete', async () => {
+test('old kubeconfigs work across an upgrade, and can be revoked once it is complete', async () => {
   const cluster = await ClusterOfThree.open('usersold', { executable: previous, images: [] })
   const [s1, s2, s3] = cluster.servers as [Server, Server, Server]
   const upgrade = async (server: Server) => {

@@ -27,7 +27,7 @@ export const built = {
   images: join(folder, 'images'),
 }
 
-export const isBuilt = () => Object.values(built).every((path) => existsSync(path))
+const isBuilt = () => Object.values(built).every((path) => existsSync(path))
 
 export const go = (...args: string[]) =>
   output(['go', '-C', source, ...args], { env: { CGO_ENABLED: '0' }, timeoutMs: buildMs })

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
 import { openBrowser } from '../lab/browser.ts'
 import { Lab } from '../lab/lab.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
@@ -15,6 +16,7 @@ import { pageLink, phone, Visit } from './visit.ts'
 
 setDefaultTimeout(300_000)
 
+const lastRelease = await releaseExecutable()
 let lab: Lab
 let outside: OutsideHost
 let s1: Server
@@ -55,10 +57,9 @@ beforeAll(async () => {
   outside = await OutsideHost.open(lab, ['pebble'])
   const equipment = { images: ['busybox'], flags: ['--dht', 'none', '--site', 'shop'] }
   s1 = await lab.publicServer('s1', 1, equipment)
-  s2 = await lab.publicServer('s2', 2, { ...equipment, executable: process.env.SKEIN_OLD_RELEASE })
+  s2 = await lab.publicServer('s2', 2, { ...equipment, executable: lastRelease })
   mkdirSync(outside.path('disk'))
-  const forOldNode = process.env.SKEIN_OLD_RELEASE ? ['--disable-secrets-encryption'] : []
-  await s1.up([...forOldNode, '--recovery-key-file', outside.path('key'), '--snapshots', outside.path('disk')])
+  await s1.up(['--recovery-key-file', outside.path('key'), '--snapshots', outside.path('disk')])
   browser = await openBrowser(s1.host)
   visit = await Visit.open(browser, await pageLink(s1))
 })

@@ -48,7 +48,7 @@ describe('dist/skein, copied alone into an empty directory', () => {
     const startedMs = performance.now()
     const { status, out, err } = skeinAlone('version')
     expect({ status, err }).toEqual({ status: 0, err: '' })
-    expect(out).toMatch(/^skein \d+\.\d+\.\d+ \(commit [0-9a-f]{12}(-modified)?, bun \d/)
+    expect(out).toMatch(/^skein \d+\.\d+\.\d+(-\w+)? \(commit [0-9a-f]{12}(-modified)?, bun \d/)
     const isolatedMs = performance.now() - startedMs
     const timesMs = Array.from({ length: 5 }, () => {
       const beganMs = performance.now()

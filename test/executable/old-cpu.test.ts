@@ -1,9 +1,10 @@
-import { expect, test } from 'bun:test'
+import { expect } from 'bun:test'
 import { join } from 'node:path'
 import { permanentFailure } from '../../agent/host/systemd/unit.ts'
+import { testIf } from '../lab/conditional.ts'
 import { dist } from './built.ts'
 
-test.if(process.arch === 'x64')(
+testIf(process.arch === 'x64', 'needs x86-64')(
   'a CPU without x86-64-v2 gets an explanation',
   () => {
     for (const cpu of ['qemu64', 'kvm64']) {

@@ -30,7 +30,7 @@ describe('the npm package', () => {
       // The container has no network.
       await container.output(['npm', 'install', '--global', join(scratch.path, file!)], { timeoutMs: limitMs })
       const { stdout } = await container.run(['npm', 'list', '--global', '--all', 'skein'])
-      expect(stdout).toMatch(/^\S+\n└── skein@[\d.]+\n+$/)
+      expect(stdout).toMatch(/^\S+\n└── skein@[\d.]+(-\w+)?\n+$/)
       expect(await runFirstPod(container)).toBe('started\n')
     },
     limitMs,

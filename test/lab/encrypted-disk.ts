@@ -6,7 +6,6 @@ import { output, run } from './command.ts'
 import { SmallDisk } from './small-disk.ts'
 
 export const hasFscrypt: boolean = kernelHasFscrypt()
-if (!hasFscrypt) console.warn('SKIPPED: the tests of skein lock need a kernel with fscrypt (CONFIG_FS_ENCRYPTION)')
 
 export const mountEncryptable = (directory: string, sizeMb: number): Promise<SmallDisk> =>
   SmallDisk.mount(directory, sizeMb, ['-O', 'encrypt', '-b', '4096'])

@@ -1,7 +1,15 @@
-import { join, resolve } from 'node:path'
-import { output } from './command.ts'
+/** Executables of earlier commits and of changed trees. A build takes minutes, so only long tests use them. */
+
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import { cacheDirectory } from '../../scripts/debian/fetch.ts'
+import { machineMirrors } from '../../scripts/debian/suite.ts'
+import releases from '../../scripts/releases.json'
+import { output, run } from './command.ts'
 
 const root = resolve(import.meta.dir, '../..')
+const buildTimeoutMs = 1_800_000
 
 export interface OtherRelease {
   /** What it is built from; HEAD by default. */
@@ -10,9 +18,15 @@ export interface OtherRelease {
   change?: { file: string; texts: Record<string, string> }
 }
 
-/** Builds the executable of another commit, or of a changed tree, in `directory`, and gives its path. Takes minutes. */
+async function hashOf(commit: string): Promise<string> {
+  const { exitCode, stdout } = await run(['git', '-C', root, 'rev-parse', '--verify', `${commit}^{commit}`])
+  if (exitCode !== 0) throw new Error(`this clone does not have the commit ${commit}: run git fetch --unshallow`)
+  return stdout.trim()
+}
+
+/** Builds the executable of another commit, or of a changed tree, in `directory`, and gives its path. */
 export async function buildRelease(directory: string, { commit = 'HEAD', change }: OtherRelease): Promise<string> {
-  const hash = (await output(['git', '-C', root, 'rev-parse', commit])).trim()
+  const hash = await hashOf(commit)
   await output(['git', 'clone', '--quiet', '--shared', '--no-checkout', root, directory])
   await output(['git', '-C', directory, 'checkout', '--quiet', hash])
   if (change !== undefined) {
@@ -24,6 +38,30 @@ export async function buildRelease(directory: string, { commit = 'HEAD', change 
     }
     await file.write(source)
   }
-  await output([join(directory, 'scripts/build')], { timeoutMs: 600_000 })
+  // Releases up to 0.3.0 do not find the mirror with every form of apt sources.
+  const env = { SKEIN_DEBIAN_MIRROR: machineMirrors().main }
+  await output([join(directory, 'scripts/build')], { env, timeoutMs: buildTimeoutMs })
   return join(directory, 'dist/skein')
+}
+
+/** The executable of a commit, built once and kept in the user's cache. Do not write to it. */
+export async function commitExecutable(commit: string): Promise<string> {
+  const executable = join(cacheDirectory('releases'), await hashOf(commit), 'skein')
+  if (existsSync(executable)) return executable
+  console.log(`building ${executable}`)
+  await mkdir(dirname(executable), { recursive: true })
+  const checkout = await mkdtemp(`${executable}-`)
+  try {
+    await rename(await buildRelease(checkout, { commit }), executable)
+  } finally {
+    await rm(checkout, { recursive: true, force: true })
+  }
+  return executable
+}
+
+/** The executable of a release in scripts/releases.json, by default of the last one. */
+export function releaseExecutable(version: string = releases.at(-1)!.version): Promise<string> {
+  const release = releases.find((listed) => listed.version === version)
+  if (release === undefined) throw new Error(`scripts/releases.json does not list ${version}`)
+  return commitExecutable(release.commit)
 }

@@ -1,6 +1,7 @@
-/** A public hub and two sites behind NAT, each with its own BIND. With $SKEIN_OLD_RELEASE, the hub runs that executable. */
+/** A public hub and two sites behind NAT, each with its own BIND. The hub runs the last release. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { copyFileSync, rmSync } from 'node:fs'
+import { releaseExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { readUplinkMeter, resetUplinkMeter } from '../lab/sites/uplink-meter.ts'
@@ -8,6 +9,7 @@ import { until, untilEqual } from '../lab/until.ts'
 import { type Avahi, type Bind, NameServers } from './name-servers.ts'
 
 const timeoutMs = 600_000
+const lastRelease = await releaseExecutable()
 let cluster: SiteCluster
 let servers: NameServers
 let hub: Server
@@ -28,10 +30,8 @@ beforeAll(async () => {
     images: [],
   })
   ;[hub, first, second, lone] = cluster.servers as [Server, Server, Server, Server]
-  if (process.env.SKEIN_OLD_RELEASE) {
-    rmSync(hub.executable)
-    copyFileSync(process.env.SKEIN_OLD_RELEASE, hub.executable)
-  }
+  rmSync(hub.executable)
+  copyFileSync(lastRelease, hub.executable)
   await cluster.start()
   const { uplink, number } = cluster.siteOf(first)
   shop = await servers.bind(uplink)

@@ -1,11 +1,9 @@
-/** Volumes during an upgrade from feature level 4. SKEIN_OLD_RELEASE names an executable of that level that is built already. */
+/** Volumes during an upgrade from feature level 4. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { copyFile, mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { copyFile, rm } from 'node:fs/promises'
 import { failureOf } from '../lab/failure.ts'
 import { builtExecutable } from '../lab/lab.ts'
-import { buildRelease } from '../lab/other-release.ts'
+import { commitExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { until } from '../lab/until.ts'
@@ -13,7 +11,6 @@ import { append, appendingPod } from './appending-pod.ts'
 import { create, logged, sizedClaim } from './copied-volumes.ts'
 
 const lastOfLevel4 = 'be71086c'
-let folder: string
 let old: string
 let cluster: SiteCluster
 /** The only voter, and therefore the leader. */
@@ -21,8 +18,7 @@ let n1: Server
 let n2: Server
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'skein-releases-'))
-  old = process.env.SKEIN_OLD_RELEASE ?? (await buildRelease(join(folder, 'old'), { commit: lastOfLevel4 }))
+  old = await commitExecutable(lastOfLevel4)
   cluster = await SiteCluster.open('mixvol', { nodes: 2, perSite: 2, executable: old })
   await cluster.start()
   n1 = cluster.servers[0]!
@@ -34,7 +30,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await cluster?.close()
-  await rm(folder, { recursive: true, force: true })
 }, 300_000)
 
 async function install(executable: string, server: Server): Promise<void> {

@@ -1,7 +1,8 @@
-import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
+import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
+import { describeIf } from '../../../test/lab/conditional.ts'
 import { commandsBelow } from '../../framework/command/command-tree.ts'
 import { runCommandLine } from '../command-line.ts'
 import { declaredProgram } from '../program.ts'
@@ -44,7 +45,11 @@ const askers = {
 const scratch = mkdtempSync(join(tmpdir(), 'skein-completion-'))
 afterAll(() => rmSync(scratch, { recursive: true }))
 
-describe.each(Object.keys(askers) as (keyof typeof askers)[])('%s', (shell) => {
+for (const shell of Object.keys(askers) as (keyof typeof askers)[]) {
+  describeIf(Bun.which(shell) !== null, `needs ${shell}`)(shell, () => describeShell(shell))
+}
+
+function describeShell(shell: keyof typeof askers): void {
   const program = Bun.which(shell)
   const script = join(scratch, `skein.${shell}`)
 
@@ -54,7 +59,7 @@ describe.each(Object.keys(askers) as (keyof typeof askers)[])('%s', (shell) => {
     writeFileSync(script, out)
   })
 
-  test.if(program !== null).each([
+  test.each([
     ['nod', ['node']],
     ['node ', ['list', 'remove', 'voters']],
     ['completion ', ['bash', 'fish', 'zsh']],
@@ -92,7 +97,7 @@ describe.each(Object.keys(askers) as (keyof typeof askers)[])('%s', (shell) => {
     const words = [...stdout.toString().matchAll(/<([^<>]+)>/g)].map(([, word]) => basename(word!))
     expect({ words: words.sort(), err: stderr.toString() }).toEqual({ words: offered, err: '' })
   })
-})
+}
 
 test('a flag takes a value in every command or in none, as the script for fish assumes', async () => {
   const flags = commandsBelow(await declaredProgram()).flatMap(({ options }) => options)

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, w
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
-import { hasRoot } from '../../../test/lab/root.ts'
+import { testAsRoot } from '../../../test/lab/as-root.ts'
 import { AuditFiles } from './audit-files.ts'
 import { caughtUp, ownEvents, type TimedLine } from './own-events.ts'
 
@@ -99,7 +99,7 @@ test('who follows gets all that is written, also through rotations', async () =>
   expect((await last).done).toBe(true)
 })
 
-test.if(hasRoot)('on a full disk requests go on, what is missing is counted, and no line is cut', async () => {
+testAsRoot('on a full disk requests go on, what is missing is counted, and no line is cut', async () => {
   const mount = (...words: string[]) => expect(Bun.spawnSync(words).exitCode).toBe(0)
   mount('mount', '-t', 'tmpfs', '-o', 'size=16k,mode=0700', 'tmpfs', directory)
   try {

@@ -1,4 +1,4 @@
-/** Builds a release that knows only feature level 3, unless SKEIN_LEVEL_3_EXECUTABLE names one. */
+/** Builds a release that knows only feature level 3. */
 
 import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -22,7 +22,7 @@ afterAll(async () => {
 test('an upgrade survives a power cut, the level waits for confirmation, and a node that was off catches up', async () => {
   const texts = { [`knownFeatureLevel = ${knownFeatureLevel}`]: 'knownFeatureLevel = 3' }
   const change = { file: 'mesh/log/codec/feature-level.ts', texts }
-  const executable = process.env.SKEIN_LEVEL_3_EXECUTABLE ?? (await buildRelease(join(root, 'old'), { change }))
+  const executable = await buildRelease(join(root, 'old'), { change })
   cluster = await SiteCluster.open('catchup', { nodes: 2, publicMembers: 1, acceptsOldNodes: true, executable })
   await cluster.start()
   const scene = new UpgradeScene(cluster)

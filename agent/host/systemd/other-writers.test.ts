@@ -1,10 +1,10 @@
-import { expect, test } from 'bun:test'
+import { expect } from 'bun:test'
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { hasRoot } from '../../../test/lab/root.ts'
+import { testAsRoot } from '../../../test/lab/as-root.ts'
 import { otherWriters } from './other-writers.ts'
 
-test.if(hasRoot)('whoever may replace a file that root runs is named', () => {
+testAsRoot('whoever may replace a file that root runs is named', () => {
   const scratch = mkdtempSync('/tmp/skein-writers-')
   try {
     const folder = join(scratch, 'folder')

@@ -2,6 +2,7 @@ import { expect, test } from 'bun:test'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { testIf } from '../../../test/lab/conditional.ts'
 import { addedDirectives, unitName, unitText } from './unit.ts'
 import { commandWords, execStartOf } from './unit-file.ts'
 
@@ -45,7 +46,7 @@ test('pods survive the end of the agent', () => {
   expect(text).toContain('\nType=notify\n')
 })
 
-test.if(Bun.which('systemd-analyze') !== null)('systemd itself finds no fault with it', () => {
+testIf(Bun.which('systemd-analyze') !== null, 'needs systemd')('systemd itself finds no fault with it', () => {
   const directory = mkdtempSync(join(tmpdir(), 'skein-unit-'))
   try {
     const file = join(directory, unitName)

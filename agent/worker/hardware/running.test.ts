@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { nodes, pods, resourceclaims } from '../../../api/schema/generated/resources.ts'
 import { reservedFor } from '../../../api/schema/resource-claims.ts'
 import { systemClock } from '../../../mesh/clock/clock.ts'
+import { testIf } from '../../../test/lab/conditional.ts'
 import { failureOf } from '../../../test/lab/failure.ts'
 import { until } from '../../../test/lab/until.ts'
 import { mount } from '../host/mount.ts'
@@ -151,7 +152,7 @@ testOnNode('hardware of a node', import.meta.path, { images: ['busybox'], hardwa
     await stop()
   })
 
-  test.if(pinsCpus)('the others leave a processor while a guaranteed pod has it', async () => {
+  testIf(pinsCpus, 'needs two CPUs')('the others leave a processor while a guaranteed pod has it', async () => {
     const cpusOf = async (name: string) => {
       const line = await node.inside(await node.podWhen(name, isReady), 'grep Cpus_allowed_list /proc/1/status')
       return parseNumberList(line.split('\t')[1]!)!

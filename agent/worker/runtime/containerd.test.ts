@@ -1,8 +1,9 @@
-import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
+import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
+import { describeIf } from '../../../test/lab/conditional.ts'
 import { hasRoot } from '../../../test/lab/root.ts'
 import { embeddedPayload } from '../../payload/embedded.ts'
 import { openPayload, type Payload } from '../../payload/payload.ts'
@@ -13,7 +14,9 @@ import { shimsOf } from './orphaned-shims.ts'
 /** Waits for its input to end, whatever else its command line says. */
 const waits = ['-c', 'echo started; read line']
 
-describe.if(hasRoot && embeddedPayload() !== undefined)('containerd of the executable', () => {
+const canRun = hasRoot && embeddedPayload() !== undefined
+
+describeIf(canRun, 'needs root and scripts/build')('containerd of the executable', () => {
   const scratch = mkdtempSync('/var/tmp/skein-containerd-')
   const dataDirectory = join(scratch, 'worker')
   const stateDirectory = join('/run', scratch.slice('/var/tmp/'.length))

@@ -8,12 +8,12 @@ import type { ConnectRouter } from '@connectrpc/connect'
 import { connectNodeAdapter } from '@connectrpc/connect-node'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
-import { hasRoot } from '../../../test/lab/root.ts'
+import { testAsRoot } from '../../../test/lab/as-root.ts'
 import { CgroupDriver, RuntimeService } from './generated/cri/api_pb.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
 import { openRuntime } from './open-runtime.ts'
 
-test.if(hasRoot)("a runtime's socket that another user serves gets no pods", async () => {
+testAsRoot("a runtime's socket that another user serves gets no pods", async () => {
   const directory = mkdtempSync(join(tmpdir(), 'skein-endpoint-test-'))
   const socket = join(directory, 'cri.sock')
   let asked = 0

@@ -1,6 +1,7 @@
-/** Key rotation with an edge node, and with a node of the release in $SKEIN_OLD_RELEASE. */
+/** Key rotation with an edge node, and with a node of release 0.2.0, which cannot rotate keys. */
 import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test'
 import { Lab } from '../../lab/lab.ts'
+import { releaseExecutable } from '../../lab/other-release.ts'
 import { manifest, scriptPod } from '../../lab/script-pod.ts'
 import { untilEqual } from '../../lab/until.ts'
 import { keyIdOf, keyringOf, keyringPath, saveCa, statusOf } from './key-lab.ts'
@@ -8,7 +9,7 @@ import { keyIdOf, keyringOf, keyringPath, saveCa, statusOf } from './key-lab.ts'
 setDefaultTimeout(400_000)
 
 const equipment = { images: ['busybox'], flags: ['--dht', 'none'] }
-const executable = process.env.SKEIN_OLD_RELEASE
+const executable = await releaseExecutable('0.2.0')
 let lab: Lab
 beforeEach(async () => {
   lab = await Lab.forTest('keys')
@@ -41,20 +42,17 @@ test("an edge node's pods get new tokens, and a quarantined edge node can be adm
   expect(await Bun.file(keyringPath(edge)).exists()).toBe(false)
 })
 
-test.if(executable !== undefined)(
-  'a node of the previous release prevents a rotation, unless it is the stolen node',
-  async () => {
-    const [old, peer] = [
-      await lab.publicServer('s1', 1, { ...equipment, executable }),
-      await lab.publicServer('s2', 2, equipment),
-    ]
-    await old.up()
-    await peer.up(['--join', await old.token()])
-    expect(await peer.ask('keys', 'rotate').catch(String)).toContain('upgrade s1')
-    expect((await keyringOf(peer)).format).toBe(1)
-    expect(await peer.ask('keys', 'rotate', '--stolen', 's1', '--since', 'now', '--retire-after', '0s')).toContain(
-      'complete',
-    )
-    expect((await keyringOf(old)).format).toBe(1)
-  },
-)
+test('a node of release 0.2.0 prevents a rotation, unless it is the stolen node', async () => {
+  const [old, peer] = [
+    await lab.publicServer('s1', 1, { ...equipment, executable }),
+    await lab.publicServer('s2', 2, equipment),
+  ]
+  await old.up()
+  await peer.up(['--join', await old.token()])
+  expect(await peer.ask('keys', 'rotate').catch(String)).toContain('upgrade s1')
+  expect((await keyringOf(peer)).format).toBe(1)
+  expect(await peer.ask('keys', 'rotate', '--stolen', 's1', '--since', 'now', '--retire-after', '0s')).toContain(
+    'complete',
+  )
+  expect((await keyringOf(old)).format).toBe(1)
+})

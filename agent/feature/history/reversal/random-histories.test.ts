@@ -1,4 +1,5 @@
 import { expect, test } from 'bun:test'
+import { testIf } from '../../../../test/lab/conditional.ts'
 import { runRandomHistory, type Tally } from '../test/random-history.ts'
 
 // SKEIN_SEEDS=500 runs more histories, from SKEIN_SEED on.
@@ -14,7 +15,7 @@ test.each(Array.from({ length: count }, (_, at) => first + at))(
   300_000,
 )
 
-test.skipIf(count < 8)('the histories wrote reversals, and had some that would have deleted data', () => {
+testIf(count >= 8, 'needs 8 seeds')('the histories wrote reversals, and had some that would have deleted data', () => {
   if (process.env.SKEIN_SEEDS) console.log(tally)
   expect(tally.written).toBeGreaterThan(count)
   expect(tally.guarded).toBeGreaterThan(0)

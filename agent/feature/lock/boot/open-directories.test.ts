@@ -1,11 +1,12 @@
 import '../../../../test/lab/needs-root.ts'
-import { afterEach, beforeEach, describe, expect, test } from 'bun:test'
+import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createRecoveryKey } from '../../../../mesh/identity/recovery-key.ts'
 import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
 import { output } from '../../../../test/lab/command.ts'
+import { describeIf } from '../../../../test/lab/conditional.ts'
 import { countOnDisk, hasFscrypt, mountEncryptable, unmountUnlocked } from '../../../../test/lab/encrypted-disk.ts'
 import type { SmallDisk } from '../../../../test/lab/small-disk.ts'
 import { plannedStartMode } from '../../../cluster/first-start.ts'
@@ -55,7 +56,7 @@ async function expectUnchanged(reason: string): Promise<void> {
   expect(existsSync(join(root, lockNames.partial))).toBe(false)
 }
 
-describe.if(hasFscrypt)('encrypting a data directory', () => {
+describeIf(hasFscrypt, 'needs fscrypt')('encrypting a data directory', () => {
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'skein-lock-'))
     mounted = join(folder, 'disk')

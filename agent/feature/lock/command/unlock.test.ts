@@ -1,10 +1,11 @@
 import '../../../../test/lab/needs-root.ts'
-import { afterEach, beforeEach, describe, expect, test } from 'bun:test'
+import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createRecoveryKey } from '../../../../mesh/identity/recovery-key.ts'
 import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
+import { describeIf } from '../../../../test/lab/conditional.ts'
 import { countOnDisk, hasFscrypt, mountEncryptable, unmountUnlocked } from '../../../../test/lab/encrypted-disk.ts'
 import type { SmallDisk } from '../../../../test/lab/small-disk.ts'
 import type { CommandContext } from '../../../framework/command.ts'
@@ -38,7 +39,7 @@ async function unlock(dataDir: string, text: string): Promise<void> {
   await command.run({ dataDir, recoveryKeyFile }, [], { log, print() {} } as unknown as CommandContext)
 }
 
-describe.if(hasFscrypt)('an encrypted node with a second disk', () => {
+describeIf(hasFscrypt, 'needs fscrypt')('an encrypted node with a second disk', () => {
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'skein-unlock-'))
     ;[root, volumes] = [join(folder, 'data'), join(folder, 'volumes')]

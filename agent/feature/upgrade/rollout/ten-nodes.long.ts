@@ -1,17 +1,18 @@
-/** With SKEIN_EARLIER_EXECUTABLE, the nodes start from that build, so that the bytes are those of a real delta. */
+/** The nodes start from the last release, so that the bytes are those of a real delta. */
 
 import { afterAll, expect, test } from 'bun:test'
+import { releaseExecutable } from '../../../../test/lab/other-release.ts'
 import { finishRequests, startRequests } from '../../../../test/lab/sites/pod-requests.ts'
 import { RequestStream } from '../../../../test/lab/sites/request-stream.ts'
 import { SiteCluster } from '../../../../test/lab/sites/site-cluster.ts'
 import { checksumOf, UpgradeScene, webPort } from '../../../../test/lab/sites/upgrade-scene.ts'
 import { readUplinkMeter, resetUplinkMeter } from '../../../../test/lab/sites/uplink-meter.ts'
 
+const executable = await releaseExecutable()
 let cluster: SiteCluster
 afterAll(() => cluster?.close(), 600_000)
 
 test('ten nodes in four sites are upgraded under load, and an offline site follows', async () => {
-  const executable = process.env.SKEIN_EARLIER_EXECUTABLE
   cluster = await SiteCluster.open('upgrade10', {
     nodes: 10,
     publicMembers: 1,

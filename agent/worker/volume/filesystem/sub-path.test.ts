@@ -15,7 +15,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { hasRoot } from '../../../../test/lab/root.ts'
+import { testAsRoot } from '../../../../test/lab/as-root.ts'
 import { openBeneath, pathOf } from './open-beneath.ts'
 import { bindSubPath, releaseSubPath } from './sub-path.ts'
 
@@ -37,7 +37,7 @@ afterEach(() => {
 })
 
 describe('a subPath', () => {
-  test.if(hasRoot)('is made with the permissions of its volume, bound, and released without a file lost', async () => {
+  testAsRoot('is made with the permissions of its volume, bound, and released without a file lost', async () => {
     chownSync(volume, 999, 998)
     chmodSync(volume, 0o2777)
     await bindSubPath(volume, 'a/./b/', target)
@@ -49,7 +49,7 @@ describe('a subPath', () => {
     expect(readFileSync(join(volume, 'a/b/file'), 'utf8')).toBe('kept')
   })
 
-  test.if(hasRoot)('may be a file, or lead over links that stay in the volume', async () => {
+  testAsRoot('may be a file, or lead over links that stay in the volume', async () => {
     mkdirSync(join(volume, '..data_1'))
     writeFileSync(join(volume, '..data_1/app.conf'), 'text')
     symlinkSync('..data_1', join(volume, '..data'))
@@ -58,7 +58,7 @@ describe('a subPath', () => {
     expect(readFileSync(target, 'utf8')).toBe('text')
   })
 
-  test.if(hasRoot)(
+  testAsRoot(
     'on a frozen filesystem leaves the event loop free to thaw it',
     async () => {
       const image = join(directory, 'image')
@@ -80,7 +80,7 @@ describe('a subPath', () => {
     60_000,
   )
 
-  test.if(hasRoot)('that is missing in a read-only volume is named in the error', async () => {
+  testAsRoot('that is missing in a read-only volume is named in the error', async () => {
     await Bun.$`mount -t tmpfs -o ro none ${volume}`
     const failure = await bindSubPath(volume, 'new', target).catch(String)
     await Bun.$`umount ${volume}`
@@ -95,7 +95,7 @@ describe('a subPath', () => {
     expect(existsSync(join(directory, 'nowhere'))).toBe(false)
   })
 
-  test.if(hasRoot)('whose folder is changed for a link again and again makes nothing outside', async () => {
+  testAsRoot('whose folder is changed for a link again and again makes nothing outside', async () => {
     const [place, link] = [join(volume, 'place'), join(volume, 'link')]
     mkdirSync(place)
     symlinkSync(outside, link)
@@ -125,7 +125,7 @@ describe('a subPath', () => {
   })
 })
 
-test.if(hasRoot)('what is open stays what it was, whatever its name becomes', () => {
+testAsRoot('what is open stays what it was, whatever its name becomes', () => {
   mkdirSync(join(volume, 'a/b'), { recursive: true })
   const fd = openBeneath(volume, ['a', 'b'])
   rmSync(join(volume, 'a'), { recursive: true })

@@ -14,7 +14,7 @@ import type { PersistentVolumeStatus } from '../../../../api/schema/generated/ty
 import { systemClock } from '../../../../mesh/clock/clock.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../../mesh/store/test/memory.ts'
-import { hasRoot } from '../../../../test/lab/root.ts'
+import { testAsRoot } from '../../../../test/lab/as-root.ts'
 import { until } from '../../../../test/lab/until.ts'
 import { linesOf } from '../../../../test/lab/warning-lines.ts'
 import { folderWarnings } from './folder-report.ts'
@@ -182,7 +182,7 @@ test('a folder in which another volume lies too stays when the first one goes', 
   expect(readdirSync(join(directory, name))).toEqual(['file'])
 })
 
-test.if(hasRoot)('a folder that outlives its PV says whose it was, is reported, and stays', async () => {
+testAsRoot('a folder that outlives its PV says whose it was, is reported, and stays', async () => {
   const name = await whileOff(async (volume) => {
     await deleteClaim()
     await volumes().patch(volume, { metadata: { finalizers: null } }, { type: 'merge' })
@@ -199,7 +199,7 @@ test.if(hasRoot)('a folder that outlives its PV says whose it was, is reported, 
   expect(readdirSync(join(directory, name))).toEqual(['file'])
 })
 
-test.if(hasRoot)(
+testAsRoot(
   'a folder of an earlier release gets its label, and a missing one is reported as a disk to check',
   async () => {
     const name = await createLeft('one', { phase: 'Bound' })

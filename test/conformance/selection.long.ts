@@ -1,6 +1,6 @@
-import { expect, test } from 'bun:test'
+import { beforeAll, expect, test } from 'bun:test'
 import { TestedCluster } from './cluster.ts'
-import { isBuilt } from './programs.ts'
+import { build } from './programs.ts'
 
 // Some that take seconds and have time enough, from each group. All of them: conformance.long.ts.
 const selection = {
@@ -85,23 +85,18 @@ const selection = {
 }
 
 const names = Object.entries(selection).flatMap(([group, titles]) => titles.map((title) => `[sig-${group}] ${title}`))
-if (!isBuilt()) {
-  console.log("Kubernetes' own tests are not built here, and were not run: scripts/test --long test/conformance")
-}
 
-test.skipIf(!isBuilt())(
-  `${names.length} of Kubernetes' own tests pass`,
-  async () => {
-    const cluster = await TestedCluster.open('selection', 2)
-    try {
-      const focus = names.map((name) => name.replace(/[[\]().*+?$^|\\]/g, '\\$&')).join('|')
-      expect(await cluster.run({ name: 'selection', focus, labels: 'Conformance', processes: 3 })).toEqual({
-        passed: names.length,
-        failures: [],
-      })
-    } finally {
-      await cluster.close()
-    }
-  },
-  3000_000,
-)
+beforeAll(build, 4 * 3600_000)
+
+test(`${names.length} of Kubernetes' own tests pass`, async () => {
+  const cluster = await TestedCluster.open('selection', 2)
+  try {
+    const focus = names.map((name) => name.replace(/[[\]().*+?$^|\\]/g, '\\$&')).join('|')
+    expect(await cluster.run({ name: 'selection', focus, labels: 'Conformance', processes: 3 })).toEqual({
+      passed: names.length,
+      failures: [],
+    })
+  } finally {
+    await cluster.close()
+  }
+}, 3000_000)
