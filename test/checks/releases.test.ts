@@ -34,8 +34,8 @@ test('the manual gives the feature level of each release', () => {
 const hasHistory = git('rev-parse', '--is-shallow-repository').stdout.toString().trim() === 'false'
 testIf(hasHistory, 'needs a clone with its history')('each commit has the listed version and feature level', () => {
   for (const { commit, version, reportedVersion = version, featureLevel } of releases) {
-    const read = (file: string) => git('show', `${commit}:${file}`).stdout.toString()
-    expect(read('package.json')).toContain(`"version": "${reportedVersion}"`)
-    expect(read('mesh/log/codec/feature-level.ts')).toContain(`knownFeatureLevel = ${featureLevel}\n`)
+    const has = (line: string, path: string) => git('grep', '--quiet', line, commit, '--', path).success
+    expect([version, has(`"version": "${reportedVersion}"`, 'package.json')]).toEqual([version, true])
+    expect([version, has(`knownFeatureLevel = ${featureLevel}$`, 'mesh/log')]).toEqual([version, true])
   }
 })
