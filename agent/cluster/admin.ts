@@ -8,11 +8,11 @@ import type { TokenEndpoints } from '../../mesh/identity/token.ts'
 import { createToken, revokeToken, type TokenOptions } from '../../mesh/identity/token-service.ts'
 import { underlayOnly } from '../../mesh/link/underlay-addresses.ts'
 import { keyManagementLevel } from '../../mesh/log/codec/feature-level.ts'
-import { votersOf } from '../../mesh/raft/configuration.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../framework/admin-rpc.ts'
 import type { RunningNode } from '../framework/feature.ts'
 import type { OpenCluster } from './cluster.ts'
 import type { MemberOptions } from './flags.ts'
+import { knownVoters } from './known-peers.ts'
 import type { Mesh } from './mesh.ts'
 import { hostAddresses, joinReachWarning, reachableAt } from './own-addresses.ts'
 import {
@@ -66,14 +66,15 @@ export function adminHandlers(sources: AdminSources & { running: RunningNode }):
 
 /** The voters by name, and whether this node has a link to each. A lost link is detected within seconds. */
 export async function voterReachability({
-  mesh: { links, consensus },
+  mesh: { links, consensus, remembered },
   cluster: { membership },
 }: Pick<AdminSources, 'mesh' | 'cluster'>) {
   const linked = new Set(links.status().flatMap(({ peer, state }) => (state === 'connected' ? [peer] : [])))
-  const voters = votersOf(consensus.status.configuration)
+  const voters = knownVoters(links.self, consensus.status.configuration, remembered)
   // A node that does not know the voters yet counts all members.
   const asked = voters.length > 0 ? voters : membership.members.map(({ key }) => key)
   return asked.map((key) => ({
+    key,
     name: membership.member(key)?.name ?? key,
     answers: key === links.self || linked.has(key),
   }))
@@ -174,7 +175,9 @@ async function voters(sources: AdminSources, wanted: number | undefined): Promis
       return { changes, preconditions: [{ key, revision: membership.revisionOf(key) }], value: undefined }
     })
   }
-  const names = votersOf(mesh.consensus.status.configuration).map((key) => membership.member(key)?.name ?? key)
+  const names = knownVoters(mesh.links.self, mesh.consensus.status.configuration, mesh.remembered).map(
+    (key) => membership.member(key)?.name ?? key,
+  )
   return {
     wanted: membership.wantedVoters ?? voterRules.wantedVoters,
     members: membership.members.length,

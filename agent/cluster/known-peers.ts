@@ -1,5 +1,6 @@
 import { readPrivateFile, writePrivateFile } from '../../mesh/identity/private-file.ts'
 import type { PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
+import { type Configuration, votersOf } from '../../mesh/raft/configuration.ts'
 
 /** What a node needs to find the others before it can read the state. */
 export interface KnownPeers {
@@ -9,6 +10,8 @@ export interface KnownPeers {
   rendezvous: string[]
   /** The peers whose links the node kept open. Absent until it has had a place in the tree. */
   standing?: PeerKey[]
+  /** The voters as the leader last named them. A learner's log does not record them. */
+  voters?: PeerKey[]
 }
 
 /** No more rendezvous servers than this are stored. */
@@ -19,6 +22,7 @@ interface File {
   peers: Record<PeerKey, PeerAddresses>
   rendezvous: string[]
   standing?: PeerKey[]
+  voters?: PeerKey[]
 }
 
 /** Returns no peers if the file is missing or cannot be parsed. Peers are then discovered in other ways. */
@@ -27,16 +31,25 @@ export async function readKnownPeers(path: string): Promise<KnownPeers> {
   const text = await readPrivateFile(path)
   if (text === undefined) return nothing
   try {
-    const { format, peers, rendezvous, standing } = JSON.parse(text) as File
-    return format === 1 ? { peers: new Map(Object.entries(peers)), rendezvous, standing } : nothing
+    const { format, peers, rendezvous, standing, voters } = JSON.parse(text) as File
+    return format === 1 ? { peers: new Map(Object.entries(peers)), rendezvous, standing, voters } : nothing
   } catch {
     return nothing
   }
 }
 
-export function writeKnownPeers(path: string, { peers, rendezvous, standing }: KnownPeers): Promise<void> {
-  const file: File = { format: 1, peers: Object.fromEntries(peers), rendezvous, standing }
+export function writeKnownPeers(path: string, { peers, rendezvous, standing, voters }: KnownPeers): Promise<void> {
+  const file: File = { format: 1, peers: Object.fromEntries(peers), rendezvous, standing, voters }
   return writePrivateFile(path, `${JSON.stringify(file)}\n`)
+}
+
+/**
+ * The voters, as far as this node knows them without a leader. Only a voter's log is up to date about them. Empty on a
+ * learner that has not heard a leader since its upgrade to a release that stores them.
+ */
+export function knownVoters(self: PeerKey, logged: Configuration, { voters }: KnownPeers): readonly PeerKey[] {
+  const inLog = votersOf(logged)
+  return inLog.includes(self) ? inLog : (voters ?? inLog)
 }
 
 /** The union of both sets of addresses. */

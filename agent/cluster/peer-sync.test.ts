@@ -8,9 +8,10 @@ import { encodeRecord, type MemberDiscovery, stateKeys } from '../../mesh/identi
 import { Membership } from '../../mesh/identity/membership.ts'
 import type { PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
+import { emptyConfiguration } from '../../mesh/raft/configuration.ts'
 import { MemoryStore } from '../../mesh/store/test/memory.ts'
 import { memberFlags } from './flags.ts'
-import { readKnownPeers } from './known-peers.ts'
+import { knownVoters, readKnownPeers } from './known-peers.ts'
 import { PeerSync, type SyncedMesh } from './peer-sync.ts'
 
 const self = 'a'.repeat(64)
@@ -22,6 +23,12 @@ class TestMesh implements SyncedMesh {
   readonly links = { self }
   readonly consensus = {
     participants: [] as PeerKey[],
+    status: { leader: null as PeerKey | null, configuration: emptyConfiguration },
+    check: () => {},
+    onCheck(check: () => void) {
+      this.check = check
+      return () => {}
+    },
     tree: { planner: { setTopology() {}, standing: undefined, onChange: () => () => {} } },
   }
   readonly swarm = { rendezvous: [] as string[] }
@@ -126,4 +133,15 @@ test("the members are linked, and one that was removed until it has left the log
   expect(removals).toBe(1)
   await addSecond()
   expect(removals).toBe(1)
+})
+
+test('a learner remembers the voters that a leader named, for a start without one', async () => {
+  await addSecond()
+  const configuration = { ...emptyConfiguration, voters: [other], learners: [self] }
+  mesh.consensus.status = { leader: other, configuration }
+  mesh.consensus.check()
+  mesh.consensus.status = { leader: null, configuration: { ...configuration, voters: ['c'.repeat(64)] } }
+  mesh.consensus.check()
+  await keeper.stop()
+  expect(knownVoters(self, emptyConfiguration, await readKnownPeers(join(directory, 'peers')))).toEqual([other])
 })

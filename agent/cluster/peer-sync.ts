@@ -1,8 +1,9 @@
-import type { Consensus } from '../../mesh/consensus/consensus.ts'
+import type { Consensus, ConsensusStatus } from '../../mesh/consensus/consensus.ts'
 import type { MemberDiscovery } from '../../mesh/identity/member.ts'
 import type { Membership } from '../../mesh/identity/membership.ts'
 import type { Links, PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
+import { votersOf } from '../../mesh/raft/configuration.ts'
 import type { LinkPlanner } from '../../mesh/route/link-planner.ts'
 import type { SwarmTransport } from '../../mesh/swarm/swarm-transport.ts'
 import { Reconciler } from '../framework/reconciler.ts'
@@ -15,7 +16,8 @@ import { topologyOf } from './topology.ts'
 /** What `PeerSync` needs of the mesh. */
 export interface SyncedMesh extends Pick<Mesh, 'remembered' | 'finding' | 'isInside' | 'setPeers' | 'onChange'> {
   links: Pick<Links, 'self'>
-  consensus: Pick<Consensus, 'participants'> & {
+  consensus: Pick<Consensus, 'participants' | 'onCheck'> & {
+    status: Pick<ConsensusStatus, 'leader' | 'configuration'>
     tree: { planner: Pick<LinkPlanner, 'setTopology' | 'standing' | 'onChange'> }
   }
   swarm: Pick<SwarmTransport, 'rendezvous'>
@@ -65,6 +67,7 @@ export class PeerSync {
       membership.onChange(() => this.#membersChanged()),
       mesh.onChange(() => this.#findingChanged()),
       mesh.consensus.tree.planner.onChange(() => this.#remember(this.#peers())),
+      mesh.consensus.onCheck(() => this.#rememberVoters()),
     ]
     this.#membersChanged()
     this.#findingChanged()
@@ -108,6 +111,15 @@ export class PeerSync {
     return all
   }
 
+  #rememberVoters(): void {
+    const { consensus, remembered } = this.#options.mesh
+    const { leader, configuration } = consensus.status
+    const voters = votersOf(configuration)
+    if (leader === null || voters.length === 0 || `${voters}` === `${remembered.voters}`) return
+    remembered.voters = [...voters]
+    this.#remember(this.#peers())
+  }
+
   #remember(peers: KnownPeers['peers']): void {
     const { file, log, mesh, options } = this.#options
     const { remembered, swarm } = mesh
@@ -120,12 +132,13 @@ export class PeerSync {
     )
     const planned = mesh.consensus.tree.planner.standing
     const standing = planned === undefined ? remembered.standing : [...planned]
-    const text = JSON.stringify([...peers, rendezvous, standing])
+    const { voters } = remembered
+    const text = JSON.stringify([...peers, rendezvous, standing, voters])
     if (text === this.#written) return
     this.#written = text
     // Writes are serialized because they use the same temporary file.
     this.#writing = this.#writing
-      .then(() => writeKnownPeers(file, { peers, rendezvous, standing }))
+      .then(() => writeKnownPeers(file, { peers, rendezvous, standing, voters }))
       .catch((error: Error) => log.warn('the peer list could not be saved', { error: error.message }))
   }
 

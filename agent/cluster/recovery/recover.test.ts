@@ -59,14 +59,16 @@ async function lostCluster(records: Record<string, object> = {}): Promise<number
   return revision
 }
 
-const handlers = (answers: boolean[]) =>
+const handlers = (answers: boolean[], canElect = true) =>
   recoveryHandlers({
     directory,
     assignment,
     keyring,
     log: silentLogger,
     revision: () => 5,
-    whoAnswers: async () => answers.map((one, at): VoterReachability => ({ name: `server-${at + 1}`, answers: one })),
+    hasQuorum: async () => canElect && answers.filter(Boolean).length > answers.length / 2,
+    whoAnswers: async () =>
+      answers.map((one, at): VoterReachability => ({ name: `server-${at + 1}`, key: `${at + 1}`, answers: one })),
   })
 const ask = async (answers: boolean[], clusterName: string) =>
   new AdminRegistry(handlers(answers)).call(recoverCall, { clusterName })
@@ -128,6 +130,12 @@ test('it is refused while most voters answer, or for another name, and then noth
   expect(await messageOf(ask([false, true, false], 'hoem'))).toContain('name does not match')
   expect(existsSync(directory.recoveryOrder)).toBe(false)
   expect(await recover()).toBeUndefined()
+}, 120_000)
+
+test('reachable nodes that cannot elect a leader prevent neither the order nor the recovery', async () => {
+  await lostCluster()
+  await new AdminRegistry(handlers([false, true, true], false)).call(recoverCall, { clusterName: 'home' })
+  expect((await recover(['2', '3']))?.keyring.operations.generation).toBe(2)
 }, 120_000)
 
 test('an order that was not used is void once most voters answer, whatever is restarted later', async () => {

@@ -10,7 +10,6 @@ import type { MemberLogOptions } from '../../../mesh/log/member-log-options.ts'
 import { assertStateIsHere } from '../../../mesh/log/open-member-log.ts'
 import { openStoredLog } from '../../../mesh/log/stored-log.ts'
 import { type Logger, silentLogger } from '../../../mesh/logger/logger.ts'
-import { votersOf } from '../../../mesh/raft/configuration.ts'
 import { encodeImage } from '../../../mesh/store/image/image-file.ts'
 import { importImage } from '../../../mesh/store/image/import-image.ts'
 import { LocalState } from '../../../mesh/store/replicated/local-state.ts'
@@ -18,7 +17,7 @@ import { ReplicatedStore } from '../../../mesh/store/replicated/replicated.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { NodeAssignment } from '../assignment/node-assignment.ts'
-import { readKnownPeers } from '../known-peers.ts'
+import { knownVoters, readKnownPeers } from '../known-peers.ts'
 import { activateNextState, type NextGeneration, prepareNextState } from './next-state.ts'
 import { type RecoveryPreview, recoverCall, recoveryPreviewCall, type VoterReachability } from './rpc.ts'
 
@@ -28,6 +27,8 @@ export interface RecoverySources {
   keyring: Keyring
   /** Asks each voter, waiting a few seconds at most. */
   whoAnswers(): Promise<VoterReachability[]>
+  /** Whether a leader confirms its quorum within a few seconds. */
+  hasQuorum(): Promise<boolean>
   revision(): number
   log: Logger
 }
@@ -37,13 +38,15 @@ interface RecoveryOrder {
   format: 1
   /** The generation that the recovery starts. */
   generation: number
+  /** The nodes that were reachable, and still formed no quorum. Absent in orders of earlier releases. */
+  reachable?: string[]
 }
 
 export function recoveryHandlers(sources: RecoverySources): AdminHandler[] {
-  const { directory, assignment, keyring, whoAnswers, revision, log } = sources
+  const { directory, assignment, keyring, whoAnswers, hasQuorum, revision, log } = sources
   const outlook = async (): Promise<RecoveryPreview> => {
+    const majorityAnswers = await hasQuorum()
     const voters = await whoAnswers()
-    const majorityAnswers = voters.filter(({ answers }) => answers).length > voters.length / 2
     return { clusterName: assignment.clusterName, voters, majorityAnswers, revision: revision() }
   }
   return [
@@ -51,8 +54,10 @@ export function recoveryHandlers(sources: RecoverySources): AdminHandler[] {
     handle(recoverCall, async ({ clusterName }) => {
       if (clusterName !== assignment.clusterName)
         throw new AdminRefusal('the cluster name does not match: nothing was done')
-      assertNoQuorum(await outlook())
-      const order: RecoveryOrder = { format: 1, generation: keyring.operations.generation + 1 }
+      const preview = await outlook()
+      assertNoQuorum(preview)
+      const reachable = preview.voters.flatMap(({ key, answers }) => (answers && key !== undefined ? [key] : []))
+      const order: RecoveryOrder = { format: 1, generation: keyring.operations.generation + 1, reachable }
       await writePrivateFile(directory.recoveryOrder, `${JSON.stringify(order)}\n`)
       void withdraw(directory.recoveryOrder, outlook, log)
     }),
@@ -121,7 +126,7 @@ export async function recoverIfRequested(options: RecoveryOptions): Promise<Next
   // An older release removed the old state before the new one was in place. If it crashed, only this image is left.
   const saved = Bun.file(`${directory.recoveryOrder}.image`)
   const isBegun = await saved.exists()
-  const reason = isBegun ? undefined : await faultOf(options)
+  const reason = isBegun ? undefined : await faultOf(options, order)
   if (reason !== undefined) {
     await removeDurably(directory.recoveryOrder)
     logger.warn(isVoid, { reason })
@@ -147,17 +152,20 @@ export async function recoverIfRequested(options: RecoveryOptions): Promise<Next
 }
 
 /** Why a pending recovery must be cancelled, or undefined if it may proceed. */
-async function faultOf(options: RecoveryOptions): Promise<string | undefined> {
+async function faultOf(options: RecoveryOptions, { reachable = [] }: RecoveryOrder): Promise<string | undefined> {
   const { mtimeMs } = await stat(options.directory.recoveryOrder)
   if (options.clock.nowMs() - mtimeMs > maxOrderMs)
     return 'the request is more than an hour old: run skein recover again if you still need it'
   const log = await openStoredLog(logOf(options))
   await log.close()
-  const known = votersOf(log.configuration)
+  const remembered = await readKnownPeers(options.directory.peers)
+  const known = knownVoters(options.id, log.configuration, remembered)
   // A node that does not know the voters yet counts all members.
-  const voters =
-    known.length > 0 ? known : [options.id, ...(await readKnownPeers(options.directory.peers)).peers.keys()]
-  return (await options.answering(voters)).length > voters.length / 2 ? majorityIsBack : undefined
+  const voters = known.length > 0 ? known : [options.id, ...remembered.peers.keys()]
+  // No leader can be asked, because the quorum may need this node. So a voter that has come back counts.
+  const answering = await options.answering(voters)
+  const isBack = answering.length > voters.length / 2 && answering.some((key) => !reachable.includes(key))
+  return isBack ? majorityIsBack : undefined
 }
 
 /** The membership keys of this node. Those of all other members are dropped. */

@@ -4,6 +4,8 @@ import { field } from '../../framework/request-schema.ts'
 /** A voter, and whether it has just responded. This node always responds. */
 export interface VoterReachability {
   name: string
+  /** Absent in older releases. */
+  key?: string
   answers: boolean
 }
 
@@ -11,6 +13,7 @@ export interface VoterReachability {
 export interface RecoveryPreview {
   clusterName: string
   voters: VoterReachability[]
+  /** A leader has just confirmed its quorum. Links to most voters do not prove one. */
   majorityAnswers: boolean
   revision: number
 }

@@ -20,6 +20,11 @@ interface Needs {
 /** Serves `skein recover`, which continues from this node's data after quorum is permanently lost. */
 export async function start(node: Needs): Promise<Started> {
   const { store } = node.cluster
-  const asked = { ...node, whoAnswers: () => voterReachability(node), revision: () => store.revision }
+  const hasQuorum = () =>
+    node.mesh.consensus.log.readIndex().then(
+      () => true,
+      () => false,
+    )
+  const asked = { ...node, hasQuorum, whoAnswers: () => voterReachability(node), revision: () => store.revision }
   return { admin: recoveryHandlers(asked) }
 }

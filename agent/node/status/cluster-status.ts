@@ -20,7 +20,11 @@ export function quorumStatus(
     role,
     term,
     leader: leader === null ? null : nameOf(members, leader),
-    voters: configuration.voters.map((key) => nameOf(members, key)),
+    // A restarted learner's log names no voters.
+    voters:
+      configuration.voters.length > 0
+        ? configuration.voters.map((key) => nameOf(members, key))
+        : voters.map(({ name }) => name),
     learners: configuration.learners.map((key) => nameOf(members, key)),
     hasQuorum: leader !== null && voters.filter(({ answers }) => answers).length > voters.length / 2,
     heldBack: heldBack.map(({ id, reason }) => ({ node: nameOf(members, id), reason })),
