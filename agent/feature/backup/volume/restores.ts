@@ -89,8 +89,13 @@ export class Restores {
     })
   }
 
-  /** Gives a lost volume its data back, under the same PVC. Never replaces a folder. */
-  inPlace({ claim, name, path: formerPath }: LocalVolume, choice: Choice, signal: AbortSignal): Promise<Outcome[]> {
+  /** Gives a lost volume its data back, under the same PVC. Never replaces a folder, or data that may be newer. */
+  inPlace(
+    { claim, name, path: formerPath }: LocalVolume,
+    choice: Choice,
+    signal: AbortSignal,
+    isRequested = true,
+  ): Promise<Outcome[]> {
     const { client, stores, storage, nodeName, peers, users, volumes, replicatedData } = this.#context
     const path = join(storageOf(formerPath, storage), name)
     const stillLost = () => {
@@ -100,19 +105,20 @@ export class Restores {
           "the volume is not lost, or its node is still a member: restore into a new PVC with --to, or run this on the volume's node",
         )
       }
-      if (existsSync(path)) throw new Error(`${path} exists and may hold newer data: move it away, or use --to`)
       return volume
     }
     return this.#run(claim, choice, async (progress) => {
       const { repository, lastBackupMs, namespace, claimName, replicated } = stillLost()
+      await replicatedData.checkRestore(name, isRequested)
       const found = await stores.find(claim, choice.id === undefined ? repository : undefined)
       const backup = chooseBackup(found, { ...choice, lastBackupMs })
       if (replicated) {
-        await replicatedData.refill(name, sourceOf(backup), backup.spec.storage)
+        await replicatedData.refill(name, sourceOf(backup), backup.spec.storage, isRequested)
         await replicatedData.untilFilled(name, progress, signal)
       } else {
         await this.#download(backup, path, progress, signal, async () => {
           const volume = stillLost()
+          if (existsSync(path)) throw new Error(`${path} exists and may hold newer data: move it away, or use --to`)
           if (!isHere(this.#context, volume)) await moveVolume(client, volume.object, nodeName, path)
         })
       }

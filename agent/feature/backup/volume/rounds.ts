@@ -43,7 +43,7 @@ export async function restoreRound(context: BackupContext, engine: LazyEngine): 
   if (wanted().length === 0) return undefined
   const { restores } = await engine.open()
   return workThrough(wanted, restores.jobs, async (volume) => {
-    const error = restores.jobs.note(volume.name, await restores.inPlace(volume, {}, signal))
+    const error = restores.jobs.note(volume.name, await restores.inPlace(volume, {}, signal, false))
     if (error && !signal.aborted)
       log.warn('a lost volume was not restored; trying again', { claim: volume.claim, error })
   })

@@ -14,9 +14,13 @@ import { localPathProvisioner } from '../../../worker/volume/local-path/provisio
 import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.ts'
 import { volumeFor } from '../control/objects.ts'
 import { prepareForVolumes } from '../control/prepare.ts'
+import { choose } from '../decision/choice.ts'
+import { inventoryOf } from '../decision/inventory.ts'
+import { conversionNeed } from '../decision/needs.ts'
 import { type BoundClaim, boundClaim } from '../source/fill/bound-claim.ts'
 import type { SourceContext } from '../source/fill/context.ts'
 import { followFill } from '../source/fill/follow.ts'
+import { chosen, evidenceFrom } from '../source/fill/inventory.ts'
 import { checkSupport, replicatedClass } from '../source/fill/new-volume.ts'
 import { convertStream } from '../source/fill/peer-rpc.ts'
 import type { ConvertRequest, FillUpdate } from '../source/fill/rpc.ts'
@@ -75,7 +79,7 @@ async function runningConversion({ client }: SourceContext, name: string): Promi
 }
 
 async function begin(context: SourceContext, { claim, bound }: BoundClaim, request: ConvertRequest): Promise<void> {
-  const { client, nodeName, storage, fills } = context
+  const { client, nodeName, storage } = context
   const name = nameOf(bound)
   const storageClass = await replicatedClass(context, request.storageClass)
   const path = join(storageOf(bound.spec!.local!.path, storage), name)
@@ -83,10 +87,8 @@ async function begin(context: SourceContext, { claim, bound }: BoundClaim, reque
   if (!folder || folder !== named)
     throw new Error(`the folder ${path} is missing on ${nodeName}: see skein volumes list`)
   // For example after the cluster was restored from a snapshot that is older than an earlier conversion.
-  if (fills.holder?.images.get(name))
-    throw new Error(
-      `${nodeName} has an orphaned image of this volume, which may hold newer data: see skein volumes list`,
-    )
+  const evidence = await evidenceFrom(context, { volume: name, folderNode: nodeName }, [nodeName])
+  chosen(choose(inventoryOf(evidence), conversionNeed(nodeName)), request.pvc)
   const volume = volumeFor(claim, storageClass, name, nodeName, { kind: 'folder', path })
   const sizeBytes = quantityValue(request.size ?? requestedSize(claim))
   if (sizeBytes < volume.spec.sizeBytes) throw new Error(`--size: expected at least the PVC's ${requestedSize(claim)}`)

@@ -1,8 +1,8 @@
 import { expect, test } from 'bun:test'
+import { descendsFrom, nextVersion, type Version } from '../decision/lineage.ts'
 import { compareVersions, promotableVersion, setOf, streamRefusal, versionToSend } from './decisions.ts'
 import { duringTransfer, lossBoundSeconds } from './lag.ts'
 import type { Ledger } from './ledger.ts'
-import { descendsFrom, nextVersion, type Version } from './lineage.ts'
 import { listCopies, pruneVersions } from './retention.ts'
 
 const after = (previous: Version | undefined, node = 'a', epoch = 1) =>

@@ -1,6 +1,6 @@
 /** Which streams a copy accepts, and which versions are sent, kept and promoted. Pure. Lists of versions are oldest first. */
 import type { VolumeState } from '../../../../api/object/volume-kind.ts'
-import { descendsFrom, type Lineage, type Version } from './lineage.ts'
+import { descendsFrom, type Lineage, type Version } from '../decision/lineage.ts'
 
 export interface ReceiverView {
   node: string

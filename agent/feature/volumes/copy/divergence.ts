@@ -1,10 +1,10 @@
 /** Keeps the writes that a failover left behind. They are never merged. */
 import type { Requeue } from '../../../framework/reconciler.ts'
+import { type Lineage, namesOf, nextVersion } from '../decision/lineage.ts'
 import type { Image } from '../image/image.ts'
 import { assertNoNestedSubvolume, measureStream, runBtrfs } from './btrfs-stream.ts'
 import { compareVersions } from './decisions.ts'
 import { type Ledger, snapshotNames, snapshotPath } from './ledger.ts'
-import { type Lineage, namesOf, nextVersion } from './lineage.ts'
 import type { VolumeContext } from './volume-context.ts'
 
 const divergedPrefix = 'diverged-'

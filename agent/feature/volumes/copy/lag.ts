@@ -1,5 +1,5 @@
 /** How far a copy is behind. The age of its snapshot does not say that, because an idle volume sends nothing. Pure. */
-import type { Version } from './lineage.ts'
+import type { Version } from '../decision/lineage.ts'
 
 /** What the primary knew at one moment. All times are by its clock. */
 export interface Freshness {

@@ -1,10 +1,10 @@
 import { open, readdir, readFile, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
+import { namesOf, type Version, versionPrefix } from '../decision/lineage.ts'
 import type { Image } from '../image/image.ts'
 import type { CopyRecord } from './decisions.ts'
 import type { Freshness } from './lag.ts'
-import { namesOf, type Version, versionPrefix } from './lineage.ts'
 
 /** Stored inside the image's filesystem, so that a mirror has it too and a full resend replaces it with the snapshots. */
 export interface Ledger {

@@ -3,8 +3,8 @@ import { within } from '../../../../mesh/clock/deadline.ts'
 import { TunnelReader } from '../../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel } from '../../../../mesh/tunnel/tunnels.ts'
 import { PeerCall } from '../../../framework/peer-rpc.ts'
+import type { Lineage, Version } from '../decision/lineage.ts'
 import type { Freshness } from './lag.ts'
-import type { Lineage, Version } from './lineage.ts'
 
 export interface Offer {
   volume: string

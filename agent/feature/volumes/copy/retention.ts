@@ -1,7 +1,8 @@
 /** Which versions a primary keeps. Pure, apart from changing the ledger that it is given. */
+
+import { namesOf } from '../decision/lineage.ts'
 import { owedVersion, type SendState } from './decisions.ts'
 import type { Ledger } from './ledger.ts'
-import { namesOf } from './lineage.ts'
 
 /** Lists exactly these copies. Until a copy has answered in this epoch, any version may be its base. */
 export function listCopies(ledger: Ledger, epoch: number, nodes: readonly string[]): void {

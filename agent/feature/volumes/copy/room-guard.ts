@@ -1,8 +1,8 @@
 import { statfs } from 'node:fs/promises'
 import type { Requeue } from '../../../framework/reconciler.ts'
+import { namesOf } from '../decision/lineage.ts'
 import { runBtrfs } from './btrfs-stream.ts'
 import { type Room, roomOf } from './decisions.ts'
-import { namesOf } from './lineage.ts'
 import type { VolumeContext } from './volume-context.ts'
 
 /** The free space is checked before a pod that writes at this rate can use it up. */

@@ -1,8 +1,8 @@
 import { freeze } from '../../../worker/pod-freeze.ts'
+import { namesOf, nextVersion } from '../decision/lineage.ts'
 import { runProgram } from '../image/program.ts'
 import type { Freshness } from './lag.ts'
 import type { Ledger } from './ledger.ts'
-import { namesOf, nextVersion } from './lineage.ts'
 import type { VolumeContext } from './volume-context.ts'
 
 const freezeLimitMs = 10_000

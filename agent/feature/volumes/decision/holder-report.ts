@@ -1,3 +1,5 @@
+import type { PlaceVersion } from '../shared/place.ts'
+
 /** What a node says of an image that it holds. It is asked for when needed and never stored in the log. */
 export interface HolderReport {
   volume: string
@@ -9,7 +11,7 @@ export interface HolderReport {
   capacityBytes: number
   usedBytes?: number
   /** Of a copy: its newest whole snapshot. Absent until the first has arrived. */
-  newest?: { epoch: number; sequence: number; takenAtMs: number }
+  newest?: PlaceVersion & { takenAtMs: number }
   /** Of a copy: an upper bound of the period whose writes it lacks, up to the last contact with the primary. Absent if unknown. */
   lagSeconds?: number
   /** Of a copy: the volumes that were snapshotted together with it, including itself. Promote them to the same node. */
@@ -29,6 +31,12 @@ export interface HolderReport {
   missing?: boolean
   /** The epoch in which this node last was the primary, if it still has that data. */
   primaryEpoch?: number
+  /** The image may have gone back in time, or the cluster has, and it has not been compared with the other holders yet. */
+  isUnchecked?: boolean
+  /** A scrub that another node asked for has not finished. */
+  isVerifying?: boolean
+  /** The last scrub found errors that it could not repair. */
+  isDamaged?: boolean
   /** Why the node cannot do its part, and what to do. */
   error?: string
 }

@@ -25,7 +25,8 @@ export function promote(state: VolumeState, mode: VolumeMode, report: HolderRepo
   return { state: { ...withPrimary(state, node, state.epoch + 1), promotion }, loss }
 }
 
-function lossOf(state: VolumeState, { node, newest, lagSeconds, mirror }: HolderReport): Loss | undefined {
+/** Undefined if the node has no complete copy. */
+export function lossOf(state: VolumeState, { node, newest, lagSeconds, mirror }: HolderReport): Loss | undefined {
   if (state.mirror?.peer === node)
     return { kind: isCurrentPeer(state, node) && mirror && !mirror.isBehind ? 'nothing' : 'since-fencing' }
   if (!newest) return undefined

@@ -19,6 +19,8 @@ interface Needs {
   mesh: Mesh
   localApi: LocalApi
   running: RunningNode
+  holderReports: SourceContext['holders']
+  clusterVolumes: SourceContext['clusterVolumes']
 }
 
 const maxWarnings = 20
@@ -31,12 +33,16 @@ export async function start({
   mesh,
   localApi,
   running,
+  holderReports,
+  clusterVolumes,
 }: Needs): Promise<Started<{ fills: Fills; replicatedData: ReplicatedData }>> {
   const context: SourceContext = {
     nodeName: assignment.nodeName,
     storage: directory.volumes,
     client: localApi.client('system:skein:volume-sources'),
     peers: { tunnels: mesh.tunnels, members: () => mesh.membership?.members ?? [] },
+    holders: holderReports,
+    clusterVolumes,
     fills: new Fills((volume) => running.admin.call(trashConvertedCall, { volume })),
   }
   convertStream.serve(mesh.tunnels, async function* (request, signal) {

@@ -66,7 +66,7 @@ export async function backupLab() {
       mesh: { ...all[index]!, consensus: { clock: { ...clock, nowMs: () => Date.now() + time.aheadMs } } },
       cluster: { membership },
       snapshots: { destinations: index === 0 ? [parseAddress(destination)] : [], status: () => undefined },
-      replicatedData: { started: new Promise(() => {}), serveBackups() {} } as never,
+      replicatedData: { started: new Promise(() => {}), serveBackups() {}, async checkRestore() {} } as never,
       volumeUsers: { of: () => users, retryMounts() {} },
       podStreams: {
         async exec(_pod, { command }) {

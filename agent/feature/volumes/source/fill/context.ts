@@ -1,5 +1,7 @@
 import type { Client } from '../../../../../api/client/client.ts'
 import type { Peers } from '../../../../framework/peer-rpc.ts'
+import type { ClusterVolumes } from '../../cluster-volumes.ts'
+import type { HolderReports } from '../../holder/report.ts'
 import type { Fills } from './fills.ts'
 
 /** What conversions, clones and restores use of the node on which they create a volume. */
@@ -9,5 +11,7 @@ export interface SourceContext {
   storage: string
   client: Client
   peers: Pick<Peers, 'tunnels' | 'members'>
+  holders: HolderReports
+  clusterVolumes: Pick<ClusterVolumes, 'list'>
   fills: Fills
 }

@@ -1,42 +1,93 @@
 import { expect, test } from 'bun:test'
-import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
-import type { HolderReport } from '../../holder/report.ts'
-import type { SourceContext } from './context.ts'
+import { notFound } from '../../../../../api/object/status.ts'
+import { volumeDriver } from '../../../../../api/object/volume-kind.ts'
+import { checkRestore } from './inventory.ts'
 import { refill } from './refill.ts'
 
 const source = { kind: 'backup', volume: 'shop/data/pv', backup: 'abc' } as const
+const newest = { epoch: 1, sequence: 1, takenAtMs: 0 }
 
-/** The primary has left the cluster, `s2` responds with this report or not at all, and `s3` restores. */
-async function refilled(report: Partial<HolderReport> | undefined): Promise<ReplicatedVolume> {
-  let volume = {
-    spec: { sizeBytes: 1024 },
-    status: { epoch: 1, primary: 's1', copies: ['s2', 's3'], populated: true },
-  } as ReplicatedVolume
-  const volumes = { get: async () => volume, update: async (next: ReplicatedVolume) => (volume = next) }
-  const ask = async (node: string) =>
-    node === 's3' ? [] : [report ?? (await Promise.reject(new Error('unreachable')))]
-  const context = {
-    nodeName: 's3',
-    client: { resource: () => volumes },
-    peers: { members: () => [{ name: 's2' }, { name: 's3' }] },
-    fills: { holder: { images: { get: () => ({}) }, reports: { ask } } },
-  }
-  await refill(context as unknown as SourceContext, 'pv', source, '2Ki')
-  return volume
+interface Cluster {
+  /** By member. `undefined` does not respond. */
+  reports?: Record<string, object[] | undefined>
+  /** The nodes that have a Node object. */
+  nodes?: string[]
+  /** Makes it a local-path volume of this node. */
+  folderNode?: string
+  folders?: object[]
+  trash?: object[]
 }
 
-test('a backup never replaces a volume of which a member may have data', async () => {
-  await expect(refilled(undefined)).rejects.toThrow('s2 may have newer data')
-  const reports = [
-    { newest: { epoch: 1, sequence: 1, takenAtMs: 0 } },
-    { primaryEpoch: 1 },
-    { mirror: { state: 'disconnected' as const } },
-  ]
-  for (const report of reports) await expect(refilled(report)).rejects.toThrow('s2 still has a copy')
+/** `s3` restores a volume of the primary `s1`, with copies on `s2` and `s3`. */
+function contextOf({ reports = {}, nodes = [], folderNode, folders = [], trash = [] }: Cluster) {
+  const members: Cluster['reports'] = { s3: [], ...reports }
+  const stored = {
+    volume: { spec: { sizeBytes: 1024 }, status: { epoch: 1, primary: 's1', copies: ['s2', 's3'], populated: true } },
+  }
+  const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions: [{ values: [folderNode] }] }] } }
+  const spec = {
+    claimRef: { namespace: 'shop', name: 'data' },
+    ...(folderNode ? { nodeAffinity } : { csi: { driver: volumeDriver } }),
+  }
+  const resources: Record<string, object> = {
+    volumes: { get: async () => stored.volume, update: async (next: never) => (stored.volume = next) },
+    persistentvolumes: { get: async () => ({ spec }) },
+    nodes: {
+      get: async (name: string) =>
+        nodes.includes(name) ? {} : Promise.reject(notFound({ resource: 'nodes' } as never, name)),
+    },
+  }
+  const ask = async (node: string) =>
+    members[node]!.map((report) => ({ volume: 'pv', node, epoch: 1, capacityBytes: 1, usedBytes: 1, ...report }))
+  return {
+    stored,
+    nodeName: 's3',
+    client: { resource: ({ resource }: { resource: string }) => resources[resource] },
+    peers: { members: () => Object.keys(members).map((name) => ({ name })) },
+    holders: { ask },
+    clusterVolumes: { list: async () => ({ volumes: folders, trash, unanswered: [] }) },
+    fills: { holder: { images: { get: () => ({}) } } },
+  }
+}
+
+const outcome = (cluster: Cluster, isRequested = false) =>
+  checkRestore(contextOf(cluster) as never, 'pv', isRequested).then(() => 'backup', String)
+
+test('a holder that has not joined a restored cluster is awaited until somebody gives it up', async () => {
+  for (const isRequested of [false, true])
+    expect(await outcome({ nodes: ['s2'] }, isRequested)).toContain('skein node remove s2')
+  expect(await outcome({ nodes: ['s1'] })).toContain('skein node remove s1')
+  expect(await outcome({ nodes: ['s1'] }, true)).toBe('backup')
+  expect(await outcome({})).toBe('backup')
+})
+
+test.each([
+  [undefined, 'waiting for the copy on s2'],
+  [[{ newest }], 'skein volumes promote shop/data --to s2'],
+  [[{ primaryEpoch: 1 }], 'waiting until the copy on s2 can be read'],
+  [[{ usedBytes: undefined }], 'waiting until the copy on s2 can be read'],
+  [[{ diverged: [{ snapshot: 'diverged-1' }] }], '--diverged diverged-1'],
+  [[{ volume: 'pv.1' }], '--from-orphan pv.1'],
+])('a backup does not replace a volume if a member reports %j', async (s2, advice) => {
+  const context = contextOf({ reports: { s2 } })
+  await expect(refill(context as never, 'pv', source)).rejects.toThrow(advice)
+  expect(context.stored.volume.status.epoch).toBe(1)
+})
+
+test('a PV from before a conversion or a move does not get its backup', async () => {
+  expect(await outcome({ folderNode: 's3', reports: { s3: [{}] } })).toContain(
+    'clone shop/data --to NEW-PVC --from-orphan pv',
+  )
+  expect(await outcome({ folderNode: 's3', reports: { s9: [{}] } })).toContain('orphaned image pv on s9')
+  expect(await outcome({ folderNode: 's3', trash: [{ id: 'pv', volume: 'pv', node: 's3' }] })).toContain('undelete')
+  const folderOn = (node: string) => ({ folderNode: 's1', nodes: ['s1'], folders: [{ name: 'pv', node }] })
+  expect(await outcome(folderOn('s2'), true)).toContain('promote shop/data --to s2')
+  expect(await outcome(folderOn('s3'), true)).toContain('promote shop/data --to s3')
 })
 
 test('a lost volume begins again above every known epoch, with the size of its backup', async () => {
-  const { spec, status } = await refilled({ epoch: 4 })
-  expect(spec).toMatchObject({ source, sizeBytes: 2048 })
-  expect(status).toEqual({ epoch: 5, primary: 's3', copies: [] })
+  const context = contextOf({ reports: { s2: [{ epoch: 4 }] } })
+  await refill(context as never, 'pv', source, '2Ki')
+  expect(context.stored.volume.spec).toMatchObject({ source, sizeBytes: 2048 })
+  expect(context.stored.volume.status as object).toEqual({ epoch: 5, primary: 's3', copies: [] })
 })

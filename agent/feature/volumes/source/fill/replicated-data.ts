@@ -14,8 +14,13 @@ export interface ReplicatedData {
   serveBackups(restore: RestoreBackup): void
   /** Returns the new volume. */
   createClaim(claim: FolderOwner, source: BackupSource): Promise<string>
-  /** Makes this node the primary of a volume that has lost all its data. Throws if a member may still have some. */
-  refill(volume: string, source: BackupSource, leastSize?: string): Promise<void>
+  /**
+   * For a lost volume of any class. Throws with advice while any place may have newer data than a backup.
+   * @param isRequested by a person, which gives up the volume's node if that is not a member
+   */
+  checkRestore(volume: string, isRequested: boolean): Promise<unknown>
+  /** Makes this node the primary of a volume that has lost all its data. Throws like `checkRestore`. */
+  refill(volume: string, source: BackupSource, leastSize?: string, isRequested?: boolean): Promise<void>
   /** Rejects when an attempt fails. The node keeps trying. */
   untilFilled(volume: string, progress: ReportProgress, signal: AbortSignal): Promise<void>
 }
@@ -28,6 +33,7 @@ export function replicatedData(context: SourceContext): ReplicatedData {
     snapshot: (volume) => temporarySnapshot(fills.holder?.held(volume), volume),
     serveBackups: fills.restoreBackup.resolve,
     createClaim: async (claim, source) => (await import('./new-volume.ts')).createClaim(context, claim, source),
+    checkRestore: async (...request) => (await import('./inventory.ts')).checkRestore(context, ...request),
     refill: async (...request) => (await import('./refill.ts')).refill(context, ...request),
     async untilFilled(volume, progress, signal) {
       const { followFill } = await import('./follow.ts')

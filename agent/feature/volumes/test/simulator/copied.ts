@@ -1,6 +1,6 @@
 /** A `copied` volume: snapshots are sets of writes, and offers and streams arrive late or never. */
 import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
-import { descendsFrom, type Lineage, nextVersion, type Version } from '../../copy/lineage.ts'
+import { descendsFrom, type Lineage, nextVersion, type Version } from '../../decision/lineage.ts'
 import { type DiskState, roleOf } from '../../holder/decisions.ts'
 import type { HolderReport } from '../../holder/report.ts'
 import { HolderModel } from './holder.ts'

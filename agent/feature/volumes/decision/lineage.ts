@@ -38,7 +38,7 @@ export function nextVersion(
 }
 
 /** Whether a volume with this lineage has seen every write of the version. If not, the version has diverged. */
-export function descendsFrom(lineage: Lineage, version: Version): boolean {
+export function descendsFrom(lineage: Lineage, version: Pick<Version, 'writer' | 'sequence'>): boolean {
   return (lineage[version.writer] ?? 0) >= version.sequence
 }
 
