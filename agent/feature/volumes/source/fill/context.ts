@@ -1,6 +1,6 @@
 import type { Client } from '../../../../../api/client/client.ts'
 import type { Peers } from '../../../../framework/peer-rpc.ts'
-import type { ClusterVolumes } from '../../cluster-volumes.ts'
+import type { Evidence } from '../../decision/inventory.ts'
 import type { HolderReports } from '../../holder/report.ts'
 import type { Fills } from './fills.ts'
 
@@ -12,6 +12,12 @@ export interface SourceContext {
   client: Client
   peers: Pick<Peers, 'tunnels' | 'members'>
   holders: HolderReports
-  clusterVolumes: Pick<ClusterVolumes, 'list'>
+  clusterVolumes: {
+    list(nodes: readonly string[]): Promise<{
+      volumes: Evidence['folders']
+      trash: Evidence['trash']
+      unanswered: { node: string; reason: string }[]
+    }>
+  }
   fills: Fills
 }
