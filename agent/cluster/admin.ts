@@ -3,7 +3,7 @@ import { voterRules } from '../../mesh/consensus/voter-selection.ts'
 import { removeMember } from '../../mesh/identity/admission.ts'
 import { clusterKeyPair, joinKeyPair } from '../../mesh/identity/cluster-key.ts'
 import type { LiveKeyring } from '../../mesh/identity/keys/live-keyring.ts'
-import { encodeRecord, stateKeys, type TokenRecord, tokenError } from '../../mesh/identity/member.ts'
+import { encodeRecord, type Member, stateKeys, type TokenRecord, tokenError } from '../../mesh/identity/member.ts'
 import type { TokenEndpoints } from '../../mesh/identity/token.ts'
 import { createToken, revokeToken, type TokenOptions } from '../../mesh/identity/token-service.ts'
 import { underlayOnly } from '../../mesh/link/underlay-addresses.ts'
@@ -20,6 +20,7 @@ import {
   createTokenCall,
   type ListedNode,
   type ListedToken,
+  listAwaitedCall,
   listNodesCall,
   listTokensCall,
   nodeDataCall,
@@ -55,6 +56,9 @@ export function adminHandlers(sources: AdminSources & { running: RunningNode }):
       return listedToken(sources, token)
     }),
     handle(listNodesCall, () => listNodes(sources)),
+    handle(listAwaitedCall, () =>
+      membership.awaited.map((member): ListedNode => ({ ...listed(member), state: 'awaited', addresses: [] })),
+    ),
     handle(removeNodeCall, async ({ name, force }) => {
       // A missing warning must not prevent the removal.
       const warnings = await sources.running.admin.call(removalWarningsCall, { name }).catch(() => undefined)
@@ -149,15 +153,15 @@ function listNodes({ mesh: { links, isInside }, cluster: { membership } }: Admin
   for (const { peer, state, isIdle } of links.status(['edge'])) {
     if (isIdle ? !gone.includes(peer) : state === 'connected') linked.add(peer)
   }
-  return membership.nodes.map(({ key, name, role, number, joinedMs }) => ({
-    name,
-    role,
-    number,
-    key,
-    joined: new Date(joinedMs).toISOString(),
-    state: key === links.self ? 'this node' : linked.has(key) ? 'linked' : 'away',
-    addresses: underlayOnly(membership.addresses(key), isInside).udp,
+  return membership.nodes.map((member) => ({
+    ...listed(member),
+    state: member.key === links.self ? 'this node' : linked.has(member.key) ? 'linked' : 'away',
+    addresses: underlayOnly(membership.addresses(member.key), isInside).udp,
   }))
+}
+
+function listed({ name, role, number, key, joinedMs }: Member): Omit<ListedNode, 'state' | 'addresses'> {
+  return { name, role, number, key, joined: new Date(joinedMs).toISOString() }
 }
 
 /** Stores the desired number of voters if one is given. The leader then promotes or demotes nodes. */
@@ -206,7 +210,7 @@ async function remove(
   if (own?.name === name) {
     throw new AdminRefusal(`${name} is this node: run skein node remove on another node, then skein uninstall here`)
   }
-  if (membership.nodeNamed(name) !== undefined) {
+  if ((membership.nodeNamed(name) ?? membership.awaitedNamed(name)) !== undefined) {
     await assertWritable(sources)
     if (!isForced) await assertHasNoData(sources.running, name)
   }

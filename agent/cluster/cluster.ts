@@ -83,7 +83,7 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
     await writeFirstEntries(store, operations, assignment, !options.options.disablesSecretsEncryption)
   if (assignment.isFounder && membership.members.length === 0) {
     await membership.change('the cluster is made', () =>
-      admitFounder(membership, links.self, assignment.nodeName, clock.nowMs()),
+      admitFounder(membership, links.self, assignment.nodeName, clock.nowMs(), assignment.nodeNumber),
     )
     // A new cluster has no node of an earlier release, so the level can be raised now without waiting. If this fails,
     // the first feature that needs a higher level raises it.

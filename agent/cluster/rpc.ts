@@ -10,7 +10,7 @@ export interface ListedNode {
   number: number
   key: string
   joined: string
-  state: 'this node' | 'linked' | 'away'
+  state: 'this node' | 'linked' | 'away' | 'awaited'
   addresses: string[]
   /** Absent in older releases, which have only full peers. */
   role?: Role
@@ -57,6 +57,9 @@ export const listTokensCall = adminCall('token-list').returns<ListedToken[]>()
 export const revokeTokenCall = adminCall('token-revoke', { id: field.string }).returns<ListedToken>()
 
 export const listNodesCall = adminCall('node-list').returns<ListedNode[]>()
+
+/** The former members that a restored or recovered cluster awaits. */
+export const listAwaitedCall = adminCall('node-list-awaited').returns<ListedNode[]>()
 
 /** The data that would be lost with the node, one phrase for each volume. */
 export const nodeDataCall = adminCall('node-data', { name: field.string }).returns<string[]>()

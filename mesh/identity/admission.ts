@@ -11,6 +11,7 @@ import {
   tokenError,
 } from './member.ts'
 import type { Attempt, Membership } from './membership.ts'
+import type { FormerMember } from './rejoin/former-member.ts'
 
 /** A node that wants to be a member, its key proved. */
 export interface Applicant {
@@ -22,6 +23,8 @@ export interface Applicant {
   replace: boolean
   /** The role that it expects; by default a full peer. The token's record decides. */
   role?: Role
+  /** The number that it had before a restore, which its running pods' addresses depend on. */
+  number?: number
 }
 
 /** Why a node cannot be a member, in words for the person who started it. Nothing was changed. */
@@ -65,8 +68,8 @@ export function admit(membership: Membership, applicant: Applicant, liveness: Li
   }
   const taken = holder && nameTaken(holder, membership, applicant, liveness)
   if (taken !== undefined) return { value: taken }
-  const number = holder?.number ?? freeNumber(members)
   const { key, name } = applicant
+  const number = holder?.number ?? numberFor(membership, name, applicant.number)
   const member: Member = { format: 1, key, name, role, number, joinedMs: liveness.nowMs, token: token!.key }
   const used = { ...token!, uses: token!.uses + 1 }
   const changes: Change[] = [
@@ -75,9 +78,8 @@ export function admit(membership: Membership, applicant: Applicant, liveness: Li
       value: encodeRecord(used),
       ttlMs: used.expiresMs - liveness.nowMs + expiredTokenRetentionMs,
     },
-    { key: recordKeyOf(member), value: encodeRecord(member) },
-    { key: stateKeys.name(name), value: Buffer.from(key) },
-    { key: stateKeys.number(number), value: Buffer.from(key) },
+    ...recordsOf(member),
+    ...formerOf(membership, member).map(returned),
   ]
   // With the mark as it was seen: one that is back meanwhile keeps its place.
   if (holder !== undefined) {
@@ -86,22 +88,36 @@ export function admit(membership: Membership, applicant: Applicant, liveness: Li
   return { changes, preconditions: seen(membership, changes), value: { member } }
 }
 
+/** Takes an awaited node in again. The caller has checked its invitation. */
+export function readmit(membership: Membership, former: FormerMember, nowMs: number): Attempt<Member> {
+  const { key, name, role } = former.member
+  const member: Member = { format: 1, key, name, role, number: numberFor(membership, name), joinedMs: nowMs }
+  const changes = [...recordsOf(member), returned(former)]
+  return { changes, preconditions: seen(membership, changes), value: member }
+}
+
 /** The first member of a new cluster: the node that made it. */
-export function admitFounder(membership: Membership, key: PeerKey, name: string, nowMs: number): Attempt<void> {
+export function admitFounder(
+  membership: Membership,
+  key: PeerKey,
+  name: string,
+  nowMs: number,
+  number = 0,
+): Attempt<void> {
   if (membership.members.length > 0) return { value: undefined }
-  const member: Member = { format: 1, key, name, role: 'peer', number: 0, joinedMs: nowMs }
-  const changes: Change[] = [
-    { key: stateKeys.member(key), value: encodeRecord(member) },
-    { key: stateKeys.name(name), value: Buffer.from(key) },
-    { key: stateKeys.number(0), value: Buffer.from(key) },
-  ]
+  const changes = recordsOf({ format: 1, key, name, role: 'peer', number, joinedMs: nowMs })
   return { changes, preconditions: seen(membership, changes), value: undefined }
 }
 
-/** Removes a member. Its key is no longer accepted, and its name and number become free. */
+/** Removes a member, or gives up an awaited node. Its key is no longer accepted, and its name and number become free. */
 export function removeMember(membership: Membership, name: string): Attempt<Member | undefined> {
   const member = membership.nodeNamed(name)
-  if (member === undefined) return { value: undefined }
+  if (member === undefined) {
+    const awaited = membership.awaitedNamed(name)
+    if (awaited === undefined) return { value: undefined }
+    const changes = formerRemovals(membership, awaited)
+    return { changes, preconditions: seen(membership, changes), value: awaited }
+  }
   const changes: Change[] = [
     { key: recordKeyOf(member), value: null },
     { key: stateKeys.name(name), value: null },
@@ -111,7 +127,35 @@ export function removeMember(membership: Membership, name: string): Attempt<Memb
   for (const key of [addressesOf, goneOf, keyProgressOf, quarantineOf].map((keyOf) => keyOf(member.key))) {
     if (membership.revisionOf(key) > 0) changes.push({ key, value: null })
   }
+  changes.push(...formerRemovals(membership, member))
   return { changes, preconditions: seen(membership, changes.slice(0, 3)), value: member }
+}
+
+function recordsOf(member: Member): Change[] {
+  return [
+    { key: recordKeyOf(member), value: encodeRecord(member) },
+    { key: stateKeys.name(member.name), value: Buffer.from(member.key) },
+    { key: stateKeys.number(member.number), value: Buffer.from(member.key) },
+  ]
+}
+
+function formerOf(membership: Membership, { key, name }: Member): FormerMember[] {
+  return membership.former.filter(({ member }) => member.name === name || member.key === key)
+}
+
+function formerRemovals(membership: Membership, node: Member): Change[] {
+  return formerOf(membership, node).map(({ member }) => ({ key: stateKeys.formerOf(member.key), value: null }))
+}
+
+function returned(former: FormerMember): Change {
+  return { key: stateKeys.formerOf(former.member.key), value: encodeRecord({ ...former, hasReturned: true }) }
+}
+
+/** An awaited name keeps its number, unless a peer of an earlier release has given the number away. */
+function numberFor(membership: Membership, name: string, wanted?: number): number {
+  const others = [...membership.nodes, ...membership.awaited.filter((node) => node.name !== name)]
+  const isFree = (number: number | undefined) => number !== undefined && !others.some((node) => node.number === number)
+  return [wanted, membership.awaitedNamed(name)?.number].find(isFree) ?? freeNumber(others)
 }
 
 const wrongRole: AdmissionRefusal = {

@@ -41,6 +41,11 @@ export interface Keyring extends Keys {
     /** Hex, 32 bytes: the operations core's key pair follows from it and the generation. */
     seed: string
     generation: number
+    /**
+     * Hex, 32 bytes, created by each restore or recovery. Its public key identifies that generation, whose number
+     * repeats when a snapshot is restored twice. See rejoin/invitation.ts.
+     */
+    lineageSeed?: string
   }
   /** Absent until the first rotation. Read it through keys/key-sets.ts. */
   rotation?: {
@@ -60,6 +65,12 @@ export async function createKeyring(clusterName: string, nowMs: number): Promise
     ...(await createKeys(`skein ${clusterName}`, nowMs)),
     operations: { seed: randomBytes(32).toString('hex'), generation: 1 },
   }
+}
+
+/** The keyring with which a restore or recovery continues. */
+export function nextGeneration(keyring: Keyring): Keyring {
+  const { seed, generation } = keyring.operations
+  return { ...keyring, operations: { seed, generation: generation + 1, lineageSeed: randomBytes(32).toString('hex') } }
 }
 
 export async function createKeys(caName: string, nowMs: number): Promise<Keys> {

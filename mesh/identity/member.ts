@@ -2,6 +2,7 @@ import b4a from 'b4a'
 import type { PeerAddresses, PeerKey, Role } from '../link/links.ts'
 import type { DiscoveryInfo } from '../link/single-points-of-failure.ts'
 import type { KeyRecord } from './keys/rotation-record.ts'
+import type { FormerMember } from './rejoin/former-member.ts'
 
 /** One node of the cluster, as all know it. Fields only get added. */
 export interface Member {
@@ -71,6 +72,8 @@ export const stateKeys = {
   sealedKeys: 'mesh/keyring/sealed',
   keyProgressOf: (key: PeerKey) => `mesh/key-progress/${key}`,
   quarantineOf: (key: PeerKey) => `mesh/quarantine/${key}`,
+  former: 'mesh/former/',
+  formerOf: (key: PeerKey) => `mesh/former/${key}`,
   gone: 'mesh/gone/',
   goneOf: (key: PeerKey) => `mesh/gone/${key}`,
 }
@@ -99,7 +102,7 @@ export interface Gone {
 }
 
 export function encodeRecord(
-  record: Member | TokenRecord | MemberAddresses | DesiredVoters | MemberSites | Gone | KeyRecord,
+  record: Member | TokenRecord | MemberAddresses | DesiredVoters | MemberSites | Gone | KeyRecord | FormerMember,
 ): Uint8Array {
   return Buffer.from(JSON.stringify(record))
 }

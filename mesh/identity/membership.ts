@@ -18,6 +18,7 @@ import {
   stateKeys,
   type TokenRecord,
 } from './member.ts'
+import type { FormerMember } from './rejoin/former-member.ts'
 
 interface MembershipOptions {
   store: Store
@@ -90,6 +91,25 @@ export class Membership {
 
   nodeNamed(name: string): Member | undefined {
     return this.nodes.find((node) => node.name === name)
+  }
+
+  /** The records of the members from before a restore or recovery, including those that have returned. */
+  get former(): FormerMember[] {
+    return this.#records<FormerMember>(stateKeys.former).sort((a, b) => a.member.number - b.member.number)
+  }
+
+  /**
+   * Former members that have neither returned nor been removed. They are not members, but may come back with their
+   * disks, so their names and numbers are reserved.
+   */
+  get awaited(): Member[] {
+    return this.former.flatMap(({ member, hasReturned }) =>
+      hasReturned || this.nodeNamed(member.name) !== undefined ? [] : [member],
+    )
+  }
+
+  awaitedNamed(name: string): Member | undefined {
+    return this.awaited.find((node) => node.name === name)
   }
 
   get tokens(): TokenRecord[] {

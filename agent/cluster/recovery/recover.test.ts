@@ -53,7 +53,9 @@ async function lostCluster(records: Record<string, object> = {}): Promise<number
   for (let at = 0; at < 30; at++) await store.commit(put(`k${at}`, `${at}`))
   for (const [key, record] of Object.entries(records)) await store.commit(put(key, JSON.stringify(record)))
   await store.commit(put('mesh/members/2', 'here'))
-  const { revision } = await store.commit(put('mesh/members/1', 'gone for good'))
+  const { revision } = await store.commit(
+    put('mesh/members/1', JSON.stringify({ format: 1, key: '1', name: 'server-1' })),
+  )
   await store.close()
   for (const log of logs) await log.close()
   return revision
@@ -108,7 +110,7 @@ test('from one of three voters the cluster goes on alone, with all that was ackn
   const { store, close } = await openAlone(2)
   expect(store.revision).toBe(revision + revisionGap)
   expect((await store.list('k')).entries).toHaveLength(30)
-  expect((await store.list('mesh/')).entries.map(({ key }) => key)).toEqual(['mesh/members/2'])
+  expect((await store.list('mesh/')).entries.map(({ key }) => key)).toEqual(['mesh/former/1', 'mesh/members/2'])
   expect((await store.commit(put('new', 'x'))).revision).toBe(revision + revisionGap + 1)
   await close()
 }, 120_000)

@@ -1,11 +1,12 @@
 import { constants, existsSync } from 'node:fs'
 import { copyFile, rm, stat } from 'node:fs/promises'
-import type { Keyring } from '../../../mesh/identity/keyring.ts'
+import { type Keyring, nextGeneration } from '../../../mesh/identity/keyring.ts'
 import { KeyringFollower } from '../../../mesh/identity/keys/keyring-follower.ts'
 import { LiveKeyring } from '../../../mesh/identity/keys/live-keyring.ts'
 import { stateKeys } from '../../../mesh/identity/member.ts'
 import type { NodeKey } from '../../../mesh/identity/node-key.ts'
 import { readPrivateFile, removeDurably, writePrivateFile } from '../../../mesh/identity/private-file.ts'
+import { FormerMembers } from '../../../mesh/identity/rejoin/former-member.ts'
 import type { MemberLogOptions } from '../../../mesh/log/member-log-options.ts'
 import { assertStateIsHere } from '../../../mesh/log/open-member-log.ts'
 import { openStoredLog } from '../../../mesh/log/stored-log.ts'
@@ -133,7 +134,7 @@ export async function recoverIfRequested(options: RecoveryOptions): Promise<Next
     return undefined
   }
   // The log may hold keys that had not reached the keyring file, and Secrets that are encrypted with them.
-  const liveKeyring = new LiveKeyring({ ...keyring, operations: { ...keyring.operations, generation } })
+  const liveKeyring = new LiveKeyring(nextGeneration(keyring))
   const observer = new KeyringFollower({ ...options, liveKeyring, log: logger })
   const life: NextGeneration = {
     get keyring() {
@@ -141,10 +142,9 @@ export async function recoverIfRequested(options: RecoveryOptions): Promise<Next
     },
     assignment: { ...assignment, isFounder: true, removed: undefined },
   }
-  const own = ownKeys(options)
-  const drops = (key: string) => key.startsWith(stateKeys.all) && !own.has(key)
+  const rewrite = new FormerMembers().rewrite(assignment.nodeName, ownKeys(options))
   await prepareNextState(directory, life, (viewFile) => {
-    const take = (image: AsyncIterable<Uint8Array>) => importImage(image, { viewFile, logger, as: 'anew', drops })
+    const take = (image: AsyncIterable<Uint8Array>) => importImage(image, { viewFile, logger, as: 'anew', ...rewrite })
     return isBegun ? take(saved.stream()) : readPresent({ ...options, observer }, `${viewFile}.present`, take)
   }).finally(() => observer.stop())
   logger.warn('the cluster continues from this node alone', { generation })
@@ -168,7 +168,7 @@ async function faultOf(options: RecoveryOptions, { reachable = [] }: RecoveryOrd
   return isBack ? majorityIsBack : undefined
 }
 
-/** The membership keys of this node. Those of all other members are dropped. */
+/** The membership keys of this node. All other members become former members. */
 function ownKeys({ id, assignment }: RecoveryOptions): Set<string> {
   const { member, name, number, addressesOf } = stateKeys
   return new Set([member(id), name(assignment.nodeName), number(assignment.nodeNumber), addressesOf(id)])

@@ -32,11 +32,13 @@ beforeEach(async () => {
     nodes: members,
     member: find,
     nodeNamed: find,
+    awaited: [],
+    awaitedNamed: () => undefined,
     addresses,
     change: async () => members.pop(),
   }
   const status = { configuration: { voters: ['self'], outgoing: [], learners: [] } }
-  const mesh = { links: { self: 'self', status: () => [] }, consensus: { status } }
+  const mesh = { links: { self: 'self', status: () => [] }, consensus: { status }, remembered: {} }
   admin = new AdminRegistry([handle(nodeDataCall, () => data)])
   admin.add(adminHandlers({ mesh, cluster: { membership }, running: { admin } } as never))
 })

@@ -1,7 +1,14 @@
 import type { Client } from '../../../api/client/client.ts'
 import { isReason } from '../../../api/object/api-error.ts'
 import { nodes } from '../../../api/schema/generated/resources.ts'
-import { type drainAndRemoveCall, listNodesCall, nodeDataCall, removeNodeCall, votersCall } from '../../cluster/rpc.ts'
+import {
+  type drainAndRemoveCall,
+  listAwaitedCall,
+  listNodesCall,
+  nodeDataCall,
+  removeNodeCall,
+  votersCall,
+} from '../../cluster/rpc.ts'
 import { AdminRefusal, type RequestOf } from '../../framework/admin-rpc.ts'
 import type { RunningNode } from '../../framework/feature.ts'
 import { evictPods, immovableOn } from './drain.ts'
@@ -30,7 +37,8 @@ function listText(phrases: string[]): string {
 export async function* drainAndRemove(sources: Sources, request: Request): AsyncGenerator<string> {
   const { client, admin, signal } = sources
   const { name, force } = request
-  const member = (await admin.call(listNodesCall))?.find((node) => node.name === name)
+  const listed = [...((await admin.call(listNodesCall)) ?? []), ...((await admin.call(listAwaitedCall)) ?? [])]
+  const member = listed.find((node) => node.name === name)
   if (member?.state === 'this node') {
     throw new AdminRefusal(`${name} is this node: run skein node remove on another node, then skein uninstall here`)
   }

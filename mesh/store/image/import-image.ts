@@ -3,6 +3,7 @@ import { dirname } from 'node:path'
 import { syncDirectory } from '../../identity/private-file.ts'
 import { Damaged } from '../../log/codec/damaged.ts'
 import type { Logger } from '../../logger/logger.ts'
+import type { Revision } from '../store.ts'
 import type { ViewPosition } from '../view/rows.ts'
 import { View } from '../view/view.ts'
 import { decodeHeader, decodeRows, type ImageHeader } from './image.ts'
@@ -23,7 +24,9 @@ interface ImportOptions {
   /** An image that has applied fewer operations is refused. */
   minApplied?: number
   /** Keys that do not come along. */
-  drops?(key: string): boolean
+  drops?(key: string, value: Uint8Array): boolean
+  /** With `anew`: further entries, asked for after the last call of `drops`. */
+  adds?(revision: Revision): { key: string; value: Uint8Array }[]
 }
 
 /**
@@ -46,6 +49,12 @@ export async function importImage(chunks: AsyncIterable<Uint8Array>, options: Im
     }
     if (header === undefined) throw new Damaged('the snapshot has no header')
     if (options.as === 'here' && !header.history) throw new Damaged('the image has no history: it is a snapshot')
+    const { revision } = header.position
+    const added = options.adds?.(revision) ?? []
+    await view.importRows(
+      'entries',
+      added.map(({ key, value }) => [key, new Uint8Array(value), revision, revision, 0]),
+    )
     await view.importPosition(options.as === 'here' ? header.position : beginningAnew(header.position))
     await view.close()
   } catch (error) {
@@ -70,7 +79,10 @@ async function importSection(view: View, section: Section, { as, drops }: Import
   if (kind === 'header' || kind === 'keyring' || (as === 'anew' && kind !== 'entries')) return
   const rows = decodeRows(section)
   const isDropped = kind === 'entries' ? drops : undefined
-  await view.importRows(kind, isDropped === undefined ? rows : rows.filter(([key]) => !isDropped(key as string)))
+  await view.importRows(
+    kind,
+    isDropped === undefined ? rows : rows.filter(([key, value]) => !isDropped(key as string, value as Uint8Array)),
+  )
 }
 
 /** No operation of the new generation is applied yet. */

@@ -70,7 +70,7 @@ test('a cluster comes back from its snapshot alone, on a fresh server, in a new 
   const paths = dataDirectoryAt(directory)
   expect(await openKeyring(paths.keyring, 'home', 0)).toEqual({
     ...keyring,
-    operations: { ...keyring.operations, generation: 2 },
+    operations: { ...keyring.operations, generation: 2, lineageSeed: expect.any(String) },
   })
   expect(await readAssignment(paths.assignment)).toEqual({
     ...assignment,

@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs'
 import { open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { DirectoryLock } from '../../../../mesh/hypercore-store/engine/directory-lock.ts'
-import { type Keyring, parseKeyring } from '../../../../mesh/identity/keyring.ts'
+import { type Keyring, nextGeneration, parseKeyring } from '../../../../mesh/identity/keyring.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
-import { stateKeys } from '../../../../mesh/identity/member.ts'
 import { createPrivateDirectory } from '../../../../mesh/identity/private-file.ts'
 import { decryptWith, encryptFor, parseRecoveryKey } from '../../../../mesh/identity/recovery-key.ts'
+import { FormerMembers } from '../../../../mesh/identity/rejoin/former-member.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { decodeHeader, type ImageHeader } from '../../../../mesh/store/image/image.ts'
 import { decodeImage, encodeImage, type Section } from '../../../../mesh/store/image/image-file.ts'
@@ -110,6 +110,7 @@ export interface Restored {
 
 /**
  * Creates the data directory of a cluster's first node from a snapshot, with a new log generation and no members.
+ * The snapshot's members are awaited.
  * Throws, and changes nothing, if the directory is in use or the file or key is wrong.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<Restored> {
@@ -129,16 +130,17 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
   for (const path of [directory.root, dirname(directory.view)]) await createPrivateDirectory(path)
   const lock = await DirectoryLock.take(dirname(directory.view))
   try {
-    const operations = { ...keyring.operations, generation: keyring.operations.generation + 1 }
-    await prepareNextState(directory, { assignment, keyring: { ...keyring, operations } }, async (viewFile) => {
-      const drops = (key: string) => key.startsWith(stateKeys.all)
-      await importImage(imageOf(options), { viewFile, logger, as: 'anew', drops })
+    const next = { assignment, keyring: nextGeneration(keyring) }
+    await prepareNextState(directory, next, async (viewFile) => {
+      const former = new FormerMembers()
+      await importImage(imageOf(options), { viewFile, logger, as: 'anew', ...former.rewrite(nodeName) })
+      assignment.nodeNumber = former.numberOf(nodeName)
       // A node may have started while the snapshot was read.
       await assertNoNode(directory)
       return header
     })
     await activateNextState(directory, logger)
-    return { assignment, revision: header.position.revision, generation: operations.generation }
+    return { assignment, revision: header.position.revision, generation: next.keyring.operations.generation }
   } finally {
     await lock.release()
   }
