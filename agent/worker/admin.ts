@@ -14,16 +14,16 @@ export function workerAdmin(worker: Worker, nodeName: string): AdminHandler[] {
       if (!isAbsolute(file)) throw new AdminRefusal('the path of the archive must be absolute')
       if (!(await Bun.file(file).exists())) throw new AdminRefusal(`${file}: there is no such file`)
       try {
-        return { images: await worker.importImages(file) }
+        return { images: await worker.withRuntime(() => worker.importImages(file)) }
       } catch (error) {
         if (error instanceof ArchiveError) throw new AdminRefusal(error.message)
         throw new AdminRefusal(`${file} cannot be imported: ${runtimeMessage(error)}`)
       }
     }),
-    handle(listImagesCall, async () => ({ images: await worker.listImages() })),
+    handle(listImagesCall, async () => ({ images: await worker.withRuntime(() => worker.listImages()) })),
     handle(removeImagesCall, async ({ names = [], untagged = false }) => {
       try {
-        return { images: await worker.removeImages(names, untagged) }
+        return { images: await worker.withRuntime(() => worker.removeImages(names, untagged)) }
       } catch (error) {
         if (error instanceof ImageRemovalError) throw new AdminRefusal(`${error.message}; nothing was removed`)
         throw new AdminRefusal(`an image cannot be removed: ${runtimeMessage(error)}`)

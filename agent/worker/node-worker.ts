@@ -26,6 +26,7 @@ import { runtimeMessage } from './runtime/connection.ts'
 import { RuntimeEvents } from './runtime/event-stream.ts'
 import { loadPauseImage, type OpenRuntime } from './runtime/open-runtime.ts'
 import { OrphanedShims } from './runtime/orphaned-shims.ts'
+import { withRunningRuntime } from './runtime/wait-for-runtime.ts'
 import type { GracefulShutdown } from './shutdown/graceful-shutdown.ts'
 import { StaticPods } from './static/static-pods.ts'
 import { StatsEndpoints } from './stats/endpoints.ts'
@@ -147,6 +148,10 @@ export class NodeWorker implements Worker {
     await this.#images.beforeImport(file)
     // Other sites find the images through the Node's status.
     return this.#imports.import(file).finally(() => this.#given.registration.refresh())
+  }
+
+  withRuntime<Result>(work: () => Promise<Result>): Promise<Result> {
+    return withRunningRuntime(this.#given.runtime, work)
   }
 
   listImages(): Promise<ListedImage[]> {

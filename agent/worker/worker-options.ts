@@ -121,6 +121,8 @@ export interface WorkerOptions extends LabelsAndTaints {
 export interface Worker {
   /** For the pods of this node. */
   podStreams: PodStreams
+  /** For commands: waits while the container runtime restarts, and repeats `work` if a restart interrupts it. */
+  withRuntime<Result>(work: () => Promise<Result>): Promise<Result>
   /** Loads an OCI or docker archive; resolves to the names of its images. Rejects with ArchiveError. */
   importImages(file: string): Promise<string[]>
   readonly imageParts: { images: Images; pullRecords: PullRecords }

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { containerdPid } from '../lab/process-use.ts'
 import type { Server } from '../lab/server.ts'
 import { ImageScene, registryHost, tokenRegistryHost } from '../lab/sites/image-scene.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
@@ -54,6 +55,16 @@ test('a site downloads an image once', async () => {
   await scene.push('app:1', 8, 8)
   expect(await uplinkMb(() => pull(app, '--site', 'shop'))).toBeWithin(16, 24)
   expect((await hub.ask('images', 'list', '--all-nodes')).match(/^\S+(?= .*app:1)/gm)).toEqual(['n2', 'n3'])
+}, 300_000)
+
+test('commands wait for a containerd that is restarting', async () => {
+  for (const command of [
+    ['list', '--node', first.name],
+    ['add', scene.archive('skein.local/late:1')],
+  ]) {
+    for (const server of [hub, first]) process.kill(containerdPid(server), 'SIGKILL')
+    expect(await hub.ask('images', ...command)).toMatch(/app:1|late:1/)
+  }
 }, 300_000)
 
 test("a neighbour's damaged layer is fetched from the registry", async () => {

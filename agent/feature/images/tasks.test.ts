@@ -14,6 +14,7 @@ test('a queued pull runs once in the hours, unless it was removed or done with -
   }
   const none = () => []
   const worker = () => ({
+    withRuntime: (work: () => unknown) => work(),
     listImages: none,
     removeImages: none,
     imageParts: { pullRecords: { offers: none, pullWithAny } },

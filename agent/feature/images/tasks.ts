@@ -34,23 +34,27 @@ export class ImageTasks {
   }
 
   /** Never rejects. */
-  async run({ pull, remove }: ImageTask): Promise<TaskResult> {
+  async run(task: ImageTask): Promise<TaskResult> {
     try {
       const worker = this.#options.worker()
-      if (pull) {
-        await this.#pull(pull)
-        this.#cancel(pull.image)
-      }
-      const images = await worker.listImages()
-      if (pull) return { images: [findImage(images, pull.image) ?? []].flat() }
-      if (!remove) return { images }
-      const present = remove.names.filter((name) => findImage(images, name))
-      const removed = await worker.removeImages(present, remove.untagged ?? false)
-      return { images: removed, cancelled: remove.names.filter((name) => this.#cancel(name)) }
+      return await worker.withRuntime(() => this.#perform(worker, task))
     } catch (error) {
-      if (pull && error instanceof OutsideHoursError) return this.#enqueue(pull)
+      if (task.pull && error instanceof OutsideHoursError) return this.#enqueue(task.pull)
       return { images: [], error: (error as Error).message }
     }
+  }
+
+  async #perform(worker: Worker, { pull, remove }: ImageTask): Promise<TaskResult> {
+    if (pull) {
+      await this.#pull(pull)
+      this.#cancel(pull.image)
+    }
+    const images = await worker.listImages()
+    if (pull) return { images: [findImage(images, pull.image) ?? []].flat() }
+    if (!remove) return { images }
+    const present = remove.names.filter((name) => findImage(images, name))
+    const removed = await worker.removeImages(present, remove.untagged ?? false)
+    return { images: removed, cancelled: remove.names.filter((name) => this.#cancel(name)) }
   }
 
   async #pull({ image, secret, now }: Pull): Promise<void> {

@@ -1,6 +1,7 @@
 import type { Container } from '../../../../api/schema/generated/types/core-v1.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { connectRuntime, runtimeMessage } from '../../../worker/runtime/connection.ts'
+import { withRunningRuntime } from '../../../worker/runtime/wait-for-runtime.ts'
 import { addImageVolumes, unmountedPaths } from '../convert/image-volumes.ts'
 import { pullPodOf } from '../convert/one-off-pods.ts'
 import type { Plan, ServicePlan } from '../model/plan.ts'
@@ -14,10 +15,13 @@ export type InspectImage = (image: string) => Promise<{ volumes?: string[] } | u
 export async function inspectImage(runtimeSocket: string, image: string): ReturnType<InspectImage> {
   const connection = connectRuntime(runtimeSocket)
   try {
-    const status = await connection.images.imageStatus({ image: { image }, verbose: true }, { timeoutMs: 15_000 })
+    const status = await withRunningRuntime({ connection }, () =>
+      connection.images.imageStatus({ image: { image }, verbose: true }, { timeoutMs: 15_000 }),
+    )
     const { imageSpec } = JSON.parse(status.info.info ?? '{}') as { imageSpec?: { config?: { Volumes?: object } } }
     return status.image && { volumes: imageSpec && Object.keys(imageSpec.config?.Volumes ?? {}) }
   } catch (error) {
+    if (error instanceof AdminRefusal) throw error
     throw new AdminRefusal(`the image ${image} cannot be inspected: ${runtimeMessage(error)}; see skein status`)
   } finally {
     connection.close()
