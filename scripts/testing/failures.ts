@@ -9,7 +9,8 @@ export function decode(text: string): string {
   )
 }
 
-const attribute = (tag: string, name: string) => decode(new RegExp(`\\b${name}="([^"]*)"`).exec(tag)?.[1] ?? '')
+export const attribute = (tag: string, name: string): string =>
+  decode(new RegExp(`\\b${name}="([^"]*)"`).exec(tag)?.[1] ?? '')
 
 /**
  * The failed tests of a JUnit report as bun:test writes it, each as a few lines: where it stands, its name, and what

@@ -1,17 +1,22 @@
 /** Runs `bun test` processes and reads their reports. */
 
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
+import { closeSync, existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { addonDirectory } from '../../test/lab/addon-directory.ts'
 import { type Count, countPart } from './count.ts'
 import { failuresOf } from './failures.ts'
+import { LeftoverWatch } from './leftovers.ts'
 import { root } from './parts.ts'
 import type { Job, Queue } from './plan.ts'
 import { withoutRoot } from './privileges.ts'
+import { skipsOf } from './skips.ts'
 
 export interface Outcome extends Count {
   /** The failed tests, each as a few lines. */
   failures: string[]
+  /** The skipped tests with their reasons. */
+  skips: string[]
 }
 
 /** When a job's output is shown: as it comes, when the job has ended, or only if it has failed. */
@@ -20,11 +25,21 @@ type Output = 'live' | 'afterwards' | 'on-failure'
 const rootHint =
   'These files ran without root. If a test needs root, import test/lab/needs-root.ts or use testAsRoot of test/lab/as-root.ts.'
 
-async function runJob({ part, files, keepsRoot }: Job, report: string, output: Output): Promise<Outcome> {
+/** A test that was killed could not close its labs, whose nodes would disturb the next tests. */
+async function removeLabsOf(pid: number): Promise<void> {
+  for (const folder of readdirSync(tmpdir())) {
+    const name = new RegExp(`^skein-lab-(.+-${pid})$`).exec(folder)?.[1]
+    if (name === undefined) continue
+    await Bun.spawn([process.execPath, join(root, 'test/lab/remove-left.ts'), name], { stderr: 'inherit' }).exited
+  }
+}
+
+async function runJob(job: Job, report: string, output: Output, watch: LeftoverWatch): Promise<Outcome> {
+  const { part, files, keepsRoot, logFile = `${report}.log` } = job
   const startedMs = performance.now()
   const title = `\n=== ${part.name}`
   if (output === 'live') console.log(title)
-  const printed = output === 'live' ? 'inherit' : openSync(`${report}.log`, 'w')
+  const printed = output === 'live' ? 'inherit' : openSync(logFile, 'w')
   const command = [
     process.execPath,
     'test',
@@ -36,47 +51,82 @@ async function runJob({ part, files, keepsRoot }: Job, report: string, output: O
   ]
   const child = Bun.spawn(keepsRoot ? command : withoutRoot(command), {
     cwd: root,
-    env: process.env,
+    env: { ...process.env, SKEIN_ADDON_DIRECTORY: addonDirectory, ...job.environment },
     stdin: 'ignore',
     stdout: printed,
     stderr: printed,
-    timeout: part.limitMinutes * 60_000,
+    timeout: Math.ceil(part.limitMinutes * 60_000),
     killSignal: 'SIGKILL',
   })
+  const ended = watch.track(part.name, child.pid)
   const exitCode = await child.exited
+  ended()
   const seconds = Math.round((performance.now() - startedMs) / 1000)
   const xml = existsSync(report) ? readFileSync(report, 'utf8') : undefined
   const count = countPart(xml, child.signalCode ? null : exitCode)
+  const failures = failuresOf(xml ?? '')
   if (printed !== 'inherit') {
     closeSync(printed)
     if (output === 'afterwards' || count.failed > 0) {
-      console.log(`${title}\n${readFileSync(`${report}.log`, 'utf8').trimEnd()}`)
+      console.log(`${title}\n${readFileSync(logFile, 'utf8').trimEnd()}`)
     } else {
       const more = files.length > 1 ? ` and ${files.length - 1} more` : ''
       console.log(`${files[0]}${more}: ${count.passed} passed in ${seconds} s`)
     }
   }
-  if (child.signalCode) console.log(`${part.name} was ended by ${child.signalCode} after ${seconds} s`)
+  if (child.signalCode) {
+    failures.push(`${part.name} was ended by ${child.signalCode} after ${seconds} s`)
+    console.log(failures.at(-1))
+    await removeLabsOf(child.pid)
+  }
   if (count.failed > 0 && !keepsRoot) console.log(rootHint)
-  return { ...count, failures: failuresOf(xml ?? '') }
+  return { ...count, failures, skips: skipsOf(xml ?? '') }
 }
 
-export async function runQueues(queues: readonly Queue[]): Promise<Map<Job, Outcome>> {
+export interface Run {
+  outcomes: Map<Job, Outcome>
+  /** What the jobs left on the machine. It counts as one failed test. */
+  leftovers: Outcome
+}
+
+function leftoversOf(watch: LeftoverWatch): Outcome {
+  const { own, unattributed } = watch.finish()
+  if (unattributed.length > 0) {
+    console.log(
+      `\nNot checked, because other nodes or tests run on this machine: ${unattributed.length} new namespaces, loop devices or files.`,
+    )
+  }
+  const failures = own.map((resource) => `left behind: ${resource}`)
+  return { passed: 0, failed: Math.min(1, own.length), skipped: 0, failures, skips: [] }
+}
+
+export function sumOutcomes(outcomes: readonly Outcome[]): Outcome {
+  const total: Outcome = { passed: 0, failed: 0, skipped: 0, failures: [], skips: [] }
+  for (const outcome of outcomes) {
+    for (const key of ['passed', 'failed', 'skipped'] as const) total[key] += outcome[key]
+    for (const key of ['failures', 'skips'] as const) total[key].push(...outcome[key])
+  }
+  return total
+}
+
+export async function runQueues(queues: readonly Queue[]): Promise<Run> {
   const reports = mkdtempSync(join(tmpdir(), 'skein-reports-'))
   const outcomes = new Map<Job, Outcome>()
+  const watch = new LeftoverWatch()
   let started = 0
   const workers = queues.flatMap(({ jobs, width }) => {
-    const output = width > 1 ? 'on-failure' : queues.length > 1 ? 'afterwards' : 'live'
+    const usual = width > 1 ? 'on-failure' : queues.length > 1 ? 'afterwards' : 'live'
     const waiting = [...jobs]
     return Array.from({ length: width }, async () => {
       for (let job = waiting.shift(); job; job = waiting.shift()) {
-        outcomes.set(job, await runJob(job, join(reports, `${started++}.xml`), output))
+        const output = job.logFile === undefined ? usual : 'on-failure'
+        outcomes.set(job, await runJob(job, join(reports, `${started++}.xml`), output, watch))
       }
     })
   })
   try {
     await Promise.all(workers)
-    return outcomes
+    return { outcomes, leftovers: leftoversOf(watch) }
   } finally {
     rmSync(reports, { recursive: true, force: true })
   }

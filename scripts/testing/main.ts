@@ -4,20 +4,16 @@
  */
 
 import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { readCommit } from '../executable/commit.ts'
 import type { Target } from '../payload/packages.ts'
 import { compareWithDebian } from '../payload/security.ts'
-import { type Outcome, runQueues } from './job.ts'
+import { type Outcome, runQueues, sumOutcomes } from './job.ts'
 import { root } from './parts.ts'
 import { planRun } from './plan.ts'
-
-function sum(outcomes: readonly Outcome[]): Outcome {
-  const total: Outcome = { passed: 0, failed: 0, skipped: 0, failures: [] }
-  for (const outcome of outcomes) {
-    for (const key of ['passed', 'failed', 'skipped'] as const) total[key] += outcome[key]
-    total.failures.push(...outcome.failures)
-  }
-  return total
-}
+import { leftOut } from './release/budgets.ts'
+import { minutesOf, releaseParts } from './release/parts.ts'
+import { resultTable, runRelease } from './release/run.ts'
 
 function printPart(name: string, { passed, failed, skipped, failures }: Outcome): void {
   const more = `${skipped > 0 ? `, ${skipped} skipped` : ''}${failed > 0 ? `, ${failed} failed` : ''}`
@@ -31,27 +27,50 @@ async function packedParts(): Promise<string> {
   return `\n${text}`
 }
 
+function printTotal({ passed, failed, skipped, failures, skips }: Outcome): number {
+  if (skipped > 0) console.log(`\n${skipped} skipped:\n${skips.map((skip) => `  ${skip}`).join('\n')}`)
+  if (failures.length > 0) console.log(`\nfailed:\n${failures.join('\n')}\n`)
+  console.log(`${passed} passed, ${failed} failed`)
+  return failed === 0 ? 0 : 1
+}
+
+async function release(args: string[]): Promise<number> {
+  const options = { release: { type: 'boolean' }, list: { type: 'boolean' } } as const
+  const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
+  const parts = releaseParts(positionals)
+  if (values.list) {
+    for (const { name, steps } of parts)
+      console.log(`${name} (${minutesOf(steps)} min): ${steps.map((step) => step.name).join(' ')}`)
+    return 0
+  }
+  const commit = readCommit()
+  const directory = join(root, 'dist/release-tests', commit)
+  const results = await runRelease(parts, { commit, directory })
+  console.log(`\n${resultTable(results)}\n\nCommit ${commit}. Results and logs: ${directory}`)
+  for (const [name, reason] of Object.entries(leftOut)) console.log(`Not a release test: ${name}, because ${reason}.`)
+  return printTotal(sumOutcomes(results))
+}
+
 async function main(args: string[]): Promise<number> {
   if (args[0] === '--needs-root') {
     console.log(planRun(args.slice(1)).needsRoot ? 'yes' : 'no')
     return 0
   }
+  if (args.includes('--release')) return release(args)
   const plan = planRun(args)
   if (plan.explanation) console.log(plan.explanation)
   if (plan.isListOnly) return 0
   if (plan.pattern) process.env.SKEIN_PATTERN = plan.pattern
-  const outcomes = [...(await runQueues(plan.queues))]
+  const run = await runQueues(plan.queues)
+  const outcomes = [...run.outcomes]
   console.log('')
   for (const part of plan.parts) {
-    printPart(part.name, sum(outcomes.filter(([job]) => job.part === part).map(([, outcome]) => outcome)))
+    printPart(part.name, sumOutcomes(outcomes.filter(([job]) => job.part === part).map(([, outcome]) => outcome)))
   }
+  if (run.leftovers.failed > 0) printPart('clean-up', run.leftovers)
   // A full run says whether the executable needs a new build; that is no failure of what was tested.
   if (plan.isFullRun) console.log(await packedParts())
-  const total = sum(outcomes.map(([, outcome]) => outcome))
-  if (total.failures.length > 0) console.log(`\nfailed:\n${total.failures.join('\n')}\n`)
-  if (total.skipped > 0) console.log(`${total.skipped} skipped`)
-  console.log(`${total.passed} passed, ${total.failed} failed`)
-  return total.failed === 0 ? 0 : 1
+  return printTotal(sumOutcomes([...run.outcomes.values(), run.leftovers]))
 }
 
 try {

@@ -48,6 +48,12 @@ test('without root, a file that declares its need fails with advice', async () =
   expect([exitCode, stderr]).toEqual([1, expect.stringContaining('error: this needs root')])
 })
 
+test.each([[[]], [['--release']], [['cluster/join']]])('without root, %j says at once what it needs', async (args) => {
+  const { exitCode, stdout, stderr } = await run(withoutRoot([`${root}/scripts/test`, ...args]))
+  expect([exitCode, stdout]).toEqual([2, '0 passed, 1 failed\n'])
+  expect(stderr).toStartWith('These tests need root')
+})
+
 test.each([
   [['quick', 'cluster/join'], 'all tests at cluster/join need root'],
   [['quick', 'nonsense'], 'no tests at nonsense'],

@@ -13,6 +13,9 @@ export interface Job {
   part: Part
   files: string[]
   keepsRoot: boolean
+  environment?: Record<string, string>
+  /** Keeps the output in this file, and shows it only after a failure. */
+  logFile?: string
 }
 
 /** Jobs that start in order, `width` at a time. */

@@ -5,6 +5,7 @@ import { isOfTests, readSource, sourceFiles } from './source-files.ts'
 
 const topLevel = [
   '.ci',
+  '.github',
   '.gitignore',
   'CHANGELOG.md',
   'CONTRIBUTING.md',

@@ -37,9 +37,8 @@ async function run(choice: Omit<TestChoice, 'focus'>): Promise<void> {
   expect(failures).toEqual([])
 }
 
-const { atOnce, alone } = conformanceRuns
-test("Kubernetes' own tests pass, several at once", () => run(atOnce), 12 * hours)
-test('those that need the cluster for themselves pass, one after the other', () => run(alone), 12 * hours)
+const runs = Object.values(conformanceRuns).filter(({ name }) => name === (process.env.SKEIN_GROUP ?? name))
+test.each(runs)("Kubernetes' own tests pass: $name", (choice) => run(choice), 12 * hours)
 
 test('there are tests with such names', () => {
   if (ran === 0) throw new Error(`no test has a name that fits ${focus}`)

@@ -84,7 +84,7 @@ afterAll(async () => {
   await lab?.close()
 }, 600_000)
 
-test.each(onMachine)(
+test.each(onMachine.filter(({ name }) => name === (process.env.SKEIN_GROUP ?? name)))(
   "Kubernetes' tests pass on a machine of their own: $name",
   async ({ focus, ...choice }) => {
     expect((await runTests(target, { ...choice, focus: process.env.SKEIN_PATTERN || focus })).failures).toEqual([])

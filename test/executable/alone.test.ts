@@ -28,11 +28,11 @@ describe('dist/skein, copied alone into an empty directory', () => {
 
   /**
    * Runs the copy with the repository (and so node_modules) hidden, /tmp read-only, no network but for an idle `lo`,
-   * and nothing in the environment that helps.
+   * and nothing in the environment that helps. Its addons go to a /var/lib of its own.
    */
   function skeinAlone(...args: string[]): Ended {
     const script = `
-      mount -t tmpfs -o ro tmpfs "$1" && mount -t tmpfs -o ro tmpfs /tmp && shift
+      mount -t tmpfs -o ro tmpfs "$1" && mount -t tmpfs -o ro tmpfs /tmp && mount -t tmpfs tmpfs /var/lib && shift
       exec env -i PATH=/usr/bin:/bin TMPDIR=/tmp "$@"`
     const isolated = ['unshare', '--mount', '--net', '--', 'sh', '-c', script, 'sh', root]
     return run([...isolated, join(directory, 'skein'), ...args], {}, directory)

@@ -142,9 +142,18 @@ export class Container {
     return output(this.#inside(command), options)
   }
 
-  /** The container has an /etc/skein of its own. */
+  /** The container has an /etc/skein and a /var/lib/skein of its own. */
   #inside(command: string[]): string[] {
-    return ['env', '--unset=SKEIN_CONFIG_DIRECTORY', 'nsenter', `--target=${this.#pid}`, '--all', '--', ...command]
+    return [
+      'env',
+      '--unset=SKEIN_CONFIG_DIRECTORY',
+      '--unset=SKEIN_ADDON_DIRECTORY',
+      'nsenter',
+      `--target=${this.#pid}`,
+      '--all',
+      '--',
+      ...command,
+    ]
   }
 
   /** Ends all that runs there, and removes its files. */

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import type { Subprocess } from 'bun'
 import { makeImages } from '../fixtures/images/make.ts'
+import { addonDirectory } from './addon-directory.ts'
 import { Host } from './host.ts'
 import { type NatKind, NatLab } from './nat-lab.ts'
 import { Server } from './server.ts'
@@ -35,6 +36,7 @@ export class Lab {
   #segment: NatLab | undefined
 
   private constructor(name: string) {
+    process.env.SKEIN_ADDON_DIRECTORY = addonDirectory
     this.#name = name
   }
 
@@ -116,7 +118,7 @@ export class Lab {
   #serveRendezvous(name: string, host: Host, address: string, flags: string[], executable = builtExecutable): void {
     const command = host.command([executable, 'rendezvous', '--listen', address, ...flags])
     const log = Bun.file(join(directoryOf(this.#name), `${name}.log`))
-    const child = Bun.spawn(['setsid', ...command], { stdin: 'ignore', stdout: log, stderr: log })
+    const child = Bun.spawn(['setsid', ...command], { env: process.env, stdin: 'ignore', stdout: log, stderr: log })
     child.unref()
     this.#rendezvous.set(name, { host, address, child })
   }

@@ -1,9 +1,11 @@
 import { expect, test } from 'bun:test'
 
+const count = process.env.SEEDS ?? '10000'
+
 test(
-  '10,000 seeds keep the invariants',
+  `${count} seeds keep the invariants`,
   async () => {
-    const { exited } = Bun.spawn([process.execPath, 'run-seeds.ts', '0', '10000'], {
+    const { exited } = Bun.spawn([process.execPath, 'run-seeds.ts', '0', count], {
       cwd: import.meta.dir,
       stdout: 'inherit',
     })

@@ -1,0 +1,42 @@
+name: One part of the long tests
+
+on:
+  workflow_call:
+    inputs:
+      part:
+        type: string
+        required: true
+
+permissions:
+  contents: read
+
+jobs:
+  part:
+    name: ${{ inputs.part }}
+    runs-on: ubuntu-latest
+    # The part's 45 minutes, and the time to install and build.
+    timeout-minutes: 70
+    container:
+      image: debian:13
+      options: --privileged --init --cgroupns=host --volume /tmp --volume /var/tmp --volume /lib/modules:/lib/modules:ro
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git zstd && git config --global --add safe.directory '*'
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/skein
+          key: long-tests-${{ hashFiles('test/conformance/**', 'scripts/payload/**') }}
+      - run: .ci/run --release "$PART"
+        env:
+          PART: ${{ inputs.part }}
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: results-${{ inputs.part }}
+          path: dist/release-tests

@@ -1,0 +1,83 @@
+/** How long each long test may take in `scripts/test --release`, and how those that take hours are scaled down or split. */
+
+export interface Budget {
+  /** The expected time on two cores. A test is ended after twice this time, or at the end of its part's 45 minutes. */
+  minutes: number
+  environment?: Record<string, string>
+  /** Tells the runs of one file apart. */
+  variant?: string
+}
+
+/** For every file that is not listed. */
+export const defaultMinutes = 10
+
+/** It builds Kubernetes' tests for the later parts, so it is the first part. */
+export const kubernetesBuild = 'test/conformance/selection'
+
+const scaled = (minutes: number, environment: Record<string, string>): Budget[] => [{ minutes, environment }]
+const byGroup = (minutes: number, ...groups: string[]): Budget[] =>
+  groups.map((group) => ({ minutes, variant: group, environment: { SKEIN_GROUP: group } }))
+
+/** By the file's path without `.long.ts`. A number is the minutes of a single run with the file's defaults. */
+export const budgets: Record<string, number | Budget[]> = {
+  'agent/control/test/chaos': scaled(20, { SKEIN_SEEDS: '100' }),
+  'agent/feature/autonomy/test/simulator/mutations': 20,
+  'agent/feature/autonomy/test/simulator/simulator': scaled(20, { SEEDS: '1000' }),
+  'agent/feature/disk-health/failing-disks': 20,
+  'agent/feature/upgrade/catch-up': 20,
+  'agent/feature/upgrade/rollout/node-power-cuts': scaled(20, { SKEIN_CUT_MINUTES: '15' }),
+  'agent/feature/upgrade/rollout/ten-nodes': 20,
+  'agent/feature/volumes/copy/power-cuts': scaled(20, { SKEIN_POWER_CUTS: '20' }),
+  'agent/feature/volumes/test/simulator/simulator': 20,
+  'mesh/branch/test/simulation': 20,
+  'mesh/raft/test/simulator/simulator': 20,
+  'test/cluster/cgroup-v2': 45,
+  'test/cluster/churn': scaled(20, { SKEIN_CHURN_PODS: '500' }),
+  'test/cluster/hardware': 45,
+  'test/cluster/links': 25,
+  'test/cluster/links-churn': 35,
+  'test/cluster/node-hour': scaled(35, { MINUTES: '30' }),
+  'test/cluster/platforms': scaled(20, { PLATFORMS: '300' }),
+  'test/cluster/quiet-neighbours': 20,
+  'test/cluster/quiet-sites': 25,
+  'test/cluster/small-board': scaled(20, { MINUTES: '15' }),
+  'test/cluster/storage-format': 20,
+  'test/cluster/ten-servers': scaled(25, { MINUTES: '15' }),
+  'test/cluster/upgrade-alerts': 20,
+  'test/conformance/conformance': byGroup(25, 'parallel', 'serial'),
+  'test/conformance/devices': 45,
+  'test/conformance/groups': byGroup(45, 'ordinary', 'node', 'node-serial', 'volumes'),
+  'test/conformance/kubectl-scripts': 45,
+  'test/conformance/machine': scaled(45, { SKEIN_GROUP: 'kernel', SKEIN_PATTERN: 'AppArmor|PrivilegedPod' }),
+  [kubernetesBuild]: 45,
+  'test/executable/arm64': 20,
+  'test/fault/consensus': 30,
+  'test/fault/control-chaos': scaled(20, { SKEIN_SEEDS: '15' }),
+  'test/fault/idle-disk': 15,
+  'test/fault/ten-years': scaled(20, { DAYS: '365' }),
+  'test/ingress/gateway-conformance': 45,
+  'test/install/debian-13': 45,
+  'test/install/lock-tpm': 45,
+  'test/install/network-managers': 45,
+  'test/monitoring/scaling': 45,
+  'test/monitoring/upstream': 45,
+  'test/operators/cert-manager': 20,
+  'test/operators/cloudnative-pg': 45,
+  'test/operators/flux': 20,
+  'test/operators/prometheus': 20,
+  'test/operators/velero': 20,
+  'test/stock/stock': 45,
+  'test/storage/copied': 45,
+  'test/storage/external': 45,
+  'test/storage/kubernetes': 45,
+  'test/storage/mirror-engine': scaled(45, { SKEIN_CUTS: '5' }),
+  'test/storage/mirrored': scaled(45, { SKEIN_PATTERN: 'should store data' }),
+  'test/storage/nfs': 45,
+  'test/storage/servers': 20,
+  'test/storage/volume-sources': 20,
+}
+
+/** Long tests that a checkout alone cannot run, with the reason. Each report names them. */
+export const leftOut: Record<string, string> = {
+  'test/custom-resources/answers': 'its recordings, in $SKEIN_CUSTOM_RESOURCES, are not part of the repository',
+}
