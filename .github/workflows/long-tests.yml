@@ -2,7 +2,7 @@ name: Long tests
 
 on:
   schedule:
-    - cron: '17 1 * * *'
+    - cron: "17 1 * * *"
   workflow_dispatch:
   workflow_call:
 
@@ -20,7 +20,7 @@ jobs:
           persist-credentials: false
       - id: list
         shell: bash
-        run: scripts/test --release --list | cut -d ' ' -f 1 | tail -n +2 | jq -Rnr '"parts=\([inputs] | tojson)"' >>"$GITHUB_OUTPUT"
+        run: .ci/run --release --list | cut -d ' ' -f 1 | tail -n +2 | jq -Rnr '"parts=\([inputs] | tojson)"' >>"$GITHUB_OUTPUT"
 
   # The first part builds Kubernetes' tests. The other parts get them from the cache.
   first:
