@@ -65,6 +65,9 @@ export const listAwaitedCall = adminCall('node-list-awaited').returns<ListedNode
 export const nodeDataCall = adminCall('node-data', { name: field.string }).returns<string[]>()
 /** What other nodes lose when this node is removed. */
 export const removalWarningsCall = adminCall('node-removal-warnings', { name: field.string }).returns<string[]>()
+/** The parts of that response, from the features that know them. */
+export const lockRemovalWarningsCall = { ...removalWarningsCall, name: 'lock-removal-warnings' }
+export const backupRemovalWarningsCall = { ...removalWarningsCall, name: 'backup-removal-warnings' }
 export const removeNodeCall = adminCall('node-remove', {
   name: field.string,
   force: field.optional(field.boolean),

@@ -42,6 +42,8 @@ export interface DataDirectory {
   snapshots: string
   /** A marker file. It exists from a restore or recovery until a snapshot of the new state is taken. */
   snapshotDue: string
+  /** A marker file in a cluster that was restored for practice, and must not write to the real cluster's destinations. */
+  practice: string
   /** The unpacked runtime payload. */
   payload: string
   /** The executables of an upgrade and of its rollback, and the state of the switch between them. */
@@ -104,6 +106,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
     recoveryOrder: below('view', 'recover.json'),
     snapshots: below('snapshots'),
     snapshotDue: below('identity', 'snapshot-due'),
+    practice: below('identity', 'practice'),
     payload: below('payload'),
     upgrade: below('upgrade'),
     worker: below('worker'),

@@ -4,6 +4,7 @@
  * the feature's manifest names in `settings`. Admission does not check the node's own writes, so an admin call that stores
  * settings must check them with the schema first.
  */
+import type { ApiObject } from '../../api/object/object.ts'
 import { shortened } from '../../api/object/short-text.ts'
 
 /** Only administrators can write to this namespace. */
@@ -11,6 +12,26 @@ export const settingsNamespace = 'kube-system'
 
 /** Whoever writes this ConfigMap can sign in as any user. */
 export const authenticationConfigMap = 'authentication-configuration'
+
+export const backupConfigMap = 'skein-backup'
+/** The credentials of backup destinations. */
+export const backupSecrets = { type: 'skein.local/backup-destination', prefix: 'skein-backup-' }
+
+/** Whether a write changes where the cluster's backups go. A Secret can do so, because it names the S3 endpoint. */
+export function changesBackupDestinations(write: {
+  definition: { group: string; resource: string }
+  namespace: string
+  object?: ApiObject
+  current?: ApiObject
+}): boolean {
+  const { definition, namespace, object, current } = write
+  if (definition.group !== '' || namespace !== settingsNamespace) return false
+  const [before, after] = [current, object].map((one) => one?.data as SettingsData | undefined)
+  if (definition.resource === 'secrets')
+    return (object ?? current)?.type === backupSecrets.type && !Bun.deepEquals(before, after)
+  if (definition.resource !== 'configmaps' || (object ?? current)?.metadata.name !== backupConfigMap) return false
+  return before?.destinations !== after?.destinations
+}
 
 /** The data of a ConfigMap, or the decoded data of a Secret. */
 export type SettingsData = Readonly<Record<string, string | undefined>>

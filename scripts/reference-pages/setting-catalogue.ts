@@ -73,6 +73,35 @@ export const settingDescriptions: Record<string, { about?: string; keys?: Record
       hours: 'On each line a site or `*`, and either `always` or hours such as `daily 22:00-06:00 Europe/Berlin`.',
     },
   },
+  'ConfigMap skein-backup': {
+    about:
+      'The [backup settings](../tasks/backup.md#keep-the-settings-in-git). A key that is absent leaves the value in `skein-snapshots` or `skein-volume-backups` in force.',
+    keys: {
+      destinations: 'On each line `ADDRESS secret=NAME`, and optionally `nodes=NAME,NAME`. At most 8.',
+      every: 'The interval between snapshots, from `10s` to `366d`, or `never`.',
+      keep: 'The number of snapshots, and of backups of each volume, to keep in each place, from 1 to 1000.',
+      volumes:
+        '`true` backs up volumes with each scheduled snapshot. `false` also turns off the warning about volumes without a backup.',
+      volumeRate: "The limit of each node's volume uploads in bytes per second, from `20k`, or `none`.",
+    },
+  },
+  'Secret skein-backup-NAME of type skein.local/backup-destination': {
+    about: 'The credentials of a [backup destination](../tasks/backup.md#copy-backups-off-site).',
+    keys: {
+      AWS_ACCESS_KEY_ID: 'Required for S3.',
+      AWS_SECRET_ACCESS_KEY: 'Required for S3.',
+      AWS_SESSION_TOKEN: 'For temporary credentials.',
+      AWS_REGION: 'S3 needs this or `AWS_ENDPOINT_URL`.',
+      AWS_ENDPOINT_URL: "The URL of an S3 server other than Amazon's.",
+      S3_ADDRESSING_STYLE: '`path`, which is the default, or `virtual`.',
+      S3_DELETE_VERSIONS: '`true` deletes all versions of each file that Skein deletes.',
+      SFTP_HOST_KEY: "Required for SFTP: the fingerprint of the server's key.",
+      SFTP_KEY_FILE: 'Refused in a Secret. Use `SFTP_KEY`.',
+      SFTP_KEY_PASSPHRASE: 'The passphrase of the private key.',
+      SFTP_PASSWORD: 'SFTP needs this or `SFTP_KEY`.',
+      SFTP_KEY: 'The private key itself.',
+    },
+  },
   'ConfigMap skein-volume-backups': {
     about:
       'The settings of [volume backups](../tasks/volume-backups.md). `skein snapshot schedule` writes this object.',

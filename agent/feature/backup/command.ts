@@ -2,6 +2,7 @@ import { existsSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
+import { writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import { Damaged } from '../../../mesh/log/codec/damaged.ts'
 import { nodeName } from '../../cluster/assignment/flags.ts'
 import { recordMembership } from '../../cluster/first-start.ts'
@@ -24,6 +25,7 @@ import {
 } from './rpc.ts'
 import { snapshotsAmong } from './scheduled/name.ts'
 import { newestFor } from './scheduled/newest.ts'
+import { settingsSubcommands } from './settings/command.ts'
 import type { Listing } from './shared/snapshots.ts'
 import { scheduleVolumes, volumeScheduleLines } from './volume/command/schedule.ts'
 
@@ -42,6 +44,7 @@ interface ScheduleFlags extends RunningNodeFlags {
 interface RestoreFlags extends DestinationFlags {
   recoveryKeyFile?: string
   name?: string
+  practice?: boolean
 }
 
 const credentialsFlag = [
@@ -181,6 +184,7 @@ const restore: Subcommand<RestoreFlags> = {
         'file with the recovery key that the cluster had when the snapshot was taken',
       )
       .option('--name <name>', 'name of this node (default: the host name)')
+      .option('--practice', 'for a test: the restored cluster reads the backup destinations, and never writes to them')
       .option(...credentialsFlag)
   },
   async run(flags, [source = ''], context) {
@@ -191,7 +195,7 @@ const restore: Subcommand<RestoreFlags> = {
 
 export const command: CommandGroup = {
   declare: declareDataDirectory,
-  subcommands: [list, take, schedule, check, save, restore],
+  subcommands: [list, take, schedule, ...settingsSubcommands, check, save, restore],
 }
 
 /** Prints the listing. Returns the exit status: 1 if a node or destination is missing from it. */
@@ -238,6 +242,7 @@ async function restoreCluster(source: string, flags: RestoreFlags, context: Comm
   })
   const { assignment, revision, generation, file } = restored
   const options = { dataDirectory, join: { replace: false } }
+  if (flags.practice) await writePrivateFile(dataDirectoryAt(dataDirectory).practice, '')
   await recordMembership({ options, directory: dataDirectoryAt(dataDirectory), assignment, log: context.log })
   context.print(
     context.output === 'json'

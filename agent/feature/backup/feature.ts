@@ -4,7 +4,7 @@ import { backupFlags } from './flags.ts'
 /** Takes scheduled snapshots of the cluster and copies them to other nodes and destinations. */
 export const backup = defineFeature({
   name: 'backup',
-  settings: () => import('./scheduled/settings.ts'),
+  settings: () => import('./settings/schema.ts'),
   flags: backupFlags,
   commands: [
     {
@@ -14,7 +14,7 @@ export const backup = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
-  warnings: () => [import('./scheduled/warnings.ts')],
+  warnings: () => [import('./scheduled/warnings.ts'), import('./settings/warnings.ts')],
   load: () => import('./start.ts'),
 })
 

@@ -1,4 +1,4 @@
-import { adminCall, type RequestOf } from '../../framework/admin-rpc.ts'
+import { adminCall } from '../../framework/admin-rpc.ts'
 import { field } from '../../framework/request-schema.ts'
 import type { CheckResult } from './scheduled/repository.ts'
 import type { Listing } from './shared/snapshots.ts'
@@ -22,5 +22,3 @@ export const scheduleCall = adminCall('snapshot-schedule', {
   every: field.optional(field.string),
   keep: field.optional(field.string),
 }).returns<{ every: string; keep: string }>()
-
-export type ScheduleChanges = RequestOf<typeof scheduleCall>

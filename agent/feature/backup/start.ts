@@ -1,15 +1,14 @@
 import { existsSync } from 'node:fs'
-import type { Client } from '../../../api/client/client.ts'
-import { createInformer } from '../../../api/client/reflector.ts'
+import { RbacAuthorizer } from '../../../api/auth/rbac.ts'
+import { rbacSource } from '../../../api/auth/rbac-source.ts'
 import type { LocalApi } from '../../../api/local/local-api.ts'
-import { isReason } from '../../../api/object/api-error.ts'
-import { configmaps } from '../../../api/schema/generated/resources.ts'
 import type { LiveKeyring } from '../../../mesh/identity/keys/live-keyring.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
 import type { Mesh } from '../../cluster/mesh.ts'
-import { handle } from '../../framework/admin-rpc.ts'
+import { backupRemovalWarningsCall } from '../../cluster/rpc.ts'
+import { type AdminHandler, handle } from '../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { ValueOf } from '../../framework/flags.ts'
@@ -17,19 +16,19 @@ import { gauge } from '../../framework/metrics.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
 import type { TrafficAttribution } from '../../framework/traffic-attribution.ts'
 import type { backupFlags } from './flags.ts'
-import {
-  checkSnapshotsCall,
-  listSnapshotsCall,
-  pruneSnapshotsCall,
-  type ScheduleChanges,
-  scheduleCall,
-  takeSnapshotCall,
-} from './rpc.ts'
+import { checkSnapshotsCall, listSnapshotsCall, pruneSnapshotsCall, scheduleCall, takeSnapshotCall } from './rpc.ts'
 import type { SnapshotFeed } from './scheduled/feed.ts'
 import { servePeerCalls } from './scheduled/peer-rpc.ts'
 import type { SnapshotStatus } from './scheduled/report.ts'
 import type { SnapshotScheduler } from './scheduled/scheduler.ts'
 import { changedSchedule, scheduleObject } from './scheduled/settings.ts'
+import { BackupSettings } from './settings/cluster-settings.ts'
+import { destinationGuard } from './settings/guard.ts'
+import type { Sources } from './settings/requests.ts'
+import { addDestinationCall, removeDestinationCall, showSettingsCall } from './settings/rpc.ts'
+import { earlierObjects } from './settings/schema.ts'
+import { confirmedSchedule, storeSettings } from './settings/stored.ts'
+import { StructureWatch } from './structure/structure-watch.ts'
 
 interface Needs {
   options: ValueOf<typeof backupFlags>
@@ -46,92 +45,130 @@ interface Needs {
 /** The delay before the first round, which lets links and pods start first. Shorter if snapshots are already in use. */
 const firstPauseMs = { usual: 10 * 60_000, inUse: 10_000, restored: 0 }
 
-/** Runs scheduled snapshots. The scheduler is loaded for the first round or request. */
-export async function start({
-  options,
-  directory,
-  assignment,
-  liveKeyring,
-  mesh,
-  cluster,
-  localApi,
-  ...node
-}: Needs): Promise<Started<{ snapshots: SnapshotFeed }>> {
+/** How long a node leaves a write to each earlier member. */
+const writeDelayMs = 2000
+
+/** Runs scheduled snapshots, and follows the backup settings. The scheduler is loaded for the first round or request. */
+export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotFeed }>> {
+  const { options, directory, assignment, liveKeyring, mesh, cluster, localApi } = node
   const log = node.log.child('snapshots')
   const client = localApi.client('system:skein:snapshots')
-  const { namespace, name } = scheduleObject
-  const schedules = createInformer(client, configmaps, { namespace, fieldSelector: `metadata.name=${name}`, log })
-  const schedule = () => schedules.list()[0]?.data
+  const { membership } = cluster
+  const { nodeName } = assignment
+  const members = () => membership.members.map(({ name }) => name)
+  const rank = () => Math.max(0, members().indexOf(nodeName))
+  const { destinations: flagged, credentialsFile } = options.snapshots
+  const isPractice = existsSync(directory.practice)
+  const settings = new BackupSettings({ client, nodeName, flagged, members, isPractice, log })
+  await settings.synced()
+  localApi.registry.admission.add(destinationGuard(new RbacAuthorizer(rbacSource(localApi.registry))))
+  const schedule = () => settings.dataOf(scheduleObject)
   const tunnels = node.attribution.tunnels(mesh.tunnels, 'backups')
-  const runTransfer = node.attribution.transfers('backups')
-  const peers = { links: mesh.links, tunnels, members: () => cluster.membership.members }
+  const { clock } = mesh.consensus
   let keeper: SnapshotScheduler | undefined
-  const snapshots: SnapshotFeed = { ...options.snapshots, status: () => keeper?.status.snapshots }
-  const reported = () => snapshots.onStatus?.()
-  const open = async () => {
-    const [{ SnapshotScheduler }] = await Promise.all([import('./scheduled/scheduler.ts'), schedules.synced()])
-    const sources = { store: cluster.store, liveKeyring, assignment, clock: mesh.consensus.clock, runTransfer, log }
-    const files = { folder: directory.snapshots, dueFile: directory.snapshotDue }
-    const readSchedule = () => currentSchedule(client)
+  const snapshots: SnapshotFeed = {
+    get destinations() {
+      return settings.own
+    },
+    credentialsFile,
+    status: () => keeper?.status.snapshots,
+  }
+  const structure = new StructureWatch({
+    client,
+    settings,
+    liveKeyring,
+    rank,
+    clock,
+    log,
+    nodes: () => membership.nodes.map(({ key }) => key),
+    hasSnapshot: () => snapshots.status()?.newest !== undefined,
+    take: async () => (await open()).take({ isAfterChange: true }),
+  })
+  const open = async (): Promise<SnapshotScheduler> => {
+    const { SnapshotScheduler } = await import('./scheduled/scheduler.ts')
     keeper ??= new SnapshotScheduler({
-      ...sources,
-      ...options.snapshots,
-      ...files,
-      peers,
+      store: cluster.store,
+      liveKeyring,
+      assignment,
+      clock,
+      log,
+      credentialsFile,
       schedule,
-      readSchedule,
-      reported,
+      runTransfer: node.attribution.transfers('backups'),
+      folder: directory.snapshots,
+      dueFile: directory.snapshotDue,
+      peers: { links: mesh.links, tunnels, members: () => membership.members },
+      destinations: () => settings.own,
+      readSchedule: () => confirmedSchedule(client),
+      recording: () => structure.recording(),
+      reported() {
+        snapshots.onStatus?.()
+        structure.reconciler.wake()
+      },
     })
     return keeper
   }
   servePeerCalls(tunnels, open)
   cluster.levels.takeSnapshot = async () => (await open()).take({ isExtra: true })
-  const isInUse = options.snapshots.destinations.length > 0 || existsSync(directory.snapshots)
+  const isInUse = flagged.length > 0 || existsSync(directory.snapshots)
   const situation = existsSync(directory.snapshotDue) ? 'restored' : isInUse ? 'inUse' : 'usual'
   const reconciler = new Reconciler({
     reconcile: async () => (await open()).round(),
     failed: ({ message }) => log.warn('scheduled snapshots were not checked; trying again', { error: message }),
     retry: 60_000,
   })
-  const wake = () => reconciler.wake()
-  schedules.addHandler({ added: wake, updated: wake, deleted: wake })
+  const writer = new Reconciler({
+    reconcile: () => (settings.isBehind ? settings.write() : undefined),
+    failed: ({ message }) => log.info('the backup settings were not applied; trying again', { error: message }),
+    retry: { firstMs: 1000, maxMs: 300_000 },
+  })
+  settings.onSettings(() => {
+    reconciler.wake()
+    snapshots.onStatus?.()
+  })
+  const changed = () => {
+    writer.wakeAfter(rank() * writeDelayMs)
+    structure.reconciler.wake()
+  }
+  settings.onAnyChange(changed)
+  const subscriptions = [membership.onChange(changed), liveKeyring.onChange(changed)]
   return {
     gives: { snapshots },
-    runnables: [{ runsOn: 'one-node', reconciler, firstDelayMs: firstPauseMs[situation] }],
+    runnables: [
+      { runsOn: 'one-node', reconciler, firstDelayMs: firstPauseMs[situation] },
+      { runsOn: 'one-node', reconciler: writer },
+      { runsOn: 'one-node', reconciler: structure.reconciler },
+    ],
     async stop() {
-      schedules.stop()
+      for (const unsubscribe of subscriptions) unsubscribe()
+      structure.stop()
+      settings.stop()
     },
     status: () => keeper?.status ?? {},
-    warnings: () => keeper?.warnings ?? [],
+    warnings: () => [...settings.warnings, ...(keeper?.warnings ?? [])],
     metrics: () => metricsOf(keeper?.status.snapshots),
-    admin: [
-      handle(takeSnapshotCall, async () => ({ name: await (await open()).take() })),
-      handle(listSnapshotsCall, async () => (await open()).list()),
-      handle(pruneSnapshotsCall, async () => ({ problems: await (await open()).pruneEverywhere() })),
-      handle(checkSnapshotsCall, async () => (await open()).check()),
-      handle(scheduleCall, (changes) => changeSchedule(client, schedule(), changes)),
-    ],
+    admin: adminHandlers({ client, settings, nodeName, members }, open),
   }
 }
 
-/** A read without a resourceVersion is linearizable. */
-async function currentSchedule(client: Client): Promise<Record<string, string> | undefined> {
-  try {
-    return (await client.resource(configmaps, scheduleObject.namespace).get(scheduleObject.name)).data
-  } catch (error) {
-    if (isReason(error, 'NotFound')) return undefined
-    throw error
-  }
-}
-
-async function changeSchedule(client: Client, present: Record<string, string> | undefined, changes: ScheduleChanges) {
-  const data = changedSchedule(present, changes)
-  if (Object.keys(changes).length === 0) return data
-  const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: scheduleObject, data }
-  await client
-    .resource(configmaps, scheduleObject.namespace)
-    .patch(scheduleObject.name, object, { type: 'apply', force: true, fieldManager: 'skein' })
-  return data
+function adminHandlers(sources: Sources, open: () => Promise<SnapshotScheduler>): AdminHandler[] {
+  const { client, settings } = sources
+  const requests = () => import('./settings/requests.ts')
+  return [
+    handle(takeSnapshotCall, async () => ({ name: await (await open()).take() })),
+    handle(listSnapshotsCall, async () => (await open()).list()),
+    handle(pruneSnapshotsCall, async () => ({ problems: await (await open()).pruneEverywhere() })),
+    handle(checkSnapshotsCall, async () => (await open()).check()),
+    handle(scheduleCall, async (changes) => {
+      const data = changedSchedule(settings.dataOf(scheduleObject), changes)
+      if (Object.keys(changes).length > 0) await storeSettings(client, earlierObjects.schedule, changes, data)
+      return data
+    }),
+    handle(showSettingsCall, async () => (await requests()).showSettings(sources)),
+    handle(addDestinationCall, async (request) => (await requests()).addDestination(sources, request)),
+    handle(removeDestinationCall, async ({ address }) => (await requests()).removeDestination(sources, address)),
+    handle(backupRemovalWarningsCall, ({ name }) => settings.removalWarnings(name)),
+  ]
 }
 
 function metricsOf({ everyMs = Number.NaN, newest, checked = '', surplus = 0 }: SnapshotStatus = {}) {

@@ -1,7 +1,12 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { AdmissionPlugin } from '../../../api/resource/admission.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
-import { drainAndRemoveCall } from '../../cluster/rpc.ts'
+import {
+  backupRemovalWarningsCall,
+  drainAndRemoveCall,
+  lockRemovalWarningsCall,
+  removalWarningsCall,
+} from '../../cluster/rpc.ts'
 import { handle } from '../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 
@@ -15,6 +20,12 @@ export async function start({ localApi, cluster, running }: Needs): Promise<Star
   localApi.registry.admission.add(memberDeletionWarning((name) => cluster.membership.nodeNamed(name) !== undefined))
   return {
     admin: [
+      handle(removalWarningsCall, async (request) => {
+        const calls = [lockRemovalWarningsCall, backupRemovalWarningsCall]
+        return (await Promise.all(calls.map((call) => running.admin.call(call, request)))).flatMap(
+          (lines) => lines ?? [],
+        )
+      }),
       handle(drainAndRemoveCall, async function* (request, signal) {
         const { drainAndRemove } = await import('./removal.ts')
         const client = localApi.client('system:skein:node-removal')

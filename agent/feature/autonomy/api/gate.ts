@@ -3,7 +3,7 @@ import type { ApiObject } from '../../../../api/object/object.ts'
 import { autonomyLabel, isAutonomous, siteOf } from '../../../../api/object/site.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../../../api/resource/admission.ts'
 import { namespaces, nodes, pods, replicasets } from '../../../../api/schema/generated/resources.ts'
-import { authenticationConfigMap, settingsNamespace } from '../../../framework/settings.ts'
+import { authenticationConfigMap, changesBackupDestinations, settingsNamespace } from '../../../framework/settings.ts'
 
 const mergeable = new Set(['apps/deployments', '/configmaps', '/secrets'])
 
@@ -51,6 +51,7 @@ function refusalOf(request: AdmissionRequest, siteName: string): string | undefi
     request.object?.metadata.name === authenticationConfigMap
   )
     return 'authentication is configured for the whole cluster'
+  if (changesBackupDestinations(request)) return 'backup destinations are configured for the whole cluster'
   if (resource === '/pods' && (operation === 'DELETE' || subresource === 'eviction'))
     return podRefusal(request, siteName)
   if (!mergeable.has(resource)) {

@@ -1,7 +1,16 @@
 import { isAbsolute, resolve } from 'node:path'
+import type { Credentials } from './credentials.ts'
 
 /** A parsed backup destination. `text` contains no secret. */
-export type Address = { text: string } & (
+export type Address = {
+  text: string
+  /** Of a destination in the cluster's settings. Otherwise they are in the file of `--snapshots-credentials`. */
+  credentials?(): Credentials
+  /** Every full peer has it, so they agree on one that uploads the snapshots. */
+  isShared?: boolean
+  /** In a practice cluster. */
+  isReadOnly?: boolean
+} & (
   | { kind: 'folder'; path: string }
   | { kind: 'sftp'; user: string; host: string; port: number; path: string }
   | { kind: 's3'; bucket: string; prefix: string }
@@ -15,7 +24,7 @@ export function parseAddress(text: string): Address {
   const url = URL.parse(text)
   if (url === null || url.hostname === '') throw new Error(expected)
   if (url.password !== '' || url.search !== '' || url.hash !== '') {
-    throw new Error('passwords and settings do not belong in the address, but in the file of --snapshots-credentials')
+    throw new Error('passwords and settings do not belong in the address, but in the credentials')
   }
   const folders = url.pathname.split('/').filter(Boolean).map(decodeURIComponent)
   if (url.protocol === 's3:' && url.username === '' && url.port === '') {

@@ -1,24 +1,25 @@
 import { realpath } from 'node:fs/promises'
 import { readPrivateFile } from '../../../../mesh/identity/private-file.ts'
 
-const names = [
+export const credentialNames = [
   ...(['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN', 'AWS_REGION', 'AWS_ENDPOINT_URL'] as const),
   ...(['S3_ADDRESSING_STYLE', 'S3_DELETE_VERSIONS'] as const),
   ...(['SFTP_HOST_KEY', 'SFTP_KEY_FILE', 'SFTP_KEY_PASSPHRASE', 'SFTP_PASSWORD'] as const),
 ]
 
-const choices: Record<string, string[]> = {
+export const credentialChoices: Record<string, string[]> = {
   S3_ADDRESSING_STYLE: ['path', 'virtual'],
   S3_DELETE_VERSIONS: ['true', 'false'],
 }
 
-export type Credentials = Partial<Record<(typeof names)[number], string>>
+/** `SFTP_KEY` is the private key itself, which only a Secret can hold. */
+export type Credentials = Partial<Record<(typeof credentialNames)[number] | 'SFTP_KEY', string>>
 
 /** Read at each use, so that a changed password needs no restart. Refuses a file that others may read. */
 export async function readCredentials(file: string | undefined): Promise<Credentials> {
   if (file === undefined) throw new Error('it needs --snapshots-credentials FILE')
   const text = await readPrivateFile(await realpath(file).catch(() => file))
-  if (text === undefined) throw new Error(`the --snapshots-credentials file ${file} does not exist`)
+  if (text === undefined) throw new Error(`the credentials file ${file} does not exist`)
   return parseCredentials(file, text)
 }
 
@@ -29,14 +30,14 @@ export function parseCredentials(file: string, text: string): Credentials {
     const line = whole.trim().replace(/^export /, '')
     if (line === '' || line.startsWith('#')) continue
     const [before = '', ...after] = line.split('=')
-    const name = names.find((known) => known === before.trim().toUpperCase())
+    const name = credentialNames.find((known) => known === before.trim().toUpperCase())
     if (name === undefined || after.length === 0) {
-      throw new Error(`line ${index + 1} of ${file}: expected NAME=VALUE with one of ${names.join(', ')}`)
+      throw new Error(`line ${index + 1} of ${file}: expected NAME=VALUE with one of ${credentialNames.join(', ')}`)
     }
     if (name in credentials) throw new Error(`line ${index + 1} of ${file}: ${name} is set twice; remove one`)
     const value = parseValue(name, after.join('='))
-    if (choices[name]?.includes(value) === false)
-      throw new Error(`line ${index + 1} of ${file}: ${name} must be ${choices[name].join(' or ')}`)
+    if (credentialChoices[name]?.includes(value) === false)
+      throw new Error(`line ${index + 1} of ${file}: ${name} must be ${credentialChoices[name].join(' or ')}`)
     credentials[name] = value
   }
   return credentials

@@ -25,8 +25,14 @@ export async function openDestination(
   credentialsFile: string | undefined,
   paceFor?: PaceFor,
 ): Promise<Destination> {
+  const destination = await connect(address, credentialsFile, paceFor)
+  const refuse = () => Promise.reject(new Error('this is a practice cluster, which only reads its destinations'))
+  return address.isReadOnly ? { ...destination, write: refuse, remove: refuse } : destination
+}
+
+async function connect(address: Address, credentialsFile: string | undefined, paceFor?: PaceFor): Promise<Destination> {
   if (address.kind === 'folder') return folderAt(address.path)
-  const credentials = await readCredentials(credentialsFile)
+  const credentials = address.credentials?.() ?? (await readCredentials(credentialsFile))
   if (address.kind === 's3') return (await import('./s3.ts')).bucketAt(address, credentials, paceFor)
   const server = await (await import('./sftp.ts')).sftpAt(address, credentials)
   const pace = paceFor?.(address.host)

@@ -29,8 +29,9 @@ export async function sftpAt(address: SftpAddress, credentials: Credentials): Pr
 
 async function logIn(client: Client, { host, port, user }: SftpAddress, credentials: Credentials): Promise<void> {
   const { SFTP_KEY_FILE: keyFile, SFTP_KEY_PASSPHRASE: passphrase, SFTP_PASSWORD: password } = credentials
-  if (!keyFile && !password) throw new Error('its credentials need SFTP_KEY_FILE or SFTP_PASSWORD')
-  const privateKey = keyFile ? await readFile(keyFile) : undefined
+  if (!keyFile && !credentials.SFTP_KEY && !password)
+    throw new Error('its credentials need SFTP_KEY_FILE or SFTP_PASSWORD')
+  const privateKey = keyFile ? await readFile(keyFile) : credentials.SFTP_KEY
   const trusted = credentials.SFTP_HOST_KEY?.split(/[\s,]/) ?? []
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const hostVerifier = (key: Buffer) => {

@@ -3,10 +3,11 @@ import type { SnapshotStatus } from './report.ts'
 
 /** What volume backups need of scheduled snapshots: this node's destinations, and the news of each snapshot. */
 export interface SnapshotFeed {
-  destinations: readonly Address[]
+  /** Follows the cluster's settings. */
+  readonly destinations: readonly Address[]
   credentialsFile?: string
   /** Undefined until the first round or announcement. */
   status(): SnapshotStatus | undefined
-  /** Set by the consumer. Called when the status may have changed. */
+  /** Set by the consumer. Called when the status or the destinations may have changed. */
   onStatus?(): void
 }

@@ -7,6 +7,9 @@ import type { StoredFile } from '../destination/destination.ts'
 /**
  * A scheduled snapshot. Its name holds the cluster's fingerprint and the time:
  * `skein-1f0c62a9-20270301T020000Z.snapshot`.
+ *
+ * The name of a snapshot that followed a structural change ends with `Z-change.snapshot`. It is outside the schedule and does not
+ * count towards `keep`. Earlier releases ignore such files.
  */
 export interface StoredSnapshot extends StoredFile {
   takenMs: number
@@ -29,9 +32,11 @@ export function clusterFingerprints(opener: DecryptionKey): string[] {
   return 'clusterSeed' in opener ? keySets(opener).map(clusterFingerprint) : [clusterFingerprint(opener)]
 }
 
-export function nameOf(mark: string, takenMs: number): string {
-  return `skein-${mark}-${new Date(takenMs).toISOString().slice(0, 19).replace(/[-:]/g, '')}Z.snapshot`
+export function nameOf(mark: string, takenMs: number, isAfterChange = false): string {
+  return `skein-${mark}-${new Date(takenMs).toISOString().slice(0, 19).replace(/[-:]/g, '')}Z${isAfterChange ? '-change' : ''}.snapshot`
 }
+
+export const followsChange = ({ name }: { name: string }): boolean => name.endsWith('-change.snapshot')
 
 /**
  * Undefined if the file is not a snapshot of the cluster with the fingerprint `mark`. Without `mark`, any cluster
@@ -39,7 +44,7 @@ export function nameOf(mark: string, takenMs: number): string {
  */
 export function takenMsOf(name: string, mark?: Marks): number | undefined {
   const [, found, year, month, day, hour, minute, second] =
-    /^skein-([0-9a-f]{8})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.snapshot$/.exec(name) ?? []
+    /^skein-([0-9a-f]{8})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z(?:-change)?\.snapshot$/.exec(name) ?? []
   if (found === undefined || ![mark ?? found].flat().includes(found)) return undefined
   return Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`) || undefined
 }

@@ -10,6 +10,8 @@ export interface SnapshotInventory {
   /** False when its disk is too full to take one more. */
   hasRoom: boolean
   destinations: DestinationState[]
+  /** It can use the destinations of the cluster's settings. Absent in earlier releases. */
+  readsSettings?: boolean
   /** When a trial restore last passed on this node. */
   checkedMs?: number
 }

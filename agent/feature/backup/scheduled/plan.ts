@@ -3,7 +3,7 @@
  * reports.
  */
 import { finalName, type StoredFile } from '../destination/destination.ts'
-import { type Marks, type StoredSnapshot, snapshotsAmong, takenMsOf } from './name.ts'
+import { followsChange, type Marks, type StoredSnapshot, snapshotsAmong, takenMsOf } from './name.ts'
 import type { SnapshotInventory } from './peer-rpc.ts'
 import type { Schedule } from './settings.ts'
 
@@ -27,9 +27,44 @@ export function upTo(nowMs: number, snapshots: readonly StoredSnapshot[]): Store
   return snapshots.filter(({ takenMs }) => takenMs <= nowMs + 60_000)
 }
 
-/** The snapshots to keep, out of those on all nodes, newest first. */
+/** The snapshots that count towards `keep`. */
+export function counted(nowMs: number, snapshots: readonly StoredSnapshot[]): StoredSnapshot[] {
+  return upTo(nowMs, snapshots).filter((snapshot) => !followsChange(snapshot))
+}
+
+const changesKept = 3
+
+/** Of the snapshots that followed a change, all but the newest three, and those older than every other kind. */
+function outdatedChanges(nowMs: number, snapshots: readonly StoredSnapshot[]): StoredSnapshot[] {
+  const oldestMs = counted(nowMs, snapshots).at(-1)?.takenMs ?? 0
+  const changes = upTo(nowMs, snapshots).filter(followsChange)
+  return changes.filter(({ takenMs }, rank) => rank >= changesKept || takenMs < oldestMs)
+}
+
+/** The snapshots to keep that count towards `keep`, out of those on all nodes, newest first. */
 export function wanted({ all, schedule, nowMs }: PlanInput): StoredSnapshot[] {
-  return upTo(nowMs, snapshotsAmong(all.flatMap(({ own }) => own))).slice(0, schedule.keep)
+  return counted(nowMs, snapshotsAmong(all.flatMap(({ own }) => own))).slice(0, schedule.keep)
+}
+
+/** Also those that followed a change. */
+function allWanted(situation: PlanInput): StoredSnapshot[] {
+  const { all, nowMs } = situation
+  const changes = all.flatMap(({ own }) => own).filter(followsChange)
+  const found = upTo(nowMs, snapshotsAmong([...wanted(situation), ...changes]))
+  const outdated = outdatedChanges(nowMs, found)
+  return found.filter((snapshot) => !outdated.includes(snapshot))
+}
+
+/**
+ * Whether this node copies the snapshots to a destination that every node has. One node does, to save traffic. If it fails to,
+ * the next one tries too, up to three.
+ */
+export function isUploader({ all }: PlanInput, self: SnapshotInventory, destination: string): boolean {
+  const able = all.filter(({ readsSettings }) => readsSettings)
+  const candidates = able.some(({ hasRoom }) => hasRoom) ? keepers(able) : able.slice(0, 1)
+  const hasFailed = ({ destinations }: SnapshotInventory) =>
+    destinations.some(({ address, problem }) => address === destination && problem !== undefined)
+  return candidates.includes(self) && candidates.slice(0, candidates.indexOf(self)).every(hasFailed)
 }
 
 export function holdersOf(all: readonly SnapshotInventory[], name: string): string[] {
@@ -79,7 +114,7 @@ export function areInventoriesStale(situation: PlanInput, self: SnapshotInventor
 /** What a node has to fetch from the others. */
 export function missingSnapshots(situation: PlanInput, self: SnapshotInventory): StoredSnapshot[] {
   const isToHold = keepers(situation.all).includes(self) || (self.hasRoom && self.destinations.length > 0)
-  return isToHold ? wanted(situation).filter(({ name }) => holdersOf([self], name).length === 0) : []
+  return isToHold ? allWanted(situation).filter(({ name }) => holdersOf([self], name).length === 0) : []
 }
 
 /** The snapshots on a node that is no longer a keeper and that are older than all those that the cluster keeps. */
@@ -91,14 +126,14 @@ export function leftOver(situation: PlanInput, self: SnapshotInventory): string[
 
 /** This cluster's snapshots in a folder or bucket, except the newest `keep`. Other files are never included. */
 export function surplus(files: readonly StoredFile[], mark: Marks, keep: number, nowMs: number): string[] {
-  return upTo(nowMs, snapshotsAmong(files, mark))
+  return counted(nowMs, snapshotsAmong(files, mark))
     .slice(keep)
     .map(({ name }) => name)
 }
 
-/** This cluster's partial files that are older than the newest snapshot. */
+/** This cluster's files that can go whatever `keep` is: outdated snapshots of changes, and partial files older than the newest snapshot. */
 export function abandoned(files: readonly StoredFile[], mark: Marks, nowMs: number): string[] {
   const newestMs = upTo(nowMs, snapshotsAmong(files, mark))[0]?.takenMs ?? 0
   const partial = files.filter(({ name }) => (takenMsOf(finalName(name) ?? '', mark) ?? newestMs) < newestMs)
-  return partial.map(({ name }) => name)
+  return [...partial, ...outdatedChanges(nowMs, snapshotsAmong(files, mark))].map(({ name }) => name)
 }

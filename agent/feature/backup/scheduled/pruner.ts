@@ -1,6 +1,6 @@
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Destination } from '../destination/destination.ts'
-import type { StoredSnapshot } from './name.ts'
+import { followsChange, type StoredSnapshot } from './name.ts'
 
 /**
  * Removes old snapshots from one folder or destination, at most one for each snapshot that was added. The number of snapshots
@@ -25,7 +25,7 @@ export class Pruner {
 
   /** Notes that one snapshot was added to `before` (newest first), which allows the oldest to go. */
   added(before: readonly StoredSnapshot[]): void {
-    const oldest = before.findLast(({ name }) => !this.#replaced.has(name))
+    const oldest = before.findLast((snapshot) => !this.#replaced.has(snapshot.name) && !followsChange(snapshot))
     if (oldest !== undefined) this.#replaced.add(oldest.name)
   }
 

@@ -4,7 +4,7 @@ import type { Warning } from '../../../framework/warning.ts'
 import type { Listed, Listing } from '../shared/snapshots.ts'
 import { snapshotsAmong } from './name.ts'
 import type { SnapshotInventory } from './peer-rpc.ts'
-import { copiesWanted, holdersOf, hourMs, type PlanInput, upTo, wanted } from './plan.ts'
+import { copiesWanted, counted, holdersOf, hourMs, type PlanInput, wanted } from './plan.ts'
 import { snapshotCopiesMissing, snapshotOverdue } from './warnings.ts'
 
 /** In `skein status`; times are ISO. */
@@ -51,7 +51,7 @@ export function statusOf(situation: PlanInput): SnapshotStatus {
   const [newest] = wanted(situation)
   const checkedMs = Math.max(...situation.all.map(({ checkedMs = 0 }) => checkedMs))
   const counts = situation.all.flatMap(({ own, destinations }) =>
-    [own, ...destinations.map(({ snapshots }) => snapshots)].map((held) => upTo(situation.nowMs, held).length),
+    [own, ...destinations.map(({ snapshots }) => snapshots)].map((held) => counted(situation.nowMs, held).length),
   )
   const surplus = Math.max(...counts) - situation.schedule.keep
   return {

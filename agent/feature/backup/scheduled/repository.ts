@@ -17,6 +17,7 @@ import { withDestination } from '../destination/open.ts'
 import {
   clusterFingerprint,
   clusterFingerprints,
+  followsChange,
   nameOf,
   type StoredSnapshot,
   snapshotsAmong,
@@ -30,7 +31,6 @@ import { type TestRestore, testRestore } from './test-restore.ts'
 export interface SnapshotRepositoryOptions extends SnapshotSources {
   /** This node's snapshot folder, which is created with its first snapshot. */
   folder: string
-  destinations: readonly Address[]
   credentialsFile?: string
   /** Wraps each visit to an SFTP or S3 server, so that its traffic is attributed. */
   runTransfer?: RunTransfer
@@ -63,20 +63,26 @@ export class SnapshotRepository {
   readonly #pruners = new Map<string, Pruner>()
   /** The snapshot taken after a restore. It replaces no other: the oldest may be the one that was just restored. */
   #extra: string | undefined
+  #destinations: readonly Address[] = []
 
   constructor(options: SnapshotRepositoryOptions) {
     this.#options = options
     this.#folder = folderAt(options.folder)
     this.#checkedFile = join(options.folder, `checked-${this.#marks[0]}.json`)
     this.#ownPruner = new Pruner(options.folder, options.log)
-    for (const { text } of options.destinations) {
-      this.#outside.set(text, { address: text, snapshots: [] })
-      this.#pruners.set(text, new Pruner(text, options.log))
-    }
+  }
+
+  /** Returns whether the list has changed. Work that has begun goes on with the old list. */
+  setDestinations(destinations: readonly Address[]): boolean {
+    const [before, after] = [this.#destinations, destinations].map((list) => list.map(({ text }) => text))
+    this.#destinations = destinations
+    for (const text of this.#outside.keys()) if (!after!.includes(text)) this.#outside.delete(text)
+    for (const text of this.#pruners.keys()) if (!after!.includes(text)) this.#pruners.delete(text)
+    return before!.join() !== after!.join()
   }
 
   async holdings(afresh = false): Promise<SnapshotInventory> {
-    const { folder, assignment, destinations } = this.#options
+    const { folder, assignment } = this.#options
     const own = snapshotsAmong(await this.#files(), this.#marks)
     const { bavail, bsize } = await statfs(existsSync(folder) ? folder : dirname(folder))
     return {
@@ -84,8 +90,9 @@ export class SnapshotRepository {
       own,
       hasRoom: bavail * bsize > reserveBytes + 2 * (own[0]?.sizeBytes ?? 0),
       destinations: afresh
-        ? await Promise.all(destinations.map((address) => this.#lookInto(address)))
-        : [...this.#outside.values()],
+        ? await Promise.all(this.#destinations.map((address) => this.#lookInto(address)))
+        : this.#destinations.map((address) => this.#stateOf(address)),
+      readsSettings: true,
       // An unreadable file only causes another trial restore.
       checkedMs: await readPrivateFile(this.#checkedFile)
         .then((text) => JSON.parse(text ?? '{}').checkedMs)
@@ -96,15 +103,16 @@ export class SnapshotRepository {
   /**
    * Takes a snapshot and returns its name. Needs quorum, or an isolated node's stale state could pass for the newest.
    */
-  async take({ isExtra = false } = {}): Promise<string> {
+  async take({ isExtra = false, isAfterChange = false } = {}): Promise<string> {
     const { store, liveKeyring, clock, folder } = this.#options
     if (!(await this.holdings()).hasRoom) throw new Error(`the disk of ${folder} is nearly full: free some space`)
     await store.barrier()
     // Names have a resolution of one second. A file is never replaced, because other nodes may have fetched it.
     const keyring = liveKeyring.current
     const mark = clusterFingerprint(keyring)
-    while (existsSync(join(folder, nameOf(mark, clock.nowMs())))) await Bun.sleep(200)
-    const name = nameOf(mark, clock.nowMs())
+    const isUsed = (isOfChange: boolean) => existsSync(join(folder, nameOf(mark, clock.nowMs(), isOfChange)))
+    while (isUsed(false) || isUsed(true)) await Bun.sleep(200)
+    const name = nameOf(mark, clock.nowMs(), isAfterChange)
     if (isExtra) this.#extra = name
     await this.#add(name, encryptSnapshot(snapshotImage(this.#options, true), keyring))
     return name
@@ -139,8 +147,8 @@ export class SnapshotRepository {
   async pruneAll(keep: number, leftOver: readonly string[]): Promise<void> {
     const names = new Set([...this.#surplus(await this.#files(), keep), ...leftOver])
     await this.#ownPruner.remove(this.#folder, [...names], keep)
-    for (const address of this.#options.destinations) {
-      const pruner = this.#pruners.get(address.text)!
+    for (const address of this.#destinations) {
+      const pruner = this.#prunerOf(address)
       const prune = async (from: Destination) => pruner.remove(from, this.#surplus(await from.list(), keep), keep)
       this.#outside.set(address.text, await this.#visit(address, prune))
     }
@@ -152,9 +160,9 @@ export class SnapshotRepository {
    */
   async copyOut(keep: number, confirmedKeep: ConfirmedKeep): Promise<void> {
     const own = await this.#current()
-    for (const address of this.#options.destinations) {
-      const { snapshots, problem } = this.#outside.get(address.text)!
-      const pruner = this.#pruners.get(address.text)!
+    for (const address of this.#destinations) {
+      const { snapshots, problem } = this.#stateOf(address)
+      const pruner = this.#prunerOf(address)
       const pruningKeep = async () => (pruner.isDue ? confirmedKeep() : undefined)
       const hasNewest = problem === undefined && snapshots.some(({ name }) => name === own[0]?.name)
       if (hasNewest && (await pruningKeep()) === undefined) continue
@@ -175,12 +183,12 @@ export class SnapshotRepository {
    * failure.
    */
   async check(): Promise<CheckResult[]> {
-    const { folder, destinations, clock } = this.#options
+    const { folder, clock } = this.#options
     const name = (await this.#current())[0]?.name
     if (name === undefined)
       throw new Error('this node holds no snapshot: skein snapshot list shows where snapshots are stored')
-    const having = destinations.filter(({ text }) =>
-      this.#outside.get(text)!.snapshots.some((kept) => kept.name === name),
+    const having = this.#destinations.filter((address) =>
+      this.#stateOf(address).snapshots.some((kept) => kept.name === name),
     )
     const checked: CheckResult[] = []
     for (const address of [{ kind: 'folder', text: folder, path: folder } as const, ...having]) {
@@ -196,6 +204,19 @@ export class SnapshotRepository {
     return checked
   }
 
+  #stateOf({ text }: Address): DestinationState {
+    return this.#outside.get(text) ?? { address: text, snapshots: [] }
+  }
+
+  #prunerOf({ text }: Address): Pruner {
+    if (!this.#pruners.has(text)) this.#pruners.set(text, new Pruner(text, this.#options.log))
+    return this.#pruners.get(text)!
+  }
+
+  #replacesAnother(name: string): boolean {
+    return name !== this.#extra && !followsChange({ name })
+  }
+
   get #marks(): string[] {
     return clusterFingerprints(this.#options.liveKeyring.current)
   }
@@ -204,17 +225,18 @@ export class SnapshotRepository {
     await createPrivateDirectory(this.#options.folder)
     const before = await this.#current()
     await this.#folder.write(name, file)
-    if (name !== this.#extra) this.#ownPruner.added(before)
+    if (this.#replacesAnother(name)) this.#ownPruner.added(before)
   }
 
   async #fill(destination: Destination, own: readonly StoredSnapshot[], keep: number, pruner: Pruner): Promise<void> {
     const there = upTo(this.#options.clock.nowMs(), snapshotsAmong(await destination.list(), this.#marks))
-    const tooOld = this.#surplus([...there, ...own], keep)
+    const all = [...there, ...own]
+    const tooOld = [...this.#surplus(all, keep), ...abandoned(all, this.#marks, this.#options.clock.nowMs())]
     for (const { name, sizeBytes } of own) {
       const copy = there.find((file) => file.name === name)
       if (copy?.sizeBytes === sizeBytes || tooOld.includes(name)) continue
       await destination.write(name, this.#proven(name, this.#folder.read(name)))
-      if (copy === undefined && name !== this.#extra) pruner.added(there)
+      if (copy === undefined && this.#replacesAnother(name)) pruner.added(there)
     }
   }
 
@@ -226,7 +248,7 @@ export class SnapshotRepository {
   async #lookInto(address: Address): Promise<DestinationState> {
     const late = () => new Error('it did not respond within 35 s')
     const seen = await within(35_000, this.#visit(address), late).catch(({ message }) => ({ problem: message }))
-    return { ...this.#outside.get(address.text)!, ...seen }
+    return { ...this.#stateOf(address), ...seen }
   }
 
   async #visit(address: Address, work?: (destination: Destination) => Promise<void>): Promise<DestinationState> {

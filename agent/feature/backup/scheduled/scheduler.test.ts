@@ -20,7 +20,7 @@ import { messageOf } from '../../../../test/lab/failure.ts'
 import { linesOf } from '../../../../test/lab/warning-lines.ts'
 import { linkedPeers } from '../../../framework/test/peers.ts'
 import { restoreSnapshot } from '../archive/snapshot.ts'
-import { parseAddress } from '../destination/address.ts'
+import { type Address, parseAddress } from '../destination/address.ts'
 import { folderAt } from '../destination/folder.ts'
 import { assignmentOf } from '../test/assignment.ts'
 import { type Opened, openStore } from '../test/open-store.ts'
@@ -49,6 +49,8 @@ afterAll(async () => {
 
 /** Nodes over one store, in a time that the test moves. With `hasDestination`, the last copies to the folder `outside`. */
 function clusterOf(count: number, schedule: Record<string, string> = {}, hasDestination = false) {
+  /** The destinations of the cluster's settings, by the number of the node. */
+  const shared: ((number: number) => Address)[] = []
   const directory = mkdtempSync(join(root, 'cluster-'))
   const outside = join(directory, 'outside')
   const { network, all, calls } = linkedPeers(count, beginMs)
@@ -70,7 +72,7 @@ function clusterOf(count: number, schedule: Record<string, string> = {}, hasDest
       log: Object.assign(Object.create(log), { info }),
       peers,
       folder,
-      destinations,
+      destinations: () => [...destinations, ...shared.map((addressFor) => addressFor(number))],
       dueFile: `${folder}.due`,
       schedule: () => seen.stale ?? schedule,
       readSchedule: async () => (seen.hasQuorum ? schedule : Promise.reject(new Error('no quorum'))),
@@ -84,7 +86,7 @@ function clusterOf(count: number, schedule: Record<string, string> = {}, hasDest
     await Promise.all(running.map((keeper) => keeper.round()))
   }
   const listed = async () => (await last.list()).snapshots.map(({ taken, nodes }) => `${taken.slice(8, 16)} ${nodes}`)
-  return { directory, outside, network, keepers, last, after, listed, seen, removed, calls }
+  return { directory, outside, network, keepers, last, after, listed, seen, removed, calls, shared }
 }
 
 /** One node with a destination, both holding `count` daily snapshots. */
@@ -135,6 +137,53 @@ test('a stale keep removes nothing, and neither does a node without quorum', asy
   seen.hasQuorum = true
   await after(1)
   expect(held().map(([oldest]) => oldest)).toEqual([first[1], first[1]])
+}, 120_000)
+
+test('snapshots after changes are restored first, but neither displace nor delay the scheduled ones', async () => {
+  const { after, held, first, last, outside } = await withSnapshots(3)
+  const changes: string[] = []
+  for (let count = 0; count < 5; count++) {
+    await after(1)
+    changes.push(await last.take({ isAfterChange: true }))
+  }
+  const kept = [...first, ...changes.slice(-3)]
+  expect(held()).toEqual([kept, kept])
+  expect(last.status.snapshots).toMatchObject({ newest: { name: first.at(-1) }, surplus: undefined })
+  expect(newestFor(recoveryKey, await folderAt(outside).list(), Number.POSITIVE_INFINITY)).toBe(changes.at(-1)!)
+  await after(19)
+  const next = [...kept.slice(1), expect.stringMatching(/Z\.snapshot$/)]
+  expect(held()).toEqual([next, next])
+  for (let day = 0; day < 3; day++) await after(24)
+  expect(held().map((names) => names.length)).toEqual([3, 3])
+  expect(held().join()).not.toContain('change')
+}, 120_000)
+
+test('one node copies to a destination of the settings, and the next takes over if it fails or is away', async () => {
+  const { after, keepers, network, outside, shared, directory } = clusterOf(4)
+  mkdirSync(outside)
+  const unreachable = new Set<number>()
+  const pathFor = (number: number) => (unreachable.has(number) ? join(directory, 'missing') : outside)
+  const uploaders = async () => {
+    const all = await Promise.all(keepers.map(({ stock }) => stock.holdings()))
+    return all.flatMap(({ node, destinations }) => (destinations.length > 0 ? node : []))
+  }
+  await after(1)
+  shared.push((number) => ({ kind: 'folder', text: 's3://bucket', path: pathFor(number), isShared: true }))
+  await after(1)
+  expect([await uploaders(), readdirSync(outside).length]).toEqual([['s1'], 1])
+  unreachable.add(0)
+  await after(24)
+  expect([await uploaders(), readdirSync(outside).length]).toEqual([['s1', 's2'], 2])
+  unreachable.clear()
+  await after(24)
+  expect([await uploaders(), readdirSync(outside).length]).toEqual([['s1'], 3])
+  network.cut('s1')
+  for (const hours of [24, 0.25]) await after(hours, keepers.slice(1))
+  expect(readdirSync(outside)).toHaveLength(4)
+  shared[0] = () => ({ ...parseAddress(outside), isReadOnly: true })
+  await after(1, [])
+  await keepers[1]!.take()
+  expect(readdirSync(outside)).toHaveLength(4)
 }, 120_000)
 
 test('prune reaches every node', async () => {

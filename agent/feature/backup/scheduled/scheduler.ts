@@ -4,6 +4,7 @@ import { Backoff } from '../../../../mesh/clock/backoff.ts'
 import { missesEarlierMember } from '../../../framework/election.ts'
 import { linkedMembers, type Peers } from '../../../framework/peer-rpc.ts'
 import type { Warning } from '../../../framework/warning.ts'
+import type { Address } from '../destination/address.ts'
 import type { Listing } from '../shared/snapshots.ts'
 import { Inventories } from './inventories.ts'
 import { fileCall, pruneCall, type SnapshotInventory, type SnapshotNews } from './peer-rpc.ts'
@@ -12,6 +13,7 @@ import {
   dueMs,
   holdersOf,
   hourMs,
+  isUploader,
   leftOver,
   missingSnapshots,
   type PlanInput,
@@ -37,6 +39,10 @@ import {
 
 export interface SnapshotSchedulerOptions extends SnapshotRepositoryOptions {
   peers: Peers
+  /** The destinations that this node may connect to now. */
+  destinations(): readonly Address[]
+  /** Called before each snapshot. Its result is called once the snapshot is on this node's disk. */
+  recording?(): () => Promise<void>
   /** The data of the schedule's ConfigMap as this node last saw it, which may be stale. */
   schedule(): Record<string, string> | undefined
   /** The same by a linearizable read. Rejects without quorum. */
@@ -86,6 +92,7 @@ export class SnapshotScheduler {
   constructor(options: SnapshotSchedulerOptions) {
     this.#options = options
     this.stock = new SnapshotRepository(options)
+    this.stock.setDestinations(this.#writable.filter(({ isShared }) => !isShared))
     this.#inventories = new Inventories(options.peers, (afresh) => this.stock.holdings(afresh))
   }
 
@@ -106,10 +113,12 @@ export class SnapshotScheduler {
   }
 
   /** Takes a snapshot now. Resolves to its name when the other nodes and all destinations have it or have failed. */
-  async take({ isExtra = false } = {}): Promise<string> {
-    const { log } = this.#options
-    const name = await this.#inTurn(() => this.stock.take({ isExtra }))
-    await rm(this.#options.dueFile, { force: true })
+  async take({ isExtra = false, isAfterChange = false } = {}): Promise<string> {
+    const { log, recording } = this.#options
+    const record = recording?.()
+    const name = await this.#inTurn(() => this.stock.take({ isExtra, isAfterChange }))
+    await record?.()
+    if (!isAfterChange) await rm(this.#options.dueFile, { force: true })
     this.#problems.delete('take')
     log.info('snapshot taken', { name })
     // The second pass shows each node where the others have stored it. A node that misses both asks later.
@@ -179,6 +188,7 @@ export class SnapshotScheduler {
   }
 
   async list(): Promise<Listing> {
+    await this.#look()
     const all = await this.#inventories.fromAll()
     const { snapshots, problems } = listingOf(all)
     const silent = this.#options.peers.members().filter(({ name }) => !all.some(({ node }) => node === name))
@@ -229,7 +239,20 @@ export class SnapshotScheduler {
     }
   }
 
+  get #writable(): Address[] {
+    return this.#options.destinations().filter(({ isReadOnly }) => !isReadOnly)
+  }
+
+  /** Also decides which destinations this node copies to. */
   async #look(): Promise<PlanInput> {
+    const situation = await this.#known()
+    const own = this.#writable.filter(
+      ({ isShared, text }) => !isShared || isUploader(situation, this.#ownOf(situation), text),
+    )
+    return this.stock.setDestinations(own) ? this.#known() : situation
+  }
+
+  async #known(): Promise<PlanInput> {
     const cached = this.#situationOf(await this.#inventories.current())
     this.#knownMs ??= cached.nowMs
     if (!areInventoriesStale(cached, this.#ownOf(cached), this.#knownMs)) return cached

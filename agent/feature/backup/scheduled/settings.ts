@@ -1,12 +1,10 @@
-import type { ObjectCheck } from '../../../../api/object/object-check.ts'
 import { durationMs } from '../../../framework/duration.ts'
 import { type SettingsData, SettingsSchema, settingsNamespace } from '../../../framework/settings.ts'
-import { configMapSettings } from '../../../framework/settings-checks.ts'
 
 /** The ConfigMap with the cluster's schedule. A restore brings it back, so that the default does not remove snapshots. */
 export const scheduleObject = { namespace: settingsNamespace, name: 'skein-snapshots' }
 
-const scheduleByDefault = { every: '1d', keep: '7' }
+export const scheduleByDefault = { every: '1d', keep: '7' }
 
 export interface Schedule {
   /** Undefined: no snapshot is taken automatically. */
@@ -15,7 +13,7 @@ export interface Schedule {
   keep: number
 }
 
-const scheduleSchema = new SettingsSchema({
+export const scheduleSchema = new SettingsSchema({
   keys: {
     every: {
       default: scheduleByDefault.every,
@@ -59,5 +57,3 @@ export function changedSchedule(stored: SettingsData | undefined, changes: Setti
   }
   return data
 }
-
-export const settingsChecks = (): ObjectCheck[] => [configMapSettings(scheduleObject.name, scheduleSchema)]

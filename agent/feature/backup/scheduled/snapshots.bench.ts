@@ -33,7 +33,6 @@ const stock = new SnapshotRepository({
   clock,
   log,
   folder: join(root, 'snapshots'),
-  destinations: [],
 })
 
 /** The median of five. */

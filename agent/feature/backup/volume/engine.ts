@@ -1,10 +1,11 @@
 import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { configmaps } from '../../../../api/schema/generated/resources.ts'
 import { RateLimit } from '../../../../mesh/concurrency/rate-limit.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import { unpackRestic } from '../../../payload/restic-program.ts'
-import { parseSchedule, scheduleObject } from '../scheduled/settings.ts'
+import type { Address } from '../destination/address.ts'
+import { parseSchedule } from '../scheduled/settings.ts'
+import { confirmedSchedule } from '../settings/stored.ts'
 import { Backups } from './backups.ts'
 import { releaseRecorded } from './capture/hooks.ts'
 import type { BackupContext } from './context.ts'
@@ -44,21 +45,22 @@ export async function openEngine(context: BackupContext): Promise<Engine> {
     })
     return unpacked
   }
-  const readKeep = async () => {
-    const { namespace, name } = scheduleObject
-    const { items } = await client.resource(configmaps, namespace).list({ fieldSelector: `metadata.name=${name}` })
-    return parseSchedule(items[0]?.data).keep
-  }
+  const readKeep = async () => parseSchedule(await confirmedSchedule(client)).keep
   const restic = new Restic({
     ...context,
     program,
     password: (keyId) => resticPassword(context.liveKeyring.current, keyId),
   })
   const shared = { ...context, restic, limit: new RateLimit(() => context.settings().rate) }
-  const own = snapshots.destinations.map((address) => {
+  const open = (address: Address) => {
     const use = sharedConnection(address, snapshots.credentialsFile, context.runTransfer)
     return new LocalStore({ ...shared, name: storeName(address, context.nodeName), use, readKeep })
-  })
+  }
+  let opened = new Map<string, LocalStore>()
+  const own = () => {
+    opened = new Map(snapshots.destinations.map((one) => [one.text, opened.get(one.text) ?? open(one)]))
+    return [...opened.values()]
+  }
   const stores = new Stores({ ...shared, own })
   return { context, stores, backups: new Backups({ ...shared, stores }), restores: new Restores({ ...shared, stores }) }
 }

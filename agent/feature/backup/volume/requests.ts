@@ -1,15 +1,16 @@
 /** Serves the commands. Only these ask other nodes about their volumes. */
 
-import { configmaps } from '../../../../api/schema/generated/resources.ts'
 import { UnknownPurposeError } from '../../../../mesh/tunnel/refusal.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { SettingsData } from '../../../framework/settings.ts'
+import { earlierObjects } from '../settings/schema.ts'
+import { storeSettings } from '../settings/stored.ts'
 import type { LocalVolume } from '../shared/volume.ts'
 import type { BackupContext } from './context.ts'
 import type { Engine } from './engine.ts'
 import { isRepositoryPath, type Progress } from './model/backup.ts'
 import type { BackupListing, RestoreRequest, Update, VolumeSchedule } from './model/rpc.ts'
-import { settingsObject, settingsSchema } from './model/settings.ts'
+import { settingsSchema } from './model/settings.ts'
 import { backUpStream, progressCall } from './peer-rpc.ts'
 import { noDestination } from './store/stores.ts'
 
@@ -27,10 +28,7 @@ export async function changeSettings(
   if (changes.enabled === 'true' && (await engine.stores.all()).size === 0) {
     throw new AdminRefusal(`${noDestination}; if a node has one, upgrade that node`)
   }
-  const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: settingsObject, data }
-  await engine.context.client
-    .resource(configmaps, settingsObject.namespace)
-    .patch(settingsObject.name, object, { type: 'apply', force: true, fieldManager: 'skein' })
+  await storeSettings(engine.context.client, earlierObjects.volumes, changes, data)
   return { ...values, problems: changes.enabled === 'true' ? (await askHolders(engine)).problems : [] }
 }
 
@@ -90,7 +88,8 @@ export async function list(engine: Engine, only: string | undefined): Promise<Ba
 
 export async function forget({ stores }: Engine, claim: string, keep: number): Promise<{ removed: number }> {
   if (!Number.isInteger(keep) || keep < 0) throw new AdminRefusal('--keep: expected a whole number')
-  if (stores.own.length === 0) throw new AdminRefusal('only a node with --snapshots can remove backups: run this there')
+  if (stores.own.length === 0)
+    throw new AdminRefusal('only a node that has the destination can remove backups: run this there')
   let removed = 0
   for (const store of stores.own) removed += await store.forget(claim, keep)
   return { removed }

@@ -2,7 +2,7 @@ import { realpathSync } from 'node:fs'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import { systemClock } from '../../../../mesh/clock/clock.ts'
 import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
-import { removalWarningsCall } from '../../../cluster/rpc.ts'
+import { lockRemovalWarningsCall } from '../../../cluster/rpc.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
@@ -50,7 +50,7 @@ export async function start(needs: Needs): Promise<Started> {
       handle(addMethodsCall, (choice) => act((own) => own.add(choice))),
       handle(removeMethodCall, ({ method }) => act((own) => own.remove(method))),
       handle(testLockCall, () => act((own) => own.required().test())),
-      handle(removalWarningsCall, async ({ name }) => {
+      handle(lockRemovalWarningsCall, async ({ name }) => {
         const { items } = await siteClient('system:skein:lock').resource(nodes).list({ resourceVersion: '0' })
         return items.flatMap(({ metadata }) => {
           const unlockers = unlockersOf(metadata?.annotations) ?? []

@@ -14,10 +14,11 @@ import type { LocalStore } from './local-store.ts'
 import { remoteStore } from './peer-rpc.ts'
 import type { BackupStore } from './store.ts'
 
-export const noDestination = 'no node has a backup destination: add one with skein install --snapshots DESTINATION'
+export const noDestination =
+  'no node has a backup destination: add one with skein install --snapshots DESTINATION, or with skein backup add-destination'
 
 export interface StoresOptions {
-  own: LocalStore[]
+  own(): LocalStore[]
   client: Client
   peers: Peers
   limit: RateLimit
@@ -32,12 +33,14 @@ export interface FoundBackups {
 
 /** All destinations of the cluster. */
 export class Stores {
-  readonly own: LocalStore[]
   readonly #options: StoresOptions
 
   constructor(options: StoresOptions) {
-    this.own = options.own
     this.#options = options
+  }
+
+  get own(): LocalStore[] {
+    return this.#options.own()
   }
 
   /** By name, with one entry for each node that has the destination. This node comes first. */
@@ -49,7 +52,10 @@ export class Stores {
       if (key === undefined || key === peers.links.self) return []
       return announcedStores(node).map((name) => remoteStore(peers.tunnels, key, name, limit))
     })
-    return Map.groupBy([...this.own, ...remote], ({ name }) => name)
+    const all = Map.groupBy([...this.own, ...remote], ({ name }) => name)
+    // Every peer has the destinations of the settings. While one is down, a node must not call all of them.
+    for (const { name } of this.own) all.get(name)?.splice(3)
+    return all
   }
 
   /** Runs `work` once for each destination, and returns the problems. */
