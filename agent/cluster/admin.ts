@@ -16,6 +16,7 @@ import { knownVoters } from './known-peers.ts'
 import type { Mesh } from './mesh.ts'
 import { hostAddresses, joinReachWarning, reachableAt } from './own-addresses.ts'
 import {
+  type AwaitedNode,
   createEdgeTokenCall,
   createTokenCall,
   type ListedNode,
@@ -57,7 +58,7 @@ export function adminHandlers(sources: AdminSources & { running: RunningNode }):
     }),
     handle(listNodesCall, () => listNodes(sources)),
     handle(listAwaitedCall, () =>
-      membership.awaited.map((member): ListedNode => ({ ...listed(member), state: 'awaited', addresses: [] })),
+      membership.awaited.map((member): AwaitedNode => ({ ...listed(member), state: 'awaited', addresses: [] })),
     ),
     handle(removeNodeCall, async ({ name, force }) => {
       // A missing warning must not prevent the removal.

@@ -10,11 +10,13 @@ export interface ListedNode {
   number: number
   key: string
   joined: string
-  state: 'this node' | 'linked' | 'away' | 'awaited'
+  state: 'this node' | 'linked' | 'away'
   addresses: string[]
   /** Absent in older releases, which have only full peers. */
   role?: Role
 }
+
+export type AwaitedNode = Omit<ListedNode, 'state'> & { state: 'awaited' }
 
 export interface ListedToken {
   id: string
@@ -59,7 +61,7 @@ export const revokeTokenCall = adminCall('token-revoke', { id: field.string }).r
 export const listNodesCall = adminCall('node-list').returns<ListedNode[]>()
 
 /** The former members that a restored or recovered cluster awaits. */
-export const listAwaitedCall = adminCall('node-list-awaited').returns<ListedNode[]>()
+export const listAwaitedCall = adminCall('node-list-awaited').returns<AwaitedNode[]>()
 
 /** The data that would be lost with the node, one phrase for each volume. */
 export const nodeDataCall = adminCall('node-data', { name: field.string }).returns<string[]>()
