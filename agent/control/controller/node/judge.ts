@@ -42,6 +42,8 @@ export function judge(node: NodeEvidence, others: readonly NodeEvidence[], rules
   if ((rules.isFast || isOverdue) && isFreshlyReported(node, others, heard)) return 'dead'
   if (!isOverdue && standing === undefined) return undefined
   if (isOverdue && heard.some((other) => other.reports.has(node.name) && isSteady(other))) return 'dead'
+  // The site is back without this node, and nobody can tell why: edge nodes do not report their neighbours.
+  if (isOverdue && standing !== 'dead' && heard.some(isSettled)) return undefined
   if (standing === 'lost') return 'lost'
   if (standing === 'cut-off' || heard.length === 0) return rules.isLost ? 'lost' : 'cut-off'
   return standing
@@ -67,6 +69,11 @@ function isFreshlyReported(
 /** Whether the node has had the time and the connection to withdraw a report that is no longer true. */
 function isSteady({ wasHeard, silentMs, backMs }: NodeEvidence): boolean {
   return wasHeard && silentMs < missedPulseMs && backMs >= missedPulseMs
+}
+
+/** Whether the node has been back for so long that a running neighbour would have been heard too. */
+function isSettled(node: NodeEvidence): boolean {
+  return isSteady(node) && node.backMs >= gracePeriodMs
 }
 
 /** On a branch, the members are exactly the nodes that are heard, and each rewrites its report when it joins. */
