@@ -15,7 +15,7 @@ export async function* down(
   const objects = await project.objects()
   if (objects.length === 0)
     yield { subject: request.namespace, message: 'there is no such project, so nothing was removed' }
-  else await project.assertOrigin({ node, directory: request.directory, mayBeOrphaned: true })
+  else await project.assertOrigin({ node, directory: request.directory })
   const { claims = [], others = [] } = Object.groupBy(objects, ({ kind }) =>
     kind === 'PersistentVolumeClaim' ? 'claims' : 'others',
   )

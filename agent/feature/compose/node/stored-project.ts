@@ -84,25 +84,23 @@ export class StoredProject {
     return (await Promise.all(lists)).flat()
   }
 
-  /** Two unrelated projects get the same name if their directories have the same name. Absent values are not compared. */
-  async assertOrigin(expected: { node?: string; directory?: string; mayBeOrphaned?: boolean }): Promise<void> {
+  /**
+   * Two unrelated projects get the same name if their directories have the same name. An absent directory is not compared.
+   * Returns the project's node if that was removed: any other node may then take the project over.
+   */
+  async assertOrigin(expected: { node: string; directory?: string }): Promise<string | undefined> {
     const namespace = await this.client.resource(namespaces).get(this.namespace).catch(ignoreNotFound)
     const [node, ...path] = namespace?.metadata?.annotations?.[originAnnotation]?.split(':') ?? []
-    if (node === undefined) return
-    if (expected.node && expected.node !== node) {
-      const exists = await this.client.resource(nodes).get(node).catch(ignoreNotFound)
-      const advice = exists
-        ? 'run the command there'
-        : `that node was removed, so delete the project and its volumes with skein down --volumes --project-name ${this.namespace}`
-      if (exists || !expected.mayBeOrphaned)
-        throw new AdminRefusal(
-          `the project ${this.namespace} belongs to the node ${node}; ${advice}, or set another --project-name`,
-        )
-    }
+    if (node === undefined) return undefined
+    if (expected.node !== node && (await this.client.resource(nodes).get(node).catch(ignoreNotFound)))
+      throw new AdminRefusal(
+        `the project ${this.namespace} belongs to the node ${node}; run the command there, or set another --project-name. If that server is lost, first run skein node remove ${node} --drain --force`,
+      )
     if (expected.directory && expected.directory !== path.join(':'))
       throw new AdminRefusal(
         `the project ${this.namespace} was started from ${path.join(':')}; if you mean that project, add --project-name ${this.namespace}`,
       )
+    return expected.node === node ? undefined : node
   }
 
   /** Deletes an object. For a workload or a pod, waits until its containers have stopped. */

@@ -4,10 +4,12 @@ import {
   deployments,
   nodes,
   persistentvolumeclaims,
+  persistentvolumes,
   rolebindings,
   secrets,
   serviceaccounts,
 } from '../../../../api/schema/generated/resources.ts'
+import { volumeFor } from '../../../worker/volume/local-path/provisioner.ts'
 import { converted, web } from '../test/project.ts'
 import { down } from './down.ts'
 import { up } from './up.ts'
@@ -72,6 +74,7 @@ test("leaves other projects and the user's objects alone", async () => {
   await expect(run('environment: [A=1]')).rejects.toThrow('not created by skein up')
   await expect(run('secrets: [s]', 'secrets: { s: { external: true } }')).rejects.toThrow('external Secret s')
   await run('')
+  await api.client.resource(nodes).create({ metadata: { name: 'node-1' } })
   await expect(run('', '', { node: 'node-2' })).rejects.toThrow('belongs to the node node-1')
   await expect(run('', '', { directory: '/other' })).rejects.toThrow('started from /srv/shop')
   const request = { namespace: 'default', directory: '/other', removesVolumes: true, timeoutMs: 0 }
@@ -86,9 +89,25 @@ test('down refuses the project of another node, unless that node was removed', a
   await api.client.resource(nodes).create({ metadata: { name: 'node-1' } })
   await expect(remove()).rejects.toThrow('belongs to the node node-1')
   await api.client.resource(nodes).delete('node-1')
-  await expect(run('', '', { node: 'node-2' })).rejects.toThrow('that node was removed')
   await remove()
   expect(await remove()).toMatchObject([{ message: expect.stringContaining('no such project') }])
+})
+
+test('the node that has the restored volumes takes over the project of a removed node', async () => {
+  const runOn = (node: string) => run('volumes: ["d:/d"]', 'volumes: { d: }', { node })
+  await runOn('node-1')
+  const claim = await api.client.resource(persistentvolumeclaims, 'default').get('d')
+  const volumes = api.client.resource(persistentvolumes)
+  const { metadata } = await volumes.create(volumeFor(claim, 'node-1', '/d', 'Delete'))
+  for (const name of ['node-2', 'node-3']) await api.client.resource(nodes).create({ metadata: { name } })
+  await expect(runOn('node-2')).rejects.toThrow('skein volumes restore default/d')
+  await volumes.patch(metadata!.name!, { metadata: { finalizers: null } }, { type: 'merge' })
+  await volumes.delete(metadata!.name!)
+  await volumes.create(volumeFor(claim, 'node-2', '/d', 'Delete'))
+  await expect(runOn('node-3')).rejects.toThrow('is on the node node-2')
+  expect(await runOn('node-2')).toContain('taken over from the removed node node-1')
+  expect(await runOn('node-2')).toBe('web: up to date')
+  await expect(runOn('node-3')).rejects.toThrow('belongs to the node node-2')
 })
 
 test('down --volumes keeps a volume that has become external', async () => {

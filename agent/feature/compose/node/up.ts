@@ -3,6 +3,7 @@ import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { AdminRefusal, type RequestOf } from '../../../framework/admin-rpc.ts'
 import { type Plan, projectLabel, type ServicePlan } from '../model/plan.ts'
 import type { Progress, upCall } from '../model/rpc.ts'
+import { adopt } from './adoption.ts'
 import { removeServices } from './down.ts'
 import { prepareImages } from './images.ts'
 import { awaitAll, type LocalNode } from './outcome.ts'
@@ -21,8 +22,9 @@ export async function* up(
   const { plan } = request
   const project = new StoredProject(client, plan.namespace, request.timeoutMs, signal)
   const before = await project.objects()
-  if (before.length > 0)
-    await project.assertOrigin({ node: node.name, directory: request.isNamed ? undefined : plan.directory })
+  const origin = { node: node.name, directory: request.isNamed ? undefined : plan.directory }
+  const former = before.length > 0 ? await project.assertOrigin(origin) : undefined
+  if (former !== undefined) yield* adopt(project, plan, former, node.name)
   if (!request.isNamed) await assertNoTenant(project)
   yield* preflight(project, plan, node.name)
   await releaseExternalClaims(project, plan)
