@@ -1,7 +1,9 @@
 import { expect, test } from 'bun:test'
 import { autonomyLabel, siteLabel, zoneLabel } from '../../../api/object/site.ts'
 import { sites } from '../../../api/object/site-kind.ts'
+import { deleteObject } from '../../../api/resource/write/delete.ts'
 import { customresourcedefinitions, namespaces, nodes } from '../../../api/schema/generated/resources.ts'
+import { siteDeletionGuard } from './deletion-guard.ts'
 import { siteLab } from './test/site-lab.ts'
 
 const merge = { type: 'merge' } as const
@@ -37,4 +39,18 @@ test('an upgraded cluster gets labels at once, the CRD with its first autonomous
   await crds.delete('sites.skein.local')
   await lab.until(async () => (await crds.list()).items.some((crd) => crd.metadata!.uid !== metadata!.uid))
   await lab.untilSites('site-a:a,b site-c:c,d')
+}, 30_000)
+
+test('a user can delete a Site only when it has no nodes', async () => {
+  await using lab = await siteLab()
+  const { registry } = lab.api
+  registry.admission.add(siteDeletionGuard)
+  await lab.untilSites('site-a*:a,b site-c:c,d')
+  const context = { user: { name: 'ann', groups: [] }, warn() {} }
+  const remove = (name: string) =>
+    deleteObject(registry, { definition: registry.definitionOf(sites), namespace: '', name, context }, {})
+  await expect(remove('site-c')).rejects.toThrow('the site still has nodes (c, d)')
+  await lab.client.resource(sites).create({ metadata: { name: 'planned' }, spec: {} })
+  await remove('planned')
+  await lab.untilSites('site-a*:a,b site-c:c,d')
 }, 30_000)

@@ -46,6 +46,7 @@ export async function siteLab({ voters = ['a'], allowsCrds = true } = {}) {
       .join(' ')
   }
   return {
+    api,
     store,
     client,
     membership,
