@@ -3,6 +3,7 @@ import { UnsafeFileError } from '../../mesh/identity/private-file.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { k3sAdvice } from '../config/k3s-keys.ts'
 import { ConfigError } from '../config/setting.ts'
+import { beginCommand } from '../framework/admin-socket/client.ts'
 import {
   addCommand,
   type DeclaredCommand,
@@ -172,6 +173,7 @@ async function runCommand(program: Command, selected: Selected, terminal: Termin
     'foreignFlags' in selected ? usedInput(selected) : { flags: command.opts(), args: command.args, notes: [] }
   for (const note of notes) terminal.err(`skein: warning: ${note}\n`)
   const context = contextFor(program.opts<GlobalFlags>(), terminal, !module.isServer)
+  beginCommand(command.path)
   return (await module.run(flags, args, context)) ?? 0
 }
 

@@ -12,6 +12,7 @@ import { initialFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
 import type { EncryptedStore } from '../../mesh/store/encryption/encrypted-store.ts'
 import type { ValueCipher } from '../../mesh/store/encryption/value-cipher.ts'
 import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
+import { withCommandAuthor } from '../framework/command-author.ts'
 import { nodeName } from './assignment/flags.ts'
 import type { ClusterSettings } from './assignment/node-assignment.ts'
 import { writeFirstEntries } from './encryption/first-entries.ts'
@@ -72,6 +73,7 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
     clock,
     logger,
     retention: options.options.retention,
+    attribute: withCommandAuthor,
     opening: (opening) => {
       mesh.state.store = opening
     },

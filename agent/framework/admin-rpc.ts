@@ -1,3 +1,4 @@
+import { type CommandAuthor, runAs, streamAs } from './command-author.ts'
 import { type Field, FieldError, type Fields, field, type ObjectOf } from './request-schema.ts'
 
 /**
@@ -71,7 +72,8 @@ export const needsFullPeer =
 /** The server's side of one call. `handle` creates it. */
 export interface AdminHandler {
   readonly name: string
-  respond(body: unknown, signal: AbortSignal): Promise<unknown> | AsyncIterable<Uint8Array>
+  /** @param author is recorded for what the call writes */
+  respond(body: unknown, signal: AbortSignal, author?: CommandAuthor): Promise<unknown> | AsyncIterable<Uint8Array>
 }
 
 /**
@@ -97,10 +99,14 @@ export function handle<Request>(
 ): AdminHandler {
   return {
     name: call.name,
-    respond(body, signal) {
-      const result = serve(checkedRequest(call, body), signal)
+    respond(body, signal, author) {
+      const request = checkedRequest(call, body)
+      if (call.kind === 'json' && author) return runAs(author, async () => serve(request, signal))
+      const result = serve(request, signal)
       if (call.kind === 'json') return Promise.resolve(result)
-      return call.kind === 'bytes' ? (result as AsyncIterable<Uint8Array>) : jsonLines(result as AsyncIterable<unknown>)
+      if (call.kind === 'bytes') return result as AsyncIterable<Uint8Array>
+      const lines = jsonLines(result as AsyncIterable<unknown>)
+      return author ? streamAs(author, lines) : lines
     },
   }
 }

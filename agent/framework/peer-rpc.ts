@@ -9,6 +9,7 @@ import type { Links, PeerKey } from '../../mesh/link/links.ts'
 import { anyRole, type Role } from '../../mesh/link/links.ts'
 import { send, TunnelReader } from '../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel, Tunnels } from '../../mesh/tunnel/tunnels.ts'
+import { authorText, type CommandAuthor, parseAuthor, streamAs } from './command-author.ts'
 
 /** The members of the cluster, and the connections to them. */
 export interface Peers {
@@ -23,6 +24,16 @@ export type Peer = Pick<Member, 'key' | 'name' | 'number' | 'joinedMs'>
 export type PeerResult<Response> = { peer: Peer; response: Response; error?: undefined } | { peer: Peer; error: Error }
 
 const maxJsonBytes = 4 * 1024 * 1024
+
+/** Adds the author of the running command, if any. Earlier releases ignore it. */
+function withAuthor(metadata?: Record<string, string>): Record<string, string> | undefined {
+  const commandAuthor = authorText()
+  return commandAuthor === undefined ? metadata : { ...metadata, commandAuthor }
+}
+
+function actingFor<T>(author: CommandAuthor | undefined, items: AsyncIterable<T>): AsyncIterable<T> {
+  return author ? streamAs(author, items) : items
+}
 
 /** This node and the members linked to it, by member number: an order on which nodes agree without quorum. */
 export function linkedMembers({ links, members }: Omit<Peers, 'tunnels'>): Peer[] {
@@ -52,14 +63,17 @@ export class PeerCall<Request, Response = never> {
   }
 
   serveBytes(tunnels: Tunnels, respond: (request: Request, peer: PeerKey) => AsyncIterable<Uint8Array>): void {
-    const handle = async (tunnel: Tunnel, peer: PeerKey) => {
-      for await (const chunk of respond(await readJson<Request>(this.#chunks(tunnel)), peer)) await send(tunnel, chunk)
+    const handle = async (tunnel: Tunnel, peer: PeerKey, authorText?: string) => {
+      // An edge node must not name an author.
+      const author = this.roles ? undefined : parseAuthor(authorText)
+      const chunks = respond(await readJson<Request>(this.#chunks(tunnel)), peer)
+      for await (const chunk of actingFor(author, chunks)) await send(tunnel, chunk)
       tunnel.end(null)
     }
     tunnels.accept(
       this.purpose,
-      (tunnel, _request, peer) => {
-        handle(tunnel, peer).catch((error) => tunnel.destroy(error))
+      (tunnel, { metadata }, peer) => {
+        handle(tunnel, peer, metadata?.commandAuthor).catch((error) => tunnel.destroy(error))
       },
       this.roles,
     )
@@ -86,7 +100,7 @@ export class PeerCall<Request, Response = never> {
   }
 
   async *askBytes(tunnels: Tunnels, peer: PeerKey, request: Request): AsyncGenerator<Uint8Array> {
-    const tunnel = await tunnels.open(peer, { purpose: this.purpose })
+    const tunnel = await tunnels.open(peer, { purpose: this.purpose, metadata: withAuthor() })
     try {
       tunnel.end(Buffer.from(JSON.stringify(request)))
       yield* this.#chunks(tunnel)
@@ -142,26 +156,26 @@ export class PeerStream<Request, Item> {
   /** Each batch that `respond` yields is one write. Its signal is aborted when the caller has gone. */
   serve(tunnels: Tunnels, respond: (request: Request, signal: AbortSignal) => AsyncIterable<readonly Item[]>): void {
     const { purpose, decodeRequest, encodeItem } = this.#format
-    const handle = async (tunnel: Tunnel, request: Request) => {
+    const handle = async (tunnel: Tunnel, request: Request, authorText?: string) => {
       const closed = new AbortController()
       tunnel.on('close', () => closed.abort())
       const reader = new TunnelReader(tunnel)
-      for await (const batch of respond(request, closed.signal)) {
+      for await (const batch of actingFor(parseAuthor(authorText), respond(request, closed.signal))) {
         if (batch.length > 0) await send(tunnel, Buffer.from(batch.map((item) => `${encodeItem(item)}\n`).join('')))
       }
       tunnel.end(null)
       // The tunnel closes only when both directions were read to their end.
       await reader.chunk()
     }
-    tunnels.accept(purpose, (tunnel, { metadata = {} }) => {
-      handle(tunnel, decodeRequest(metadata)).catch((error) => tunnel.destroy(error))
+    tunnels.accept(purpose, (tunnel, { metadata: { commandAuthor, ...metadata } = {} }) => {
+      handle(tunnel, decodeRequest(metadata), commandAuthor).catch((error) => tunnel.destroy(error))
     })
   }
 
   /** Ends without an error when the signal is aborted. Throws as `PeerCall.ask` rejects. */
   async *ask(tunnels: Tunnels, peer: PeerKey, request: Request, signal: AbortSignal): AsyncGenerator<Item, void> {
     const { purpose, openTimeoutMs, maxLineBytes, encodeRequest, decodeItem } = this.#format
-    const tunnel = await tunnels.open(peer, { purpose, metadata: encodeRequest(request) }, openTimeoutMs)
+    const tunnel = await tunnels.open(peer, { purpose, metadata: withAuthor(encodeRequest(request)) }, openTimeoutMs)
     const reader = new TunnelReader(tunnel)
     const close = () => tunnel.destroy()
     signal.addEventListener('abort', close)

@@ -1,4 +1,5 @@
 import { Backoff, type BackoffPolicy } from '../../mesh/clock/backoff.ts'
+import { outsideCommand } from './command-author.ts'
 
 /** Milliseconds until the next run. Without a number, the next run waits for `wake`. */
 // biome-ignore lint/suspicious/noConfusingVoidType: a function that never asks for another run returns nothing
@@ -85,7 +86,7 @@ export class Reconciler {
     this.#dueMs = Number.POSITIVE_INFINITY
     const startMs = performance.now()
     try {
-      const requeueMs = await reconcile()
+      const requeueMs = await outsideCommand(reconcile)
       this.#backoff.reset()
       this.#notBeforeMs = performance.now() + (cooldownMs?.(performance.now() - startMs) ?? 0)
       if (typeof requeueMs === 'number') this.wakeAfter(requeueMs)

@@ -11,6 +11,7 @@ import { RootHistory } from '../../agent/feature/history/api/root-history.ts'
 import { controllers as featureControllers } from '../../agent/feature/load-balancer/controller/load-balancers.ts'
 import { AdminRegistry } from '../../agent/framework/admin-rpc.ts'
 import { serveAdmin } from '../../agent/framework/admin-socket/server.ts'
+import { withCommandAuthor } from '../../agent/framework/command-author.ts'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import { type Clock, systemClock } from '../../mesh/clock/clock.ts'
 import { openLoneVoter, testVoter } from '../../mesh/log/test/lone-voter.ts'
@@ -33,22 +34,21 @@ export async function startHistoryCluster({ logClock: clock = systemClock, isSti
   const log = await openLoneVoter({ directory: join(directory, 'log'), ...testVoter, clock, logger })
   const viewFile = join(directory, 'view')
   options.prepareView?.(viewFile)
-  const store = await ReplicatedStore.open({ log, viewFile, clock, logger })
+  const store = await ReplicatedStore.open({ log, viewFile, clock, logger, attribute: withCommandAuthor })
   const t = await startTestServer({ serviceAccountAdmission: !isStill, ...options }, store)
   const sources = { store, registry: t.api.registry }
   serveHistory(sources)
   const conflicts = await startConflicts({ localApi: t.api, log: logger })
   const { adminSocket } = dataDirectoryAt(directory)
   mkdirSync(dirname(adminSocket), { recursive: true })
-  const admin = serveAdmin(
-    adminSocket,
-    new AdminRegistry([...historyAdmin(sources), ...reversalAdmin(sources), ...conflicts.admin!]),
-  )
+  const adminCalls = new AdminRegistry([...historyAdmin(sources), ...reversalAdmin(sources), ...conflicts.admin!])
+  const admin = serveAdmin(adminSocket, adminCalls)
   const loops = isStill ? [] : await startLoops(t)
   return {
     ...t,
     store,
     adminSocket,
+    adminCalls,
     viewFile,
     conflicts,
     history: new RootHistory(sources),

@@ -5,11 +5,18 @@ import {
   type JsonCall,
   type RequestArgument,
 } from '../admin-rpc.ts'
-import { maxRequestBytes, pathPrefix, unframed } from './wire.ts'
+import { commandHeader, maxRequestBytes, pathPrefix, sessionHeader, unframed } from './wire.ts'
 
 /** What to do if no node is running. A service that is restarting, or that exits at each start, looks the same. */
 export const startAdvice =
   'start it with skein install or skein start; if it is already installed, see journalctl -u skein'
+
+let headers: Record<string, string> = {}
+
+/** Names the command, such as `node remove`, that makes this process's calls from now on. */
+export function beginCommand(path: string): void {
+  headers = { [commandHeader]: path, [sessionHeader]: crypto.randomUUID() }
+}
 
 /** No node listens on the socket. */
 export class NoNodeRuns extends Error {
@@ -81,7 +88,14 @@ async function send(unix: string, name: string, body: string, signal?: AbortSign
     throw new AdminRefusal(`the request is larger than the limit of ${maxRequestBytes} bytes`)
   }
   try {
-    return await fetch(`http://node${pathPrefix}${name}`, { unix, method: 'POST', body, signal, timeout: false })
+    return await fetch(`http://node${pathPrefix}${name}`, {
+      unix,
+      method: 'POST',
+      headers,
+      body,
+      signal,
+      timeout: false,
+    })
   } catch (error) {
     const code = (error as { code?: string }).code ?? ''
     if (code === 'ECONNRESET') {

@@ -1,6 +1,7 @@
 import { chmodSync, rmSync } from 'node:fs'
 import { AdminRefusal, type AdminRegistry } from '../admin-rpc.ts'
-import { frames, maxRequestBytes, pathPrefix } from './wire.ts'
+import { rootUserName } from '../command-author.ts'
+import { commandHeader, frames, maxRequestBytes, pathPrefix, sessionHeader } from './wire.ts'
 
 const maxConcurrentRequests = 64
 
@@ -67,7 +68,11 @@ async function respond(
   } catch {
     return errorResponse(400, 'the request is not JSON')
   }
-  const result = handler.respond(body, request.signal)
+  const result = handler.respond(body, request.signal, {
+    user: rootUserName,
+    command: request.headers.get(commandHeader) ?? handler.name,
+    session: request.headers.get(sessionHeader) ?? crypto.randomUUID(),
+  })
   if (Symbol.asyncIterator in result) return new Response(streamOf(frames(result)))
   return Response.json((await result) ?? null)
 }

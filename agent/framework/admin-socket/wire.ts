@@ -3,6 +3,9 @@
  * response is `{ "error": MESSAGE }`.
  */
 export const pathPrefix = '/v1/'
+/** Optional headers, for the history: the command that makes the call, and an ID that all its calls share. */
+export const commandHeader = 'skein-command'
+export const sessionHeader = 'skein-session'
 export const maxRequestBytes = 1024 * 1024
 
 /** A frame is a length (u32, little endian) and that many bytes. This length marks the end of the stream. */

@@ -55,6 +55,8 @@ interface ReplicatedStoreOptions {
   observer?: { prefix: string; changed(read: (key: string) => Entry | undefined): void }
   /** Each minute of cluster time, at the same place on every node: to be compared, see ChecksumExchange. */
   checkpointReached?(checkpoint: Checkpoint): void
+  /** May replace the author and the message of each transaction. Called synchronously by `commit`. */
+  attribute?(transaction: Transaction): Transaction
   /** Told once: the view cannot be written, so this store neither reads nor writes any more. */
   failed?(error: Error): void
 }
@@ -155,7 +157,8 @@ export class ReplicatedStore implements Store {
     return this.#ring.compacted
   }
 
-  async commit(transaction: Transaction): Promise<Committed> {
+  async commit(requested: Transaction): Promise<Committed> {
+    const transaction = this.#options.attribute?.(requested) ?? requested
     this.#assertOpen()
     assertValid(transaction)
     const id = idOf(transaction)

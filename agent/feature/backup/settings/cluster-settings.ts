@@ -4,6 +4,7 @@ import { createInformer } from '../../../../api/client/reflector.ts'
 import { configmaps, nodes, secrets } from '../../../../api/schema/generated/resources.ts'
 import type { ConfigMap, Node, Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { outsideCommand } from '../../../framework/command-author.ts'
 import { backupSecrets, decodeSecretData, settingsNamespace } from '../../../framework/settings.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import type { Address } from '../destination/address.ts'
@@ -192,10 +193,11 @@ export class BackupSettings {
   }
 
   record(changes: BackupState): Promise<void> {
-    return changeConfigMap(this.#options.client, stateObject, (stored) => {
+    const change = (stored: ConfigMap) => {
       const data = { ...stored.data, ...changes }
       return Bun.deepEquals(data, stored.data ?? {}) ? undefined : { ...stored, data }
-    })
+    }
+    return outsideCommand(() => changeConfigMap(this.#options.client, stateObject, change))
   }
 
   get #observed(): BackupState {

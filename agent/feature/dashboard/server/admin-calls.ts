@@ -57,12 +57,16 @@ function apiRequestFor({ name, fields, namespace }: CallRequest) {
   return { method: 'GET', path: `/apis/networking.k8s.io/v1/namespaces/${namespace}/ingresses`, annotations }
 }
 
-async function* linesOf(handler: AdminHandler | undefined, request: CallRequest): AsyncGenerator<CallLine> {
+async function* linesOf(
+  handler: AdminHandler | undefined,
+  request: CallRequest,
+  user: string,
+): AsyncGenerator<CallLine> {
   const { name, fields, namespace, signal } = request
   if (!handler) {
     throw new ApiError(503, 'ServiceUnavailable', 'this node is still starting, or this feature is disabled on it')
   }
-  const response = handler.respond(fields, signal)
+  const response = handler.respond(fields, signal, { user, command: `dashboard ${name}`, session: crypto.randomUUID() })
   if (Symbol.asyncIterator in response) {
     for await (const line of response) {
       signal.throwIfAborted()
@@ -89,7 +93,7 @@ export async function serveAdminCall(
     }
     const reviews = setInterval(async () => ((await sessions.isLive(session)) ? send({}) : cancelled.abort()), reviewMs)
     try {
-      for await (const line of linesOf(admin?.get(request.name), { ...request, signal })) send(line)
+      for await (const line of linesOf(admin?.get(request.name), { ...request, signal }, session.user.name)) send(line)
       finish()
       send({ isDone: true })
     } catch (cause) {

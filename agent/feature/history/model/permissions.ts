@@ -2,11 +2,12 @@ import { type Authorizer, notAllowed, privilegedGroup } from '../../../../api/au
 import type { Attributes } from '../../../../api/object/access-attributes.ts'
 import type { UserInfo } from '../../../../api/object/user.ts'
 import type { Revision, Store } from '../../../../mesh/store/store.ts'
+import { rootUserName } from '../../../framework/command-author.ts'
 import type { ObjectName } from '../shared/kinds.ts'
 import { groupAndResource, keyOf, nameOf } from './stored-object.ts'
 
 /** The user that is recorded for commands that root runs on a node. */
-export const rootUser: UserInfo = { name: 'skein:root', groups: [privilegedGroup, 'system:authenticated'] }
+export const rootUser: UserInfo = { name: rootUserName, groups: [privilegedGroup, 'system:authenticated'] }
 
 /** The message for a Secret that `mayOpen` refuses. */
 export const closedSecret =

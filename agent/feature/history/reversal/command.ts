@@ -2,13 +2,14 @@ import { parseMessage } from '../../../../api/object/trailers.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
 import type { OperationPosition } from '../../../../mesh/store/view/rows.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import { commandOf } from '../../../framework/command-author.ts'
 import { maxReadOperations } from '../model/log.ts'
 import { decodeOperationKind } from '../model/operation-message.ts'
 import { isByController, isOfStatus, type Outline, outlineOf, subjectOf } from '../model/origins.ts'
 import { rootUser } from '../model/permissions.ts'
 import { type QueryContext, readAtOnce, slicesOf } from '../model/query-context.ts'
 import { rangesOf } from '../model/scope.ts'
-import { nameOf } from '../model/stored-object.ts'
+import { nameOf, volumeResource } from '../model/stored-object.ts'
 
 /** The largest gap between two writes of one command, in time and in the number of other operations. */
 const maxPauseMs = 60_000
@@ -62,6 +63,20 @@ export async function* othersOfCommand(
   }
 }
 
+const isBeyondUndo = (operation: Outline): boolean =>
+  isOfStatus(operation) || nameOf(subjectOf(operation)) === undefined
+
+/** Reverting only the objects of a skein command that has also changed members, keys or volumes would leave it half done. */
+export function refuseIrreversibleCommand(operations: readonly Outline[]): void {
+  for (const operation of operations) {
+    const command = commandOf(operation)
+    if (command && (isBeyondUndo(operation) || nameOf(subjectOf(operation))?.resource === volumeResource))
+      throw new AdminRefusal(
+        `revision ${operation.revision} is from ${command}, which cannot be undone: to revert an earlier change, name its revision from skein log`,
+      )
+  }
+}
+
 /** The user's newest change. For root, the newest change by any human user. Throws AdminRefusal. */
 export async function lastChange(inquiry: QueryContext, namespace: string | undefined): Promise<Outline> {
   const { past, store, rights } = inquiry
@@ -69,7 +84,8 @@ export async function lastChange(inquiry: QueryContext, namespace: string | unde
   const places = await past.before(store.revision + 1, maxReadOperations, await rangesOf(inquiry, { namespace }))
   for await (const operation of outlinesAt(inquiry, places)) {
     const { user } = operation.author
-    if (isByController(operation) || isOfStatus(operation) || nameOf(subjectOf(operation)) === undefined) continue
+    // A skein command counts even if it cannot be undone. Skipping it would revert an unrelated change.
+    if (isByController(operation) || (isBeyondUndo(operation) && commandOf(operation) === undefined)) continue
     // It only prepared an undo, which a second `undo --last` is meant to finish.
     if (decodeOperationKind(operation.message).isRetention) continue
     if (isRoot ? user === 'system:admin' || !user.startsWith('system:') : user === rights.user.name) return operation

@@ -3,6 +3,7 @@ import { maxReasonLength, trailersText } from '../../../../api/object/trailers.t
 import type { WriteContext } from '../../../../api/resource/definition.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import { outsideCommand } from '../../../framework/command-author.ts'
 import { parsedDiff } from '../diff/shown-object.ts'
 import { type QueryContext, slicesOf } from '../model/query-context.ts'
 import { keyOf, nameOf } from '../model/stored-object.ts'
@@ -136,7 +137,9 @@ async function carryOut(
         throw new AdminRefusal('admission changes it back to its current state: there is nothing to write')
       if (count < left.length) session ??= crypto.randomUUID()
       const trailers = trailersText({ session, reason })
-      const committed = await registry.commit({ ...draft, class: 'durable' }, { ...context, trailers }, plan.message)
+      const committed = await outsideCommand(() =>
+        registry.commit({ ...draft, class: 'durable' }, { ...context, trailers }, plan.message),
+      )
       await (committed ? registry.catchUp() : registry.refresh())
       if (committed === undefined) continue
       first ??= committed.revision

@@ -12,7 +12,7 @@ import { rangesOfCluster, rangesOfNamespace } from '../model/scope.ts'
 import { isDerived, keyOf, living, nameOf, volumeResource } from '../model/stored-object.ts'
 import { operationAt } from '../query/operation.ts'
 import type { ReversalSpec } from '../shared/kinds.ts'
-import { lastChange, othersOfCommand, outlinesAt } from './command.ts'
+import { lastChange, othersOfCommand, outlinesAt, refuseIrreversibleCommand } from './command.ts'
 import { claims, definitions } from './data/cluster-state.ts'
 import { reportReplacedClaim } from './former-volume.ts'
 import { refusePartOfHelmRun } from './helm.ts'
@@ -38,6 +38,7 @@ export async function planUndo(inquiry: QueryContext, spec: ReversalSpec): Promi
   const isWhole = spec.command || spec.last || isReversal(named)
   const others = othersOfCommand(inquiry, named, isWhole)
   const operations = [named, ...(isWhole ? await Array.fromAsync(others) : [])].sort((a, b) => a.revision - b.revision)
+  refuseIrreversibleCommand(operations)
   const more = operations.length > 1 ? ` and ${operations.length - 1} more of its command` : ''
   const command = `skein undo ${named.revision}${more && ' --command'}`
   const plan = new Plan(inquiry, `undo ${named.revision}${more}`, command)
@@ -117,7 +118,14 @@ async function takeBack(plan: Plan, { key, before, after, last }: Change): Promi
       const what = before ? 'recreated' : 'changed'
       plan.refuse(key, `it was ${what} since, last by ${later.author.user} in revision ${later.revision}`)
     } else if (after) plan.add({ key, now })
+    else if (!isSame && !later && isReplacement(key, before!, now))
+      plan.change(key, { before: before!, after: now, now })
   }
+}
+
+/** A controller has created another object of that name, which lacks what people had set. PVCs and PVs stand for other data. */
+function isReplacement(key: string, before: ApiObject, now: ApiObject): boolean {
+  return before.metadata.uid !== now.metadata.uid && ![claims, 'persistentvolumes'].includes(nameOf(key)!.resource)
 }
 
 async function newestByPerson(inquiry: QueryContext, key: string, after: Revision): Promise<Outline | undefined> {
