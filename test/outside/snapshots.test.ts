@@ -17,11 +17,11 @@ afterEach(async () => {
 })
 
 test.each([
-  ['SFTP', serveSftp, ['openssh-client', 'libwrap0']],
-  ['S3', serveS3, []],
+  ['SFTP', "the cluster's settings", serveSftp, ['openssh-client', 'libwrap0']],
+  ['S3', 'a flag', serveS3, []],
 ])(
-  'a snapshot is uploaded by %s, and a fresh server restores the cluster from there',
-  async (_, serve, packages) => {
+  'a snapshot is uploaded by %s as set in %s, and a fresh server restores the cluster from there',
+  async (_, source, serve, packages) => {
     lab = await Lab.forTest('snap')
     outside = await OutsideHost.open(lab, packages)
     const { url, credentials } = await serve(outside)
@@ -29,9 +29,9 @@ test.each([
     const access = ['--snapshots-credentials', outside.write('credentials', credentials)]
 
     const lost = await lab.publicServer('s1', 1, equipment)
-    await lost.start([...recoveryKey, '--snapshots', url, ...access])
-    await lost.ready()
-    await lost.writeKubeconfig()
+    const isFlag = source === 'a flag'
+    await lost.up([...recoveryKey, ...(isFlag ? ['--snapshots', url, ...access] : [])])
+    if (!isFlag) await lost.ask('backup', 'add-destination', url, '--credentials', outside.path('credentials'))
     await lost.kubectl(['create', 'configmap', 'last', '--from-literal=word=kept'])
     const taken = JSON.parse(await lost.ask('snapshot', 'take', '--output', 'json'))
     expect(taken.problems).toEqual([])
@@ -40,9 +40,13 @@ test.each([
     await lost.remove()
 
     const fresh = await lab.publicServer('s2', 2, equipment)
-    await fresh.ask('snapshot', 'restore', url, '--name', 's2', ...recoveryKey, ...access)
+    await fresh.ask('snapshot', 'restore', url, '--name', 's2', '--practice', ...recoveryKey, ...access)
     await fresh.up()
     expect(await fresh.kubectl(['get', 'configmap', 'last', '-o', 'jsonpath={.data.word}'])).toBe('kept')
+    const practised = JSON.parse(await fresh.ask('snapshot', 'take', '--output', 'json'))
+    expect(practised.snapshots[0].destinations).toEqual([])
+    expect(await fresh.ask('snapshot', 'list', url, ...access)).not.toContain(practised.snapshots[0].name)
+    if (!isFlag) expect(await fresh.ask('backup', 'settings')).toContain(`${url} secret=skein-backup-`)
   },
   600_000,
 )
