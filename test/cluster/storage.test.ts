@@ -48,7 +48,7 @@ async function write(line: string): Promise<void> {
 
 test('after the restore of an older snapshot, later snapshots stay and a later volume can be got back', async () => {
   const { snapshots, volumes } = dataDirectoryAt(server.dataDirectory)
-  const held = () => readdirSync(snapshots).filter((name) => name.endsWith('.snapshot'))
+  const held = () => readdirSync(snapshots).filter((name) => name.endsWith('Z.snapshot'))
   await server.ask('snapshot', 'schedule', '--keep', '1')
   await server.ask('snapshot', 'take')
   await server.ask('snapshot', 'schedule', '--keep', '3')

@@ -66,7 +66,7 @@ test('they are taken by themselves, and as many as asked lie on three nodes and 
   await until(
     'three were taken',
     () => {
-      for (const name of readdirSync(outside.path('sftp'))) if (name.endsWith('.snapshot')) seen.add(name)
+      for (const name of readdirSync(outside.path('sftp'))) if (name.endsWith('Z.snapshot')) seen.add(name)
       return seen.size >= 3
     },
     300_000,

@@ -89,7 +89,9 @@ export async function list(engine: Engine, only: string | undefined): Promise<Ba
 export async function forget({ stores }: Engine, claim: string, keep: number): Promise<{ removed: number }> {
   if (!Number.isInteger(keep) || keep < 0) throw new AdminRefusal('--keep: expected a whole number')
   if (stores.own.length === 0)
-    throw new AdminRefusal('only a node that has the destination can remove backups: run this there')
+    throw new AdminRefusal(
+      'only a node with --snapshots or a destination of the cluster can remove backups: run this there',
+    )
   let removed = 0
   for (const store of stores.own) removed += await store.forget(claim, keep)
   return { removed }
