@@ -3,7 +3,7 @@ import { introduce, LinkCase, linked, linkedBy, nowhere, show, transfer } from '
 import type { NatKind } from '../lab/nat-lab.ts'
 import type { RemotePeer } from '../lab/remote-peer.ts'
 
-// Every way in which two nodes may be placed, with the whole link: figures are printed, and judged by people.
+// The placements of two nodes that links-nat.test.ts does not cover. The tests print their measurements.
 let links: LinkCase
 afterEach(async () => {
   await links.close()
@@ -16,18 +16,6 @@ async function open(left: NatKind, right: NatKind): Promise<[RemotePeer, RemoteP
   links = await LinkCase.open()
   return links.sites(left, right)
 }
-
-test(
-  'plain/plain: direct',
-  async () => {
-    const [a, b] = await open('plain', 'plain')
-    const first = await linked(a, b)
-    const { longestPauseMs } = await transfer(a, b, 64 * megabyte)
-    show('plain/plain', { ...first, longestPauseMs })
-    expect(first.way).toBe('udp')
-  },
-  timeoutMs,
-)
 
 test.each([
   ['random', 'plain'],
@@ -156,19 +144,6 @@ test(
       show(`address change of the one that ${from === a ? 'sends' : 'receives'}`, { longestPauseMs, wayChanges })
       expect(wayChanges).toBeGreaterThan(0)
     }
-  },
-  timeoutMs,
-)
-
-test(
-  'two nodes on one network without anything else: found by multicast',
-  async () => {
-    links = await LinkCase.open()
-    const [a, b] = await links.localNetwork()
-    const first = await linked(a, b)
-    await transfer(a, b, 64 * megabyte)
-    show('multicast', first)
-    expect(first.way).toBe('udp')
   },
   timeoutMs,
 )

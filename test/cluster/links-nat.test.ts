@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'bun:test'
 import { introduce, LinkCase, linked, nowhere, show, transfer } from '../lab/link-case.ts'
 
-// The whole matrix is links-nat.long.ts.
+// More placements are in links-nat.long.ts.
 let links: LinkCase
 afterEach(async () => {
   await links.close()

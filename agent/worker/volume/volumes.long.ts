@@ -167,7 +167,11 @@ testOnNode('volumes, seen from inside containers', import.meta.path, { images: [
     const path = join(node.directory, `volume-${name}`)
     mkdirSync(path)
     const spec = { ...claimSpec('') }
-    const source: Partial<PersistentVolumeSpec> = { [type]: { path } }
+    const nodeSelectorTerms = [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' }] }]
+    const source: Partial<PersistentVolumeSpec> = {
+      [type]: { path },
+      nodeAffinity: { required: { nodeSelectorTerms } },
+    }
     await node.client.resource(persistentvolumes).create({
       metadata: { name },
       spec: { ...source, accessModes: spec.accessModes, capacity: { storage: '1Gi' } },
