@@ -1,4 +1,4 @@
-# Sourced by the scripts beside it: finds the Bun that package.json names, or gets it through npm into a private
+# Sourced by the scripts beside it: checks the machine, finds the Bun that package.json names, or gets it through npm into a private
 # place, and sets BUN. npm itself comes by apt where it is missing. Nothing outside the cache is changed, but for apt.
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
@@ -6,6 +6,33 @@ bun_version=$(sed -n 's/.*"packageManager": "bun@\([0-9.]*\)".*/\1/p' "$root/pac
 cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/skein
 
 say() { printf '%s\n' "$*" >&2; }
+
+# check_machine: exits unless Skein can be built here. Sets architecture (Debian's name) and bun_package.
+check_machine() {
+  local problem= glibc program
+  case $(uname -s)/$(uname -m) in
+    Linux/x86_64) architecture=amd64 bun_package=@oven/bun-linux-x64 ;;
+    Linux/aarch64) architecture=arm64 bun_package=@oven/bun-linux-aarch64 ;;
+    Linux/*)
+      say "Skein is built on 64-bit x86 or ARM, and this machine is $(uname -m). Build it on another machine, with --target."
+      exit 2
+      ;;
+    *) problem="this machine runs $(uname -s)" ;;
+  esac
+  glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null) || glibc=
+  case $glibc in
+    '') problem=${problem:-this machine has another C library} ;;
+    'glibc 2.'[12]? | 'glibc 2.3'[0-3]) problem="this machine has $glibc" ;;
+  esac
+  if [ -n "$problem" ]; then
+    say "Skein is built on Linux with glibc 2.34 or later, and $problem. Build it in a container, with Docker or Podman:"
+    say '  docker build --file scripts/Containerfile --output dist .'
+    exit 2
+  fi
+  for program in tar gzip sha256sum; do
+    command -v $program >/dev/null || { say "the build needs the program $program: install it"; exit 2; }
+  done
+}
 
 # as_root COMMAND...: for apt, which only root may use.
 as_root() {
@@ -18,6 +45,7 @@ as_root() {
 # need_packages PACKAGE...: installs those that dpkg does not know as installed. With may_install=no, it fails instead.
 need_packages() {
   local package missing=()
+  command -v apt-get >/dev/null || { say "this machine has no apt, so it cannot install Debian's $*"; return 1; }
   for package in "$@"; do
     case $(dpkg-query --show --showformat='${Status}' "$package" 2>/dev/null) in
       *' installed') ;;
@@ -36,48 +64,92 @@ need_packages() {
     { say "$report"; return 1; }
 }
 
-# The package of npm that holds the program itself for this processor. The package `bun` fetches it in a postinstall
-# step, which npm blocks in some set-ups; the platform's own package needs none.
-bun_package() {
-  case $(uname -m) in
-    x86_64) echo @oven/bun-linux-x64 ;;
-    aarch64) echo @oven/bun-linux-aarch64 ;;
-    *) say "no Bun for $(uname -m)"; return 1 ;;
-  esac
+# locked_bun_hash: of this machine's Bun. It is empty until scripts/lock has seen a new version of Bun.
+locked_bun_hash() {
+  sed -n "s/^bun bun $bun_version $architecture \([0-9a-f]*\) .*/\1/p" "$root/scripts/inputs.lock"
+}
+
+# use_bun FILE: sets BUN, unless FILE differs from the lock file.
+use_bun() {
+  local hash
+  hash=$(locked_bun_hash)
+  [ -z "$hash" ] || [ "$(sha256sum <"$1")" = "$hash  -" ] || { say "$1 is not the Bun of scripts/inputs.lock"; return 1; }
+  BUN=$1
 }
 
 find_bun() {
-  local package prefix
+  local prefix=$cache/bun-$bun_version
   if [ "$(bun --version 2>/dev/null)" = "$bun_version" ]; then BUN=$(command -v bun); return; fi
-  package=$(bun_package) || return 1
-  prefix=$cache/bun-$bun_version
-  BUN=$prefix/node_modules/$package/bin/bun
-  [ "$("$BUN" --version 2>/dev/null)" = "$bun_version" ] && return
-  command -v npm >/dev/null || need_packages npm ca-certificates || return 1
-  say "getting Bun $bun_version"
-  mkdir -p "$prefix" &&
-    npm install --prefix "$prefix" --no-save --ignore-scripts --no-audit --no-fund --loglevel=error \
-      "$package@$bun_version" </dev/null >&2 &&
-    [ "$("$BUN" --version)" = "$bun_version" ]
+  # The package `bun` fetches the program in a postinstall step, which npm blocks in some set-ups. This one needs none.
+  BUN=$prefix/node_modules/$bun_package/bin/bun
+  [ -e "$prefix/verified" ] && [ -x "$BUN" ] && return
+  if [ ! -x "$BUN" ]; then
+    command -v npm >/dev/null || need_packages npm ca-certificates ||
+      { say "install npm, or put Bun $bun_version on the PATH"; return 1; }
+    say "getting Bun $bun_version"
+    mkdir -p "$prefix" &&
+      npm install --prefix "$prefix" --no-save --ignore-scripts --no-audit --no-fund --loglevel=error \
+        "$bun_package@$bun_version" </dev/null >&2 || return 1
+  fi
+  use_bun "$BUN" && touch "$prefix/verified" || { rm -rf "${prefix:?}/node_modules"; return 1; }
 }
 
-find_bun || { say "cannot get Bun $bun_version"; exit 1; }
+# open_saved_inputs FILE: unpacks the archive of `--save-inputs` for this run, and takes Bun and the npm packages from it.
+open_saved_inputs() {
+  [ -f "$1" ] || { say "--inputs: there is no file $1"; return 1; }
+  mkdir -p "$cache" && SKEIN_SAVED_INPUTS=$(mktemp -d "$cache/inputs-XXXXXX") || return 1
+  export SKEIN_SAVED_INPUTS
+  trap 'rm -rf "$SKEIN_SAVED_INPUTS"' EXIT
+  tar --extract --no-same-owner --file "$(realpath "$1")" --directory "$SKEIN_SAVED_INPUTS" || return 1
+  [ "$(sha256sum <"$SKEIN_SAVED_INPUTS/inputs.lock")" = "$(sha256sum <"$root/scripts/inputs.lock")" ] ||
+    { say "$1 was saved for another scripts/inputs.lock: check out the commit of its release"; return 1; }
+  [ -e "$SKEIN_SAVED_INPUTS/bun/$architecture/bun" ] ||
+    { say "$1 was saved on another architecture than $architecture: build on that architecture"; return 1; }
+  use_bun "$SKEIN_SAVED_INPUTS/bun/$architecture/bun" || return 1
+  rm -rf "${root:?}/node_modules" && mv "$SKEIN_SAVED_INPUTS/node_modules" "$root/"
+}
+
+# option_value NAME ARGUMENT...: prints the value of `NAME VALUE` or `NAME=VALUE`.
+option_value() {
+  local name=$1
+  while shift; do
+    case ${1:-} in
+      "$name") printf '%s' "${2:-}" ;;
+      "$name="*) printf '%s' "${1#*=}" ;;
+    esac
+  done
+}
+
+check_machine
+# Bun then trusts the CAs that are installed on this machine, as npm's other clients and Go do.
+export NODE_USE_SYSTEM_CA=1
+inputs=$(option_value --inputs "$@")
+if [ -n "$inputs" ]; then open_saved_inputs "$inputs" || exit 1
+else find_bun || { say "cannot get Bun $bun_version"; exit 1; }
+fi
 # Scripts and tests start bun by its name.
 export PATH="$(dirname "$BUN"):$PATH"
 
 # need_lab_packages: what tests and quick start use beside skein itself, which needs nothing but the kernel.
 need_lab_packages() {
-  need_packages ca-certificates curl iproute2 kmod mount nftables procps util-linux zstd
+  local program missing=()
+  if command -v apt-get >/dev/null; then need_packages ca-certificates curl iproute2 kmod mount nftables procps util-linux zstd
+  else
+    for program in curl ip modprobe mount nft nsenter ps zstd; do command -v $program >/dev/null || missing+=($program); done
+    [ ${#missing[@]} = 0 ] || { say "install these programs first: ${missing[*]}"; return 1; }
+  fi
   need_kubectl
 }
 
 # need_kubectl: unpacks Debian's kubectl into the cache if there is none on the PATH. Needs no root.
 need_kubectl() {
-  command -v kubectl >/dev/null || PATH=$("$BUN" "$root/scripts/testing/kubectl.ts"):$PATH
-  export PATH
+  local folder
+  command -v kubectl >/dev/null && return
+  install_dependencies && folder=$("$BUN" "$root/scripts/testing/kubectl.ts") && export PATH=$folder:$PATH
 }
 
-# install_dependencies: as bun.lock has them.
+# install_dependencies [FLAG...]: as bun.lock has them.
 install_dependencies() {
-  (cd "$root" && "$BUN" install --frozen-lockfile --ignore-scripts --silent </dev/null) || { say 'bun install failed'; return 1; }
+  [ -z "${SKEIN_SAVED_INPUTS:-}" ] || return 0
+  (cd "$root" && "$BUN" install --frozen-lockfile --ignore-scripts --silent "$@" </dev/null) || { say 'bun install failed'; return 1; }
 }

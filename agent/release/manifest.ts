@@ -12,7 +12,7 @@ export const maxManifestBytes = 64 * 1024
 export interface ReleaseFile {
   /** A file name without a directory. */
   name: string
-  /** `executable`, `deb`, `sbom` or `installer`. Later releases may add kinds. */
+  /** `executable`, `deb`, `sbom`, `installer` or `inputs`. Later releases may add kinds. */
   kind: string
   /** `linux-x64` or `linux-arm64`. Absent if the file suits every architecture. */
   target?: string

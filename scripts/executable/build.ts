@@ -7,9 +7,16 @@ import type { BunPlugin } from 'bun'
 import { writeTrailer } from '../../agent/payload/appended.ts'
 import { manifestName } from '../../agent/release/manifest.ts'
 import { version } from '../../package.json'
+import { bunRuntime, lockedBun } from '../inputs/bun-runtime.ts'
+import { fetchLocked } from '../inputs/locked-packages.ts'
+import { beExact } from '../inputs/mode.ts'
+import { saveInputs } from '../inputs/save.ts'
+import { updateLock } from '../inputs/update.ts'
+import { compilerPackages } from '../inputs/wanted.ts'
 import { clientsArchivePath, distributeClients } from '../payload/clients.ts'
+import { goPins, runtimeGoPins } from '../payload/go-pins.ts'
 import { archivePath, distributePayload, fetchPackages } from '../payload/pack.ts'
-import { debianNames, type Target } from '../payload/packages.ts'
+import { debianNames, hostTarget, type Target } from '../payload/packages.ts'
 import { createSbom, recordPackages, sbomSuffix } from '../releasing/sbom.ts'
 import { readSigningKey, signRelease } from '../releasing/sign.ts'
 import { readCommit } from './commit.ts'
@@ -24,6 +31,9 @@ const commit = readCommit()
 interface BuildOrder {
   target: Target
   updatePackages: boolean
+  isExact: boolean
+  /** Where to save the build's inputs. */
+  inputsFile: string | undefined
   outfile: string
   package: 'deb' | undefined
   hasSbom: boolean
@@ -37,12 +47,16 @@ function refuse(message: string): never {
 
 function readOrder(): BuildOrder {
   const usage =
-    'usage: scripts/build [--target linux-x64|linux-arm64] [--package deb] [--update-packages] [--outfile FILE] [--sbom] [--sign KEY]'
+    'usage: scripts/build [--target linux-x64|linux-arm64] [--package deb] [--outfile FILE] [--sbom] [--sign KEY] [--update-packages] [--exact] [--save-inputs FILE] [--inputs FILE]'
   try {
     const { values } = parseArgs({
       options: {
         target: { type: 'string', default: `linux-${process.arch}` },
         'update-packages': { type: 'boolean', default: false },
+        exact: { type: 'boolean', default: false },
+        'save-inputs': { type: 'string' },
+        // scripts/toolchain.sh has already used it.
+        inputs: { type: 'string' },
         outfile: { type: 'string' },
         package: { type: 'string' },
         sbom: { type: 'boolean', default: false },
@@ -52,11 +66,14 @@ function readOrder(): BuildOrder {
     const target = values.target as Target
     if (!(target in debianNames)) refuse(`unknown target ${target}; ${usage}`)
     if (values.package !== undefined && values.package !== 'deb') refuse(`unknown package ${values.package}; ${usage}`)
+    if (values.inputs && values['update-packages']) refuse('--update-packages cannot be used with --inputs')
     const name = target === `linux-${process.arch}` ? 'skein' : `skein-${target}`
     const outfile = resolve(values.outfile ?? join(dist, name))
     return {
       target,
       updatePackages: values['update-packages'],
+      isExact: values.exact || values['save-inputs'] !== undefined,
+      inputsFile: values['save-inputs'] && resolve(values['save-inputs']),
       outfile,
       package: values.package,
       hasSbom: values.sbom,
@@ -77,10 +94,9 @@ async function addArtefacts(order: BuildOrder, archives: Buffer[], npmPackages: 
     console.log(path)
   }
   if (order.hasSbom) {
-    await Bun.write(
-      executable + sbomSuffix,
-      await createSbom({ executable, version, commit, target, npmPackages, archives }),
-    )
+    const tools = archives.length > 0 ? fetchLocked(compilerPackages(hostTarget, target)) : []
+    const sources = { executable, version, commit, target, npmPackages, archives, tools }
+    await Bun.write(executable + sbomSuffix, await createSbom({ ...sources, bunSha256: lockedBun(target).sha256 }))
     add('sbom', executable + sbomSuffix)
   }
   if (order.package === 'deb') {
@@ -96,13 +112,13 @@ async function addArtefacts(order: BuildOrder, archives: Buffer[], npmPackages: 
 /** `archives` are in the order in which they are appended. */
 type Programs = Pick<EmbedOptions, 'payload' | 'clients'> & { archives: Buffer[] }
 
-function readPrograms(target: Target, updatePackages: boolean): Programs {
+function readPrograms(target: Target): Programs {
   const wanted = process.env.SKEIN_PAYLOAD ?? 'debian'
   if (wanted === 'none') return { payload: undefined, clients: undefined, archives: [] }
-  if (wanted !== 'debian' && wanted !== 'runtime')
-    refuse(`SKEIN_PAYLOAD=${wanted}: expected "none", "runtime", or unset`)
-  const payload = distributePayload(target, fetchPackages(target, updatePackages), dist)
-  const clients = wanted === 'runtime' ? undefined : distributeClients(target, dist)
+  if (!['debian', 'runtime', 'demo'].includes(wanted))
+    refuse(`SKEIN_PAYLOAD=${wanted}: expected "none", "runtime", "demo", or unset`)
+  const payload = distributePayload(target, fetchPackages(target, wanted === 'demo' ? runtimeGoPins : goPins), dist)
+  const clients = wanted === 'debian' ? distributeClients(target, dist) : undefined
   const paths = [...(clients ? [clientsArchivePath(target, dist)] : []), archivePath(target, dist)]
   return { payload, clients, archives: paths.map((path) => readFileSync(path)) }
 }
@@ -142,6 +158,7 @@ async function compile(
       ],
       compile: {
         target: `bun-${target}`,
+        executablePath: bunRuntime(target),
         outfile: fresh,
         // The executable must not take settings from the directory it is started in.
         autoloadDotenv: false,
@@ -169,12 +186,15 @@ const order = readOrder()
 mkdirSync(dist, { recursive: true })
 try {
   if (order.keyFile !== undefined) readSigningKey(order.keyFile)
-  const programs = readPrograms(order.target, order.updatePackages)
+  if (order.updatePackages) for (const change of updateLock({ keepsVersions: false })) console.log(change)
+  if (order.isExact) beExact()
+  const programs = readPrograms(order.target)
   const npmPackages = new Set<string>()
   await compile(order, programs, order.hasSbom ? [recordPackages(npmPackages)] : [])
   const megabytes = (statSync(order.outfile).size / 1e6).toFixed(1)
   console.log(`${order.outfile}: ${megabytes} MB, ${order.target}, payload ${programs.payload?.checksum ?? 'none'}`)
   await addArtefacts(order, programs.archives, npmPackages)
+  if (order.inputsFile) saveInputs([order.target], order.inputsFile)
 } catch (error) {
   console.error(`build: ${(error as Error).message}`)
   process.exit(1)

@@ -17,7 +17,7 @@ export interface EmbedOptions {
   target: Target
   /** Undefined for SKEIN_PAYLOAD=none. */
   payload: PayloadFacts | undefined
-  /** Undefined for SKEIN_PAYLOAD=none or runtime. */
+  /** Undefined for SKEIN_PAYLOAD=none, runtime or demo. */
   clients: ClientFacts | undefined
 }
 

@@ -2,11 +2,10 @@
 
 import { makeImages } from '../../test/fixtures/images/make.ts'
 import { images } from '../../test/lab/main-job.ts'
-import { withSharedIndexes } from '../debian/suite.ts'
+import { cgoEnvironment } from '../payload/c-toolchain.ts'
 import { fetchDebianParts } from '../payload/pack.ts'
-import type { Target } from '../payload/packages.ts'
+import { hostTarget } from '../payload/packages.ts'
 
-withSharedIndexes(() => {
-  fetchDebianParts(`linux-${process.arch}` as Target, false)
-  makeImages(images)
-})
+cgoEnvironment(hostTarget)
+fetchDebianParts(hostTarget)
+makeImages(images)

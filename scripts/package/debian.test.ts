@@ -6,7 +6,7 @@ import { commandTable } from '../../agent/cli/table.ts'
 import { unitText } from '../../agent/host/systemd/unit.ts'
 import { version } from '../../package.json'
 import { testIf } from '../../test/lab/conditional.ts'
-import { run } from '../debian/suite.ts'
+import { run } from '../inputs/run.ts'
 import { makeDebianPackage } from './debian.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'skein-debian-'))

@@ -19,7 +19,7 @@ import { zshCompletion } from '../../agent/cli/shells/zsh.ts'
 import { defaultDataDirectory } from '../../agent/framework/data-directory.ts'
 import { packagedUnit, unitText } from '../../agent/host/systemd/unit.ts'
 import { version } from '../../package.json'
-import { run } from '../debian/suite.ts'
+import { run } from '../inputs/run.ts'
 import { debianNames, type Target } from '../payload/packages.ts'
 import { manualPage } from './manual-page.ts'
 

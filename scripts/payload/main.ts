@@ -4,14 +4,10 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { distributeClients } from './clients.ts'
 import { distributePayload, fetchPackages } from './pack.ts'
-import { debianNames, type Target } from './packages.ts'
+import { hostTarget, type Target, targets } from './packages.ts'
 
-const { values } = parseArgs({
-  options: { target: { type: 'string' }, 'update-packages': { type: 'boolean', default: false } },
-})
-const target = (values.target ?? `linux-${process.arch}`) as Target
-if (!(target in debianNames)) throw new Error(`unknown target ${target}: one of ${Object.keys(debianNames).join(', ')}`)
-const packages = fetchPackages(target, values['update-packages'])
-const facts = distributePayload(target, packages, join(import.meta.dir, '../../dist'))
+const target = (parseArgs({ options: { target: { type: 'string' } } }).values.target ?? hostTarget) as Target
+if (!targets.includes(target)) throw new Error(`unknown target ${target}: one of ${targets.join(', ')}`)
+const facts = distributePayload(target, fetchPackages(target), join(import.meta.dir, '../../dist'))
 distributeClients(target, join(import.meta.dir, '../../dist'))
 console.log(`payload ${facts.checksum} (${Math.round(facts.unpackedBytes / 1e6)} MB unpacked)`)

@@ -1,18 +1,18 @@
 /** Packs the runtime payload from Debian packages and Go modules: `dist/payload-TARGET.tar.zst` and `.json` beside it. */
 
-import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { birdArchive } from '../../agent/payload/bird-program.ts'
 import { btrfsArchive } from '../../agent/payload/btrfs-programs.ts'
 import { drbdArchive } from '../../agent/payload/drbd-programs.ts'
-import { manifestPath, type PayloadManifest } from '../../agent/payload/manifest.ts'
+import { manifestPath, type PayloadManifest, type PayloadPackage } from '../../agent/payload/manifest.ts'
 import { proxyArchive } from '../../agent/payload/proxy-program.ts'
 import { resticArchive } from '../../agent/payload/restic-program.ts'
 import { writeTar } from '../../agent/payload/tar.ts'
-import { type FetchedPackage, fetchDebianPackages, sha256 } from '../debian/fetch.ts'
-import { withSharedIndexes } from '../debian/suite.ts'
-import { buildGoPrograms, type GoPin, goPins } from './go-programs.ts'
+import { sha256 } from '../inputs/cache.ts'
+import { fetchLocked, unpackedPackages } from '../inputs/locked-packages.ts'
+import { type GoPin, goPins, resticPin, runtimeGoPins } from './go-pins.ts'
+import { buildGoProgram } from './go-programs.ts'
 import { withOlderGlibc } from './older-glibc.ts'
 import {
   birdPins,
@@ -22,12 +22,14 @@ import {
   debianNames,
   drbdPin,
   type PackagePin,
-  packagePins,
+  payloadPackages,
   proxyPins,
-  resticPin,
   runtimePins,
   type Target,
 } from './packages.ts'
+
+/** `file` is a Debian package, or the directory of a Go build. */
+export type PayloadSource = PayloadPackage & { file: string }
 
 interface PackedFile {
   path: string
@@ -36,31 +38,23 @@ interface PackedFile {
 }
 
 /** A package's files as Debian has them, and its licence. */
-function extract(pin: PackagePin, packages: FetchedPackage[], target: Target) {
+function extract(pin: PackagePin, packages: PayloadSource[], target: Target) {
   const { triplet, loader } = debianNames[target]
-  const folder = mkdtempSync(join(tmpdir(), 'skein-deb-'))
-  try {
-    for (const { file } of packages.filter(({ name }) => name === pin.name || name === pin.licenceIn)) {
-      const result = Bun.spawnSync(['dpkg-deb', '--extract', file, folder], { stderr: 'pipe' })
-      if (result.exitCode !== 0) throw new Error(`cannot unpack ${file}: ${result.stderr.toString().trim()}`)
-    }
-    const files = Object.entries(pin.files).map(([path, source]) => ({
-      path,
-      mode: /^(bin|cni)\//.test(path) ? 0o755 : 0o644,
-      content: readFileSync(join(folder, source.replace('{triplet}', triplet).replace('{loader}', loader))),
-    }))
-    const content = readFileSync(join(folder, 'usr/share/doc', pin.name, 'copyright'))
-    return { files, licence: { path: `licences/${pin.name}`, mode: 0o644, content } }
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
-  }
+  const folder = unpackedPackages(packages.filter(({ name }) => name === pin.name || name === pin.licenceIn))
+  const files = Object.entries(pin.files).map(([path, source]) => ({
+    path,
+    mode: path.startsWith('bin/') ? 0o755 : 0o644,
+    content: readFileSync(join(folder, source.replace('{triplet}', triplet).replace('{loader}', loader))),
+  }))
+  const content = readFileSync(join(folder, 'usr/share/doc', pin.name, 'copyright'))
+  return { files, licence: { path: `licences/${pin.name}`, mode: 0o644, content } }
 }
 
-function readBuilt(pin: GoPin, packages: FetchedPackage[]): ReturnType<typeof extract> {
+function readBuilt(pin: GoPin, packages: PayloadSource[]): ReturnType<typeof extract> {
   const { file: folder } = packages.find(({ name }) => name === pin.name)!
   return {
     files: pin.programs.map(({ name }) => ({
-      path: `bin/${name}`,
+      path: `${pin.folder ?? 'bin'}/${name}`,
       mode: 0o755,
       content: readFileSync(join(folder, name)),
     })),
@@ -71,25 +65,31 @@ function readBuilt(pin: GoPin, packages: FetchedPackage[]): ReturnType<typeof ex
 /** Every build packs the nested archives to learn the checksum: a level that takes about a second. */
 const nestedLevel = 10
 
-function packUnchanged(pins: PackagePin[], packages: FetchedPackage[], target: Target): Uint8Array {
+function packUnchanged(pins: PackagePin[], packages: PayloadSource[], target: Target): Uint8Array {
   const files = pins.flatMap((pin) => extract(pin, packages, target).files)
   return Bun.zstdCompressSync(writeTar(files), { level: nestedLevel })
 }
 
-function payloadFiles(packages: FetchedPackage[], target: Target): PackedFile[] {
+/** The demo's build has no restic. */
+function resticFiles(packages: PayloadSource[]): PackedFile[] {
+  if (!packages.some(({ name }) => name === resticPin.name)) return []
+  const { files, licence } = readBuilt(resticPin, packages)
+  const content = Bun.zstdCompressSync(writeTar(files), { level: nestedLevel })
+  return [{ path: resticArchive, mode: 0o644, content }, licence]
+}
+
+function payloadFiles(packages: PayloadSource[], target: Target): PackedFile[] {
   const runtime = [
-    ...goPins.map((pin) => readBuilt(pin, packages)),
+    ...runtimeGoPins.map((pin) => readBuilt(pin, packages)),
     ...runtimePins.map((pin) => extract(pin, packages, target)),
   ]
   const proxy = proxyPins.map((pin) => extract(pin, packages, target))
   const { firstGlibc } = debianNames[target]
   const proxyTar = writeTar(proxy.flatMap(({ files }) => files))
-  const restic = extract(resticPin, packages, target)
   const forOlderGlibc = (file: PackedFile & { content: Buffer }) => ({
     ...file,
     content: withOlderGlibc(file.content, firstGlibc),
   })
-  const resticTar = writeTar(restic.files.map(forOlderGlibc))
   const drbd = extract(drbdPin, packages, target)
   const drbdTar = writeTar(drbd.files.map(forOlderGlibc))
   return [
@@ -98,31 +98,20 @@ function payloadFiles(packages: FetchedPackage[], target: Target): PackedFile[] 
     { path: birdArchive, mode: 0o644, content: packUnchanged([...birdPins, ...birdSharedPins], packages, target) },
     ...[...btrfsPins, ...birdPins].map((pin) => extract(pin, packages, target).licence),
     { path: proxyArchive, mode: 0o644, content: Bun.zstdCompressSync(proxyTar, { level: nestedLevel }) },
-    { path: resticArchive, mode: 0o644, content: Bun.zstdCompressSync(resticTar, { level: nestedLevel }) },
+    ...resticFiles(packages),
     { path: drbdArchive, mode: 0o644, content: Bun.zstdCompressSync(drbdTar, { level: nestedLevel }) },
-    ...[...runtime, ...proxy, restic, drbd].map(({ licence }) => licence),
+    ...[...runtime, ...proxy, drbd].map(({ licence }) => licence),
   ]
 }
 
-/** The payload's packages for a target, from the cache or Debian; `update` asks for Debian's newest revisions. */
-export function fetchPackages(target: Target, update: boolean): FetchedPackage[] {
-  return withSharedIndexes(() => [...fetchDebianParts(target, update), ...buildGoPrograms(target, update)])
+/** The payload's packages for a target. It downloads and compiles what the cache does not have. */
+export function fetchPackages(target: Target, programs: readonly GoPin[] = goPins): PayloadSource[] {
+  return [...fetchDebianParts(target), ...programs.map((pin) => buildGoProgram(pin, target))]
 }
 
 /** The packages that need no compiling. */
-export function fetchDebianParts(target: Target, update: boolean): FetchedPackage[] {
-  const { architecture } = debianNames[target]
-  return Object.entries({
-    runtime: runtimePins,
-    proxy: proxyPins,
-    btrfs: btrfsPins,
-    bird: birdPins,
-    restic: [resticPin],
-    drbd: [drbdPin],
-  }).flatMap(([cache, pins]) => {
-    const wishes = pins.map(({ name, suite, upstream }) => ({ name, suite, upstream }))
-    return fetchDebianPackages({ cache, architecture, wishes, update })
-  })
+export function fetchDebianParts(target: Target): PayloadSource[] {
+  return fetchLocked(payloadPackages(target))
 }
 
 export interface PackedPayload {
@@ -135,15 +124,13 @@ export interface PackedPayload {
 }
 
 /** Equal packages give an equal checksum: order, times and owners are fixed. */
-export function packPayload(target: Target, packages: FetchedPackage[], level: number): PackedPayload {
+export function packPayload(target: Target, packages: PayloadSource[], level: number): PackedPayload {
   const files = payloadFiles(packages, target)
   files.sort((a, b) => (a.path < b.path ? -1 : 1))
   const manifest: PayloadManifest = {
     format: 1,
     target,
-    packages: packages.map(({ name, version, architecture, sha256 }) => {
-      const suite = packagePins.find((pin) => pin.name === name)?.suite
-      const module = goPins.find((pin) => pin.name === name)?.module
+    packages: packages.map(({ name, version, suite, module, architecture, sha256 }) => {
       return { name, version, suite, module, architecture, sha256 }
     }),
     files: files.map(({ path, mode, content }) => ({ path, sizeBytes: content.length, mode, sha256: sha256(content) })),
@@ -174,7 +161,7 @@ export function archivePath(target: Target, dist: string): string {
 }
 
 /** Writes the two files into `dist`; compressing is skipped when they already hold this payload. */
-export function distributePayload(target: Target, packages: FetchedPackage[], dist: string): PayloadFacts {
+export function distributePayload(target: Target, packages: PayloadSource[], dist: string): PayloadFacts {
   const archiveFile = archivePath(target, dist)
   const factsFile = join(dist, `payload-${target}.json`)
   const quick = packPayload(target, packages, 1)

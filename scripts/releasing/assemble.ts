@@ -9,10 +9,12 @@ interface ReleasePlan extends Omit<UnsignedRelease, 'files'> {
   targets: readonly Target[]
   /** Writes the executable, and its Debian package and SBOM beside it. */
   build(target: Target, outfile: string): void
+  /** Writes the archive from which the release can be built again without a network. */
+  saveInputs(targets: readonly Target[], file: string): void
 }
 
 /** Creates the release's directory. It appears only when it is complete and signed. */
-export async function assembleRelease({ targets, build, ...release }: ReleasePlan): Promise<SigningKey> {
+export async function assembleRelease({ targets, build, saveInputs, ...release }: ReleasePlan): Promise<SigningKey> {
   const { folder, keyFile, version } = release
   const key = readSigningKey(keyFile)
   if (existsSync(folder)) throw new Error(`${folder} already exists; remove it, or choose another directory with --out`)
@@ -31,6 +33,9 @@ export async function assembleRelease({ targets, build, ...release }: ReleasePla
         { name: `skein_${version}_${debianNames[target].architecture}.deb`, kind: 'deb', target },
       )
     }
+    const inputs = `skein-${version}-inputs.tar.gz`
+    saveInputs(targets, join(staging, inputs))
+    files.push({ name: inputs, kind: 'inputs' })
     await signRelease({ ...release, folder: staging, files })
     chmodSync(staging, 0o755)
     renameSync(staging, folder)

@@ -28,6 +28,8 @@ for (const name of ['key', 'other']) createSigningKey(join(root, name))
 const both: Target[] = ['linux-x64', 'linux-arm64']
 const previous = '#!/bin/sh\necho skein 1.9.0\n'
 
+const saveInputs = (_targets: unknown, file: string) => writeFileSync(file, '')
+
 async function release({ version = '1.10.0', key = 'key', targets = both, status = 0 } = {}) {
   const name = crypto.randomUUID()
   const folder = join(root, name)
@@ -36,7 +38,7 @@ async function release({ version = '1.10.0', key = 'key', targets = both, status
     writeFileSync(`${outfile}.cdx.json`, '{}')
     writeFileSync(join(dirname(outfile), `skein_${version}_${debianNames[target].architecture}.deb`), '')
   }
-  await assembleRelease({ folder, keyFile: join(root, key), version, commit: 'abc', targets, build })
+  await assembleRelease({ folder, keyFile: join(root, key), version, commit: 'abc', targets, build, saveInputs })
   return { folder, url: `${server.url}${name}` }
 }
 
@@ -68,7 +70,7 @@ test("installs the executable for the machine's architecture, from a URL or a di
 
 test('the checksums cover every artefact', async () => {
   const checked = await output(['env', '-C', good.folder, 'sha256sum', '--check', 'SHA256SUMS'])
-  expect(checked.trim().split('\n')).toHaveLength(7)
+  expect(checked.trim().split('\n')).toHaveLength(8)
 })
 
 test.each([
@@ -108,7 +110,7 @@ test('explains a wrong URL and an unsuitable machine', async () => {
 
 test('a failed release leaves nothing behind, and an existing one is kept', async () => {
   const before = readdirSync(root)
-  const plan = { keyFile: join(root, 'key'), version: '1.0.0', commit: 'abc', targets: both, build() {} }
+  const plan = { keyFile: join(root, 'key'), version: '1.0.0', commit: 'abc', targets: both, build() {}, saveInputs }
   await expect(assembleRelease({ ...plan, folder: join(root, 'failed') })).rejects.toThrow('ENOENT')
   await expect(assembleRelease({ ...plan, folder: good.folder })).rejects.toThrow('already exists')
   expect(readdirSync(root)).toEqual(before)

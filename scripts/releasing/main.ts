@@ -4,6 +4,8 @@ import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { version } from '../../package.json'
 import { readCommit } from '../executable/commit.ts'
+import { beExact } from '../inputs/mode.ts'
+import { saveInputs } from '../inputs/save.ts'
 import { debianNames, type Target } from '../payload/packages.ts'
 import { assembleRelease } from './assemble.ts'
 
@@ -14,6 +16,8 @@ function readFlags(): { keyFile: string; folder: string; targets: Target[] } {
         key: { type: 'string' },
         out: { type: 'string', default: join(import.meta.dir, `../../dist/release-${version}`) },
         target: { type: 'string' },
+        // scripts/toolchain.sh has already used it.
+        inputs: { type: 'string' },
       },
     }).values
     if (!key) throw new Error('--key is required')
@@ -21,7 +25,7 @@ function readFlags(): { keyFile: string; folder: string; targets: Target[] } {
     if (targets.length === 0) throw new Error(`unknown target ${target}`)
     return { keyFile: resolve(key), folder: resolve(out), targets }
   } catch (error) {
-    const usage = 'usage: scripts/release --key FILE [--out DIRECTORY] [--target linux-x64|linux-arm64]'
+    const usage = 'usage: scripts/release --key FILE [--out DIRECTORY] [--target linux-x64|linux-arm64] [--inputs FILE]'
     console.error(`release: ${(error as Error).message}; ${usage}`)
     process.exit(2)
   }
@@ -29,7 +33,7 @@ function readFlags(): { keyFile: string; folder: string; targets: Target[] } {
 
 function build(target: Target, outfile: string): void {
   const script = join(import.meta.dir, '../executable/build.ts')
-  const flags = ['--target', target, '--outfile', outfile, '--package', 'deb', '--sbom']
+  const flags = ['--target', target, '--outfile', outfile, '--package', 'deb', '--sbom', '--exact']
   const { success } = Bun.spawnSync([process.execPath, script, ...flags], { stdout: 'ignore', stderr: 'inherit' })
   if (!success) throw new Error(`the build for ${target} failed`)
   console.log(`built ${target}`)
@@ -39,9 +43,10 @@ const flags = readFlags()
 try {
   const commit = readCommit()
   if (commit.endsWith('-modified')) throw new Error('there are uncommitted changes; commit or stash them first')
-  if (['none', 'runtime'].includes(process.env.SKEIN_PAYLOAD ?? ''))
+  if ((process.env.SKEIN_PAYLOAD ?? 'debian') !== 'debian')
     throw new Error('a release needs the container runtime, kubectl and Helm; unset SKEIN_PAYLOAD')
-  const { fingerprint } = await assembleRelease({ ...flags, version, commit, build })
+  beExact()
+  const { fingerprint } = await assembleRelease({ ...flags, version, commit, build, saveInputs })
   console.log(`${flags.folder}: skein ${version}, commit ${commit}, signed by ${fingerprint}`)
 } catch (error) {
   console.error(`release: ${(error as Error).message}`)

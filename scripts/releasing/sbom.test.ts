@@ -22,14 +22,22 @@ test('lists bundled npm packages, Debian packages, and the modules inside nested
     'a.tar.zst': archive({ program }),
   })
   const build = { executable: import.meta.path, version: '1.0.0', commit: 'abc', target: 'linux-arm64' }
-  const { components } = JSON.parse(await createSbom({ ...build, npmPackages, archives: [payload] }))
+  const tools = [{ name: 'gcc-12', version: '12.2', suite: 'bookworm', architecture: 'amd64', sha256: 'cd', path: '' }]
+  const { components } = JSON.parse(
+    await createSbom({ ...build, npmPackages, archives: [payload], bunSha256: 'ef', tools }),
+  )
   expect(components).toMatchObject([
-    { purl: 'pkg:deb/debian/nftables@1.1-1%2Bb1?arch=arm64&distro=trixie', hashes: [{ content: 'ab' }] },
+    { name: 'gcc-12', scope: 'excluded' },
+    {
+      purl: 'pkg:deb/debian/nftables@1.1-1%2Bb1?arch=arm64&distro=trixie',
+      hashes: [{ content: 'ab' }],
+      licenses: [{ expression: 'GPL-2.0-only' }],
+    },
     { purl: 'pkg:golang/a.test/main@v2.0.0' },
     { purl: 'pkg:golang/a.test/new@v1.1.0' },
     { purl: 'pkg:golang/stdlib@1.26.1' },
     { name: '@lezer/common', licenses: [{ expression: 'MIT' }] },
     { purl: expect.stringContaining('pkg:npm/%40lezer/highlight@') },
-    { name: 'bun', version: Bun.version },
+    { name: 'bun', version: Bun.version, hashes: [{ content: 'ef' }] },
   ])
 })

@@ -1,10 +1,13 @@
-/** A CycloneDX software bill of materials, derived from what went into one executable instead of from lock files. */
+/** A CycloneDX software bill of materials, for one executable. The payload's manifest has the locked versions, or their successors. */
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { BunPlugin } from 'bun'
 import { manifestPath, type PayloadManifest, type PayloadPackage } from '../../agent/payload/manifest.ts'
 import { measureFile } from '../../agent/release/manifest.ts'
+import type { DebianPackage } from '../debian/package.ts'
+import { goPins } from '../payload/go-pins.ts'
+import { packagePins } from '../payload/packages.ts'
 import { goModulesOf } from './go-modules.ts'
 
 export const sbomSuffix = '.cdx.json'
@@ -16,6 +19,8 @@ interface Component {
   purl: string
   hashes?: { alg: 'SHA-256'; content: string }[]
   licenses?: { expression: string }[]
+  /** `excluded` marks a tool that built the executable and is not part of it. */
+  scope?: 'excluded'
 }
 
 export interface SbomSources {
@@ -27,6 +32,9 @@ export interface SbomSources {
   npmPackages: Iterable<string>
   /** The archives of the bundled programs. */
   archives: readonly Uint8Array[]
+  /** From the lock file: the hash of the embedded Bun, and the compilers. */
+  bunSha256: string
+  tools: readonly DebianPackage[]
 }
 
 /** Adds the directory of each npm package that the bundler loads. It must precede plugins that replace modules. */
@@ -61,9 +69,11 @@ function npmComponent(directory: string): Component {
 }
 
 function packageComponent({ name, version, module, suite, architecture, sha256 }: PayloadPackage): Component {
-  if (module) return library('golang', module, `v${version}`)
+  const licence = [...goPins, ...packagePins].find((pin) => pin.name === name)?.licence
+  const licenses = licence ? [{ expression: licence }] : undefined
+  if (module) return { ...library('golang', module, `v${version}`), licenses }
   const component = library('deb/debian', name, version, `?arch=${architecture}&distro=${suite}`)
-  return { ...component, hashes: [{ alg: 'SHA-256', content: sha256 }] }
+  return { ...component, hashes: [{ alg: 'SHA-256', content: sha256 }], licenses }
 }
 
 async function* payloadComponents(archive: Uint8Array): AsyncGenerator<Component> {
@@ -83,13 +93,19 @@ export async function createSbom({
   target,
   npmPackages,
   archives,
+  bunSha256,
+  tools,
 }: SbomSources): Promise<string> {
   const found: Component[] = [
-    { ...library('npm', 'bun', Bun.version), type: 'platform' },
+    { ...library('npm', 'bun', Bun.version), type: 'platform', hashes: [{ alg: 'SHA-256', content: bunSha256 }] },
     ...Array.from(npmPackages, npmComponent),
     ...(await Promise.all(archives.map((archive) => Array.fromAsync(payloadComponents(archive))))).flat(),
   ]
-  const byPurl = new Map(found.map((component) => [component.purl, component]))
+  const excluded = tools.map((tool): Component => ({ ...packageComponent(tool), scope: 'excluded' }))
+  // Where a component occurs twice, the bundled one replaces the tool, and fields add up.
+  const byPurl = new Map<string, Component>()
+  for (const each of [...excluded, ...found])
+    byPurl.set(each.purl, { ...byPurl.get(each.purl), scope: undefined, ...each })
   const purls = [...byPurl.keys()].sort()
   const component = {
     'bom-ref': 'skein',
@@ -109,7 +125,7 @@ export async function createSbom({
     version: 1,
     metadata: { component },
     components: purls.map((purl) => ({ 'bom-ref': purl, ...byPurl.get(purl) })),
-    dependencies: [{ ref: 'skein', dependsOn: purls }],
+    dependencies: [{ ref: 'skein', dependsOn: purls.filter((purl) => !byPurl.get(purl)!.scope) }],
   }
   return `${JSON.stringify(document, undefined, 2)}\n`
 }

@@ -8,11 +8,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { fetchDebianPackages } from '../debian/fetch.ts'
 
-/** Package and upstream version; the Debian revision may differ. */
-const packages = {
-  'golang-github-kubernetes-cri-api-dev': '0.32.3',
-  'golang-github-containerd-containerd-dev': '1.7.24',
-}
+const packages = ['golang-github-kubernetes-cri-api-dev', 'golang-github-containerd-containerd-dev']
 const suite = 'trixie'
 const sourceRoot = 'usr/share/gocode/src'
 const containerd = 'github.com/containerd/containerd/api'
@@ -38,13 +34,12 @@ function run(command: string[], cwd: string): string {
 }
 
 function unpackSources(folder: string): void {
-  const wishes = Object.entries(packages).map(([name, upstream]) => ({ name, suite, upstream }))
+  const wishes = packages.map((name) => ({ name, suite }))
   // Go sources are the same for every architecture.
   for (const { file } of fetchDebianPackages({
     cache: 'runtime-protocol',
     architecture: 'amd64',
     wishes,
-    allowExpired: true,
   })) {
     run(['dpkg-deb', '--extract', file, join(folder, 'x')], folder)
   }

@@ -6,8 +6,7 @@
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { readCommit } from '../executable/commit.ts'
-import type { Target } from '../payload/packages.ts'
-import { compareWithDebian } from '../payload/security.ts'
+import { describeUpdates } from '../inputs/update.ts'
 import { type Outcome, runQueues, sumOutcomes } from './job.ts'
 import { root } from './parts.ts'
 import { planRun } from './plan.ts'
@@ -20,11 +19,6 @@ function printPart(name: string, { passed, failed, skipped, failures }: Outcome)
   console.log(`${failed > 0 ? 'FAIL' : 'ok  '} ${name}: ${passed} passed${more}`)
   // Named here as well, because a truncated log often keeps only the lines around the first FAIL.
   for (const failure of failures) console.log(`     ${failure.split('\n', 1)[0]}`)
-}
-
-async function packedParts(): Promise<string> {
-  const { text } = await compareWithDebian(`linux-${process.arch}` as Target, join(root, 'dist'))
-  return `\n${text}`
 }
 
 function printTotal({ passed, failed, skipped, failures, skips }: Outcome): number {
@@ -69,7 +63,7 @@ async function main(args: string[]): Promise<number> {
   }
   if (run.leftovers.failed > 0) printPart('clean-up', run.leftovers)
   // A full run says whether the executable needs a new build; that is no failure of what was tested.
-  if (plan.isFullRun) console.log(await packedParts())
+  if (plan.isFullRun) console.log(`\n${describeUpdates().text}`)
   return printTotal(sumOutcomes([...run.outcomes.values(), run.leftovers]))
 }
 

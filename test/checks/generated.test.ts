@@ -16,11 +16,6 @@ async function differences(generator: string, committed: string): Promise<string
     return { status: await child.exited, text: `${out}${err}` }
   }
   const made = await run(process.execPath, join(root, generator), fresh)
-  if (made.text.includes('NotOfferedError')) {
-    // Debian's development release moves on; what is committed can then only be read, not made again.
-    console.log(`${generator} cannot be run any more: Debian no longer offers its sources\n${made.text}`)
-    return ''
-  }
   if (made.text.includes('Go is missing')) {
     console.log(`${generator} was not run: it needs Go`)
     return ''

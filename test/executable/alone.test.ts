@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { cpSync, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { goPins } from '../../scripts/payload/go-programs.ts'
+import { isOlder } from '../../scripts/debian/version.ts'
+import { goPins } from '../../scripts/payload/go-pins.ts'
 import { packagePins } from '../../scripts/payload/packages.ts'
-import { isOlder } from '../../scripts/payload/security.ts'
 import { type Ended, executable, makeScratch, root, run } from './built.ts'
 
 /** Bun alone has 107 MB. */

@@ -1,9 +1,10 @@
 import { afterAll, describe, expect, test } from 'bun:test'
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { goPins } from '../../scripts/payload/go-programs.ts'
+import { fetchLocked } from '../../scripts/inputs/locked-packages.ts'
+import { goPins } from '../../scripts/payload/go-pins.ts'
 import { fetchPackages, type PayloadFacts, packPayload } from '../../scripts/payload/pack.ts'
-import { packagePins, type Target } from '../../scripts/payload/packages.ts'
+import { packagePins, payloadPackages, type Target } from '../../scripts/payload/packages.ts'
 import { dist, makeScratch, root, run } from './built.ts'
 
 const target = `linux-${process.arch}` as Target
@@ -12,7 +13,7 @@ afterAll(() => scratch.remove())
 
 describe('the payload', () => {
   test('is the same in two builds from the same packages', () => {
-    const packages = fetchPackages(target, false)
+    const packages = fetchPackages(target)
     const [one, two] = [packPayload(target, packages, 1), packPayload(target, packages, 1)]
     expect(two.checksum).toBe(one.checksum)
     expect(Buffer.from(two.archive).equals(Buffer.from(one.archive))).toBe(true)
@@ -21,11 +22,9 @@ describe('the payload', () => {
   }, 300_000)
 
   test("its manifest records each package with Debian's revision", () => {
-    const { manifest } = packPayload(target, fetchPackages(target, false), 1)
-    for (const { name, upstream } of packagePins) {
-      const found = manifest.packages.find((candidate) => candidate.name === name)!
-      expect(found.version.startsWith(upstream)).toBe(true)
-      expect(found.sha256).toMatch(/^[0-9a-f]{64}$/)
+    const { manifest } = packPayload(target, fetchPackages(target), 1)
+    for (const { name, version, suite, sha256 } of fetchLocked(payloadPackages(target))) {
+      expect(manifest.packages.find((candidate) => candidate.name === name)).toMatchObject({ version, suite, sha256 })
     }
     expect(manifest.files.filter(({ path }) => /^licences\/[^/]+$/.test(path))).toHaveLength(
       packagePins.length + goPins.length,

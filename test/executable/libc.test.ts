@@ -23,12 +23,7 @@ test('the symbol versions are read as readelf reads them', () => {
 test('a library differs from Debian only in how it calls strtol and similar functions', () => {
   const names = debianNames[target]
   const folder = join(scratch.path, 'library')
-  mustRun([
-    'dpkg-deb',
-    '--extract',
-    fetchPackages(target, false).find(({ name }) => name === 'libnftables1')!.file,
-    folder,
-  ])
+  mustRun(['dpkg-deb', '--extract', fetchPackages(target).find(({ name }) => name === 'libnftables1')!.file, folder])
   const given = readFileSync(join(folder, 'usr/lib', names.triplet, 'libnftables.so.1'))
   expect(neededGlibc(given)).toBe('2.38')
   const packed = withOlderGlibc(given, names.firstGlibc)

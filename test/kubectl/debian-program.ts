@@ -11,7 +11,6 @@ export function debianProgram(wish: PackageWish, path: string): string {
     cache: `${wish.name}-package`,
     architecture,
     wishes: [wish],
-    allowExpired: true,
   })
   const folder = join(cacheDirectory(wish.name), fetched!.version)
   const program = join(folder, basename(path))

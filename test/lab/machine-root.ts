@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { cacheDirectory } from '../../scripts/debian/fetch.ts'
-import { findMirrors } from '../../scripts/debian/suite.ts'
+import { machineMirrors } from '../../scripts/debian/suite.ts'
 import { output } from './command.ts'
 
 const basePackages = [
@@ -35,10 +35,7 @@ export async function rootArchive(system: System, services?: readonly string[]):
   const file = join(cacheDirectory('machine'), `${system}-${Bun.hash(packages.join()).toString(36)}.tar`)
   if (existsSync(file)) return file
   mkdirSync(cacheDirectory('machine'), { recursive: true })
-  const mirror = findMirrors(process.env.SKEIN_DEBIAN_MIRROR, () => {
-    const { stdout } = Bun.spawnSync(['apt-get', 'update', '--print-uris'], { stderr: 'ignore' })
-    return stdout.toString()
-  }).main
+  const mirror = machineMirrors().main
   const fresh = `${file}.${process.pid}.tar`
   const include = `--include=${packages.join(',')}`
   await output(['mmdebstrap', '--quiet', '--variant=minbase', include, system, fresh, mirror], {

@@ -24,11 +24,22 @@ async function hashOf(commit: string): Promise<string> {
   return stdout.trim()
 }
 
+/** Commits up to 0.3.0 have no lock file, and refuse a Debian package whose upstream version has moved on. */
+async function acceptNewerPackages(directory: string): Promise<void> {
+  const file = Bun.file(join(directory, 'scripts/debian/fetch.ts'))
+  if (existsSync(join(directory, 'scripts/inputs.lock')) || !(await file.exists())) return
+  const source = await file.text()
+  await file.write(source.replace('{upstream ? ', '{false ? ').replace('  checkVersions(wishes, found)\n', ''))
+  // Otherwise the executable would call its commit modified.
+  await output(['git', '-C', directory, 'update-index', '--assume-unchanged', 'scripts/debian/fetch.ts'])
+}
+
 /** Builds the executable of another commit, or of a changed tree, in `directory`, and gives its path. */
 export async function buildRelease(directory: string, { commit = 'HEAD', change }: OtherRelease): Promise<string> {
   const hash = await hashOf(commit)
   await output(['git', 'clone', '--quiet', '--shared', '--no-checkout', root, directory])
   await output(['git', '-C', directory, 'checkout', '--quiet', hash])
+  await acceptNewerPackages(directory)
   if (change !== undefined) {
     const file = Bun.file(join(directory, change.file))
     let source = await file.text()

@@ -37,7 +37,7 @@ export class NameServers {
   static async unpack(): Promise<NameServers> {
     const { architecture } = debianNames[`linux-${process.arch}` as Target]
     const wishes = packages.map((name) => ({ name, suite: 'bookworm' as const }))
-    const fetched = fetchDebianPackages({ cache: 'name-servers', architecture, wishes, allowExpired: true })
+    const fetched = fetchDebianPackages({ cache: 'name-servers', architecture, wishes })
     const servers = new NameServers()
     for (const { file } of fetched) await output(['dpkg-deb', '--extract', file, servers.#directory])
     writeFileSync(servers.keyFile, key)

@@ -1,4 +1,4 @@
-/** Snapshots go to OpenSSH's SFTP and to SeaweedFS's S3 (from conda-forge, by micromamba), and outlive all servers. */
+/** Snapshots go to OpenSSH's SFTP and to rclone's S3, and outlive all servers. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, truncateSync } from 'node:fs'

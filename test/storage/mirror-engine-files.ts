@@ -8,7 +8,7 @@ import { databaseFiles, withLibraries } from './machine-programs.ts'
 export async function engineFiles(scratch: string): Promise<Record<string, string>> {
   const main = resolve(import.meta.dir, '../../agent/feature/volumes/mirror/test/main.ts')
   await output([process.execPath, 'build', '--target=bun', '--outdir', scratch, main])
-  const { file } = fetchPackages('linux-x64', false).find(({ name }) => name === drbdPin.name)!
+  const { file } = fetchPackages('linux-x64').find(({ name }) => name === drbdPin.name)!
   await output(['dpkg-deb', '--extract', file, join(scratch, 'drbd')])
   const tools = Object.entries(drbdPin.files).map(([path, from]) => [
     `/opt/drbd-utils/${path}`,

@@ -90,9 +90,9 @@ export async function startEtcd(directory: string): Promise<Target> {
 }
 
 function etcdProgram(directory: string): string {
-  const wishes = [{ name: 'etcd-server', suite: 'sid', upstream: '3.5.30' }]
+  const wishes = [{ name: 'etcd-server', suite: 'sid' }]
   const architecture = process.arch === 'arm64' ? 'arm64' : 'amd64'
-  const [found] = fetchDebianPackages({ cache: 'etcd', architecture, wishes, allowExpired: true })
+  const [found] = fetchDebianPackages({ cache: 'etcd', architecture, wishes })
   const root = join(directory, 'package')
   const program = join(root, 'usr/bin/etcd')
   mkdirSync(root, { recursive: true })

@@ -5,7 +5,7 @@ import { isCniDevice } from './cni-devices.ts'
 import { withRouteNetlink } from './pod-network.ts'
 
 /**
- * Makes the IPv6 gateway of new pods usable at once. The CNI plugin `ptp` 1.1.1 adds that address to the host's end of each
+ * Makes the IPv6 gateway of new pods usable at once. The CNI plugin `ptp` 1.10 adds that address to the host's end of each
  * veth pair with duplicate address detection, so it would not answer the pod for 1 to 2 s. Does nothing without IPv6.
  */
 export function activatePodGateways(podCidrs: readonly string[], log: Pick<Logger, 'debug'>): void {

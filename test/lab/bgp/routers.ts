@@ -110,7 +110,7 @@ export async function startFrr(options: RouterOptions): Promise<Router> {
   const { architecture, triplet } = debianNames[`linux-${process.arch}` as Target]
   const wishes = ['frr', 'libyang2', 'libc-ares2', 'libjson-c5'].map((name) => ({ name, suite: 'bookworm' }))
   await mkdir(join(directory, 'run/frr'), { recursive: true })
-  for (const { file } of fetchDebianPackages({ cache: 'frr', architecture, wishes, allowExpired: true }))
+  for (const { file } of fetchDebianPackages({ cache: 'frr', architecture, wishes }))
     await output(['dpkg-deb', '--extract', file, directory])
   // FRR's group, PAM file and directories have fixed paths, so each process gets them in a mount namespace.
   await Bun.write(join(directory, 'group'), 'root:x:0:\nfrrvty:x:0:root\n')

@@ -1,0 +1,48 @@
+/** The addresses that may be Debian mirrors, and their proxies, from this machine's apt configuration. */
+
+import type { Download } from './download.ts'
+
+/** What a program prints, or nothing on a machine without apt. */
+function ask(command: string[]): string {
+  if (Bun.which(command[0]!) === null) return ''
+  return Bun.spawnSync(command, { stderr: 'ignore', env: { ...process.env, LC_ALL: 'C' } }).stdout.toString()
+}
+
+/** apt itself lists the index files that it would fetch, so every form of sources file is understood. */
+export const aptIndexUris = (): string => ask(['apt-get', 'update', '--print-uris'])
+
+/** A `mirror+` source names a file with one address on each line, which attributes may follow. */
+async function expand(uri: string, download: Download): Promise<string[]> {
+  const list = /^mirror(?:\+|(?=:))(.*?)\/*$/.exec(uri)?.[1]?.replace(/^:/, 'http:')
+  if (list === undefined) return [uri.replace(/^copy:/, 'file:')]
+  // A list that cannot be read leaves the other sources to be tried.
+  const text = await download(list, { attempts: 1 }).catch(() => undefined)
+  return `${text ?? ''}`.match(/^[^#\s]+/gm) ?? []
+}
+
+/**
+ * The repositories that have the component `main`. Those with `debian` in their path come first, so that a vendor's
+ * server is usually not asked at all. The order is only a guess: the signature decides.
+ */
+export async function mirrorCandidates(indexUris: string, download: Download): Promise<string[]> {
+  const sources = new Set(Array.from(indexUris.matchAll(/^'([^']+?\/)dists\/[^']+\/main\//gm), ([, uri]) => uri!))
+  const addresses = (await Promise.all([...sources].map((uri) => expand(uri, download)))).flat()
+  const usable = [...new Set(addresses)].filter((address) => /^(https?|file):/.test(address))
+  const rank = (address: string) => Number(!/\/debian[^/.]*\/?$/.test(address))
+  return usable.sort((a, b) => rank(a) - rank(b))
+}
+
+/** The proxy that apt uses for an address. `settings` is the output of `apt-config dump`. */
+export function aptProxy(settings: string = ask(['apt-config', 'dump'])): (url: URL) => string | undefined {
+  const values = new Map(
+    Array.from(settings.matchAll(/^Acquire::(https?::Proxy\S*) "(.+)";$/gim), ([, key, value]) => [
+      key!.toLowerCase(),
+      value!,
+    ]),
+  )
+  return ({ protocol, hostname }) => {
+    const keys = [protocol, 'http:'].flatMap((scheme) => [`${scheme}:proxy::${hostname}`, `${scheme}:proxy`])
+    const proxy = keys.map((key) => values.get(key)).find((value) => value !== undefined)
+    return proxy?.startsWith('http') ? proxy : undefined
+  }
+}

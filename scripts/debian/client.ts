@@ -1,0 +1,40 @@
+/** The program that talks to this machine's Debian mirror. `askMirror` starts it, with one request on standard input. */
+
+import { join } from 'node:path'
+import { readKeys } from 'openpgp'
+import { cacheDirectory } from '../inputs/cache.ts'
+import { aptIndexUris, aptProxy, mirrorCandidates } from './apt-sources.ts'
+import { downloader } from './download.ts'
+import { Mirror } from './mirror.ts'
+import type { DebianPackage, PackageName } from './package.ts'
+import { downloadLocked, downloadNewest, newestVersion } from './resolve.ts'
+
+const download = downloader(aptProxy())
+const named = process.env.SKEIN_DEBIAN_MIRROR?.match(/\S+/g)
+const mirror = new Mirror({
+  candidates: named ?? (await mirrorCandidates(aptIndexUris(), download)),
+  keys: await readKeys({ armoredKeys: await Bun.file(join(import.meta.dir, 'archive-keys.asc')).text() }),
+  download,
+  indexCache: cacheDirectory('debian-indexes'),
+  warn: console.error,
+})
+
+const requests = {
+  address: (suite: string) => mirror.address(suite),
+  newest: (wanted: readonly PackageName[]) => Promise.all(wanted.map((each) => newestVersion(mirror, each))),
+  downloadNewest: (wanted: readonly PackageName[], directory: string) =>
+    Promise.all(wanted.map((each) => downloadNewest(mirror, each, directory))),
+  downloadLocked: (locked: readonly DebianPackage[], options: { directory: string; isExact: boolean }) =>
+    downloadLocked(mirror, locked, options),
+}
+
+export type MirrorRequests = typeof requests
+
+const [name, ...args] = (await Bun.stdin.json()) as [keyof MirrorRequests, ...unknown[]]
+const response = await (requests[name] as (...args: unknown[]) => Promise<unknown>)(...args).then(
+  (result) => ({ result }),
+  (error: Error) => ({ error: error.message }),
+)
+await Bun.write(Bun.stdout, JSON.stringify(response))
+// After an error, other downloads may still be running.
+process.exit(0)

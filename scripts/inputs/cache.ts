@@ -1,0 +1,43 @@
+/** Where downloads, and what is made of them, are kept between runs. Several builds may share these directories. */
+
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { dirname, join } from 'node:path'
+
+export function sha256(content: Uint8Array | string): string {
+  return createHash('sha256').update(content).digest('hex')
+}
+
+export function cacheDirectory(name: string): string {
+  return join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'skein', name)
+}
+
+export function replaceFile(path: string, content: Uint8Array | string): void {
+  mkdirSync(dirname(path), { recursive: true })
+  writeFileSync(`${path}.${process.pid}`, content)
+  renameSync(`${path}.${process.pid}`, path)
+}
+
+/** Creates `directory` with `fill`, unless it exists. It appears only when it is complete. */
+export function fillOnce(directory: string, fill: (fresh: string) => void): string {
+  if (existsSync(directory)) return directory
+  mkdirSync(dirname(directory), { recursive: true })
+  const fresh = mkdtempSync(`${directory}.new-`)
+  try {
+    fill(fresh)
+    // A concurrent build may have finished first.
+    if (!existsSync(directory)) renameSync(fresh, directory)
+    return directory
+  } finally {
+    rmSync(fresh, { recursive: true, force: true })
+  }
+}
+
+export const packageFile = (directory: string, wanted: { sha256: string }): string =>
+  join(directory, `${wanted.sha256}.deb`)
+
+export function hasPackage(directory: string, wanted: { sha256: string }): boolean {
+  const file = packageFile(directory, wanted)
+  return existsSync(file) && sha256(readFileSync(file)) === wanted.sha256
+}

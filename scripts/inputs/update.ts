@@ -1,0 +1,71 @@
+/** Computes a new lock file from the pins and from what Debian has now. */
+
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { packageManager } from '../../package.json'
+import type { DebianPackage } from '../debian/package.ts'
+import { askMirror } from '../debian/suite.ts'
+import { isOlder } from '../debian/version.ts'
+import { debianNames, targets } from '../payload/packages.ts'
+import { bunPathInPackage, downloadBun } from './bun-runtime.ts'
+import { sha256 } from './cache.ts'
+import { formatLock, type Lock, type LockedInput, lockFile, packageKey, readLock } from './lock-file.ts'
+import { noticeText } from './notice.ts'
+import { checksumFiles, packagesOfAllBuilds } from './wanted.ts'
+
+function bunEntries(old: Lock): LockedInput[] {
+  const version = packageManager.replace('bun@', '')
+  return targets.map((target) => {
+    const path = bunPathInPackage(target)
+    const kept = old.others.find((each) => each.path === path && each.version === version)
+    const hash = kept?.sha256 ?? sha256(readFileSync(downloadBun(target, version)))
+    return { kind: 'bun', name: 'bun', version, architecture: debianNames[target].architecture, sha256: hash, path }
+  })
+}
+
+/** With `keepsVersions`, the mirror is asked only for packages that the lock file lacks. */
+function debianEntries(old: Lock, keepsVersions: boolean): DebianPackage[] {
+  const locked = new Map(old.debian.map((each) => [packageKey(each), each]))
+  const wanted = packagesOfAllBuilds()
+  const asked = wanted.filter((each) => !keepsVersions || !locked.has(packageKey(each)))
+  for (const [index, newest] of (asked.length > 0 ? askMirror('newest', asked) : []).entries()) {
+    const { name, suite } = asked[index]!
+    if (newest.name !== name) throw new Error(`${suite} has replaced ${name} with ${newest.name}; change the pin first`)
+    const before = locked.get(packageKey(newest))
+    // A mirror that is out of date must not take a security fix out of the lock file.
+    if (!before || !isOlder(newest.version, before.version)) locked.set(packageKey(newest), newest)
+  }
+  return wanted.map((each) => locked.get(packageKey(each))!)
+}
+
+/** One line for each package whose version differs. */
+function changes(old: Lock, debian: readonly DebianPackage[]): string[] {
+  const versions = new Map(old.debian.map((each) => [packageKey(each), each.version]))
+  const changed = debian.filter((each) => versions.get(packageKey(each)) !== each.version)
+  const lines = changed.map((each) => `${each.name}: ${versions.get(packageKey(each)) ?? 'none'} -> ${each.version}`)
+  return [...new Set(lines)].sort()
+}
+
+/** Lists the locked packages of which Debian has a newer version, or says why the mirror could not be asked. */
+export function describeUpdates(): { isCurrent: boolean; text: string } {
+  try {
+    const old = readLock()
+    const lines = changes(old, debianEntries(old, false))
+    if (lines.length === 0) return { isCurrent: true, text: 'Debian has no newer version of a locked package' }
+    return {
+      isCurrent: false,
+      text: ['Debian has newer versions, which scripts/lock would take:', ...lines].join('\n'),
+    }
+  } catch (error) {
+    return { isCurrent: false, text: `the lock file was not compared with Debian: ${(error as Error).message}` }
+  }
+}
+
+/** Writes the lock file and NOTICE, and returns the changes of Debian packages. */
+export function updateLock({ keepsVersions }: { keepsVersions: boolean }): string[] {
+  const old = readLock()
+  const lock = { others: [...bunEntries(old), ...checksumFiles()], debian: debianEntries(old, keepsVersions) }
+  writeFileSync(lockFile, formatLock(lock))
+  writeFileSync(join(import.meta.dir, '../../NOTICE'), noticeText(lock))
+  return changes(old, lock.debian)
+}
