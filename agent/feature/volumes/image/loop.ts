@@ -1,8 +1,8 @@
-import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { open, readFile, statfs, writeFile } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import { unmountBelow } from '../../../worker/host/mount.ts'
-import { runProgram, succeeds } from './program.ts'
+import { programEnv, runProgram, succeeds } from './program.ts'
 
 const queueFile = (device: string, name: string): string => `/sys/block/${basename(device)}/queue/${name}`
 
@@ -41,19 +41,34 @@ export async function attachLoop(path: string): Promise<string> {
   return device
 }
 
-/** The loop devices of the files below a directory (resolved path). */
+/**
+ * The loop devices of the files below a directory (resolved path). The kernel's path does not identify a file: another mount
+ * namespace, such as a container's, may have another file under the same path. So the inode has to be the same too.
+ */
 export function loopsBelow(directory: string): string[] {
-  const isBelow = (name: string): boolean => {
+  const pathOf = (name: string): string => {
     try {
-      return readFileSync(`/sys/block/${name}/loop/backing_file`, 'utf8').startsWith(`${directory}/`)
+      return readFileSync(`/sys/block/${name}/loop/backing_file`, 'utf8').trimEnd()
     } catch {
       // Not an attached loop device.
-      return false
+      return ''
     }
   }
   return readdirSync('/sys/block')
-    .filter(isBelow)
+    .filter((name) => pathOf(name).startsWith(`${directory}/`) && isBackedBy(`/dev/${name}`, pathOf(name), directory))
     .map((name) => `/dev/${name}`)
+}
+
+/** A deleted file has no inode to compare, and counts if it was on the directory's filesystem. */
+function isBackedBy(device: string, path: string, directory: string): boolean {
+  const command = ['losetup', '--noheadings', '--output', 'BACK-MAJ:MIN,BACK-INO', device]
+  // Prints nothing if the device has been detached meanwhile.
+  const [filesystem, inode] = Bun.spawnSync(command, { env: programEnv() }).stdout.toString().trim().split(/\s+/)
+  const isDeleted = path.endsWith(' (deleted)')
+  const own = statSync(isDeleted ? directory : path, { bigint: true, throwIfNoEntry: false })
+  if (!own) return false
+  const [major, minor] = [(own.dev >> 8n) & 0xfffn, (own.dev & 0xffn) | ((own.dev >> 12n) & 0xfff00n)]
+  return filesystem === `${major}:${minor}` && (isDeleted || inode === String(own.ino))
 }
 
 /** The kernel detaches a device that is still in use when its last user closes it. */
