@@ -34,6 +34,10 @@ export function workerAdmin(worker: Worker, nodeName: string): AdminHandler[] {
       const folder = worker.volumeFolders().find((one) => one.name === name && one.state !== 'missing')
       if (!folder) throw new AdminRefusal(`${name}: this node has no such volume folder; see skein volumes list`)
       if (folder.volume) throw new AdminRefusal(`${name} already belongs to the PV ${folder.volume}`)
+      if (folder.hasPvElsewhere)
+        throw new AdminRefusal(
+          `the PV ${name} names another node: to use this folder, run skein volumes promote ${name} --to ${nodeName}`,
+        )
       const owner = pvc === undefined ? folder.owner : { ...folder.owner, ...claimNamed(pvc) }
       if (!owner) throw new AdminRefusal(`${name} has no record of its PVC: name one with --pvc NAMESPACE/NAME`)
       return { apiVersion: 'v1', kind: 'List', items: manifestFor(folder, owner, nodeName) }

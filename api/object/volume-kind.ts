@@ -90,12 +90,16 @@ export interface VolumeState {
   snapshots?: UserSnapshot[]
   /** Set if the primary took over without a handover. `forced`: of a `mirrored` volume, although it may lack writes. */
   promotion?: { from: string; forced?: boolean; podsDeleted?: boolean; accepted?: boolean }
+  /** The last epoch whose primary was chosen by a person or a failover, whatever data the other holders have. */
+  confirmedEpoch?: number
   /** Set by the scheduler: a pending pod can run on this node once the volume is there. */
   requested?: { node: string; podUid: string }
   /** The provisioner has not bound a PersistentVolume yet, so no pod has used the volume. */
   provisioning?: boolean
   /** When the PersistentVolume was deleted. The holders keep the data in the trash. */
   trashedAt?: string
+  /** For how long a leader has run since that `trashedAt`. The trash period counts this, so a wrong date purges nothing. */
+  trashAge?: { trashedAt: string; seconds: number }
   /** The trash period is over, or an administrator purged the volume. The holders delete their images. */
   purged?: boolean
 }

@@ -11,6 +11,7 @@ import {
 } from '../../cluster/rpc.ts'
 import { AdminRefusal, type RequestOf } from '../../framework/admin-rpc.ts'
 import type { RunningNode } from '../../framework/feature.ts'
+import { verifySuccessorsCall } from '../volumes/index.ts'
 import { evictPods, immovableOn } from './drain.ts'
 
 interface Sources {
@@ -63,10 +64,21 @@ async function* drain(
   { client, admin, signal, roundMs = 2000 }: Sources,
   { name, force, timeoutMs }: Request,
 ): AsyncGenerator<string> {
+  // Before the cordon, which already moves unused volumes. Until then, this node can still replace a damaged copy.
+  const unverified = async () => (force ? [] : ((await admin.call(verifySuccessorsCall, { name })) ?? []))
+  const endMs = performance.now() + timeoutMs
+  for (let last = '', text = listText(await unverified()); text; text = listText(await unverified())) {
+    if (performance.now() >= endMs)
+      throw new AdminRefusal(`nothing was changed, because ${name} is still needed for ${text}: repeat the command`)
+    if (text !== last) yield `waiting for ${text}`
+    last = text
+    await Bun.sleep(roundMs)
+    signal.throwIfAborted()
+  }
   await client.resource(nodes).patch(name, { spec: { unschedulable: true } }, { type: 'merge' })
   yield `${name} is cordoned`
   let reported = ''
-  for (const endMs = performance.now() + timeoutMs; !signal.aborted; await Bun.sleep(roundMs)) {
+  for (; !signal.aborted; await Bun.sleep(roundMs)) {
     const { status } = await client.resource(nodes).get(name)
     // A node that is down confirms no eviction and hands over no volume.
     if (status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'Unknown') {

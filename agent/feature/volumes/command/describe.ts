@@ -1,13 +1,14 @@
 import { askNode, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import type { Subcommand } from '../../../framework/command.ts'
 import { describeVolumeCall } from '../rpc.ts'
+import type { Place } from '../shared/place.ts'
 import { pvcText, type VolumeSummary } from '../shared/summary.ts'
 import { copyStateText, periodText, usageText } from '../shared/text.ts'
 import { paragraphs, timeText, titledTable } from './text.ts'
 
 export const describe: Subcommand<RunningNodeFlags> = {
   name: 'describe',
-  summary: 'show one volume with its copies, diverged versions and problems',
+  summary: 'show one volume with every place that may hold its data, and its problems',
   examples: { 'skein volumes describe shop/data': 'See how far each copy is behind.' },
   declare(command) {
     command.argument('<volume>', 'NAMESPACE/PVC, or the name of a PV')
@@ -42,9 +43,19 @@ export function descriptionText(volume: VolumeSummary): string {
     facts.join('\n'),
     titledTable('Copies:', ['NODE', 'ROLE', 'STATE', 'DATA AS OF'], copies),
     titledTable('Diverged versions:', ['VERSION', 'NODE', 'KEPT SINCE'], versions),
+    titledTable(
+      'Places that hold or may hold its data:',
+      ['KIND', 'NODE', 'STATE', 'NAME', 'DATA AS OF'],
+      (volume.places ?? []).map(placeRow),
+    ),
     version
       ? `To read a version:   skein volumes clone ${version} --to NEW-PVC\nTo delete a version: skein volumes purge ${version}`
       : '',
     volume.problems.map((line) => `! ${line}`).join('\n'),
   ])
+}
+
+function placeRow({ kind, node = '-', state, name, version, isVerifying, takenAtMs }: Place): string[] {
+  const takenAt = takenAtMs === undefined ? undefined : new Date(takenAtMs).toISOString()
+  return [kind, node, isVerifying ? 'verifying' : state, name ?? version?.name ?? '-', timeText(takenAt)]
 }

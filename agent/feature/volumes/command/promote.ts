@@ -10,10 +10,11 @@ export const promote: Subcommand<Flags> = {
   name: 'promote',
   summary: 'fail a replicated volume over to a copy or its mirror',
   description:
-    'Shows which writes are lost, and asks for confirmation. To move a volume off a running node without loss, drain that node instead.',
+    'Shows which writes are lost, and asks for confirmation. To move a volume off a running node without loss, drain that node instead. For a local-path volume, it points the PV at a folder of the volume on the node --to.',
   examples: {
     'skein volumes promote shop/data': 'Continue with the newest copy after the primary has died.',
     'skein volumes promote shop/data --to s2 --dry-run': 'Only show what would be lost.',
+    'skein volumes promote shop/data --to s1 --force': 'Let the primary s1 continue without waiting for newer data.',
   },
   declare(command) {
     command

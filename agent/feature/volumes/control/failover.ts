@@ -1,4 +1,5 @@
 /** Promotes a copy when the primary is dead, and deletes the pods that any promotion has left behind. */
+
 import type { ReplicatedVolume, VolumeState } from '../../../../api/object/volume-kind.ts'
 import {
   nodes as nodesRef,
@@ -13,8 +14,9 @@ import { matchesNodeAffinity } from '../../../control/object/node-selector.ts'
 import { isOnNode } from '../../../control/object/volume-match.ts'
 import { failOver, failoverDueInMs } from '../decision/failover.ts'
 import { isCurrentPeer } from '../decision/handover.ts'
+import { namedNodes } from '../decision/inventory.ts'
 import { describeLoss } from '../decision/promote.ts'
-import { askNodes, imageNodesOf } from './node-view.ts'
+import { askNodes } from './node-view.ts'
 import { claimKeysOf, type VolumeView, writeState } from './volume-view.ts'
 
 /** Whether the pod is on a former primary. Other pods on a wrong node are waiting for a handover. */
@@ -62,7 +64,7 @@ async function failOverSet(view: VolumeView, volume: ReplicatedVolume, writer: W
   else if (dueInMs === undefined) block(primary ? 'failover is manual' : 'its Node was deleted')
   if (!primary || dueInMs !== 0) return dueInMs
 
-  const candidates = imageNodesOf(volume).filter(
+  const candidates = namedNodes(volume.status).filter(
     (name) =>
       nodes.get(name)?.health === 'ready' &&
       set.every(({ spec, status }) => spec.mode === 'copied' || isCurrentPeer(status, name)) &&

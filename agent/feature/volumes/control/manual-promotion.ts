@@ -1,4 +1,5 @@
 /** `skein volumes promote`, for a volume and all that share a pod with it. Callable on any node. */
+
 import type { Client } from '../../../../api/client/client.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
 import { type ReplicatedVolume, replicatedVolumes, type VolumeState } from '../../../../api/object/volume-kind.ts'
@@ -8,9 +9,10 @@ import { isFinished } from '../../../control/object/pod.ts'
 import { claimNamesOf } from '../../../control/object/pod-pvcs.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { promoteSet } from '../decision/failover.ts'
+import { namedNodes } from '../decision/inventory.ts'
 import type { HolderReports } from '../holder/report.ts'
 import type { Loss } from '../shared/promotion.ts'
-import { askNodes, imageNodesOf, nodesOf } from './node-view.ts'
+import { askNodes, nodesOf } from './node-view.ts'
 import { setOf } from './volume-set.ts'
 
 export interface PromotionPlan {
@@ -32,7 +34,7 @@ export async function planPromotion(
   const from = volume.status.primary
   if (options.to === from) throw new AdminRefusal(`${from} is the primary already`)
   const facts = nodesOf((await client.resource(nodes).list()).items, Date.now())
-  const asked = imageNodesOf(volume).filter((node) => node !== from && (options.to ?? node) === node)
+  const asked = namedNodes(volume.status).filter((node) => node !== from && (options.to ?? node) === node)
   const reports = await askNodes(holders, asked, volume)
   const linked = await linkedVolumes(
     client,

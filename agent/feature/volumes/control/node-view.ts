@@ -1,7 +1,9 @@
 /** Turns Nodes and the holders' answers into the input of the decisions. */
+
 import { siteOf, verdictOf } from '../../../../api/object/site.ts'
-import { holdersOf, type ReplicatedVolume } from '../../../../api/object/volume-kind.ts'
+import type { ReplicatedVolume } from '../../../../api/object/volume-kind.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
+import { verdictTimeMs } from '../../../control/object/failed-over.ts'
 import { nameOf } from '../../../control/object/meta.ts'
 import { networkOf, volumeSupportOf } from '../../../control/object/replicated-volume.ts'
 import type { NodeFacts, Nodes } from '../decision/node-facts.ts'
@@ -9,12 +11,14 @@ import type { HolderReport, HolderReports } from '../holder/report.ts'
 
 export function factsOf(node: Node, nowMs: number): NodeFacts {
   const ready = node.status?.conditions?.find(({ type }) => type === 'Ready')
+  const deadAtMs = verdictOf(node) === 'dead' ? verdictTimeMs(node) : undefined
   return {
     name: nameOf(node),
     site: siteOf(node),
     network: networkOf(node),
     health: ready?.status === 'True' ? 'ready' : absenceOf(node),
     forMs: Math.max(0, nowMs - Date.parse(ready?.lastTransitionTime ?? '')) || 0,
+    deadForMs: deadAtMs && Math.max(0, nowMs - deadAtMs),
     isCordoned: node.spec?.unschedulable === true,
     ...volumeSupportOf(node),
   }
@@ -29,17 +33,13 @@ export function nodesOf(all: readonly Node[], nowMs: number): Nodes {
   return new Map(all.map((node) => [nameOf(node), factsOf(node, nowMs)]))
 }
 
-/** All nodes that may have an image of the volume. */
-export function imageNodesOf({ status }: ReplicatedVolume): string[] {
-  return [...holdersOf(status), ...(status.retiring ?? [])]
-}
-
 /** The reports of those nodes that answer. */
 export async function askNodes(
   holders: HolderReports,
   nodes: readonly string[],
   volume: ReplicatedVolume,
+  verifies = false,
 ): Promise<HolderReport[]> {
-  const answers = await Promise.allSettled(nodes.map(async (node) => holders.ask(node, nameOf(volume))))
+  const answers = await Promise.allSettled(nodes.map(async (node) => holders.ask(node, nameOf(volume), verifies)))
   return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
 }

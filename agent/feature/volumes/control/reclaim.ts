@@ -10,17 +10,20 @@ import type { Writer } from '../../../control/controller-runtime/writer.ts'
 import { isEquivalent } from '../../../control/object/equal.ts'
 import { hasFinalizer, isDeleting, keyFor, nameOf, withoutFinalizer } from '../../../control/object/meta.ts'
 import { classOf, isBoundTo } from '../../../control/object/volume-match.ts'
-import { imageNodesOf } from './node-view.ts'
+import { namedNodes } from '../decision/inventory.ts'
 import { reclaimFinalizer, referenceTo } from './objects.ts'
-import { purgeObstacle, trashPeriodMs } from './trash.ts'
+import { purgeObstacle, trashAgeSeconds, trashLeftMs } from './trash.ts'
 import { type VolumeView, writeState } from './volume-view.ts'
 
 const hourMs = 3_600_000
+/** Each step is a write that reaches every site. */
+const trashStepMs = 4 * hourMs
 
 export async function reclaim(view: VolumeView, volume: ReplicatedVolume, writer: Writer): Promise<number | undefined> {
   const { status } = volume
   const persistent = view.persistentVolumeOf(volume)
   const nowMs = view.context.clock.nowMs()
+  if (persistent || status.purged || !status.trashedAt) view.trashSteps.delete(nameOf(volume))
   if (persistent) {
     const phase = persistent.status?.phase
     if (phase === 'Released' || (phase !== 'Bound' && isDeleting(persistent)))
@@ -30,8 +33,7 @@ export async function reclaim(view: VolumeView, volume: ReplicatedVolume, writer
   }
   if (status.purged) return deleteWhenEmpty(view, volume, writer)
   if (status.trashedAt) {
-    const leftMs = Date.parse(status.trashedAt) + trashPeriodMs - nowMs
-    if (leftMs > 0) return Math.min(leftMs, hourMs)
+    if (trashLeftMs(status) > 0) return countTrashAge(view, volume, writer)
     if (purgeObstacle(volume, view.volumes.list())) return hourMs
     await writeState(writer, volume, { ...status, purged: true })
     writer.event(volume, 'Normal', 'Purged', 'The trash period is over, so the data is deleted')
@@ -43,6 +45,20 @@ export async function reclaim(view: VolumeView, volume: ReplicatedVolume, writer
   }
   // Any other Volume without a PersistentVolume was retained, and stays until an administrator decides.
   return undefined
+}
+
+/** Adds the time for which this leader has seen the volume in the trash. A change of the leader loses less than one step. */
+async function countTrashAge(view: VolumeView, volume: ReplicatedVolume, writer: Writer): Promise<number> {
+  const { status } = volume
+  const nowMs = view.context.clock.monotonicMs()
+  const [trashedAt, seconds] = [status.trashedAt!, trashAgeSeconds(status)]
+  let step = view.trashSteps.get(nameOf(volume))
+  if (step?.trashedAt !== trashedAt || step.seconds !== seconds) step = { trashedAt, seconds, sinceMs: nowMs }
+  view.trashSteps.set(nameOf(volume), step)
+  const leftMs = step.sinceMs + trashStepMs - nowMs
+  if (leftMs > 0) return leftMs
+  await writeState(writer, volume, { ...status, trashAge: { trashedAt, seconds: seconds + trashStepMs / 1000 } })
+  return trashStepMs
 }
 
 async function followClaim(
@@ -99,7 +115,7 @@ async function deleteWhenEmpty(
   writer: Writer,
 ): Promise<number | undefined> {
   const nodes = view.nodes()
-  const holders = imageNodesOf(volume).flatMap((name) => nodes.get(name) ?? [])
+  const holders = namedNodes(volume.status).flatMap((name) => nodes.get(name) ?? [])
   if (holders.some(({ health }) => health !== 'ready')) return undefined
   const answers = await Promise.allSettled(holders.map(async ({ name }) => view.holders.ask(name, nameOf(volume))))
   if (answers.every((answer) => answer.status === 'fulfilled' && answer.value.every(({ missing }) => missing))) {

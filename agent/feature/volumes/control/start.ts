@@ -9,6 +9,7 @@ import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { HolderReports } from '../holder/report.ts'
 import { volumeControllers } from './first-use.ts'
+import { verifySuccessorsCall } from './rpc.ts'
 
 interface Needs {
   mesh: Mesh
@@ -25,12 +26,14 @@ export async function start({
     const lagging = await mesh.consensus.requireLevel(replicatedVolumesLevel)
     return lagging.length === 0 ? undefined : upgradeSteps(lagging, (key) => mesh.nameOf(key) ?? key)
   }
-  async function dataOf({ name }: { name: string }): Promise<string[]> {
-    const volumes = localApi.registry.view().list(replicatedVolumes) as unknown as ReplicatedVolume[]
-    return volumes.length === 0 ? [] : (await import('./node-removal.ts')).dataOnlyOn(name, volumes, holderReports)
-  }
+  const check =
+    (step: 'dataOnlyOn' | 'unverifiedSuccessors') =>
+    async ({ name }: { name: string }): Promise<string[]> => {
+      const volumes = localApi.registry.view().list(replicatedVolumes) as unknown as ReplicatedVolume[]
+      return volumes.length === 0 ? [] : (await import('./node-removal.ts'))[step](name, volumes, holderReports)
+    }
   return {
     gives: { volumeControllers: volumeControllers({ holderReports, raiseLevel }) },
-    admin: [handle(nodeDataCall, dataOf)],
+    admin: [handle(nodeDataCall, check('dataOnlyOn')), handle(verifySuccessorsCall, check('unverifiedSuccessors'))],
   }
 }

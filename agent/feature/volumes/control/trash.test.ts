@@ -44,9 +44,13 @@ test('a deleted volume can be undeleted, and expires unless it has snapshots', a
   expect(await undeleteVolume(client, name)).toBe('shop/data')
   await expectBound('data', name)
   await deleteClaim()
-  await scene.patch(replicatedVolumes, name, {
-    status: { trashedAt: '2025-12-24T00:00:00Z', snapshots: [{ name: 'user-1' }] },
-  })
+  // As if the clock had jumped ahead. The age is that of an earlier deletion.
+  const trashedAt = '2001-01-01T00:00:00Z'
+  const week = { trashedAt: '2000-01-01T00:00:00Z', seconds: 7 * 86_400 }
+  await scene.patch(replicatedVolumes, name, { status: { trashedAt, trashAge: week } })
+  await scene.pass(3)
+  expect((await scene.volume()).status.purged).toBeUndefined()
+  await scene.patch(replicatedVolumes, name, { status: { trashAge: { trashedAt }, snapshots: [{ name: 'user-1' }] } })
   await scene.pass(3)
   expect(String(await failureOf(purgeVolume(client, name)))).toContain('VolumeSnapshots')
   await scene.patch(replicatedVolumes, name, { status: { snapshots: null } })

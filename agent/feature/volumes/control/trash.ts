@@ -1,15 +1,22 @@
 /** Undeletes and purges Volumes that are in the trash, or retained without a PersistentVolume. Callable on any node. */
+
 import type { Client } from '../../../../api/client/client.ts'
 import { timestamp } from '../../../../api/object/time.ts'
-import { type ReplicatedVolume, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
+import { type ReplicatedVolume, replicatedVolumes, type VolumeState } from '../../../../api/object/volume-kind.ts'
 import { namespaces, persistentvolumeclaims, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
 import { isDeleting, nameOf, uidOf } from '../../../control/object/meta.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { claimNamed } from '../../../worker/volume/local-path/folder-manifest.ts'
+import { retentionMs } from '../../../worker/volume/local-path/trash-policy.ts'
 import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.ts'
 import { persistentVolumeFor, referenceTo, sizeText } from './objects.ts'
 
-export const trashPeriodMs = 7 * 86_400_000
+/** An age from an earlier deletion does not count. */
+export const trashAgeSeconds = ({ trashedAt, trashAge }: VolumeState): number =>
+  trashAge && trashAge.trashedAt === trashedAt ? trashAge.seconds : 0
+
+/** How much longer the cluster has to run before the volume is purged. */
+export const trashLeftMs = (state: VolumeState): number => Math.max(0, retentionMs - trashAgeSeconds(state) * 1000)
 
 /** What still needs the data of a deleted volume. */
 export function purgeObstacle(volume: ReplicatedVolume, all: readonly ReplicatedVolume[]): string | undefined {

@@ -42,6 +42,8 @@ export class VolumeView {
   readonly volumes: Informer<ReplicatedVolume>
   /** For each purged Volume, the last pause between asking its holders. */
   readonly purgeDelays = new Map<string, number>()
+  /** For each Volume in the trash, its stored age and since when this leader has seen that, by the monotonic clock. */
+  readonly trashSteps = new Map<string, { trashedAt: string; seconds: number; sinceMs: number }>()
   readonly #pods: Informer<Pod>
 
   constructor(context: ControlContext, holders: HolderReports) {

@@ -1,6 +1,6 @@
 /** Serves `skein volumes convert`. It only creates the Volume; the holder does the rest, with or without the command. */
 
-import { realpath } from 'node:fs/promises'
+import { realpath, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type ReplicatedVolume, replicatedVolumes, volumeDriver } from '../../../../api/object/volume-kind.ts'
 import { parseQuantity, quantityValue } from '../../../../api/schema/quantity.ts'
@@ -9,6 +9,7 @@ import { controllerOf, nameOf } from '../../../control/object/meta.ts'
 import { classOf, provisionedByAnnotation, requestedSize } from '../../../control/object/volume-match.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { diskUsage } from '../../../worker/volume/filesystem/disk-usage.ts'
+import { fenceOf } from '../../../worker/volume/local-path/conversion.ts'
 import { storageOf } from '../../../worker/volume/local-path/node-path.ts'
 import { localPathProvisioner } from '../../../worker/volume/local-path/provisioner.ts'
 import { ignoreNotFound } from '../../../worker/volume/local-path/volume-origin.ts'
@@ -17,6 +18,7 @@ import { prepareForVolumes } from '../control/prepare.ts'
 import { choose } from '../decision/choice.ts'
 import { inventoryOf } from '../decision/inventory.ts'
 import { conversionNeed } from '../decision/needs.ts'
+import type { ImageRecord } from '../image/image.ts'
 import { type BoundClaim, boundClaim } from '../source/fill/bound-claim.ts'
 import type { SourceContext } from '../source/fill/context.ts'
 import { followFill } from '../source/fill/follow.ts'
@@ -79,14 +81,23 @@ async function runningConversion({ client }: SourceContext, name: string): Promi
 }
 
 async function begin(context: SourceContext, { claim, bound }: BoundClaim, request: ConvertRequest): Promise<void> {
-  const { client, nodeName, storage } = context
+  const { client, nodeName, storage, fills } = context
   const name = nameOf(bound)
   const storageClass = await replicatedClass(context, request.storageClass)
   const path = join(storageOf(bound.spec!.local!.path, storage), name)
   const [folder, named] = await Promise.all([path, bound.spec!.local!.path].map((one) => realpath(one).catch(() => '')))
+  // The cluster was restored from a snapshot that is older than a conversion, whose image has the data.
+  const image = folder ? undefined : fills.holder?.images.get(name)
+  if (image)
+    return adopt(
+      context,
+      volumeFor(claim, storageClass, name, nodeName, { kind: 'folder', path }),
+      image.record,
+      request,
+      path,
+    )
   if (!folder || folder !== named)
     throw new Error(`the folder ${path} is missing on ${nodeName}: see skein volumes list`)
-  // For example after the cluster was restored from a snapshot that is older than an earlier conversion.
   const evidence = await evidenceFrom(context, { volume: name, folderNode: nodeName }, [nodeName])
   chosen(choose(inventoryOf(evidence), conversionNeed(nodeName)), request.pvc)
   const volume = volumeFor(claim, storageClass, name, nodeName, { kind: 'folder', path })
@@ -98,6 +109,28 @@ async function begin(context: SourceContext, { claim, bound }: BoundClaim, reque
   await prepareForVolumes(client, request.storageClass)
   await checkSupport(context, spec)
   await client.resource(replicatedVolumes).create({ ...volume, spec, status: { ...volume.status, provisioning: true } })
+}
+
+/** Skips the copy. The fence makes the holder replace the PV's source, as at the end of any conversion. */
+async function adopt(
+  { client }: SourceContext,
+  volume: ReplicatedVolume,
+  record: ImageRecord,
+  request: ConvertRequest,
+  path: string,
+): Promise<void> {
+  const { mode, sizeBytes, claim } = record
+  if (claim.uid !== volume.spec.claim.uid)
+    throw new Error(`the image ${record.volume} belonged to another PVC: see skein volumes clone --from-orphan`)
+  if (mode !== volume.spec.mode) throw new Error(`--class: the image of this volume needs a ${mode} class`)
+  if (request.size !== undefined)
+    throw new Error('--size: the image of this volume keeps its size; enlarge the PVC afterwards')
+  await prepareForVolumes(client, request.storageClass)
+  await writeFile(fenceOf(path), '', { flush: true })
+  const spec = { ...volume.spec, sizeBytes, origin: { storageClassName: request.storageClass } }
+  await client
+    .resource(replicatedVolumes)
+    .create({ ...volume, spec, status: { ...volume.status, populated: true, provisioning: true } })
 }
 
 async function* forward(

@@ -97,7 +97,7 @@ test('a damaged spool is discarded', async () => {
   expect(scene.log.join()).not.toContain('btrfs receive failed')
 })
 
-test('a third copy that was ahead keeps its version for a week, and refuses the former primary', async () => {
+test('a third copy that was ahead keeps its version whatever the date, and refuses the former primary', async () => {
   const s3 = scene.nodes[2]
   await scene.create('v', { copies: ['s2', 's3'] })
   await fill(s1.path('bulk'), 2)
@@ -118,10 +118,10 @@ test('a third copy that was ahead keeps its version for a week, and refuses the 
   await scene.until('both refuse', async () =>
     (await s1.report()).copies!.every(({ error }) => error?.includes('epoch 2')),
   )
-  setSystemTime(Date.now() + 7.1 * 86_400_000)
+  setSystemTime(Date.now() + 300 * 86_400_000)
   scene.change(scene.state())
-  await scene.until('it has expired', () => scene.events.includes('DivergedVersionExpired'))
-  expect(s3.snapshots('diverged')).toEqual([])
+  await copyWord('later', s2, s3)
+  expect(s3.snapshots('diverged')).toHaveLength(1)
 })
 
 test('a former primary that was replaced keeps its writes', async () => {

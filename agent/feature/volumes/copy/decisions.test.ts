@@ -6,7 +6,7 @@ import type { Ledger } from './ledger.ts'
 import { listCopies, pruneVersions } from './retention.ts'
 
 const after = (previous: Version | undefined, node = 'a', epoch = 1) =>
-  nextVersion(previous, { node, epoch, takenAtMs: (previous?.takenAtMs ?? 0) + 60_000, set: ['data', 'wal'] })
+  nextVersion(previous, { node, run: 'x', epoch, takenAtMs: (previous?.takenAtMs ?? 0) + 60_000, set: ['data', 'wal'] })
 const v1 = after(undefined)
 const v2 = after(v1)
 const v3 = after(v2)

@@ -1,5 +1,4 @@
-/** Keeps the writes that a failover left behind. They are never merged. */
-import type { Requeue } from '../../../framework/reconciler.ts'
+/** Keeps the writes that a failover left behind. They are never merged, and only a person deletes them. */
 import { type Lineage, namesOf, nextVersion } from '../decision/lineage.ts'
 import type { Image } from '../image/image.ts'
 import { assertNoNestedSubvolume, measureStream, runBtrfs } from './btrfs-stream.ts'
@@ -8,16 +7,15 @@ import { type Ledger, snapshotNames, snapshotPath } from './ledger.ts'
 import type { VolumeContext } from './volume-context.ts'
 
 const divergedPrefix = 'diverged-'
-const keepDays = 7
 
 /** Turns a former primary into a copy. Its last writes become a version, which is later compared like any other. */
-export async function demote({ store, holder, held }: VolumeContext): Promise<void> {
+export async function demote({ store, holder, held, run }: VolumeContext): Promise<void> {
   await store.edit(async (ledger, image) => {
     await assertNoNestedSubvolume(holder.images, image)
     const parent = namesOf(ledger.versions).find((name) => name === ledger.head?.name)
     if (!parent || (await image.hasChangedSince(parent))) {
       const epoch = image.record.primaryEpoch ?? 0
-      const last = nextVersion(ledger.head, { node: holder.nodeName, epoch, takenAtMs: Date.now() })
+      const last = nextVersion(ledger.head, { node: holder.nodeName, run, epoch, takenAtMs: Date.now() })
       await image.snapshot(last.name)
       // Any snapshot, such as that of a backup, makes the volume look changed.
       if (!parent || (await measureStream(holder.images, image, { name: last.name, parent })).changes > 0) {
@@ -50,7 +48,7 @@ export async function keepDiverged({ holder, held }: VolumeContext, ledger: Ledg
   }
   ledger.lastDiverged = diverged.name
   held.log.warn('writes that the primary lacks were kept as a diverged version', { snapshot: name })
-  const message = `${holder.nodeName} has writes that the current primary lacks. They are kept for ${keepDays} days as ${name}. To read them, run \`skein volumes clone\` with --diverged.`
+  const message = `${holder.nodeName} has writes that the current primary lacks. They are kept as ${name} until you purge them. To read them, run \`skein volumes clone\` with --diverged.`
   held.event('Warning', 'VolumeDiverged', message)
   held.wake()
 }
@@ -60,20 +58,4 @@ export async function divergedVersions(image: Image): Promise<{ snapshot: string
   if (!(await snapshotNames(image)).some(isDiverged)) return []
   const snapshots = (await image.snapshots()).filter(({ name }) => isDiverged(name))
   return snapshots.map(({ name, createdAtMs }) => ({ snapshot: name, keptAtMs: createdAtMs }))
-}
-
-/** Returns when the next one expires. */
-export async function expireDiverged({ held, holder }: VolumeContext): Promise<Requeue> {
-  for (const { snapshot, keptAtMs } of await divergedVersions(held.image)) {
-    const leftMs = keptAtMs + keepDays * 86_400_000 - Date.now()
-    if (leftMs > 0) return leftMs
-    await held.image.deleteSnapshot(snapshot)
-    held.log.warn('a diverged version has expired and was deleted', { snapshot })
-    held.event(
-      'Warning',
-      'DivergedVersionExpired',
-      `${snapshot} on ${holder.nodeName} was deleted after ${keepDays} days.`,
-    )
-    held.wake()
-  }
 }

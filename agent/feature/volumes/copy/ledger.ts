@@ -18,7 +18,7 @@ export interface Ledger {
   freshness?: Freshness
   /** The last epoch with whose primary the versions were compared. */
   comparedEpoch?: number
-  /** The last version that was kept as diverged, so that it is not kept again after it has expired. */
+  /** The last version that was kept as diverged, so that it is not kept again after it was purged. */
   lastDiverged?: string
   scrubbedAtMs?: number
   /** The last scrub found errors that it could not repair. */
@@ -54,6 +54,8 @@ export async function writeLedger(image: Image, ledger: Ledger): Promise<void> {
 export class LedgerStore {
   /** As last read or written. Reports use it, because a frozen mirror blocks reads. */
   cached: Readonly<Ledger> = { versions: [] }
+  /** Until then, `cached` says nothing. */
+  isLoaded = false
   readonly #image: () => Image
   readonly #mutex = new Semaphore(1)
 
@@ -66,6 +68,7 @@ export class LedgerStore {
     return this.#mutex.run(async () => {
       const image = this.#image()
       this.cached = await readLedger(image)
+      this.isLoaded = true
       const ledger: Ledger = structuredClone(this.cached)
       try {
         const result = await change(ledger, image)

@@ -1,15 +1,16 @@
 /** The holder's plug-in for asynchronous copies. DESIGN.md describes the protocol. */
+import { randomBytes } from 'node:crypto'
 import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { HolderContext, HolderPlugin, VolumeHooks } from '../holder/plugin.ts'
 import type { HolderReport } from '../holder/report.ts'
-import { demote, divergedVersions, expireDiverged } from './divergence.ts'
+import { demote, divergedVersions } from './divergence.ts'
 import { LedgerStore, readLedger } from './ledger.ts'
 import { CopyNetwork } from './network.ts'
 import { announceCall, offerCall, readStream, streamPurpose } from './peer-rpc.ts'
 import { Primary } from './primary.ts'
 import { Replica } from './replica.ts'
-import { damageMessage, scrubIfDue } from './scrub.ts'
+import { damageMessage, Scrubs } from './scrub.ts'
 import type { VolumeContext } from './volume-context.ts'
 
 interface NodeState {
@@ -22,7 +23,12 @@ export function startCopies(holder: HolderContext): HolderPlugin {
   const network = new CopyNetwork(holder)
   const state: NodeState = { primaries: new Map(), replicas: new Map(), scrubTurn: new Semaphore(1) }
   serve(holder, network, state)
-  return { hold: (held) => hooksFor({ holder, network, held, store: new LedgerStore(() => held.image) }, state) }
+  return {
+    hold(held) {
+      const store = new LedgerStore(() => held.image)
+      return hooksFor({ holder, network, held, store, run: randomBytes(5).toString('hex') }, state)
+    },
+  }
 }
 
 function serve(holder: HolderContext, network: CopyNetwork, { primaries, replicas }: NodeState): void {
@@ -35,6 +41,8 @@ function serve(holder: HolderContext, network: CopyNetwork, { primaries, replica
   offerCall.serve(tunnels, (offer, peer) => replicaOf(offer.volume).answer(network.nameOf(peer), offer))
   announceCall.serve(tunnels, async ({ volume, epoch }, peer) => {
     const [primary, held] = [primaries.get(volume), holder.held(volume)]
+    // It may be waiting for this copy.
+    if (held?.role === 'primary' && !held.isPrimary) held.wake()
     if (primary?.epoch !== epoch || !held?.isPrimary)
       throw new Error(`${holder.nodeName} is not the primary of epoch ${epoch}`)
     primary.offerNow(network.nameOf(peer))
@@ -57,8 +65,9 @@ function hooksFor(context: VolumeContext, { primaries, replicas, scrubTurn }: No
   replicas.set(held.name, replica)
   let diverged: HolderReport['diverged'] = []
   let scrubbing = new AbortController()
+  const scrubs = new Scrubs(context, scrubTurn)
   const scrubber = new Reconciler({
-    reconcile: () => (scrubbing.signal.aborted ? undefined : scrubIfDue(context, scrubTurn, scrubbing.signal)),
+    reconcile: () => (scrubbing.signal.aborted ? undefined : scrubs.runIfDue(scrubbing.signal)),
     failed: ({ message }) => held.log.warn('the image was not scrubbed; trying again', { error: message }),
     retry: { firstMs: 60_000, maxMs: 86_400_000 },
     delaysWakeAfterFailure: true,
@@ -82,17 +91,29 @@ function hooksFor(context: VolumeContext, { primaries, replicas, scrubTurn }: No
       if (!held.isPrimary) await store.load()
       if (scrubbing.signal.aborted) scrubbing = new AbortController()
       for (const part of [primaries.get(held.name), replica, scrubber]) part?.wake()
-      const requeue = await expireDiverged(context)
       diverged = await divergedVersions(held.image)
-      return requeue
     },
     isFlushed: (to) => primaries.get(held.name)?.isFlushed(to) ?? false,
     mayRetire: () => held.image.record.isLayered === true || replica.isCompared,
-    report: () => ({
-      ...(['copy', 'retiring'].includes(held.role) ? replica.report() : primaries.get(held.name)?.report()),
-      ...(diverged?.length ? { diverged } : {}),
-      ...(store.cached.isDamaged && { error: damageMessage(held.isPrimary) }),
-    }),
+    async version() {
+      const { head, versions } = await store.load()
+      return (held.image.hasData() ? head : versions.at(-1)) ?? { epoch: 0, sequence: 0, lineage: {} }
+    },
+    verify() {
+      if (held.role !== 'mirror' && scrubs.request() && held.image.isMounted) scrubber.wake()
+    },
+    async report() {
+      // Otherwise a copy that has just been mounted would seem to be empty.
+      if (!store.isLoaded && held.image.isMounted && !held.image.record.isLayered) await store.load()
+      const { head, isDamaged } = store.cached
+      return {
+        ...(['copy', 'retiring'].includes(held.role) ? replica.report() : primaries.get(held.name)?.report()),
+        ...(held.isPrimary && head && { head }),
+        ...(diverged?.length ? { diverged } : {}),
+        ...(scrubs.isRequested && held.role !== 'mirror' && { isVerifying: true }),
+        ...(isDamaged && { isDamaged, error: damageMessage(held.isPrimary) }),
+      }
+    },
     async stop() {
       replicas.delete(held.name)
       await Promise.all([scrubber.stop(), replica.stop(), release()])

@@ -102,8 +102,8 @@ export class Replica {
       behindSince: status.behindSince?.[holder.nodeName],
       nowMs: Date.now(),
     })
-    const { epoch, sequence, takenAtMs, set } = version
-    return { newest: { epoch, sequence, takenAtMs }, lagSeconds, set }
+    const { set, ...newest } = version
+    return { newest: { ...newest, ...(version.name === lastDiverged && { isDiverged: true }) }, lagSeconds, set }
   }
 
   #setMembers({ versions }: Ledger): Replica[] {

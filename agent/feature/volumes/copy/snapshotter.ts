@@ -95,8 +95,8 @@ export class Snapshotter {
   }
 
   async #add(ledger: Ledger, takenAtMs: number, set: string[] | undefined): Promise<void> {
-    const { held, holder } = this.#context
-    const version = nextVersion(ledger.head, { node: holder.nodeName, epoch: this.#epoch, takenAtMs, set })
+    const { held, holder, run } = this.#context
+    const version = nextVersion(ledger.head, { node: holder.nodeName, run, epoch: this.#epoch, takenAtMs, set })
     await held.image.snapshot(version.name)
     ledger.primary!.currentUntilMs = this.freshness().currentUntilMs
     ledger.versions.push(version)

@@ -8,4 +8,6 @@ export interface VolumeContext {
   network: CopyNetwork
   held: HeldVolume
   store: LedgerStore
+  /** See `Version.writer`. */
+  run: string
 }

@@ -53,7 +53,8 @@ export function choose(inventory: readonly Place[], need: Need): Choice {
 function mayBeNewer(place: Place, chosen: Place): boolean {
   if (place.kind === 'backup') return false
   if (place.kind === 'diverged' || place.kind === 'trash') return true
-  if (place.kind === 'copy' && place.version && chosen.version) return !isAncestor(place, chosen)
+  if (place.kind === 'copy' && place.version && chosen.version)
+    return !place.version.isDiverged && !isAncestor(place, chosen)
   return !chosen.isCurrent
 }
 
@@ -73,7 +74,7 @@ export function waitText(places: readonly Place[]): string {
   const [first] = absent
   if (!first) return `waiting until ${places.map(placeText).join(' and ')} can be read`
   const awaited = `waiting for ${absent.map(placeText).join(' and ')}, which may have newer data`
-  return `${awaited}: start ${first.node} and let it join, or give it up with skein node remove ${first.node} --drain --force`
+  return `${awaited}: start ${first.node} and let it join, or give it up with skein node remove ${first.node} --force`
 }
 
 /** Says which data a person has to decide on, and how to use it. `pvc` is NAMESPACE/NAME. */
@@ -82,12 +83,15 @@ export function askText([place]: readonly Place[], pvc: string): string {
   const { kind, name, node } = place
   const promote = `use it with skein volumes promote ${pvc} --to ${node}`
   const clone = `read it with skein volumes clone ${pvc} --to NEW-PVC`
+  const orphan = `${clone} --from-orphan ${name} on ${node}, or delete it with skein volumes purge ${name} --orphan --node ${node}`
   const advice: Record<Place['kind'], string> = {
     folder: `${promote}, or move it away`,
-    image: 'see skein volumes describe',
+    image: name
+      ? `if the PVC has no folder on ${node}, use it with skein volumes convert ${pvc} --class CLASS; otherwise ${orphan}`
+      : `see skein volumes describe ${pvc}`,
     mirror: promote,
     copy: promote,
-    orphan: `${clone} --from-orphan ${name} on ${node}, or delete it with skein volumes purge ${name} --orphan --node ${node}`,
+    orphan,
     diverged: `${clone} --diverged ${name}, or delete it with skein volumes purge ${pvc} --diverged ${name}`,
     trash: `get it back with skein volumes undelete ${name} --node ${node}, or delete it with skein volumes purge`,
     backup: 'choose another backup',

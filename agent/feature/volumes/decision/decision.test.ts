@@ -101,3 +101,44 @@ test('the former primary of a mirror stays its peer until the promotion is accep
     place({ ...alone, mirror, promotion: { from: 'a2', accepted } }, specOf(0, 'mirrored'), nodes).mirror?.peer
   expect([peerIf(false), peerIf(true)]).toEqual(['a2', 'a3'])
 })
+
+test('after a cut, the delay and the age of a copy count from the verdict', () => {
+  const nowMs = 1e7
+  const decide = (deadForMs: number, takenAtMs: number) =>
+    failOver(
+      [
+        {
+          spec: specOf(1),
+          status: copied,
+          reports: [{ ...report, lagSeconds: 60, newest: { epoch: 1, sequence: 1, takenAtMs } }],
+        },
+      ],
+      nodesOf('a1 a2', { a1: { health: 'dead', forMs: 3_600_000, deadForMs }, a2: { forMs: 60_000 } }),
+      nowMs,
+    )
+  expect(decide(10_000, nowMs - 100_000)).toBeUndefined()
+  expect(decide(50_000, nowMs - 100_000)).toHaveProperty('to', 'a2')
+  expect(decide(50_000, nowMs - 3_500_000)).toEqual({ refusal: expect.stringContaining('3450 s') })
+  expect(decide(50_000, nowMs + 1e9)).toEqual({ refusal: expect.stringContaining('an unknown period') })
+})
+
+test('a failover prefers an intact copy, and orders copies by ancestry', () => {
+  const copy = (node: string, writer: string, lineage: Record<string, number>, takenAtMs: number, more = {}) => ({
+    ...report,
+    node,
+    lagSeconds: 60,
+    newest: { epoch: 1, sequence: lineage[writer]!, writer, lineage, takenAtMs },
+    ...more,
+  })
+  const decide = (...reports: HolderReport[]) =>
+    failOver(
+      [{ spec: specOf(2), status: { ...alone, copies: ['a2', 'a3'] }, reports }],
+      nodesOf('a1 a2 a3', { a1: { health: 'dead', forMs: 60_000 } }),
+      1e7,
+    )
+  const older = copy('a2', 'x', { x: 1 }, 9e9)
+  expect(decide(older, copy('a3', 'y', { x: 1, y: 2 }, 0))).toHaveProperty('to', 'a3')
+  const damaged = copy('a3', 'y', { x: 1, y: 2 }, 0, { isDamaged: true })
+  expect(decide(older, damaged)).toHaveProperty('to', 'a2')
+  expect(decide(damaged)).toEqual({ refusal: 'the copy on a3 is damaged' })
+})

@@ -1,11 +1,15 @@
 /** Whether and where the volumes of one pod fail over. They all go to the same node, or none does. */
+
 import type { ReplicatedVolume, VolumeState } from '../../../../api/object/volume-kind.ts'
+import type { Place } from '../shared/place.ts'
 import type { Loss } from '../shared/promotion.ts'
+import { choose } from './choice.ts'
 import type { HolderReport } from './holder-report.ts'
-import { areNeighbours, bestBy, type NodeFacts, type Nodes } from './node-facts.ts'
+import { inventoryOf } from './inventory.ts'
+import { areNeighbours, type NodeFacts, type Nodes } from './node-facts.ts'
 import { promote } from './promote.ts'
 
-/** Counted from when the node became not ready. Failover of a `copied` volume loses data, so a short outage is waited out. */
+/** Counted from the verdict `dead`. Failover of a `copied` volume loses data, so a short outage is waited out. */
 export const copiedFailoverDelayMs = 45_000
 
 /** A copy that became ready less than this before the primary was missed may have had no contact with it. */
@@ -23,8 +27,10 @@ export type SetPromotion = { to: string; promoted: { state: VolumeState; loss: L
 export function failoverDueInMs(set: readonly Pick<Member, 'spec'>[], primary: NodeFacts): number | undefined {
   if (primary.health === 'out-of-service') return 0
   if (primary.health !== 'dead' || set.some(({ spec }) => spec.policy.failover !== 'auto')) return undefined
-  return set.every(({ spec }) => spec.mode === 'mirrored') ? 0 : Math.max(0, copiedFailoverDelayMs - primary.forMs)
+  return set.every(({ spec }) => spec.mode === 'mirrored') ? 0 : Math.max(0, copiedFailoverDelayMs - deadForMs(primary))
 }
+
+const deadForMs = ({ deadForMs, forMs }: NodeFacts): number => Math.min(deadForMs ?? forMs, forMs)
 
 /**
  * Automatic failover of volumes that have the same primary. Undefined while it is not due.
@@ -34,19 +40,52 @@ export function failoverDueInMs(set: readonly Pick<Member, 'spec'>[], primary: N
 export function failOver(set: readonly Member[], nodes: Nodes, nowMs: number, to?: string): SetPromotion | undefined {
   const primary = nodes.get(set[0]?.status.primary ?? '')
   if (!primary || failoverDueInMs(set, primary) !== 0) return undefined
-  const objection: Objection = ({ spec: { policy } }, node, loss) => {
+  const objection: Objection = (member, node) => {
     if (node.health !== 'ready') return `${node.name} is not ready`
-    if (loss.kind !== 'since-copy' || primary.health === 'out-of-service') return undefined
-    const ageSeconds = (nowMs - primary.forMs - loss.takenAtMs) / 1000
-    const hadContact = node.forMs >= primary.forMs + contactMs
-    const seconds = hadContact ? (loss.lagSeconds ?? ageSeconds) : Math.max(loss.lagSeconds ?? 0, ageSeconds)
-    if (seconds <= policy.maxLossSeconds) return undefined
-    return `the copy on ${node.name} may lack ${Math.ceil(seconds)} s of writes, and maxLoss is ${policy.maxLossSeconds} s`
+    if (primary.health === 'out-of-service') return undefined
+    const inventory = inventoryFor(member)
+    const place = inventory.find((one) => one.node === node.name && isHolder(one))
+    if (place && !place.isCurrent) place.lossSeconds = lossSecondsOf(place, member, node, primary, nowMs)
+    const { maxLossSeconds } = member.spec.policy
+    if ('use' in choose(inventory, { accepts: (one) => one === place, allowedLossSeconds: maxLossSeconds }))
+      return undefined
+    if (place?.state === 'damaged') return `the copy on ${node.name} is damaged`
+    const period = place?.lossSeconds === undefined ? 'an unknown period' : `${Math.ceil(place.lossSeconds)} s`
+    return `the copy on ${node.name} may lack ${period} of writes, and maxLoss is ${maxLossSeconds} s`
   }
   return promoteSet(set, nodes, { to, objection })
 }
 
-type Objection = (member: Member, node: NodeFacts, loss: Loss) => string | undefined
+/** A copy's own bound holds only if it was in contact with the primary until that died. */
+function lossSecondsOf(
+  { takenAtMs, lossSeconds }: Place,
+  { reports }: Member,
+  node: NodeFacts,
+  primary: NodeFacts,
+  nowMs: number,
+): number | undefined {
+  const isUnchecked = reports.some((report) => report.node === node.name && report.isUnchecked)
+  const hadContact = !isUnchecked && node.forMs >= primary.forMs + contactMs
+  if (hadContact && lossSeconds !== undefined) return lossSeconds
+  const ageSeconds = (nowMs - deadForMs(primary) - (takenAtMs ?? 0)) / 1000
+  // A version from after the primary's death was dated by a wrong clock.
+  return ageSeconds < 0 ? undefined : Math.max(lossSeconds ?? 0, ageSeconds)
+}
+
+const isHolder = ({ kind }: Place): boolean => kind === 'copy' || kind === 'mirror'
+
+/** The primary counts as absent even if it responds, because it is not asked to hand its data over. */
+function inventoryFor({ status: state, reports }: Member): Place[] {
+  const others = reports.filter(({ node }) => node !== state.primary)
+  return inventoryOf({
+    volume: reports[0]?.volume ?? '',
+    state,
+    reports: others,
+    isAwaited: (node) => node === state.primary,
+  })
+}
+
+type Objection = (member: Member, node: NodeFacts) => string | undefined
 
 export interface SetOptions {
   /** By default the node with the newest data, and among equals a neighbour of the primary. */
@@ -66,16 +105,16 @@ export function promoteSet(set: readonly Member[], nodes: Nodes, options: SetOpt
     if ('refusal' in result) refusals.push(result.refusal)
     return node && 'to' in result ? [{ node, result }] : []
   })
-  const best = bestBy(possible, ({ node, result }) => {
-    const newest = set[0]?.reports.find((report) => report.node === node.name)?.newest
-    return [
-      result.promoted.some(({ loss }) => loss.kind !== 'nothing'),
-      -(newest?.epoch ?? 0),
-      -(newest?.sequence ?? 0),
-      !(primary && areNeighbours(primary, node)),
-      node.isCordoned,
-    ]
-  })
+  const rankOf = ({ node, result }: (typeof possible)[number]) =>
+    4 * Number(result.promoted.some(({ loss }) => loss.kind !== 'nothing')) +
+    2 * Number(!(primary && areNeighbours(primary, node))) +
+    Number(node.isCordoned)
+  const inventory = set[0] ? inventoryFor(set[0]).filter(isHolder) : []
+  const places = possible
+    .sort((one, other) => rankOf(one) - rankOf(other))
+    .flatMap(({ node }) => inventory.filter((place) => place.node === node.name))
+  const choice = choose(places, { accepts: () => true, allowedLossSeconds: 'any' })
+  const best = possible.find(({ node }) => 'use' in choice && choice.use.node === node.name) ?? possible[0]
   return best?.result ?? { refusal: refusals.join('; ') || 'no node with a copy answers' }
 }
 
@@ -87,7 +126,7 @@ function promoteAllTo(node: NodeFacts, set: readonly Member[], { isForced, objec
     if (!report) return { refusal: `${about}${node.name} has no copy or does not answer` }
     const result = promote(member.status, member.spec.mode, report, isForced)
     if ('refusal' in result) return { refusal: about + result.refusal }
-    const refusal = objection?.(member, node, result.loss)
+    const refusal = objection?.(member, node)
     if (refusal) return { refusal: about + refusal }
     promoted.push(result)
   }

@@ -6,6 +6,8 @@ export interface HolderReport {
   node: string
   /** An `orphan` is an image that no Volume names. It is kept until an administrator purges it. */
   role: 'primary' | 'mirror' | 'copy' | 'orphan'
+  /** Of an orphan: the PVC that it belonged to, as NAMESPACE/NAME. */
+  pvc?: string
   /** The epoch on this node's disk. */
   epoch: number
   capacityBytes: number
@@ -16,6 +18,10 @@ export interface HolderReport {
   lagSeconds?: number
   /** Of a copy: the volumes that were snapshotted together with it, including itself. Promote them to the same node. */
   set?: string[]
+  /** Of the primary: the version from which its data descends. */
+  head?: PlaceVersion
+  /** The primary serves no pod, because another holder has newer data or may have. `error` says more. */
+  isWaiting?: boolean
   /** Of the primary: how far each copy is behind. It is 0 while the volume is unchanged, and absent before the first copy. */
   copies?: { node: string; lagSeconds?: number; error?: string }[]
   transfers?: { to: string; sentBytes: number; totalBytes?: number }[]

@@ -52,6 +52,8 @@ function kindOn(node: string, state: VolumeState | undefined): Place['kind'] {
 
 function placesIn(report: HolderReport, { volume, state }: Evidence): Place[] {
   const { node } = report
+  // The PV is older than the volume's conversion.
+  if (!state && report.volume === volume) return [{ kind: 'image', node, name: volume, state: 'present' }]
   if (!state || report.volume !== volume || !namedNodes(state).includes(node))
     return [{ kind: 'orphan', node, name: report.volume, state: 'present' }]
   const diverged = (report.diverged ?? []).map(
@@ -60,10 +62,13 @@ function placesIn(report: HolderReport, { volume, state }: Evidence): Place[] {
   const kind = kindOn(node, state)
   const found = state.populated ? stateOf(kind, report) : undefined
   if (!found) return diverged
-  const { newest, lagSeconds, isVerifying } = report
+  const { newest, head, lagSeconds, isVerifying } = report
   const isCurrent =
-    kind === 'image' ? !report.missing && !report.isUnchecked : lossOf(state, report)?.kind === 'nothing'
-  const version = newest && { version: newest, takenAtMs: newest.takenAtMs, lossSeconds: lagSeconds }
+    kind === 'image'
+      ? !(report.missing || report.isUnchecked || report.isWaiting)
+      : lossOf(state, report)?.kind === 'nothing'
+  const version =
+    kind === 'image' ? { version: head } : { version: newest, takenAtMs: newest?.takenAtMs, lossSeconds: lagSeconds }
   return [{ kind, node, state: found, isCurrent, isVerifying, ...version }, ...diverged]
 }
 

@@ -5,14 +5,19 @@ export type Lineage = Record<string, number>
 
 /** A snapshot that a primary took for its copies. */
 export interface Version {
-  /** Of the subvolume, on every node. */
+  /** Unique. Also the name of the subvolume, on every node. */
   name: string
+  /** The name of its predecessor. Absent for the first version, and in those of release 0.3. */
+  parent?: string
   epoch: number
   /** One more than that of its predecessor, also across epochs. */
   sequence: number
   /** By the writer's clock. The versions of one set have the same time. */
   takenAtMs: number
-  /** EPOCH/NODE. After a restore of the cluster, two nodes may have written in the same epoch. */
+  /**
+   * EPOCH/NODE/RUN, or EPOCH/NODE in release 0.3. Epochs repeat after a restore of the cluster, and sequence numbers after that of a
+   * disk. RUN is random and never stored for reuse, so no writer uses a sequence number twice.
+   */
   writer: string
   /** Includes this version. */
   lineage: Lineage
@@ -22,19 +27,28 @@ export interface Version {
 
 export const versionPrefix = 'copy-'
 
-/** A copy that has missed more changes of the primary than this is treated as diverged, which loses nothing. */
+/** A copy that has missed more restarts and changes of the primary than this is treated as diverged, which loses nothing. */
 const maxWriters = 64
 
 export function nextVersion(
   previous: Version | undefined,
-  { node, epoch, takenAtMs, set }: { node: string; epoch: number; takenAtMs: number; set?: string[] },
+  { node, run, epoch, takenAtMs, set }: { node: string; run: string; epoch: number; takenAtMs: number; set?: string[] },
 ): Version {
   const sequence = (previous?.sequence ?? 0) + 1
-  const writer = `${epoch}/${node}`
+  const writer = `${epoch}/${node}/${run}`
   const writers = Object.entries({ ...previous?.lineage, [writer]: sequence }).sort(([, a], [, b]) => a - b)
   const lineage = Object.fromEntries(writers.slice(-maxWriters))
-  const name = `${versionPrefix}${epoch}-${sequence}-${takenAtMs}`
-  return { name, epoch, sequence, takenAtMs, writer, lineage, ...(set && { set }) }
+  const name = `${versionPrefix}${epoch}-${sequence}-${takenAtMs}-${run}`
+  return {
+    name,
+    ...(previous && { parent: previous.name }),
+    epoch,
+    sequence,
+    takenAtMs,
+    writer,
+    lineage,
+    ...(set && { set }),
+  }
 }
 
 /** Whether a volume with this lineage has seen every write of the version. If not, the version has diverged. */

@@ -27,7 +27,7 @@ export function startNeed(epoch: number, isUnchecked: boolean, hasVersions: bool
     accepts: ({ kind }) => kind === 'image',
     leaves({ kind, state, version }) {
       if (state === 'absent' || state === 'unread') return isUnchecked && (hasVersions || state === 'absent')
-      if (kind !== 'copy' || !hasVersions || version?.isDiverged) return false
+      if (kind !== 'copy' || !hasVersions) return false
       return isUnchecked || version?.epoch === epoch
     },
   }
@@ -35,7 +35,10 @@ export function startNeed(epoch: number, isUnchecked: boolean, hasVersions: bool
 
 /** A node's folder is about to be copied into a new image. */
 export function conversionNeed(node: string): Need {
-  return { accepts: (place) => place.kind === 'folder' && place.node === node, leaves: ({ kind }) => kind === 'orphan' }
+  return {
+    accepts: (place) => place.kind === 'folder' && place.node === node,
+    leaves: ({ kind }) => kind === 'orphan' || kind === 'image',
+  }
 }
 
 /** A node is about to give its data up, because it is removed or no longer a holder. */

@@ -10,6 +10,8 @@ export interface NodeFacts {
   health: 'ready' | 'away' | 'dead' | 'out-of-service'
   /** For how long the node has been ready, or not ready. */
   forMs: number
+  /** Since the verdict `dead`, if its time is known. A node that was cut off may have run until then. */
+  deadForMs?: number | undefined
   isCordoned: boolean
   modes: readonly VolumeMode[]
   freeBytes: number

@@ -22,20 +22,30 @@ export function promote(state: VolumeState, mode: VolumeMode, report: HolderRepo
   if (breaksGuarantee && !isForced)
     return { refusal: `${node} may lack acknowledged writes; bring ${state.primary} back, or use --force` }
   const promotion = { from: state.primary, ...(breaksGuarantee && { forced: true }) }
-  return { state: { ...withPrimary(state, node, state.epoch + 1), promotion }, loss }
+  return { state: { ...withPrimary(state, node, state.epoch + 1), promotion, confirmedEpoch: state.epoch + 1 }, loss }
+}
+
+/** A person lets a waiting primary continue with its own data. Newer copies then become diverged versions. */
+export function confirmPrimary({ handover: _, ...state }: VolumeState): VolumeState {
+  return { ...state, epoch: state.epoch + 1, confirmedEpoch: state.epoch + 1 }
 }
 
 /** Undefined if the node has no complete copy. */
-export function lossOf(state: VolumeState, { node, newest, lagSeconds, mirror }: HolderReport): Loss | undefined {
+export function lossOf(
+  state: VolumeState,
+  { node, newest, lagSeconds, mirror, isUnchecked }: HolderReport,
+): Loss | undefined {
   if (state.mirror?.peer === node)
-    return { kind: isCurrentPeer(state, node) && mirror && !mirror.isBehind ? 'nothing' : 'since-fencing' }
+    return {
+      kind: isCurrentPeer(state, node) && mirror && !mirror.isBehind && !isUnchecked ? 'nothing' : 'since-fencing',
+    }
   if (!newest) return undefined
-  if (state.handover?.flushed && state.handover.to === node) return { kind: 'nothing' }
+  if (state.handover?.flushed && state.handover.to === node && !isUnchecked) return { kind: 'nothing' }
   return { kind: 'since-copy', takenAtMs: newest.takenAtMs, ...(lagSeconds !== undefined && { lagSeconds }) }
 }
 
 export function describeLoss(loss: Loss): string {
   if (loss.kind === 'nothing') return 'no acknowledged write is lost'
-  if (loss.kind === 'since-fencing') return 'it lacks the writes since the mirror was disconnected'
+  if (loss.kind !== 'since-copy') return 'it lacks the writes since the mirror was disconnected'
   return `it lacks any writes after ${new Date(loss.takenAtMs).toISOString().slice(0, 19)}Z`
 }

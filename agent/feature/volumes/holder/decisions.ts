@@ -1,11 +1,16 @@
 /** What a node does with its image, given the Volume and its own disk. Pure. */
+
 import type { VolumeState } from '../../../../api/object/volume-kind.ts'
+import { type Choice, choose } from '../decision/choice.ts'
+import { type Evidence, inventoryOf } from '../decision/inventory.ts'
+import { departureNeed, startNeed } from '../decision/needs.ts'
 import { withPrimary } from '../decision/primary-change.ts'
 import type { ImageRecord } from '../image/image.ts'
+import type { Place, PlaceVersion } from '../shared/place.ts'
 import type { Role } from './plugin.ts'
 import type { HolderReport } from './report.ts'
 
-export type DiskState = Pick<ImageRecord, 'epoch' | 'primaryEpoch' | 'sealedAt' | 'term'>
+export type DiskState = Pick<ImageRecord, 'epoch' | 'primaryEpoch' | 'sealedAt' | 'term' | 'uncheckedEpoch'>
 
 export function roleOf({ primary, mirror, copies, retiring }: VolumeState, node: string): Role {
   if (primary === node) return 'primary'
@@ -36,6 +41,34 @@ export function mountRefusal(state: VolumeState, node: string, disk: DiskState |
   if (!state.populated) return 'its first content is being written'
   if (disk?.primaryEpoch !== state.epoch || disk.epoch !== state.epoch) return 'this node is taking it over'
   return isSealed(state, disk) ? 'it was stopped for a move to another node' : undefined
+}
+
+/**
+ * Whether the primary may serve its image.
+ * @param version of that image; undefined below a mirror
+ */
+export function chooseAtStart(
+  evidence: Evidence & { state: VolumeState },
+  { uncheckedEpoch }: DiskState,
+  version: PlaceVersion | undefined,
+): Choice {
+  const { epoch, primary, confirmedEpoch = 0 } = evidence.state
+  const isUnchecked = uncheckedEpoch !== undefined && confirmedEpoch <= uncheckedEpoch
+  const own: Place = { kind: 'image', node: primary, state: 'present', isCurrent: !isUnchecked, version }
+  return choose([own, ...inventoryOf(evidence)], startNeed(epoch, isUnchecked, version !== undefined))
+}
+
+/** Whether the primary serves data that no holder is ahead of. A flushed handover may rest on what this node's disk has forgotten. */
+export function isPrimaryChecked(state: VolumeState, reports: readonly HolderReport[]): boolean {
+  const report = reports.find(({ node }) => node === state.primary)
+  if (report?.primaryEpoch !== state.epoch || state.handover?.flushed) return false
+  return !(report.missing || report.isUnchecked || report.isWaiting)
+}
+
+/** Whether a holder has everything that this node has, and has been verified. The reports include this node's. */
+export function hasSuccessor(node: string, state: VolumeState, reports: readonly HolderReport[]): boolean {
+  const inventory = inventoryOf({ volume: reports[0]?.volume ?? '', state, reports, isAwaited: () => false })
+  return 'use' in choose(inventory, departureNeed(node))
 }
 
 /** Whether all holders have the data, so that a former holder's image is not needed. */

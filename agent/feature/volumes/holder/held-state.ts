@@ -7,6 +7,7 @@ import { KeyedMutex } from '../../../../mesh/concurrency/keyed-mutex.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { ReplicatedUsers } from '../../../worker/replicated-users.ts'
 import type { VolumeUser } from '../../../worker/volume-users.ts'
+import { namedNodes } from '../decision/inventory.ts'
 import type { Image, ImageRecord } from '../image/image.ts'
 import { isSealed, roleOf, withDiskEpoch } from './decisions.ts'
 import type { BlockLayer, HeldVolume, HolderContext, HolderPlugin, Role, VolumeHooks } from './plugin.ts'
@@ -19,6 +20,10 @@ export interface HolderParts extends Pick<HolderContext, 'nodeName' | 'images' |
   plugins: HolderPlugin[]
   /** Changes whenever the cluster's state may have gone back in time. */
   timeline?: string
+  /** Changes whenever the cluster's state or this node's disk may have gone back in time. */
+  logId?: string
+  /** False once a person has given the node up. */
+  isKnown(node: string): boolean
 }
 
 const maxConflicts = 8
@@ -35,6 +40,8 @@ export abstract class HeldState implements HeldVolume {
   /** The size to which this process has set the filesystem and its limit. */
   appliedBytes: number | undefined
   isMissing = false
+  /** See start-check.ts. */
+  isWaiting = false
   failedMounts = 0
   populating: AbortController | undefined
   readonly #mutex = new KeyedMutex()
@@ -49,6 +56,7 @@ export abstract class HeldState implements HeldVolume {
   }
 
   abstract wake(): void
+  abstract ownReport(): Promise<HolderReport[]>
   abstract observe(volume: ReplicatedVolume): void
 
   get volume(): ReplicatedVolume {
@@ -128,9 +136,20 @@ export abstract class HeldState implements HeldVolume {
   }
 
   /** The reports of the other holders that answer in time. */
-  async askOthers(): Promise<HolderReport[]> {
-    const ask = (node: string) => within(answerMs, this.parts.reports.ask(node, this.name), () => new Error('late'))
-    return (await Promise.all(this.otherHolders.map((node) => ask(node).catch(() => [])))).flat()
+  async askOthers(verifies = false): Promise<HolderReport[]> {
+    return (await this.#ask(this.otherHolders, verifies)).reports
+  }
+
+  /** Also asks former holders, and tells silence from having no image. */
+  hearOthers(): Promise<{ reports: HolderReport[]; silent: string[] }> {
+    return this.#ask(namedNodes(this.volume.status).filter((node) => node !== this.parts.nodeName))
+  }
+
+  async #ask(nodes: string[], verifies = false): Promise<{ reports: HolderReport[]; silent: string[] }> {
+    const ask = (node: string) =>
+      within(answerMs, this.parts.reports.ask(node, this.name, verifies), () => new Error('late'))
+    const answers = await Promise.all(nodes.map((node) => ask(node).catch(() => undefined)))
+    return { reports: answers.flatMap((answer) => answer ?? []), silent: nodes.filter((_, index) => !answers[index]) }
   }
 
   /** Stops a former primary's pods. It does not wait for the reconciler, which may be blocked by a frozen mirror. */

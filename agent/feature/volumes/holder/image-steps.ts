@@ -2,7 +2,7 @@
 import { withRetiring } from '../decision/primary-change.ts'
 import { succeeds } from '../image/program.ts'
 import { isDiverged } from '../image/store.ts'
-import { isFullyHeld } from './decisions.ts'
+import { hasSuccessor, isFullyHeld } from './decisions.ts'
 import type { HeldState } from './held-state.ts'
 
 const mountAttempts = 3
@@ -112,6 +112,9 @@ export async function retire(held: HeldState): Promise<boolean> {
   if (record) {
     if ((isUnique && !record.isLayered) || held.hooks?.some((hooks) => hooks.mayRetire?.() === false)) return false
     if (!isFullyHeld(status, await held.askOthers())) return false
+    // A former mirror is not mounted, and has no version to compare.
+    const own = record.isLayered ? [] : await held.ownReport()
+    if (!hasSuccessor(parts.nodeName, status, [...(await held.askOthers(true)), ...own])) return false
   }
   // The name goes first, so that nobody promotes an image that is being deleted. A crash in between leaves an orphan.
   const others = status.retiring?.filter((node) => node !== parts.nodeName) ?? []

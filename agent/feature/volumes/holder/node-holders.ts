@@ -48,9 +48,10 @@ export class NodeHolders {
     return [...[...this.holders.values()].flatMap(({ reports }) => reports.cached()), ...this.#orphans()]
   }
 
-  async reports(only?: string): Promise<HolderReport[]> {
+  async reports(only?: string, verifies = false): Promise<HolderReport[]> {
     const isWanted = (name: string) => only === undefined || name === only
     const held = [...this.holders.values()].filter(({ name }) => isWanted(name))
+    if (verifies) for (const hooks of held.flatMap((holder) => holder.hooks ?? [])) hooks.verify?.()
     const reports = await Promise.all(held.map((holder) => holder.reports.fresh()))
     return [...reports.flat(), ...this.#orphans().filter(({ volume }) => isWanted(volume))]
   }
@@ -88,7 +89,12 @@ export class NodeHolders {
   #orphans(): HolderReport[] {
     const { images, nodeName: node } = this.parts
     return [
-      ...images.list().map(({ record: { volume, epoch, sizeBytes } }) => ({ volume, epoch, capacityBytes: sizeBytes })),
+      ...images.list().map(({ record: { volume, claim, epoch, sizeBytes } }) => ({
+        volume,
+        pvc: `${claim.namespace}/${claim.name}`,
+        epoch,
+        capacityBytes: sizeBytes,
+      })),
       ...[...images.unreadable].map(([volume, error]) => ({ volume, epoch: 0, capacityBytes: 0, error })),
     ].flatMap((found) => (this.holders.has(found.volume) ? [] : { ...found, node, role: 'orphan' as const }))
   }

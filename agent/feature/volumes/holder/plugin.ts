@@ -2,12 +2,14 @@
  * The holder runs one reconciler for each volume of which this node has an image, or shall have one. It owns the image's life
  * cycle and its role. Plug-ins move the data: copies, mirrors, first content and snapshots.
  */
+
 import type { ReplicatedVolume, VolumeState } from '../../../../api/object/volume-kind.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Peers } from '../../../framework/peer-rpc.ts'
 import type { Requeue } from '../../../framework/reconciler.ts'
 import type { VolumeUser } from '../../../worker/volume-users.ts'
 import type { Image, ImageStore } from '../image/image.ts'
+import type { PlaceVersion } from '../shared/place.ts'
 import type { HolderNeeds } from './needs.ts'
 import type { HolderReport, HolderReports } from './report.ts'
 
@@ -82,6 +84,10 @@ export interface VolumeHooks {
   /** Asked while `seal` is set. Once a plug-in says that `to` has everything on disk, the holder sets `handover.flushed`. */
   isFlushed?(to: string): boolean | Promise<boolean>
   report?(): Partial<HolderReport> | Promise<Partial<HolderReport>>
+  /** The version from which `data` descends, or from which it would be created. The image is mounted. */
+  version?(): Promise<PlaceVersion>
+  /** Starts to verify the image in the background. Until that has ended, the report has `isVerifying`. */
+  verify?(): void
   /** A retiring node keeps its image while a plug-in returns false. */
   mayRetire?(): boolean
   /** Called before the image is unmounted. Ends the programs that have files open in it. */

@@ -1,19 +1,16 @@
 /** The steps of the node that a Volume names as its primary. Each can be repeated after a crash at any point. */
+
 import { markFlushed } from '../decision/handover.ts'
 import type { HeldState } from './held-state.ts'
 import { missingData } from './image-steps.ts'
+import { checkStart } from './start-check.ts'
 
 /** Mounts the image and makes sure that it has `data`. Needs no quorum. Returns the epoch in which `data` may be used. */
 export async function lead(held: HeldState): Promise<number | undefined> {
-  const { image, layer, parts } = held
-  const { epoch, populated, promotion } = held.volume.status
+  const { image, layer } = held
+  const { epoch, populated } = held.volume.status
   if (held.role !== 'primary') return undefined
-  // After a reboot or a restore, this node's Volume may be stale. A promotion that it has just learned of is not.
-  const isPromoted = promotion !== undefined && image.record.primaryEpoch !== epoch
-  if (populated && held.servedEpoch === undefined && !isPromoted && !parts.users.isUsed(held.name)) {
-    const ahead = (await held.askOthers()).find((report) => report.epoch > epoch)
-    if (ahead) throw new Error(`node ${ahead.node} knows of a later primary; waiting for the cluster's state`)
-  }
+  if (layer) await checkStart(held)
   await layer?.up(await image.attach())
   if (layer && held.seal) return undefined
   const device = await layer?.promote()
@@ -24,6 +21,7 @@ export async function lead(held: HeldState): Promise<number | undefined> {
     held.isMissing = populated === true
     throw error
   })
+  if (!layer) await checkStart(held)
   const snapshot = populated && !image.hasData() ? await newestSnapshot(held) : undefined
   if (image.record.primaryEpoch !== epoch) await image.note({ epoch, primaryEpoch: epoch, sealedAt: undefined })
   if (!image.hasData()) {

@@ -52,19 +52,23 @@ export class ReportCache {
   }
 
   #build(): HolderReport[] {
-    const { name, parts, record, role, isMissing } = this.held
+    const { name, parts, record, role, isMissing, isWaiting } = this.held
     const error = (record && this.#fault) ?? this.error()
     if (!record && !error) return []
+    const { claim } = this.held.volume.spec
     return [
       {
         volume: name,
         node: parts.nodeName,
         role: role === 'retiring' ? 'copy' : role,
+        ...(role === 'orphan' && { pvc: `${claim.namespace}/${claim.name}` }),
         epoch: record?.epoch ?? 0,
         primaryEpoch: record?.primaryEpoch,
         capacityBytes: record?.sizeBytes ?? 0,
         ...(record && { usedBytes: this.#usedBytes, ...this.#ofPlugins }),
         ...(isMissing && role === 'primary' && { missing: true }),
+        ...(isWaiting && role === 'primary' && { isWaiting }),
+        ...(record?.uncheckedEpoch !== undefined && { isUnchecked: true }),
         ...(error && { error }),
       },
     ]

@@ -3,6 +3,9 @@ import type { HolderReport } from '../decision/holder-report.ts'
 export type { HolderReport }
 
 export interface HolderReports {
-  /** Rejects if the node does not answer. Without `volume`, all of the node's images. */
-  ask(node: string, volume?: string): Promise<HolderReport[]>
+  /**
+   * Rejects if the node does not answer. Without `volume`, all of the node's images.
+   * @param verifies starts a scrub of the volume, unless one has ended recently. Release 0.3 ignores it.
+   */
+  ask(node: string, volume?: string, verifies?: boolean): Promise<HolderReport[]>
 }

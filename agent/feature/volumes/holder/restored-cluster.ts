@@ -9,12 +9,18 @@ import type { HeldState } from './held-state.ts'
 
 /** Whether the Volume is in the trash because of a deletion that may have been undone since. */
 export function isWronglyTrashed({ isRestored, record }: HeldState, { trashedAt }: VolumeState): boolean {
-  return isRestored && trashedAt !== undefined && (record?.trashedAt === undefined || record.trashedAt > trashedAt)
+  return isRestored && trashedAt !== undefined && record?.trashedAt !== trashedAt
 }
 
 /** What the image's record has to remember for the next restore. */
 export function timelineNote({ isRestored, parts, volume }: HeldState): Partial<ImageRecord> {
   return isRestored ? { hasUncheckedSnapshots: true } : { timeline: parts.timeline, trashedAt: volume.status.trashedAt }
+}
+
+/** An image of release 0.3 has no `logId`, and notices only a restore of the cluster. */
+export function logNote({ isRestored, record, parts: { logId }, volume }: HeldState): Partial<ImageRecord> {
+  const hasChanged = record?.logId === undefined ? isRestored : record.logId !== logId
+  return { logId, ...(hasChanged && { uncheckedEpoch: volume.status.epoch }) }
 }
 
 export async function correctRestoredVolume(held: HeldState): Promise<void> {

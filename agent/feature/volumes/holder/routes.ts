@@ -3,7 +3,7 @@ import { holderReportsCall, purgeImageCall } from './peer-rpc.ts'
 import type { HolderReport, HolderReports } from './report.ts'
 
 interface LocalHolder {
-  reports(request: { volume?: string }): Promise<HolderReport[]>
+  reports(request: { volume?: string; verifies?: boolean }): Promise<HolderReport[]>
   purge(request: { volume: string; divergedSnapshot?: string }): Promise<void>
 }
 
@@ -34,7 +34,7 @@ export function serveHolderRoutes(nodeName: string, { tunnels, members }: Omit<P
   const ask = route(holderReportsCall, (request) => local().reports(request))
   const purge = route(purgeImageCall, (request) => local().purge(request))
   return {
-    ask: (node, volume) => ask(node, { volume }),
+    ask: (node, volume, verifies) => ask(node, { volume, verifies }),
     purge: (node, volume, divergedSnapshot) => purge(node, { volume, divergedSnapshot }),
     connect(holder) {
       connected = holder

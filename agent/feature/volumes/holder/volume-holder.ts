@@ -7,8 +7,10 @@ import { allocate, applySize } from './growth.ts'
 import { HeldState } from './held-state.ts'
 import { follow, provideImage, retire } from './image-steps.ts'
 import { announce, finishHandover, lead, seal } from './primary-steps.ts'
+import type { HolderReport } from './report.ts'
 import { ReportCache } from './report-cache.ts'
-import { correctRestoredVolume, isWronglyTrashed, timelineNote } from './restored-cluster.ts'
+import { correctRestoredVolume, isWronglyTrashed, logNote, timelineNote } from './restored-cluster.ts'
+import { checkFollower } from './start-check.ts'
 
 const revisionOf = ({ metadata }: ReplicatedVolume): number => Number(metadata!.resourceVersion)
 /** The first failures are often a wait for another node, and get no event. */
@@ -35,6 +37,10 @@ export class VolumeHolder extends HeldState {
 
   wake(): void {
     this.#reconciler.wake()
+  }
+
+  ownReport(): Promise<HolderReport[]> {
+    return this.reports.fresh()
   }
 
   runNow(): Promise<void> {
@@ -124,8 +130,9 @@ export class VolumeHolder extends HeldState {
     if (this.volume !== this.stored) {
       await attempt(() => this.update((state) => withDiskEpoch(state, this.parts.nodeName, this.record)))
     }
+    if (this.record && (isUp || this.isWaiting)) await attempt(() => correctRestoredVolume(this))
     if (!isUp) return
-    for (const step of this.record ? [correctRestoredVolume, announce, finishHandover, allocate] : [])
+    for (const step of this.record ? [checkFollower, announce, finishHandover, allocate] : [])
       await attempt(() => step(this))
     if (this.role === 'retiring') await attempt(() => retire(this))
   }
@@ -134,13 +141,17 @@ export class VolumeHolder extends HeldState {
     const { role } = this
     const { spec, status } = this.volume
     const { epoch, primary, populated } = status
-    if (role !== 'primary') await this.depose()
+    if (role !== 'primary') {
+      this.isWaiting = false
+      await this.depose()
+    }
     await provideImage(this)
     if (!this.record) return undefined
     await this.image.note({
       epoch,
       claim: spec.claim,
       ...timelineNote(this),
+      ...logNote(this),
       ...(populated && { term: { epoch, primary } }),
     })
     // The change has asked for another run.

@@ -22,6 +22,10 @@ export interface ImageRecord {
   sealedAt?: string
   /** The `HolderParts.timeline` with whose Volume this image was last compared. */
   timeline?: string
+  /** The `HolderParts.logId` that this image has last seen. */
+  logId?: string
+  /** The Volume's epoch when `logId` changed. Set until the image has been compared with the other holders. */
+  uncheckedEpoch?: number
   /** As in the Volume of that timeline. */
   trashedAt?: string
   /** The Volume's list of snapshots may be older than the image, so no snapshot may be deleted yet. */

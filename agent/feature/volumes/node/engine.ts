@@ -1,4 +1,5 @@
 /** Connects the holders to the node. Loaded once the cluster has the Volume CRD, or this node an image. */
+
 import { statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { EventRecorder } from '../../../../api/client/event/event-recorder.ts'
@@ -15,6 +16,7 @@ import type { HolderNeeds } from '../holder/needs.ts'
 import { NodeHolders } from '../holder/node-holders.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { DiskImageStore } from '../image/store.ts'
+import { logIdOf } from './log-id.ts'
 import { plugins as starters } from './plugins.ts'
 import { supportPublisher } from './support.ts'
 
@@ -48,8 +50,10 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   const shared = { nodeName, images, reports, log }
   // A recovery changes only the generation. A second restore of the same snapshot changes only the node's key.
   const timeline = `${node.keyring.operations.generation}/${mesh.links.self}`
+  const logId = `${timeline}/${await logIdOf(node.directory.operationsLog)}`
+  const isKnown = (name: string) => Boolean(mesh.membership?.nodeNamed(name) ?? mesh.membership?.awaitedNamed(name))
   const own = new NodeHolders(
-    { ...shared, stored: client.resource(replicatedVolumes), users, events, plugins, timeline },
+    { ...shared, stored: client.resource(replicatedVolumes), users, events, plugins, timeline, logId, isKnown },
     volume,
   )
   const context: HolderContext = {

@@ -26,6 +26,7 @@ test('a restored cluster keeps later snapshots, and forgets deleted ones', async
   scene.hooks.reconcile = () => reconcileSnapshots(scene.node.holders.get('v')!, 'a', client)
   scene.store({ snapshots: [{ name: 'user-later' }] })
   await scene.run()
+  scene.others.b = {}
   await scene.restore({ snapshots: [{ name: 'user-deleted', node: 'a' }] })
   await scene.run()
   expect(await image().snapshots()).toMatchObject([{ name: 'user-later' }])
@@ -87,4 +88,22 @@ test('an orphaned image is a source only for its own PVC, and only if it has dat
   expect(await read('shop/data')).toMatchObject({ source: { snapshot: (await image().snapshots())[0]!.name } })
   await image().deleteData()
   expect(await read('shop/data')).toContain('no complete copy')
+})
+
+test('the primary of a restored cluster serves only when every holder has responded or was given up', async () => {
+  const mountPath = () => scene.node.mountPath('v')
+  await scene.restore({ copies: ['b'], retiring: ['c'] })
+  expect(mountPath).toThrow('skein node remove b')
+  scene.others.b = {}
+  await scene.restart()
+  await scene.run()
+  expect(mountPath).toThrow('skein node remove c')
+  scene.givenUp = ['c']
+  await scene.run()
+  expect(mountPath()).toBe(image().dataPath)
+  // An ordinary restart waits for nobody.
+  scene.others = {}
+  await scene.restart()
+  await scene.run()
+  expect(mountPath()).toBe(image().dataPath)
 })

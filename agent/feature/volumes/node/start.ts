@@ -39,7 +39,7 @@ export async function start(node: HolderNeeds): Promise<Started<{ holders: Holde
   crds.addHandler({ added: () => loader.wake(), updated: () => loader.wake() })
   loader.wake()
   holderReports.connect({
-    reports: async ({ volume }) => (await loaded())?.own.reports(volume) ?? [],
+    reports: async ({ volume, verifies }) => (await loaded())?.own.reports(volume, verifies) ?? [],
     async purge({ volume, divergedSnapshot }) {
       const own = (await loaded())?.own
       if (!own) throw new Error(`it has no image of ${volume}`)

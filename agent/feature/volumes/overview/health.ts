@@ -33,7 +33,9 @@ export function nodeWarnings(
   const byVolume = Map.groupBy(own, ({ volume }) => volume)
   const all = [
     ...volumes.flatMap((volume) => volumeWarnings(volume, byVolume.get(volume.metadata!.name!) ?? [], nodeOf)),
-    ...own.filter(({ role }) => role === 'orphan').map(({ volume, node }) => warn.volumeImageOrphaned(volume, node)),
+    ...own
+      .filter(({ role }) => role === 'orphan')
+      .map(({ volume, node, pvc }) => warn.volumeImageOrphaned(volume, node, pvc)),
   ].sort((a, b) => a.subject.localeCompare(b.subject))
   return [...Map.groupBy(all, ({ code }) => code).values()].flatMap((same) => same.slice(0, maxPerCode))
 }
@@ -57,6 +59,7 @@ function holderWarnings(volume: ReplicatedVolume, report: HolderReport): Warning
   const isPrimary = node === volume.status.primary
   const found: Warning[] = []
   if (report.missing && isPrimary) found.push(warn.volumeImageMissing(pvc, node, error))
+  else if (report.isWaiting && isPrimary) found.push(warn.volumeAwaitsHolder(pvc, node, error))
   else if (error) found.push(warn.volumeImageFailed(pvc, node, error))
   if (mirror?.state === 'frozen') found.push(warn.volumeMirrorFrozen(pvc, node))
   if (mirror?.state === 'split-brain') found.push(warn.volumeSplitBrain(pvc))

@@ -35,7 +35,6 @@ async function sources(trash: VolumeListing['trash'] = []): Promise<Sources> {
     } as unknown as Sources['clusterVolumes'],
     nodeNames: () => ['node-0', 'node-1', 'node-2'],
     folderUsage: async () => ({}),
-    nowMs: () => scene.time.nowMs(),
   }
 }
 

@@ -1,36 +1,71 @@
 /** The node's side of `skein volumes promote`. */
+
 import { type ReplicatedVolume, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import { within } from '../../../../mesh/clock/deadline.ts'
 import { AdminRefusal, type RequestOf } from '../../../framework/admin-rpc.ts'
 import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'
+import { confirmPrimary } from '../decision/promote.ts'
 import type { promoteVolumeCall } from '../rpc.ts'
 import type { PromotionPlan } from '../shared/promotion.ts'
+import { planFolderPromotion } from './folder-promotion.ts'
 import { pvcOf } from './health.ts'
 import type { Sources } from './sources.ts'
-import { nameOf } from './survey.ts'
+import { describe, nameOf } from './survey.ts'
 
 type Request = RequestOf<typeof promoteVolumeCall>
 
+const needsQuorum = 'a promotion needs quorum: bring the voters back, or see skein recover --help'
 const quorumTimeoutMs = 10_000
 const primaryTimeoutMs = 3000
 
 export async function promote(sources: Sources, request: Request): Promise<PromotionPlan> {
   const { client, holders } = sources
   const volume = findVolume(sources, request.volume)
+  if (!volume) return promoteFolder(sources, request)
   const name = nameOf(volume)
   const { primary: current, mirror } = volume.status
+  const [primary] = (await orNothing(primaryTimeoutMs, holders.ask(current, name))) ?? []
+  if (primary?.isWaiting && request.to === current) return keepWaitingPrimary(sources, volume, request)
   const keepsPrimary = mirror && request.force && request.to === current && current === sources.nodeName
   if (keepsPrimary || !(await orNothing(quorumTimeoutMs, client.resource(replicatedVolumes).get(name))))
     return promoteAlone(sources, volume, request)
   const plan = await planPromotion(client, holders, name, { to: request.to, isForced: request.force })
   const { from, to } = plan
-  const [primary] = (await orNothing(primaryTimeoutMs, holders.ask(from, name))) ?? []
-  const isPrimaryRunning = primary !== undefined && !primary.missing
+  const isPrimaryRunning = from !== current || (primary !== undefined && !primary.missing && !primary.isWaiting)
   const terms = plan.volumes.map((one) => [nameOf(one.volume), one.state.epoch, one.loss.kind])
   const digest = digestOf(to, isPrimaryRunning, terms)
   if (isConfirmed(request, digest)) await applyPromotion(client, plan)
   const volumes = plan.volumes.map((one) => ({ name: nameOf(one.volume), pvc: pvcOf(one.volume), loss: one.loss }))
   return { from, to, isPrimaryRunning, volumes, digest }
+}
+
+async function keepWaitingPrimary(
+  { client }: Sources,
+  cached: ReplicatedVolume,
+  request: Request,
+): Promise<PromotionPlan> {
+  const [name, { primary, epoch }] = [nameOf(cached), cached.status]
+  if (!request.force)
+    throw new AdminRefusal(`another node may have newer data than ${primary}: to give that up, add --force`)
+  const volume = await orNothing(quorumTimeoutMs, client.resource(replicatedVolumes).get(name))
+  if (!volume) throw new AdminRefusal(needsQuorum)
+  const digest = digestOf('keep', name, epoch, volume.status.epoch)
+  const loss = { kind: 'other-holders' } as const
+  const sides = { from: primary, to: primary }
+  if (isConfirmed(request, digest))
+    await applyPromotion(client, { ...sides, volumes: [{ volume, state: confirmPrimary(volume.status), loss }] })
+  return { ...sides, isPrimaryRunning: false, volumes: [{ name, pvc: pvcOf(volume), loss }], digest }
+}
+
+async function promoteFolder(sources: Sources, request: Request): Promise<PromotionPlan> {
+  const { apply, ...plan } = await planFolderPromotion(sources, await describe(sources, request.volume), request.to)
+  if (plan.isPrimaryRunning && !request.force)
+    throw new AdminRefusal(
+      `${plan.from} has a folder of this volume too: to use the other one, stop the pods and add --force`,
+    )
+  const digest = digestOf(plan)
+  if (isConfirmed(request, digest)) await apply()
+  return { ...plan, digest }
 }
 
 /** Without quorum, or to keep a primary that refuses to write, the node decides alone and notes that on its disk. */
@@ -41,7 +76,7 @@ async function promoteAlone(
 ): Promise<PromotionPlan> {
   const { primary, mirror, epoch } = volume.status
   const name = nameOf(volume)
-  if (!mirror) throw new AdminRefusal('a promotion needs quorum: bring the voters back, or see skein recover --help')
+  if (!mirror) throw new AdminRefusal(needsQuorum)
   if (!request.force || (request.to ?? nodeName) !== nodeName || ![primary, mirror.peer].includes(nodeName))
     throw new AdminRefusal(
       `there is no quorum: if one of ${primary} and ${mirror.peer} is off, run this command with --force on the other`,
@@ -63,14 +98,12 @@ async function promoteAlone(
   }
 }
 
-function findVolume({ holders }: Sources, name: string): ReplicatedVolume {
+function findVolume({ holders }: Sources, name: string): ReplicatedVolume | undefined {
   const found = holders
     .volumes()
     .filter((one) => nameOf(one) === name || (pvcOf(one) === name && !one.status.trashedAt))
   if (found.length > 1)
     throw new AdminRefusal(`${name} matches several volumes: specify one of ${found.map(nameOf).join(', ')}`)
-  if (!found[0])
-    throw new AdminRefusal(`${name} is not a copied or mirrored volume: specify NAMESPACE/PVC; see skein volumes list`)
   return found[0]
 }
 

@@ -14,7 +14,6 @@ export interface Sources {
   nodeNames(): string[]
   /** Bytes by the name of a `local-path` folder. */
   folderUsage(node: string): Promise<Record<string, number | undefined>>
-  nowMs(): number
 }
 
 /** Reads this node's replica, which needs no quorum and sends nothing. */

@@ -98,7 +98,6 @@ function sourcesOf({ assignment: { nodeName }, mesh, localApi, running, holders,
     clusterVolumes,
     client: localApi.client('system:skein:volumes'),
     nodeNames: () => members().map(({ name }) => name),
-    nowMs: () => mesh.consensus.clock.nowMs(),
     async folderUsage(node) {
       if (node === nodeName) return ownUsage()
       const member = members().find(({ name }) => name === node)

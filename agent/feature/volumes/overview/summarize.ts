@@ -2,7 +2,7 @@
 import { holdersOf, type ReplicatedVolume } from '../../../../api/object/volume-kind.ts'
 import type { PersistentVolume } from '../../../../api/schema/generated/types/core-v1.ts'
 import { quantityValue } from '../../../../api/schema/quantity.ts'
-import { retentionMs } from '../../../worker/volume/local-path/trash-policy.ts'
+import { trashLeftMs } from '../control/trash.ts'
 import type { HolderReport } from '../holder/report.ts'
 import type { VolumeListing } from '../listing.ts'
 import type { CopySummary, DeletedSummary, VolumeSummary } from '../shared/summary.ts'
@@ -136,7 +136,7 @@ export function summarizeTrashedFolder({
   }
 }
 
-export function summarizeTrashedVolume({ metadata, spec, status }: ReplicatedVolume, nowMs: number): DeletedSummary {
+export function summarizeTrashedVolume({ metadata, spec, status }: ReplicatedVolume): DeletedSummary {
   return {
     name: metadata!.name!,
     namespace: spec.claim.namespace,
@@ -145,6 +145,6 @@ export function summarizeTrashedVolume({ metadata, spec, status }: ReplicatedVol
     nodes: holdersOf(status),
     namespaceUid: spec.origin?.namespaceUid,
     deletedAt: status.trashedAt,
-    remainingMs: Math.max(0, Date.parse(status.trashedAt!) + retentionMs - nowMs),
+    remainingMs: trashLeftMs(status),
   }
 }

@@ -1,9 +1,12 @@
 /** Asks nodes about their volumes when somebody wants to see them. */
-import { holdersOf, type ReplicatedVolume } from '../../../../api/object/volume-kind.ts'
+
+import type { ReplicatedVolume } from '../../../../api/object/volume-kind.ts'
 import { persistentvolumes } from '../../../../api/schema/generated/resources.ts'
+import { within } from '../../../../mesh/clock/deadline.ts'
 import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import { UnknownPurposeError } from '../../../../mesh/tunnel/refusal.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
+import { inventoryOf, namedNodes } from '../decision/inventory.ts'
 import type { HolderReport } from '../holder/report.ts'
 import type { VolumeListing } from '../listing.ts'
 import { pvcText, type VolumeOverview, type VolumeSummary } from '../shared/summary.ts'
@@ -18,6 +21,7 @@ import {
 } from './summarize.ts'
 
 const slots = new Semaphore(64)
+const otherNodeMs = 3000
 
 /** The volumes of one node, or of all. */
 export async function survey(sources: Sources, node?: string): Promise<VolumeOverview> {
@@ -26,15 +30,15 @@ export async function survey(sources: Sources, node?: string): Promise<VolumeOve
   const stored = (await storedVolumes(sources)).filter(
     (one) => node === undefined || one.primary === node || names.has(one.name),
   )
-  return overviewOf(sources, stored, volumes, chosenNodes(sources, node))
+  return overviewOf(sources, stored, volumes, await askNodes(sources, chosenNodes(sources, node)))
 }
 
-/** Asks only the nodes that hold the volume. `name` is that of a PV, or NAMESPACE/PVC. */
+/** With the volume's inventory. `name` is that of a PV, or NAMESPACE/PVC. */
 export async function describe(sources: Sources, name: string): Promise<VolumeSummary> {
-  const all = await storedVolumes(sources)
+  const everyStored = await storedVolumes(sources)
   const live = sources.holders.volumes().filter(({ status }) => !status.trashedAt)
   const found = new Set([
-    ...all.filter((one) => one.name === name || (one.pvc && pvcText(one) === name)).map((one) => one.name),
+    ...everyStored.filter((one) => one.name === name || (one.pvc && pvcText(one) === name)).map((one) => one.name),
     ...live.filter((one) => nameOf(one) === name || pvcOf(one) === name).map(nameOf),
   ])
   if (found.size === 0)
@@ -42,12 +46,41 @@ export async function describe(sources: Sources, name: string): Promise<VolumeSu
       `there is no volume ${name}: specify NAMESPACE/PVC or the name of a PV; see skein volumes list`,
     )
   if (found.size > 1) throw new AdminRefusal(`${name} matches several volumes: specify one of ${[...found].join(', ')}`)
-  const stored = all.filter((one) => found.has(one.name))
+  const stored = everyStored.filter((one) => found.has(one.name))
   const volumes = live.filter((one) => found.has(nameOf(one)))
   const holders = new Set([...stored.flatMap(({ primary }) => primary ?? []), ...volumes.flatMap(nodesOf)])
-  const { summaries, silentNodes } = await overviewOf(sources, stored, volumes, [...holders])
+  const others = sources.nodeNames().filter((node) => !holders.has(node))
+  const [responses, ...strays] = await Promise.all([
+    askNodes(sources, [...holders]),
+    ...others.map((node) => askOther(sources, node)),
+  ])
+  const { summaries, silentNodes } = await overviewOf(sources, stored, volumes, responses)
   const summary = summaries[0]!
-  return { ...summary, problems: [...summary.problems, ...silentNodes.map((node) => `${node} does not respond`)] }
+  const all = [responses, ...strays.filter((one) => one !== undefined)]
+  const places = inventoryOf({
+    volume: summary.name,
+    state: summary.mode === 'local-path' ? undefined : volumes[0]?.status,
+    folderNode: summary.primary,
+    reports: all.flatMap(({ reports }) => reports),
+    folders: all.flatMap(({ listing }) => listing.volumes),
+    trash: all.flatMap(({ listing }) => listing.trash),
+    isAwaited: (node) => responses.silent.has(node),
+    backup: summary.lastBackup ? { takenAtMs: Date.parse(summary.lastBackup) } : undefined,
+  })
+  return {
+    ...summary,
+    places,
+    problems: [...summary.problems, ...silentNodes.map((node) => `${node} does not respond`)],
+  }
+}
+
+/** A node that the objects do not name may have data all the same. If it does not respond soon, it is left out. */
+function askOther(
+  { holders, clusterVolumes }: Sources,
+  node: string,
+): Promise<Pick<Responses, 'reports' | 'listing'> | undefined> {
+  const ask = async () => ({ reports: await holders.ask(node), listing: await clusterVolumes.list([node]) })
+  return within(otherNodeMs, ask(), () => new Error('late')).catch(() => undefined)
 }
 
 export function chosenNodes({ nodeNames }: Sources, node: string | undefined): string[] {
@@ -57,7 +90,7 @@ export function chosenNodes({ nodeNames }: Sources, node: string | undefined): s
 }
 
 export const nameOf = ({ metadata }: ReplicatedVolume): string => metadata!.name!
-const nodesOf = ({ status }: ReplicatedVolume): string[] => [...holdersOf(status), ...(status.retiring ?? [])]
+const nodesOf = ({ status }: ReplicatedVolume): string[] => namedNodes(status)
 
 async function storedVolumes({ client }: Sources): Promise<VolumeSummary[]> {
   return (await client.resource(persistentvolumes).list(locally)).items.map(summarizeStored)
@@ -95,14 +128,15 @@ async function overviewOf(
   sources: Sources,
   stored: VolumeSummary[],
   volumes: ReplicatedVolume[],
-  nodes: string[],
+  { listing, reports, usage, silent }: Responses,
 ): Promise<VolumeOverview> {
-  const { listing, reports, usage, silent } = await askNodes(sources, nodes)
   const nodeOf = await holderNodes(sources.client, volumes)
-  const folders = new Map(listing.volumes.map((folder) => [folder.volume, folder]))
+  const folders = new Map(listing.volumes.map((folder) => [`${folder.node}/${folder.volume}`, folder]))
   const summaries = new Map(
     stored.map((one) => {
-      const folder = folders.get(one.name)
+      const folder = one.primary
+        ? folders.get(`${one.primary}/${one.name}`)
+        : listing.volumes.find(({ volume }) => volume === one.name)
       return [one.name, summarizeFolder(one, folder, folder && usage.get(folder.node)?.[folder.name])]
     }),
   )
@@ -115,9 +149,7 @@ async function overviewOf(
     summaries: [...summaries.values()].sort((a, b) => pvcText(a).localeCompare(pvcText(b))),
     deleted: [
       ...listing.trash.map(summarizeTrashedFolder),
-      ...volumes
-        .filter(({ status }) => status.trashedAt && !status.purged)
-        .map((one) => summarizeTrashedVolume(one, sources.nowMs())),
+      ...volumes.filter(({ status }) => status.trashedAt && !status.purged).map(summarizeTrashedVolume),
     ],
     orphanImages: reports
       .filter(({ role }) => role === 'orphan')

@@ -101,6 +101,22 @@ export const volumeImageMissing = defineWarning(
   }),
 )
 
+export const volumeAwaitsHolder = defineWarning(
+  {
+    code: 'volume-awaits-holder',
+    severity: 'critical',
+    scope: 'node',
+    summary:
+      'The pods of a replicated volume do not start, because another node has newer data than the primary, or may have.',
+    remedy:
+      'Start that node, and promote its copy if it is newer. The warning names the commands that give its data up instead.',
+  },
+  (pvc: string, node: string, reason = 'another holder may have newer data') => ({
+    subject: pvc,
+    text: `the PVC ${pvc} is not served by ${node}: ${reason}`,
+  }),
+)
+
 export const volumeImageFailed = defineWarning(
   {
     code: 'volume-image-failed',
@@ -120,7 +136,8 @@ export const volumeDiverged = defineWarning(
     code: 'volume-diverged',
     severity: 'warning',
     scope: 'node',
-    summary: 'A former primary has writes that the current primary lacks. They are kept as a diverged version.',
+    summary:
+      'A node has writes that the current primary lacks. They are kept as a diverged version until you purge it.',
     remedy: 'Read the version with skein volumes clone --diverged, then delete it with skein volumes purge --diverged.',
   },
   (pvc: string, node: string) => ({
@@ -136,12 +153,13 @@ export const volumeImageOrphaned = defineWarning(
     severity: 'warning',
     scope: 'node',
     summary: 'A node has a volume image that no Volume object assigns to it. Skein never deletes it automatically.',
-    remedy: 'If you do not need the data, run skein volumes purge --orphan.',
+    remedy:
+      'It may have the newest data of its PVC. Read it with skein volumes clone --from-orphan, or delete it with skein volumes purge --orphan.',
   },
-  (name: string, node: string) => ({
+  (name: string, node: string, pvc?: string) => ({
     subject: name,
-    text: `the volume image ${name} on ${node} is orphaned`,
-    remedy: `if you do not need its data, run skein volumes purge ${name} --orphan --node ${node}`,
+    text: `the volume image ${name} on ${node} is orphaned${pvc ? `, and may have the newest data of the PVC ${pvc}` : ''}`,
+    remedy: `${pvc ? `read it with skein volumes clone ${pvc} --from-orphan ${name} --to NEW-PVC on ${node}; ` : ''}if you do not need its data, run skein volumes purge ${name} --orphan --node ${node}`,
   }),
 )
 

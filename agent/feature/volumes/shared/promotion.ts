@@ -7,6 +7,10 @@ export type Loss =
   | { kind: 'since-copy'; takenAtMs: number; lagSeconds?: number }
   /** Whatever was written since the mirror was fenced. */
   | { kind: 'since-fencing' }
+  /** Whatever only other holders have. The waiting primary stays. */
+  | { kind: 'other-holders' }
+  /** Whatever is only in the folder that the PV of a local-path volume names now. */
+  | { kind: 'other-folder' }
 
 export interface PromotionPlan {
   from: string
@@ -28,6 +32,11 @@ export function planText({ from, to, volumes, isAlone }: PromotionPlan): string 
       ...(from === to ? [] : [`${to} lacks whatever ${from} has written since they were last connected.`]),
       'Make sure that the other server is off. Otherwise both may write, and one of the two versions is set aside as diverged.',
     ].join('\n')
+  const [{ pvc = '', loss = undefined } = {}] = volumes
+  if (loss?.kind === 'other-holders')
+    return `${pvc} continues with the data on ${to}, which may be old.\nA node that has newer data keeps it as a diverged version.`
+  if (loss?.kind === 'other-folder')
+    return `${pvc} continues with the folder on ${to}, which lacks whatever is only on ${from}.\nNeither folder is changed.`
   const lines = [
     `The primary changes from ${from} to ${to}.`,
     ...volumes.map(({ pvc, loss }) => `${pvc} loses ${lossText(loss, from)}.`),
@@ -39,7 +48,7 @@ export function planText({ from, to, volumes, isAlone }: PromotionPlan): string 
 
 function lossText(loss: Loss, from: string): string {
   if (loss.kind === 'nothing') return 'no acknowledged write'
-  if (loss.kind === 'since-fencing') return 'all writes since its mirror became outdated'
+  if (loss.kind !== 'since-copy') return 'all writes since its mirror became outdated'
   const bound =
     loss.lagSeconds === undefined
       ? ''

@@ -1,5 +1,7 @@
 /** What commands and the dashboard show of volumes. It is printed as JSON and served by the API: fields are only added. */
+
 import type { CopyPolicy, VolumeMode } from '../../../../api/object/volume-kind.ts'
+import type { Place } from './place.ts'
 
 /** The API group of VolumeReport. */
 export const reportGroup = 'storage.skein.local'
@@ -40,6 +42,8 @@ export interface VolumeSummary extends Claimed {
   diverged: { node: string; snapshot: string; keptAt: string }[]
   lastBackup?: string
   problems: string[]
+  /** Only in the description of one volume. */
+  places?: Place[]
 }
 
 export interface DeletedSummary extends Claimed {

@@ -41,6 +41,7 @@ export async function start({
     storage: directory.volumes,
     client: localApi.client('system:skein:volume-sources'),
     peers: { tunnels: mesh.tunnels, members: () => mesh.membership?.members ?? [] },
+    isKnown: (name) => Boolean(mesh.membership?.nodeNamed(name) ?? mesh.membership?.awaitedNamed(name)),
     holders: holderReports,
     clusterVolumes,
     fills: new Fills((volume) => running.admin.call(trashConvertedCall, { volume })),

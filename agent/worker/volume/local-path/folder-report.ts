@@ -14,6 +14,8 @@ export interface VolumeFolder {
   /** The PV that refers to it. */
   volume?: string
   owner?: FolderOwner
+  /** An orphan whose PV names another node. `skein volumes promote` points the PV at this folder. */
+  hasPvElsewhere?: boolean
 }
 
 const mostNamed = 5
@@ -23,7 +25,8 @@ export function folderWarnings(folders: readonly VolumeFolder[]): Warning[] {
     const found = folders.filter(({ state }) => state === wanted)
     const directory = [...new Set(found.map(({ path }) => dirname(path)))].join(' and ')
     const names = found.map(
-      ({ name, owner }) => `${name} (${owner ? `PVC ${owner.namespace}/${owner.name}` : 'PVC unknown'})`,
+      ({ name, owner, hasPvElsewhere }) =>
+        `${name} (${owner ? `PVC ${owner.namespace}/${owner.name}` : 'PVC unknown'}${hasPvElsewhere ? '; its PV names another node, which skein volumes promote changes' : ''})`,
     )
     const more = names.length > mostNamed ? ` and ${names.length - mostNamed} more` : ''
     return names.length === 0 ? [] : [raise(directory, names.slice(0, mostNamed).join(', ') + more)]

@@ -20,7 +20,7 @@ import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import { readOwner, writeOwner } from './folder-owner.ts'
 import type { VolumeFolder } from './folder-report.ts'
 import { VolumeTrash } from './trash.ts'
-import { isProvisionedOn, originOf, ownerOf, returnToVolume } from './volume-origin.ts'
+import { isProvisionedElsewhere, isProvisionedOn, originOf, ownerOf, returnToVolume } from './volume-origin.ts'
 
 export const localPathProvisioner = 'skein/local-path'
 const provisionedBy = 'pv.kubernetes.io/provisioned-by'
@@ -154,7 +154,15 @@ export class LocalPathProvisioner {
   folders(): VolumeFolder[] {
     if (!this.#isSynced) return []
     const volumes = this.#volumes.list()
-    const users = new Map(volumes.map((volume) => [this.#folderOf(volume), volume.metadata!.name]))
+    // After a restore of the cluster, a PV may name the node that the volume had before a move.
+    const elsewhere = new Set(
+      volumes.filter((one) => isProvisionedElsewhere(one, this.#nodeName)).map((one) => one.metadata!.name),
+    )
+    const users = new Map(
+      volumes
+        .filter((volume) => !elsewhere.has(volume.metadata!.name))
+        .map((volume) => [this.#folderOf(volume), volume.metadata!.name]),
+    )
     const waiting = this.#claims.list().filter((claim) => isForNode(claim, this.#nodeName))
     const beingMade = new Set(waiting.map(({ metadata }) => `pvc-${metadata!.uid}`))
     const present = new Set(existsSync(this.#directory) ? readdirSync(this.#directory) : [])
@@ -163,7 +171,14 @@ export class LocalPathProvisioner {
       .sort()
       .map((name): VolumeFolder => {
         const [path, volume] = [join(this.#directory, name), users.get(name)]
-        return { name, path, state: volume ? 'used' : 'orphaned', volume, owner: readOwner(path) }
+        return {
+          name,
+          path,
+          state: volume ? 'used' : 'orphaned',
+          volume,
+          owner: readOwner(path),
+          ...(elsewhere.has(name) && { hasPvElsewhere: true }),
+        }
       })
     const missing = volumes
       .filter(({ metadata, status }) => status?.phase === 'Bound' && !metadata!.deletionTimestamp)

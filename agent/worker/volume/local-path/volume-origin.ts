@@ -21,6 +21,11 @@ export function isProvisionedOn({ metadata, spec }: PersistentVolume, nodeName: 
   )
 }
 
+export function isProvisionedElsewhere(volume: PersistentVolume, nodeName: string): boolean {
+  const node = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
+  return node !== undefined && isProvisionedOn(volume, node) && !isProvisionedOn(volume, nodeName)
+}
+
 /** Undefined for a volume that names no PVC. */
 export function ownerOf({ spec = {} }: PersistentVolume): FolderOwner | undefined {
   const { claimRef: { namespace, name } = {}, capacity, accessModes, storageClassName } = spec

@@ -13,7 +13,7 @@ import type { VolumeUser } from '../../../../worker/volume-users.ts'
 import { withPrimary } from '../../decision/primary-change.ts'
 import { NodeHolders } from '../../holder/node-holders.ts'
 import type { HolderContext } from '../../holder/plugin.ts'
-import type { HolderReport } from '../../holder/report.ts'
+import type { HolderReport, HolderReports } from '../../holder/report.ts'
 import type { Image, ImageStore } from '../../image/image.ts'
 import { releaseImages } from '../../image/loop.ts'
 import { DiskImageStore } from '../../image/store.ts'
@@ -31,6 +31,9 @@ export class CopyScene {
   readonly events: string[] = []
   readonly log: string[] = []
   revision = 0
+  readonly reports: HolderReports = {
+    ask: (name, ...request) => this.nodes.find((node) => node.name === name)!.respond(...request),
+  }
 
   async start(): Promise<void> {
     for (const node of this.nodes) await node.start()
@@ -88,6 +91,7 @@ export class SceneNode {
   readonly name: string
   readonly directory: string
   site = 'shop'
+  logId = 'first'
   /** The pods on this node, each of which uses all volumes. */
   users: VolumeUser[] = []
   evictionThresholds: readonly Threshold[] = []
@@ -118,9 +122,7 @@ export class SceneNode {
     const note = (...line: unknown[]) => scene.log.push(`${this.name} ${JSON.stringify(line)}`)
     const log: Logger = { ...silentLogger, info: note, warn: note, child: () => log }
     const nodeOf = (name: string) => scene.nodes.find((node) => node.name === name)!
-    const ask = async (node: string, volume?: string) =>
-      nodeOf(node).#isCut ? [] : nodeOf(node).#holders!.reports(volume)
-    const shared = { nodeName: this.name, images: this.images, reports: { ask }, log }
+    const shared = { nodeName: this.name, images: this.images, reports: scene.reports, log }
     const context: Partial<HolderContext> = {
       ...shared,
       peers: { ...this.peers, tunnels: this.#tunnels() },
@@ -136,6 +138,8 @@ export class SceneNode {
     this.#holders = new NodeHolders(
       {
         ...shared,
+        logId: this.logId,
+        isKnown: () => true,
         plugins: [startCopies(context as HolderContext)],
         events: { record: ({ reason }) => void scene.events.push(reason) },
         users: { evictionThresholds: [], isUsed: () => false, of: () => this.users, async kill() {}, retryMounts() {} },
@@ -179,6 +183,19 @@ export class SceneNode {
   snapshots(prefix: string, volume = 'v'): string[] {
     const folder = snapshotPath(this.image(volume), '')
     return readdirSync(folder).flatMap((name) => (name.startsWith(prefix) ? join(folder, name) : []))
+  }
+
+  async respond(volume?: string, verifies?: boolean): Promise<HolderReport[]> {
+    if (this.#isCut) throw new Error('unreachable')
+    return this.#holders!.reports(volume, verifies)
+  }
+
+  /** Runs `work` on the files of the stopped node, and starts it again. */
+  async whileOff(work: () => unknown): Promise<void> {
+    await this.stop()
+    await releaseImages(this.directory)
+    await work()
+    await this.start()
   }
 
   async report(volume = 'v'): Promise<Partial<HolderReport>> {

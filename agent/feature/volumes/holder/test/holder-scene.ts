@@ -15,6 +15,7 @@ export class HolderScene {
   hooks: VolumeHooks = {}
   /** The answers of other nodes. The rest are unreachable. */
   others: Record<string, Partial<HolderReport>> = {}
+  givenUp: string[] = []
   images!: ImageStore
   node!: NodeHolders
   #revision = 0
@@ -76,7 +77,15 @@ export class HolderScene {
     const ask = async (node: string): Promise<HolderReport[]> => {
       if (!this.others[node]) throw new Error('unreachable')
       return [
-        { volume: 'v', node, role: 'copy', epoch: this.state.epoch, capacityBytes: 2 ** 20, ...this.others[node] },
+        {
+          volume: 'v',
+          node,
+          role: 'copy',
+          epoch: this.state.epoch,
+          capacityBytes: 2 ** 20,
+          usedBytes: 0,
+          ...this.others[node],
+        },
       ]
     }
     const kill = async () => {
@@ -85,6 +94,8 @@ export class HolderScene {
     return {
       nodeName: 'a',
       timeline: String(this.#restores),
+      logId: String(this.#restores),
+      isKnown: (node) => !this.givenUp.includes(node),
       images: this.images,
       log: silentLogger,
       reports: { ask },

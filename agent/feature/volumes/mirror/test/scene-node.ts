@@ -136,6 +136,7 @@ export class SceneNode {
         images: this.images,
         log,
         reports: { ask: async (node) => this.#reach(node).#holders!.reports('v') },
+        isKnown: () => true,
         plugins: [{ hold: (held) => (this.volume = new MirroredVolume(this.#mirrorNode(), held)) }],
         events: { record: ({ reason }) => note(reason) },
         users: { ...users, evictionThresholds: [], retryMounts() {} },

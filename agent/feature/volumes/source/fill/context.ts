@@ -11,6 +11,8 @@ export interface SourceContext {
   storage: string
   client: Client
   peers: Pick<Peers, 'tunnels' | 'members'>
+  /** Whether the node is a member, or a former member that nobody has given up. */
+  isKnown(node: string): boolean
   holders: HolderReports
   clusterVolumes: {
     list(nodes: readonly string[]): Promise<{

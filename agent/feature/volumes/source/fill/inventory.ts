@@ -1,7 +1,6 @@
 import { replicatedVolumes, volumeDriver } from '../../../../../api/object/volume-kind.ts'
-import { nodes, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
+import { persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
-import { ignoreNotFound } from '../../../../worker/volume/local-path/volume-origin.ts'
 import { askText, type Choice, choose, waitText } from '../../decision/choice.ts'
 import type { HolderReport } from '../../decision/holder-report.ts'
 import { type Evidence, inventoryOf, namedNodes } from '../../decision/inventory.ts'
@@ -9,9 +8,9 @@ import { restoreNeed } from '../../decision/needs.ts'
 import type { Place } from '../../shared/place.ts'
 import type { SourceContext } from './context.ts'
 
-/** Asks these nodes what they have of a volume. A node is awaited while it is a member or has a Node object. */
+/** Asks these nodes what they have of a volume. */
 export async function evidenceFrom(
-  { client, peers, holders, clusterVolumes }: SourceContext,
+  { peers, isKnown, holders, clusterVolumes }: SourceContext,
   volume: Pick<Evidence, 'volume' | 'state' | 'folderNode'>,
   asked: readonly string[],
 ): Promise<Evidence> {
@@ -22,7 +21,7 @@ export async function evidenceFrom(
         if (!(error instanceof UnknownPurposeError)) silent.add(node)
         return []
       })
-    if (await client.resource(nodes).get(node).catch(ignoreNotFound)) silent.add(node)
+    if (isKnown(node)) silent.add(node)
     return []
   }
   const [listing, ...reports] = await Promise.all([clusterVolumes.list(asked), ...[...new Set(asked)].map(ask)])

@@ -1,5 +1,4 @@
 import { expect, test } from 'bun:test'
-import { notFound } from '../../../../../api/object/status.ts'
 import { volumeDriver } from '../../../../../api/object/volume-kind.ts'
 import { checkRestore } from './inventory.ts'
 import { refill } from './refill.ts'
@@ -10,7 +9,7 @@ const newest = { epoch: 1, sequence: 1, takenAtMs: 0 }
 interface Cluster {
   /** By member. `undefined` does not respond. */
   reports?: Record<string, object[] | undefined>
-  /** The nodes that have a Node object. */
+  /** The former members that are awaited. */
   nodes?: string[]
   /** Makes it a local-path volume of this node. */
   folderNode?: string
@@ -32,10 +31,6 @@ function contextOf({ reports = {}, nodes = [], folderNode, folders = [], trash =
   const resources: Record<string, object> = {
     volumes: { get: async () => stored.volume, update: async (next: never) => (stored.volume = next) },
     persistentvolumes: { get: async () => ({ spec }) },
-    nodes: {
-      get: async (name: string) =>
-        nodes.includes(name) ? {} : Promise.reject(notFound({ resource: 'nodes' } as never, name)),
-    },
   }
   const ask = async (node: string) =>
     members[node]!.map((report) => ({ volume: 'pv', node, epoch: 1, capacityBytes: 1, usedBytes: 1, ...report }))
@@ -44,6 +39,7 @@ function contextOf({ reports = {}, nodes = [], folderNode, folders = [], trash =
     nodeName: 's3',
     client: { resource: ({ resource }: { resource: string }) => resources[resource] },
     peers: { members: () => Object.keys(members).map((name) => ({ name })) },
+    isKnown: (name: string) => nodes.includes(name),
     holders: { ask },
     clusterVolumes: { list: async () => ({ volumes: folders, trash, unanswered: [] }) },
     fills: { holder: { images: { get: () => ({}) } } },
@@ -78,7 +74,7 @@ test('a PV from before a conversion or a move does not get its backup', async ()
   expect(await outcome({ folderNode: 's3', reports: { s3: [{}] } })).toContain(
     'clone shop/data --to NEW-PVC --from-orphan pv',
   )
-  expect(await outcome({ folderNode: 's3', reports: { s9: [{}] } })).toContain('orphaned image pv on s9')
+  expect(await outcome({ folderNode: 's3', reports: { s9: [{}] } })).toContain('the image pv on s9')
   expect(await outcome({ folderNode: 's3', trash: [{ id: 'pv', volume: 'pv', node: 's3' }] })).toContain('undelete')
   const folderOn = (node: string) => ({ folderNode: 's1', nodes: ['s1'], folders: [{ name: 'pv', node }] })
   expect(await outcome(folderOn('s2'), true)).toContain('promote shop/data --to s2')

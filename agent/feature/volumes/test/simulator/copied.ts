@@ -116,7 +116,7 @@ export class CopiedModel extends HolderModel<Image> implements Model {
   #snapshot({ name: node }: Server, image: Image): Snapshot {
     if (image.head && image.head.writes === image.data) return image.head
     image.head = {
-      ...nextVersion(image.head, { node, epoch: image.primaryEpoch!, takenAtMs: this.world.nowMs }),
+      ...nextVersion(image.head, { node, run: 'x', epoch: image.primaryEpoch!, takenAtMs: this.world.nowMs }),
       writes: image.data!,
     }
     image.versions = [...image.versions.slice(-2), image.head]

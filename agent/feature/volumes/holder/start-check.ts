@@ -1,0 +1,42 @@
+/** A disk can go back in time, and so can the cluster. These steps keep a primary from serving older data than another holder has. */
+import { askText, waitText } from '../decision/choice.ts'
+import { chooseAtStart, isPrimaryChecked } from './decisions.ts'
+import type { HeldState } from './held-state.ts'
+
+/** Throws while another holder has newer data, or may have. A mirror's image is not mounted yet, so it has no version. */
+export async function checkStart(held: HeldState): Promise<void> {
+  const { image, name, parts, volume } = held
+  const { status, spec } = volume
+  // Pods that are running have outlived only the agent.
+  if (status.populated && held.servedEpoch === undefined && !parts.users.isUsed(name)) {
+    // A promotion that this node has just learned of is not stale, and must not wait for the dead primary to answer.
+    const isPromoted = status.promotion !== undefined && image.record.primaryEpoch !== status.epoch
+    const { reports, silent } =
+      isPromoted && image.record.uncheckedEpoch === undefined ? nobody : await held.hearOthers()
+    const later = reports.find((report) => report.epoch > status.epoch)
+    if (later) throw new Error(`node ${later.node} knows of a later primary; waiting for the cluster's state`)
+    const version = image.record.isLayered ? undefined : await held.hooks?.find((hooks) => hooks.version)?.version?.()
+    const isAwaited = (node: string) => silent.includes(node) && parts.isKnown(node)
+    const choice = chooseAtStart({ volume: name, state: status, reports, isAwaited }, image.record, version)
+    held.isWaiting = !('use' in choice)
+    const pvc = `${spec.claim.namespace}/${spec.claim.name}`
+    if (!('use' in choice)) {
+      const reason = 'wait' in choice ? waitText(choice.wait) : askText(choice.ask, pvc)
+      const keep = `skein volumes promote ${pvc} --to ${parts.nodeName} --force`
+      throw new Error(`${reason}. To continue with the data on ${parts.nodeName} instead, run ${keep}`)
+    }
+  }
+  held.isWaiting = false
+  await image.note({ uncheckedEpoch: undefined })
+}
+
+const nobody = { reports: [], silent: [] as string[] }
+
+/** Another holder needs no check of its own once a checked primary serves the volume. Returns false while it waits for that. */
+export async function checkFollower(held: HeldState): Promise<boolean> {
+  const { role, image, volume } = held
+  if (image.record.uncheckedEpoch === undefined || role === 'primary' || role === 'orphan') return true
+  if (!isPrimaryChecked(volume.status, await held.askOthers())) return false
+  await image.note({ uncheckedEpoch: undefined })
+  return true
+}
