@@ -27,17 +27,17 @@ test('a snapshot is due after a pause, and in the end also without one', () => {
   expect(debounce.untilDueMs('d', 'a', maxDelayMs - 1)).toBe(1)
 })
 
-test("endless changes get six snapshots, and then one in ten minutes, counting other nodes' too", () => {
+test("endless changes get 20 snapshots, and then one in ten minutes, counting other nodes' too", () => {
   const debounce = new StructureDebounce()
   const takenMs: number[] = []
   let recorded = 'first'
-  for (let nowMs = 0; nowMs < 3 * 3600_000; nowMs += 5000) {
+  for (let nowMs = 0; nowMs < 4 * 3600_000; nowMs += 5000) {
     if (debounce.untilDueMs(`at ${nowMs}`, recorded, nowMs)! > 0) continue
     recorded = `at ${nowMs}`
     takenMs.push(nowMs)
   }
   const gapsMs = takenMs.slice(1).map((ms, index) => ms - takenMs[index]!)
-  expect(Math.max(...gapsMs.slice(0, 5))).toBeLessThanOrEqual(maxDelayMs + 5000)
+  expect(Math.max(...gapsMs.slice(0, 19))).toBeLessThanOrEqual(maxDelayMs + 5000)
   expect(new Set(gapsMs.slice(-10))).toEqual(new Set([spacingMs]))
 })
 

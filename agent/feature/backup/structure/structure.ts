@@ -22,7 +22,7 @@ export function structureOf({ nodes, keyId, settings, volumes }: Structure): str
 export const quietMs = 15_000
 export const maxDelayMs = 2 * 60_000
 /** After this many snapshots in quick succession, each further one waits for `spacingMs`. */
-const burst = 6
+const burst = 20
 export const spacingMs = 10 * 60_000
 
 /** Times are monotonic. */
