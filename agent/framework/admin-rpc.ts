@@ -1,4 +1,4 @@
-import { type CommandAuthor, runAs, streamAs } from './command-author.ts'
+import { type CommandAuthor, runAs, streamAs } from './author/command-author.ts'
 import { type Field, FieldError, type Fields, field, type ObjectOf } from './request-schema.ts'
 
 /**

@@ -9,7 +9,7 @@ import type { Links, PeerKey } from '../../mesh/link/links.ts'
 import { anyRole, type Role } from '../../mesh/link/links.ts'
 import { send, TunnelReader } from '../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel, Tunnels } from '../../mesh/tunnel/tunnels.ts'
-import { authorText, type CommandAuthor, parseAuthor, streamAs } from './command-author.ts'
+import { authorText, type CommandAuthor, parseAuthor, streamAs } from './author/command-author.ts'
 
 /** The members of the cluster, and the connections to them. */
 export interface Peers {

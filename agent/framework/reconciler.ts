@@ -1,5 +1,5 @@
 import { Backoff, type BackoffPolicy } from '../../mesh/clock/backoff.ts'
-import { outsideCommand } from './command-author.ts'
+import { outsideCommand } from './author/command-author.ts'
 
 /** Milliseconds until the next run. Without a number, the next run waits for `wake`. */
 // biome-ignore lint/suspicious/noConfusingVoidType: a function that never asks for another run returns nothing

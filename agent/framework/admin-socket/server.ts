@@ -1,6 +1,6 @@
 import { chmodSync, rmSync } from 'node:fs'
 import { AdminRefusal, type AdminRegistry } from '../admin-rpc.ts'
-import { rootUserName } from '../command-author.ts'
+import { rootUserName } from '../author/command-author.ts'
 import { commandHeader, frames, maxRequestBytes, pathPrefix, sessionHeader } from './wire.ts'
 
 const maxConcurrentRequests = 64

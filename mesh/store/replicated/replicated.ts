@@ -163,12 +163,11 @@ export class ReplicatedStore implements Store {
     assertValid(transaction)
     const id = idOf(transaction)
     const applied = new Promise<Outcome>((resolve) => this.#waiting.set(id, resolve))
-    const timeoutMs = this.#options.commitTimeoutMs ?? 10_000
-    const { clock } = this.#options
+    const { clock, log, commitTimeoutMs = 10_000 } = this.#options
     const beginMs = clock.monotonicMs()
     try {
-      await this.#options.log.propose(encodeTransaction(transaction))
-      const outcome = await within(timeoutMs, applied, () => this.#unknown(transaction))
+      await log.propose(encodeTransaction(transaction))
+      const outcome = await within(commitTimeoutMs, applied, () => this.#unknown(transaction))
       if ('refused' in outcome) throw outcome.refused
       return outcome.committed
     } finally {

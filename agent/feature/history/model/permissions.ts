@@ -2,7 +2,7 @@ import { type Authorizer, notAllowed, privilegedGroup } from '../../../../api/au
 import type { Attributes } from '../../../../api/object/access-attributes.ts'
 import type { UserInfo } from '../../../../api/object/user.ts'
 import type { Revision, Store } from '../../../../mesh/store/store.ts'
-import { rootUserName } from '../../../framework/command-author.ts'
+import { rootUserName } from '../../../framework/author/command-author.ts'
 import type { ObjectName } from '../shared/kinds.ts'
 import { groupAndResource, keyOf, nameOf } from './stored-object.ts'
 

@@ -3,7 +3,7 @@ import { maxReasonLength, trailersText } from '../../../../api/object/trailers.t
 import type { WriteContext } from '../../../../api/resource/definition.ts'
 import type { Revision } from '../../../../mesh/store/store.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import { outsideCommand } from '../../../framework/command-author.ts'
+import { outsideCommand } from '../../../framework/author/command-author.ts'
 import { parsedDiff } from '../diff/shown-object.ts'
 import { type QueryContext, slicesOf } from '../model/query-context.ts'
 import { keyOf, nameOf } from '../model/stored-object.ts'

@@ -3,8 +3,8 @@
  * their components' own clients and stores, so the command follows the asynchronous calls, and the store asks for it at each commit.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { parseMessage, trailersText } from '../../api/object/trailers.ts'
-import type { Transaction } from '../../mesh/store/store.ts'
+import { parseMessage, trailersText } from '../../../api/object/trailers.ts'
+import type { Transaction } from '../../../mesh/store/store.ts'
 
 /** Root on a node. */
 export const rootUserName = 'skein:root'
@@ -78,5 +78,6 @@ export function withCommandAuthor(transaction: Transaction): Transaction {
 /** The command that made an operation, such as `skein node remove`, if `withCommandAuthor` has recorded one. */
 export function commandOf({ message }: { message?: string }): string | undefined {
   const { tool } = parseMessage(message)
-  return tool?.startsWith('skein ') ? tool : undefined
+  const [program, verb] = tool?.split(' ') ?? []
+  return program === 'skein' && verb !== undefined ? tool : undefined
 }
